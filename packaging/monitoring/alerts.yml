@@ -161,3 +161,37 @@ groups:
         annotations:
           summary: "The S3 certificate of {{ $labels.instance }} expires within 14 days."
           runbook: guides/security.md#certificates
+
+      - alert: PredastoreNotificationsDelayed
+        expr: max by (job, target) (predastore_notification_oldest_event_age_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events of {{ $labels.job }} for target {{ $labels.target }} are delayed."
+          runbook: guides/notifications.md#troubleshooting
+
+      - alert: PredastoreNotificationBacklogFull
+        expr: max by (job) (predastore_notification_full_buckets) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A full event backlog in {{ $labels.job }} drops events or rejects writes."
+          runbook: guides/notifications.md#troubleshooting
+
+      - alert: PredastoreNotificationsLost
+        expr: max by (job) (increase(predastore_notification_lost_events_total[1h])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} lost or discarded events in the last hour."
+          runbook: guides/notifications.md#troubleshooting
+
+      - alert: PredastoreNotificationsRejected
+        expr: max by (job) (increase(predastore_notification_rejected_events_total[1h])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A target of {{ $labels.job }} rejected events in the last hour."
+          runbook: guides/notifications.md#troubleshooting

@@ -302,3 +302,69 @@ tests:
             exp_annotations:
               summary: The S3 certificate of n1 expires within 14 days.
               runbook: guides/security.md#certificates
+
+  - interval: 1m
+    input_series:
+      - series: predastore_notification_oldest_event_age_seconds{job="predastore",instance="n1",target="app"}
+        values: 310+60x60
+      - series: predastore_notification_oldest_event_age_seconds{job="predastore-ok",instance="n1",target="app"}
+        values: 20+0x60
+    alert_rule_test:
+      - {alertname: PredastoreNotificationsDelayed, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNotificationsDelayed
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, target: app, severity: warning}
+            exp_annotations:
+              summary: Events of predastore for target app are delayed.
+              runbook: guides/notifications.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_notification_full_buckets{job="predastore",instance="n1"}
+        values: 0 0 0 0 1+0x60
+      - series: predastore_notification_full_buckets{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreNotificationBacklogFull, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNotificationBacklogFull
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: A full event backlog in predastore drops events or rejects writes.
+              runbook: guides/notifications.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_notification_lost_events_total{job="predastore",instance="n1"}
+        values: 0+0x4 3+0x90
+      - series: predastore_notification_lost_events_total{job="predastore-ok",instance="n1"}
+        values: 3+0x95
+    alert_rule_test:
+      - {alertname: PredastoreNotificationsLost, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNotificationsLost
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: critical}
+            exp_annotations:
+              summary: predastore lost or discarded events in the last hour.
+              runbook: guides/notifications.md#troubleshooting
+      - {alertname: PredastoreNotificationsLost, eval_time: 70m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: predastore_notification_rejected_events_total{job="predastore",instance="n1"}
+        values: 0+0x4 3+0x90
+      - series: predastore_notification_rejected_events_total{job="predastore-ok",instance="n1"}
+        values: 3+0x95
+    alert_rule_test:
+      - {alertname: PredastoreNotificationsRejected, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreNotificationsRejected
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: A target of predastore rejected events in the last hour.
+              runbook: guides/notifications.md#troubleshooting
+      - {alertname: PredastoreNotificationsRejected, eval_time: 70m, exp_alerts: []}

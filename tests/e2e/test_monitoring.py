@@ -11,6 +11,7 @@ import unittest
 import urllib.request
 
 import harness
+import notification_lab
 import outcomes
 
 MONITORING = harness.ROOT / "packaging" / "monitoring"
@@ -69,7 +70,7 @@ class Files(unittest.TestCase):
 
 
 class ExportedMetrics(harness.ClusterTest):
-    """A leader with HTTPS, a quota and a backup schedule exports every optional metric."""
+    """A leader with HTTPS, a quota, a backup schedule and a target exports every optional metric."""
     cluster_options = {"nodes": 1, "rs": "1+0", "tls": True}
 
     @classmethod
@@ -85,6 +86,9 @@ class ExportedMetrics(harness.ClusterTest):
             ("cert", "monitor", "prometheus", "--out", cluster.dir / "prometheus"),
         ):
             cluster.run(*words, "--dir", cluster.dir)
+        receiver = cls.enterClassContext(notification_lab.Receiver())
+        arn = notification_lab.add_target(cluster.query, "app", receiver.url)
+        notification_lab.put_rules(cls.s3, "data", notification_lab.rule(arn))
         cls.page = harness.wait_for("the optional metrics", cls.complete_page, 120)
         cls.series = [(name, dict(LABEL.findall(labels)))
                       for name, labels in re.findall(r"(?m)^(\w+)(\{.*\})? ", cls.page)]
@@ -98,7 +102,8 @@ class ExportedMetrics(harness.ClusterTest):
         url = f"https://127.0.0.1:{cls.cluster.s3_port - harness.ADMIN_BELOW}/metrics"
         with urllib.request.urlopen(url, context=context, timeout=30) as response:
             page = response.read().decode()
-        optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads")
+        optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads",
+                    "notification_pending")
         return all(f"predastore_{name}" in page for name in optional) and page
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
