@@ -12,6 +12,7 @@
 #include "importer/iam/minio_actions.h"
 #include "importer/iam/minio_statement.h"
 #include "importer/iam/policy_translation.h"
+#include "importer/iam/stored_translation.h"
 #include "minio_admin/requests.h"
 
 namespace predastore::minio_admin {
@@ -101,6 +102,10 @@ Result<PolicyDocument> translate_policy(std::string_view text) {
   if (std::ranges::any_of(*statements, denies_administration))
     add_administration(translation->document, "Deny");
   return PolicyDocument{std::string{text}, std::move(translation->document)};
+}
+
+bool BuiltInPolicy::is_translated_as(std::string_view stored) const {
+  return importer::is_stored_translation(stored, document.translated);
 }
 
 std::span<const BuiltInPolicy> built_in_policies() {

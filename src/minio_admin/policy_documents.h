@@ -20,6 +20,9 @@ Result<PolicyDocument> translate_policy(std::string_view text);
 struct BuiltInPolicy {
   std::string name;
   PolicyDocument document;
+
+  // By this release or an earlier one.
+  bool is_translated_as(std::string_view stored) const;
 };
 std::span<const BuiltInPolicy> built_in_policies();
 const BuiltInPolicy* find_built_in_policy(std::string_view name);

@@ -48,7 +48,7 @@ std::vector<std::string> folded_s3_actions() {
 }  // namespace
 
 std::vector<std::string> s3_action_names() {
-  std::vector<std::string> actions;
+  std::vector<std::string> actions{"predastore:ListChanges", "s3:ListenBucketNotification"};
   for (const std::string_view name : kOtherActions)
     actions.push_back(std::string{"s3:"}.append(name));
   for (const std::string_view name : kWithGetAndPut) {

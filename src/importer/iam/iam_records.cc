@@ -11,6 +11,7 @@
 #include "access/rules/policies.h"
 #include "base/text.h"
 #include "digest/hash.h"
+#include "importer/iam/stored_translation.h"
 
 namespace predastore::importer {
 namespace {
@@ -33,6 +34,12 @@ auto permissions_of_entity(const access::Entity& entity) {
   return std::pair{std::move(links), std::move(texts)};
 }
 
+bool has_imported_permissions(const access::Entity& local, const access::Entity& imported) {
+  const auto [local_links, local_texts] = permissions_of_entity(local);
+  const auto [links, texts] = permissions_of_entity(imported);
+  return local_links == links && std::ranges::equal(local_texts, texts, is_stored_translation);
+}
+
 // Empty if there is no difference.
 std::string_view key_difference(const access::pb::AccessKey& local,
                                 const access::pb::AccessKey& imported) {
@@ -40,7 +47,7 @@ std::string_view key_difference(const access::pb::AccessKey& local,
   if (!digest::constant_time_equal(local.secret(), imported.secret())) return "secret";
   if (local.is_enabled() != imported.is_enabled()) return "status";
   if (local.expires_ms() != imported.expires_ms()) return "expiry";
-  return local.policy() != imported.policy() ? "policy" : "";
+  return is_stored_translation(local.policy(), imported.policy()) ? "" : "policy";
 }
 
 void set_item_conflict(IamItem& item, std::string_view difference) {
@@ -91,7 +98,7 @@ std::optional<std::string> IamRecords::add_entity(access::Entity entity, IamItem
   if (const auto found = access::get_entity(transaction_.state(), kind, account_, entity.name())) {
     const access::Entity& local = (*found)->entity();
     const bool is_imported = !item.name.empty() && minio_name_of(local) == item.name;
-    if (is_imported && permissions_of_entity(local) == permissions_of_entity(entity)) {
+    if (is_imported && has_imported_permissions(local, entity)) {
       item.outcome = IamOutcome::unchanged;
       return local.id();
     }

@@ -30,6 +30,7 @@ constexpr auto kActionMappings = std::to_array<ActionMapping>({
     {"s3:PutLifecycleConfiguration", ActionTarget::bucket},
     {"s3:GetBucketNotification", ActionTarget::bucket},
     {"s3:PutBucketNotification", ActionTarget::bucket},
+    {"s3:ListenBucketNotification", ActionTarget::bucket},
     {"s3:GetReplicationConfiguration", ActionTarget::bucket},
     {"s3:PutReplicationConfiguration", ActionTarget::bucket},
     {"s3:GetBucketCORS", ActionTarget::bucket, "s3:GetBucketCors"},

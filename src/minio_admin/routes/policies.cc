@@ -76,7 +76,7 @@ Result<void> check_stored_built_in(const Record& managed, const BuiltInPolicy& b
   PREDA_TRY(const pb::PolicyVersion* version, default_version(managed));
   const BuiltInPolicy& as_imported =
       built_in.name == "consoleAdmin" ? *find_built_in_policy("readwrite") : built_in;
-  if (!version->minio_document().empty() || version->document() == as_imported.document.translated)
+  if (!version->minio_document().empty() || as_imported.is_translated_as(version->document()))
     return {};
   return invalid(
       "the account's policy " + built_in.name +

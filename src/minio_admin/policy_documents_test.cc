@@ -1,0 +1,31 @@
+#include "minio_admin/policy_documents.h"
+
+#include <gtest/gtest.h>
+
+namespace predastore::minio_admin {
+namespace {
+
+TEST(BuiltInPolicies, readwrite_is_recognized_as_imported_before_listeners_existed) {
+  const BuiltInPolicy& readwrite = *find_built_in_policy("readwrite");
+  const auto earlier = translate_policy(
+      R"({"Version": "2012-10-17", "Statement": [{"Effect": "Allow",)"
+      R"( "NotAction": ["s3:ListenBucketNotification"], "Resource": ["arn:aws:s3:::*"]}]})");
+  ASSERT_TRUE(earlier) << earlier.error().detail;
+  EXPECT_NE(earlier->translated, readwrite.document.translated);
+  EXPECT_TRUE(readwrite.is_translated_as(earlier->translated));
+  EXPECT_FALSE(readwrite.is_translated_as(find_built_in_policy("readonly")->document.translated));
+}
+
+TEST(BuiltInPolicies, a_translation_without_the_deny_of_listeners_is_different) {
+  const auto denial = [](const std::string& actions) {
+    return translate_policy(R"({"Version": "2012-10-17", "Statement": [{"Effect": "Deny",)"
+                            R"( "Resource": ["arn:aws:s3:::b"], "Action": [)" +
+                            actions + "]}]}")
+        .value();
+  };
+  const BuiltInPolicy policy{"p", denial(R"("s3:DeleteBucket", "s3:ListenBucketNotification")")};
+  EXPECT_FALSE(policy.is_translated_as(denial(R"("s3:DeleteBucket")").translated));
+}
+
+}  // namespace
+}  // namespace predastore::minio_admin
