@@ -107,8 +107,8 @@ Task<void> Gateway::handle_api(http::Exchange& unpaced, std::string_view api) {
   auto serving =
       trace.is_website() ? WebsiteRequest::serve(*this, exchange, trace) : serve(exchange, trace);
   S3Result<Reply> outcome = co_await std::move(serving);
-  const bool was_in_vain =
-      turns_.waiting() > 0 && !exchange.has_sent_head() && exchange.is_given_up();
+  const bool was_in_vain = turns_.waiting() > 0 && trace.feed_slot == nullptr &&
+                           !exchange.has_sent_head() && exchange.is_given_up();
   co_await answer(exchange, std::move(outcome), trace);
   --in_flight_;
   turns_.end(exchange, was_in_vain);
@@ -165,7 +165,6 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
   PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head, "events"));
-  PREDA_CO_CHECK(reject_repeated_events(parsed.query()));
   if (is_query_protocol(parsed)) co_return co_await serve_query(exchange, parsed, trace);
   if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);
@@ -364,6 +363,10 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
   if (operation.feature > permit.state().feature_level()) co_return needs_upgrade(operation.name);
   PREDA_CO_CHECK(reject_minio_extensions(request));
+  if (operation.reads_feed()) {
+    PREDA_CO_TRY(trace.feed_slot, options_.feed_readers->admit(permit.identity().account.id));
+    turns_.end(request.exchange, false);
+  }
   Call call{services_,
             request.exchange,
             request.authenticated,
@@ -382,6 +385,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
             trace.reserved,
             common_headers(trace)};
   call.page = trace.page;
+  call.feed_readers = options_.feed_readers.get();
   note_work(operation.name);
   S3Result<Reply> outcome = co_await operation.handler(call);
   if (operation.level == Level::bucket &&

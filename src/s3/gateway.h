@@ -13,6 +13,7 @@
 #include "s3/auth/authenticate.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/call.h"
+#include "s3/feed/feed_readers.h"
 #include "s3/minio_admin_protocol.h"
 #include "s3/query_protocol.h"
 #include "s3/settings/cors_cache.h"
@@ -41,6 +42,7 @@ struct RequestReport {
   std::string_view request_id{};
   std::string_view bucket{};
   std::string_view key{};
+  bool reads_feed = false;  // its duration is mostly idle time, not latency
 };
 
 inline constexpr std::uint64_t kDocumentBytesMin = 2 * kDeleteBodyMaxBytes;
@@ -79,6 +81,7 @@ struct GatewayOptions {
   std::shared_ptr<access::BucketCache::Changes> bucket_changes =
       std::make_shared<access::BucketCache::Changes>();
   std::shared_ptr<RateLimiter> rate_limiter = std::make_shared<RateLimiter>();  // of the node
+  std::shared_ptr<FeedReaders> feed_readers = std::make_shared<FeedReaders>();  // of the node
   AccessLog* access_log = nullptr;  // outlives the gateway; null: none is kept
 };
 

@@ -43,6 +43,7 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   over.request_id = trace.request_id;
   over.bucket = trace.bucket;
   over.key = trace.key;
+  over.reads_feed = trace.feed_slot != nullptr;
   options_.on_request(over);
 }
 

@@ -29,6 +29,7 @@ struct Gateway::Trace {
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
   SemaphoreHold reserved;
+  FeedReaders::Slot feed_slot;
   std::optional<std::uint64_t> object_bytes;
   std::vector<AlsoDone> also_done;
   http::Headers cors;  // of the answer, whatever it is

@@ -43,6 +43,8 @@ struct OperationInfo {
   }
   bool is_read() const { return method == "GET" || method == "HEAD"; }
   bool takes_version() const { return parameters.find("versionId") != std::string_view::npos; }
+  // S3 does not reserve these selectors, so other operations treat them as unknown parameters.
+  bool reads_feed() const { return selector == "changes" || selector == "events"; }
   // The gateway itself serves CORS preflights, which are never signed.
   bool is_signed() const { return method != "OPTIONS"; }
   bool is_built() const { return handler != nullptr || !is_signed(); }

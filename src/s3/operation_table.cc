@@ -19,6 +19,7 @@ Handler get_bucket_versioning, get_object_legal_hold, get_object_lock_configurat
     put_object_lock_configuration, put_object_retention;
 Handler delete_bucket_lifecycle, get_bucket_lifecycle, put_bucket_lifecycle;
 Handler delete_bucket_encryption, get_bucket_encryption, put_bucket_encryption;
+Handler get_bucket_notification, list_changes, listen_bucket_notification, put_bucket_notification;
 
 namespace {
 
@@ -136,10 +137,11 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "metrics", "id"},
     {"DeleteBucketMetricsConfiguration", nullptr, "s3:PutMetricsConfiguration", "DELETE", bucket,
      "metrics", "id"},
-    {"GetBucketNotificationConfiguration", get_unset_setting, "s3:GetBucketNotification", "GET",
-     bucket, "notification"},
-    {"PutBucketNotificationConfiguration", nullptr, "s3:PutBucketNotification", "PUT", bucket,
-     "notification"},
+    {"GetBucketNotificationConfiguration", get_bucket_notification, "s3:GetBucketNotification",
+     "GET", bucket, "notification"},
+    OperationInfo{"PutBucketNotificationConfiguration", put_bucket_notification,
+                  "s3:PutBucketNotification", "PUT", bucket, "notification"}
+        .since(feature::kChangeFeed),
     {"GetObjectLockConfiguration", get_object_lock_configuration,
      "s3:GetBucketObjectLockConfiguration", "GET", bucket, "object-lock"},
     OperationInfo{"PutObjectLockConfiguration", put_object_lock_configuration,
@@ -190,6 +192,15 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     {"PutBucketWebsite", put_setting, "s3:PutBucketWebsite", "PUT", bucket, "website"},
     {"DeleteBucketWebsite", delete_setting, "s3:DeleteBucketWebsite", "DELETE", bucket, "website"},
     {"PreflightBucket", nullptr, "", "OPTIONS", bucket},
+
+    // Change feeds. They follow the other rows of buckets, whose selectors take precedence.
+    OperationInfo{"ListChanges", list_changes, "predastore:ListChanges", "GET", bucket, "changes",
+                  "", "", "token wait prefix max-changes"}
+        .since(feature::kChangeFeed),
+    OperationInfo{"ListenBucketNotification", listen_bucket_notification,
+                  "s3:ListenBucketNotification", "GET", bucket, "events", "", "",
+                  "prefix suffix ping"}
+        .since(feature::kChangeFeed),
 
     // Objects.
     {"PutObject", put_object, "s3:PutObject", "PUT", object},

@@ -41,7 +41,8 @@ int weight_of(const OperationInfo& info) {
 
 bool is_selector_of_any(std::string_view name) {
   return std::ranges::any_of(operation_table(), [&](const OperationInfo& info) {
-    return selector_name(info.selector) == name || selector_name(info.selector2) == name;
+    return (selector_name(info.selector) == name || selector_name(info.selector2) == name) &&
+           !info.reads_feed();
   });
 }
 

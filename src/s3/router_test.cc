@@ -48,7 +48,8 @@ TEST(Router, does_not_leave_a_sub_resource_out_of_account) {
   for (const OperationInfo& built : operation_table()) {
     if (!built.is_built()) continue;
     for (const OperationInfo& other : operation_table()) {
-      if (other.selector.empty() || other.selector == built.selector) continue;
+      if (other.selector.empty() || other.selector == built.selector || other.reads_feed())
+        continue;
       std::string query = query_of(built);
       if (!query.empty()) query += '&';
       query += other.selector;
@@ -58,6 +59,16 @@ TEST(Router, does_not_leave_a_sub_resource_out_of_account) {
       EXPECT_TRUE(!info || *info != &built) << built.name << " " << query;
     }
   }
+}
+
+TEST(Router, the_selectors_of_feeds_do_not_affect_other_operations) {
+  for (const OperationInfo& info : operation_table()) {
+    if (info.reads_feed() || info.name == "ListObjects") continue;
+    for (const char* more : {"&changes=1", "&events=1"})
+      EXPECT_EQ(routed(info.method, info.level, query_of(info) + more, headers_of(info)),
+                info.name);
+  }
+  EXPECT_EQ(routed("DELETE", Level::bucket, "changes"), "NotImplemented");
 }
 
 TEST(Router, refuses_two_sub_resources_and_head_with_one) {

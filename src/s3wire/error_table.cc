@@ -28,6 +28,9 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {BucketAlreadyOwnedByYou, "BucketAlreadyOwnedByYou", 409,
      "Your previous request to create the named bucket succeeded and you already own it."},
     {BucketNotEmpty, "BucketNotEmpty", 409, "The bucket you tried to delete is not empty"},
+    {ChangesExpired, "ChangesExpired", 410,
+     "The changes since this token are no longer available. Request a new token, and then list the "
+     "bucket again."},
     {ConditionalRequestConflict, "ConditionalRequestConflict", 409,
      "The conditional request cannot succeed due to a conflicting operation against this "
      "resource."},

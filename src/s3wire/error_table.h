@@ -27,6 +27,7 @@ enum class S3Code : std::uint8_t {
   BucketAlreadyExists,
   BucketAlreadyOwnedByYou,
   BucketNotEmpty,
+  ChangesExpired,
   ConditionalRequestConflict,
   EntityTooLarge,
   EntityTooSmall,

@@ -61,8 +61,10 @@ std::string raw_query(const SigV4Claim& claim, std::string_view query) {
     if (is_signature_parameter(claim, parameter.name)) continue;
     parameters.emplace_back(parameter.name, parameter.value);
   }
-  // `mc admin` signs the values of a repeated parameter in the order in which it sends them.
-  return join_query(std::move(parameters), !claim.region.empty());
+  // `mc admin` and `mc watch` sign the values of a repeated parameter in the order of the request.
+  const bool has_events =
+      std::ranges::any_of(parameters, [](const auto& each) { return each.first == "events"; });
+  return join_query(std::move(parameters), !claim.region.empty() && !has_events);
 }
 
 // None when an escape is invalid.

@@ -288,7 +288,7 @@ class MinioProfile(harness.ClusterTest):
     def test_other_extensions_are_rejected(self):
         self.root.put(self.name, "a", b"1")
         for method, *request in (
-            ("GET", "", {"events": "s3:ObjectCreated:*"}),
+            ("GET", "", {"events": "s3:ObjectAccessed:*"}),
             ("GET", "", {"replication-metrics": "2"}),
             ("GET", "", None, {"x-minio-extract": "true"}),
             ("GET", "a", {"lambdaArn": "arn"}),
@@ -298,7 +298,6 @@ class MinioProfile(harness.ClusterTest):
             ("POST", "b", {"uploads": ""}, SNOWBALL),
         ):
             self.assertEqual(self.root.request(method, self.name, *request).status, 501, request)
-        self.assertEqual(send("GET", self.url + "?events=b&events=a").status, 501)
         for fields in SNOWBALL, {"x-minio-fanout-list": '{"key":"c"}'}:
             self.assertEqual(self.post(self.root, "b", fields), 501)
         self.assertEqual(self.keys(), ["a"])

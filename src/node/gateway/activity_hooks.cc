@@ -42,8 +42,9 @@ void ActivityHooks::on_transfer(std::string_view operation, std::uint64_t bytes)
 void ActivityHooks::on_request(const s3::RequestReport& report) const {
   // An error can follow a status of 200, in a copy or a completion that takes long.
   const unsigned status = report.status < 300 && !report.code.empty() ? 500 : report.status;
-  recorder_.count_request(request_class(report.operation), status, report.duration,
-                          report.unreported_bytes);
+  if (!report.reads_feed)
+    recorder_.count_request(request_class(report.operation), status, report.duration,
+                            report.unreported_bytes);
   if (tracer_.is_active()) tracer_.add(trace_record(report));
 }
 

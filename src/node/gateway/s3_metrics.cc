@@ -75,7 +75,8 @@ S3Metrics::~S3Metrics() = default;
 void S3Metrics::count(const s3::RequestReport& report) {
   Families::Place& place = families_->place_of(report.operation, report.status);
   place.requests.Increment();
-  place.durations.Observe(std::chrono::duration<double>(report.duration).count());
+  if (!report.reads_feed)
+    place.durations.Observe(std::chrono::duration<double>(report.duration).count());
   families_->received.Increment(static_cast<double>(report.bytes_in));
   families_->sent.Increment(static_cast<double>(report.bytes_out));
   if (report.is_aborted) families_->aborted.Increment();

@@ -115,6 +115,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.on_transfer = std::bind_front(&ActivityHooks::on_transfer, activity);
   gateway.on_decided = options.audit;
   gateway.rate_limiter = rate_limiter_;
+  gateway.feed_readers = feed_readers_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
   gateway.minio_admin_service = minio_admin::make_service(
       {services.env, identities, admin_keys_, {env_.clock, *options.dispatcher, node_.view()}});
@@ -144,6 +145,8 @@ Task<Result<void>> S3Service::open(Options options) {
   }
   rate_limiter_ = std::make_shared<s3::RateLimiter>(
       std::clamp<std::size_t>(options.connections_max / 4, 1, kPacedTransfersMax));
+  feed_readers_ = std::make_shared<s3::FeedReaders>(
+      std::clamp<std::size_t>(options.connections_max / 4, 1, s3::FeedReaders::kReadersMax));
   for (const OtherLoop& loop : options.other_loops) {
     PREDA_CO_CHECK(co_await open_other(&options, &loop));
   }
@@ -217,6 +220,7 @@ Task<Result<void>> S3Service::open_other(const Options* options, const OtherLoop
 // The one with the port first, so that the others get no more connections.
 Task<void> S3Service::stop(Instant deadline) {
   admin_keys_.stop();
+  if (feed_readers_) feed_readers_->stop();
   TaskGroup stopping{env_.executor, env_.clock};
   if (own_) stopping.spawn(own_->stop(deadline));
   for (Other& other : others_) {

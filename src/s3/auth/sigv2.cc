@@ -36,6 +36,7 @@ std::set<std::string_view> list_signed_parameters() {
                                    "versionId",
                                    kTagKeysParameter};
   for (const OperationInfo& info : operation_table()) {
+    if (info.reads_feed()) continue;  // rejects presigned URLs of this version
     for (const std::string_view selector : {info.selector, info.selector2}) {
       if (!selector.empty()) names.insert(selector.substr(0, selector.find('=')));
     }

@@ -23,6 +23,7 @@ class AccessMatrix : public testing::AccessFixture,
     std::set<std::string_view> actions{info.action.name};
     if (info.selecting_header == "x-amz-copy-source") actions.insert("s3:GetObject");
     if (info.name == "RenameObject") actions.insert({"s3:GetObject", "s3:DeleteObject"});
+    if (info.reads_feed()) actions.insert("s3:ListBucket");
     return actions;
   }
 
@@ -128,7 +129,8 @@ TEST_P(AccessMatrix, the_actions_of_an_operation_allow_it) {
 
 TEST_P(AccessMatrix, every_other_caller_is_rejected) {
   restore_objects();
-  const std::string everything = statement("Allow", "s3:*", "*");
+  const std::string everything =
+      statement("Allow", "s3:*", "*") + "," + statement("Allow", "predastore:ListChanges", "*");
   const auto without_policy = add_user("");
   const auto expired = wait(access_->add_session("expired", policy_of(everything), -1s));
   auto altered = wait(access_->add_session("altered", policy_of(everything), 1h));

@@ -40,6 +40,9 @@ S3Result<void> reject_minio_extensions(const AccessRequest& request) {
     PREDA_CHECK(check_minio_header(operation, header));
   }
   for (const Query::Parameter& parameter : request.query.parameters()) {
+    if (parameter.name == operation.selector) continue;
+    if (parameter.name == "events" && operation.level == Level::service)
+      return unsupported_extension(parameter.name, "Listen on one bucket instead of all.");
     const bool is_extension =
         operation.level == Level::object
             ? parameter.name == "lambdaArn"
@@ -53,12 +56,6 @@ S3Result<void> reject_minio_extensions(const AccessRequest& request) {
                    "--disable-multipart)."}
         .with("Header", std::string{kSnowballHeader});
   return {};
-}
-
-S3Result<void> reject_repeated_events(const Query& query) {
-  const auto is_event = [](const Query::Parameter& each) { return each.name == "events"; };
-  if (std::ranges::count_if(query.parameters(), is_event) < 2) return {};
-  return unsupported_extension("events");
 }
 
 }  // namespace predastore::s3

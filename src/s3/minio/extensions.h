@@ -12,8 +12,5 @@ inline bool is_snowball(const http::Headers& headers) {
 
 // NotImplemented for an extension of MinIO that would otherwise succeed as a different request.
 S3Result<void> reject_minio_extensions(const AccessRequest& request);
-// The same for "events=A&events=B", before authentication: mc does not sort the values when it
-// signs them, and would be told that its key is wrong.
-S3Result<void> reject_repeated_events(const Query& query);
 
 }  // namespace predastore::s3

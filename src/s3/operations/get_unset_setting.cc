@@ -46,7 +46,6 @@ constexpr auto kUnset = std::to_array<Unset>({
     {"ListBucketMetricsConfigurations", S3Code::InternalError, "ListMetricsConfigurationsResult",
      kNoMore},
     {"GetBucketMetricsConfiguration", S3Code::NoSuchConfiguration},
-    {"GetBucketNotificationConfiguration", S3Code::InternalError, "NotificationConfiguration"},
     {"GetBucketOwnershipControls", S3Code::InternalError, "OwnershipControls",
      "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>"},
     {"GetBucketPolicy", S3Code::NoSuchBucketPolicy},
