@@ -85,8 +85,15 @@ Result<TargetUrl> parse_target_url(std::string_view text) {
     PREDA_CHECK(set_url_credentials(server.substr(0, at), url));
     server.remove_prefix(at + 1);
   }
-  url.host = server.ends_with(']') ? server : server.substr(0, server.rfind(':'));
-  if (url.host.empty()) return invalid_target("the URL has no host");
+  const std::string_view host =
+      server.ends_with(']') ? server : server.substr(0, server.rfind(':'));
+  if (host.empty()) return invalid_target("the URL has no host");
+  url.recipients = fmt::format("{}{}", scheme, host);
+  std::string_view query = is_webhook ? "" : path;
+  for (take_until(query, '?'); !query.empty();) {
+    const std::string parameter = s3::decode_path(take_until(query, '&')).value_or("");
+    if (parameter.starts_with("broker=")) url.recipients += " " + parameter;
+  }
   url.url = fmt::format("{}{}{}", scheme, server, path);
   url.shown = is_webhook && path.size() > 1 ? fmt::format("{}{}/...", scheme, server) : url.url;
   return url;

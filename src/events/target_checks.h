@@ -12,9 +12,9 @@ Result<void> check_target_name(std::string_view name);
 
 struct TargetUrl {
   TargetType type = TargetType::webhook;
-  std::string url{};  // without the credentials
-  std::string host{};
-  std::string shown{};  // also without a webhook's path and query, which often authenticate
+  std::string url{};         // without the credentials
+  std::string recipients{};  // the scheme, the host and further brokers
+  std::string shown{};       // also without a webhook's path and query, which often authenticate
   std::optional<std::string> user{};
   std::optional<std::string> password{};
   std::optional<std::string> token{};  // of nats://TOKEN@HOST

@@ -27,7 +27,9 @@ TEST(StoredTarget, the_form_is_fixed_and_unknown_ones_are_rejected) {
 TEST(TargetChecks, credentials_move_out_of_the_url) {
   const auto amqp = parse_target_url("amqps://u:p%2F@+:x@[::1]:5671/v?exchange=e").value();
   EXPECT_EQ(amqp.url, "amqps://[::1]:5671/v?exchange=e");
-  EXPECT_EQ(amqp.host, "[::1]");
+  EXPECT_EQ(amqp.recipients, "amqps://[::1]");
+  EXPECT_EQ(parse_target_url("kafka://a:1/t?sasl=plain&broker=b")->recipients,
+            "kafka://a broker=b");
   EXPECT_EQ(amqp.user, "u");
   EXPECT_EQ(amqp.password, "p/@+:x");
   EXPECT_EQ(parse_target_url("nats+tls://t@h/s")->token, "t");

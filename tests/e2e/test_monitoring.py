@@ -70,7 +70,7 @@ class Files(unittest.TestCase):
 
 
 class ExportedMetrics(harness.ClusterTest):
-    """A leader with HTTPS, a quota, a backup schedule and a target exports every optional metric."""
+    """A leader with HTTPS, a quota, backups and a target exports every optional metric."""
     cluster_options = {"nodes": 1, "rs": "1+0", "tls": True}
 
     @classmethod

@@ -78,6 +78,7 @@ class OneNode(OneServerTest):
             (4, "does not exist", "App", "--replace", "--batch", 2),
             (2, "cannot change", "app", f"nats://127.0.0.1:{port}/subject", "--replace"),
             (2, "another host", "app", f"http://localhost:{port}", "--replace"),
+            (2, "or scheme", "app", f"https://127.0.0.1:{port}", "--replace"),
         ):
             self.fails(code, text, "target", "add", *words)
         for verb in ("test", "rm", "discard"):
@@ -134,6 +135,7 @@ class OneNode(OneServerTest):
         self.fails(1, "rules and 0 pending events of bucket data", "target", "rm", "app")
         self.receiver.status = lambda request: 500 if b"poison" in request.body else 200
         self.put("poison", "good")
+        self.wait_for("the failure is shown", lambda: "app is failing" in self.problems())
         self.fails(1, "key poison", "target", "discard", "app", "--oldest")
         done = self.cli("target", "discard", "app", "--oldest", "--force")
         self.assertIn("discarded 1 event of key poison", done.stdout)
@@ -149,6 +151,11 @@ class OneNode(OneServerTest):
         self.s3.delete_object(Bucket="gone", Key="a")
         self.s3.delete_bucket(Bucket="gone")
         self.put("c", "d", "e")
+        self.s3.create_bucket(Bucket="gone")
+        put_rules(self.s3, "gone", rule(arn_of("app")))
+        only_deleted = "delete 2 pending events of deleted bucket gone. Pass"
+        self.fails(1, only_deleted, "target", "discard", "app", "--bucket", "gone", "--rules")
+        put_rules(self.s3, "gone")
         self.assertEqual(self.metrics()['pending_events{target="app"}'], 5)
         self.fails(1, "3 pending events of bucket data", "target", "rm", "app")
         self.assertCountEqual(
@@ -267,25 +274,36 @@ class OneNode(OneServerTest):
         self.assertEqual(request.path, "/events?code=hidden")
         self.assertEqual(request.headers["authorization"], "Bearer hidden")
 
+        moved = url.replace("127.0.0.1", "localhost")
+        self.start(**{WEBHOOK + "ENABLE_MY_APP": "on", WEBHOOK + "ENDPOINT_MY_APP": moved})
+        target = self.query("target", "ls")["targets"][0]
+        self.assertIn("localhost", target["address"])
+        self.assertEqual(target["credentials"], [])
+
 
 class DuringAnUpgrade(DeclaredServerTest):
-    def test_minio_variables_take_effect_when_the_feature_level_rises(self) -> None:
+    def test_declared_targets_take_effect_when_the_feature_level_rises(self) -> None:
         machine = golden.GoldenMachine(drives=3)
         self.addCleanup(machine.close)
         golden.unpack("machine_fc19f5f.tar.xz", machine.root)
         golden.extend_certificates(machine.root / "mnt", machine.points[0])
         receiver = self.enterContext(Receiver())
         variables = {WEBHOOK + "ENABLE": "on", WEBHOOK + "ENDPOINT": receiver.url}
-        self.spawn([harness.BINARY, "server", *machine.points], variables)
+        (self.base / "apply.toml").write_text(
+            '[buckets.new.notifications.all]\ntarget = "_"\nevents = "s3:ObjectCreated:*"'
+        )
+        self.spawn([harness.BINARY, "server", *machine.points, "--apply", "apply.toml"], variables)
 
         def cli(*words: str) -> subprocess.CompletedProcess[str]:
             return self.execute([harness.BINARY, *words, "--config", machine.config], {})
 
         self.wait_for("the node is healthy", lambda: cli("status").returncode == 0)
+        self.assertEqual(cli("bucket", "show", "new").returncode, 0)
         self.assertIn("deferred a target", self.log())
         self.assertIn("requires level 16", cli("target", "add", "app", receiver.url).stderr)
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
-        self.wait_for("the target exists", lambda: cli("target", "test", "_").returncode == 0)
+        self.wait_for("the rule exists", lambda: " new " in cli("target", "ls").stdout)
+        self.assertEqual(cli("target", "test", "_").returncode, 0)
 
 
 class ThreeNodes(harness.ClusterTest):

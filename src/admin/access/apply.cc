@@ -181,7 +181,8 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     buckets.emplace_back(target, owner->account.id, entry.first, entry.second);
     PREDA_CO_CHECK(co_await buckets.back().load(*before));
   }
-  DeclaredNotifications notifications{target, before, owner->account.id};
+  DeclaredNotifications notifications{target.env, target.buckets, target.region, before,
+                                      owner->account.id};
   PREDA_CO_CHECK(co_await notifications.plan(manifest));
 
   api::AppliedChanges applied;

@@ -24,7 +24,23 @@ std::string encoded_filter(std::string_view literal) {
   return encoded;
 }
 
+bool uses_feed(const api::BucketSettings& bucket) {
+  return bucket.notifications || bucket.keep_changes || bucket.backlog_limit || bucket.when_full;
+}
+
 }  // namespace
+
+bool declares_notifications(const api::Manifest& manifest) {
+  return manifest.targets || std::ranges::any_of(manifest.buckets, [](const auto& entry) {
+           return uses_feed(entry.second);
+         });
+}
+
+api::Manifest without_notifications(api::Manifest manifest) {
+  manifest.targets.reset();
+  for (auto& [name, bucket] : manifest.buckets) bucket = {bucket.is_public, bucket.policy};
+  return manifest;
+}
 
 Result<std::vector<events::Rule>> declared_rules(const JsonMap<api::NotificationRule>& declared,
                                                  std::string_view region,
@@ -55,18 +71,13 @@ Result<FeedSettings> declared_feed_settings(const api::BucketSettings& settings)
 }
 
 Task<Result<void>> DeclaredNotifications::plan(const api::Manifest& manifest) {
-  const auto uses_feed = [](const auto& bucket) {
-    const api::BucketSettings& each = bucket.second;
-    return each.notifications || each.keep_changes || each.backlog_limit || each.when_full;
-  };
-  if (!manifest.targets && std::ranges::none_of(manifest.buckets, uses_feed))
-    co_return Result<void>{};
-  PREDA_CO_CHECK(co_await targets_.load(cluster_.deadline()));
+  if (!declares_notifications(manifest)) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await targets_.load(deadline()));
   if (manifest.targets) {
     PREDA_CO_CHECK(plan_targets(*manifest.targets));
   }
   for (const auto& bucket : manifest.buckets) {
-    if (!uses_feed(bucket)) continue;
+    if (!uses_feed(bucket.second)) continue;
     PREDA_CO_CHECK(co_await plan_bucket(bucket.first, bucket.second));
   }
   co_return Result<void>{};
@@ -90,7 +101,7 @@ Result<void> DeclaredNotifications::plan_targets(const JsonMap<api::TargetSettin
 
 Result<std::vector<events::Rule>> DeclaredNotifications::plan_rules(
     const JsonMap<api::NotificationRule>& rules) const {
-  PREDA_TRY(auto parsed, declared_rules(rules, cluster_.region, account_id_));
+  PREDA_TRY(auto parsed, declared_rules(rules, region_, account_id_));
   for (const events::Rule& rule : parsed) {
     const events::Target* target = targets_.find(rule.target);
     if (target == nullptr)
@@ -105,8 +116,7 @@ Result<std::vector<events::Rule>> DeclaredNotifications::plan_rules(
 Task<Result<void>> DeclaredNotifications::plan_bucket(const std::string& name,
                                                       const api::BucketSettings& settings) {
   const std::string document{meta::kNotificationDocument};
-  const auto stored =
-      co_await cluster_.buckets.get_bucket_document(name, document, cluster_.deadline());
+  const auto stored = co_await meta_.get_bucket_document(name, document, deadline());
   if (!stored && stored.error().code != ErrorCode::NotFound) co_return stored.error();
   BucketChange change{name};
   if (settings.notifications) {
@@ -119,8 +129,7 @@ Task<Result<void>> DeclaredNotifications::plan_bucket(const std::string& name,
   if (!options) co_return invalid_declaration("bucket", name, options.error().detail);
   FeedSettings current;
   if (stored) {
-    PREDA_CO_TRY(current, co_await fetch_feed_settings(cluster_.buckets, stored->incarnation,
-                                                       cluster_.deadline()));
+    PREDA_CO_TRY(current, co_await fetch_feed_settings(meta_, stored->incarnation, deadline()));
   }
   if (options->differs_from(current)) change.options = *options;
   if (change.rules || !change.options.is_empty()) bucket_changes_.push_back(std::move(change));
@@ -140,7 +149,7 @@ void DeclaredNotifications::add_changes(api::AppliedChanges& applied) const {
 }
 
 Task<Result<void>> DeclaredNotifications::store() {
-  PREDA_CO_CHECK(co_await targets_.store(cluster_.deadline()));
+  PREDA_CO_CHECK(co_await targets_.store(deadline()));
   for (const BucketChange& change : bucket_changes_) {
     const Result<void> stored = co_await store_bucket(change);
     if (stored) continue;
@@ -155,16 +164,15 @@ Task<Result<void>> DeclaredNotifications::store() {
 }
 
 Task<Result<void>> DeclaredNotifications::store_bucket(const BucketChange& change) {
-  meta::WriteDeadline until{cluster_.deadline()};
-  PREDA_CO_TRY(const auto bucket, co_await cluster_.buckets.get_bucket(change.name, until.at));
+  meta::WriteDeadline until{deadline()};
+  PREDA_CO_TRY(const auto bucket, co_await meta_.get_bucket(change.name, until.at));
   if (access::owning_account(*state_, bucket.owner) != account_id_)
     co_return make_error(ErrorCode::InvalidArgument, "it belongs to another account");
   until.incarnation = bucket.incarnation;
-  PREDA_CO_CHECK(
-      co_await store_feed_settings(cluster_.buckets, change.name, change.options, until.at));
+  PREDA_CO_CHECK(co_await store_feed_settings(meta_, change.name, change.options, until.at));
   if (!change.rules) co_return Result<void>{};
   events::RulesChange rules{change.name, *change.rules};
-  co_return co_await events::store_rules(cluster_.buckets, std::move(rules), until);
+  co_return co_await events::store_rules(meta_, std::move(rules), until);
 }
 
 }  // namespace predastore::admin

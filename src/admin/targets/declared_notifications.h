@@ -1,9 +1,10 @@
 #pragma once
 
-#include "admin/access/apply.h"
+#include "admin/api/access.h"
 #include "admin/handlers/feed_options.h"
 #include "admin/targets/target_plan.h"
 #include "events/rules.h"
+#include "meta/meta_service.h"
 
 namespace predastore::admin {
 
@@ -12,15 +13,21 @@ Result<std::vector<events::Rule>> declared_rules(const JsonMap<api::Notification
                                                  std::string_view region, std::string_view account);
 Result<FeedSettings> declared_feed_settings(const api::BucketSettings& settings);
 
+// Whether the manifest has targets, notification rules or feed options.
+bool declares_notifications(const api::Manifest& manifest);
+api::Manifest without_notifications(api::Manifest manifest);
+
 // The targets, notification rules and feed options of a manifest. Errors as of apply_manifest().
 class DeclaredNotifications {
  public:
-  DeclaredNotifications(const ApplyTarget& cluster, access::AccessStatePtr state,
-                        std::string account_id)
-      : cluster_(cluster),
+  DeclaredNotifications(const Environment& env, meta::MetaService& meta, std::string region,
+                        access::AccessStatePtr state, std::string account_id)
+      : clock_(env.clock),
+        meta_(meta),
+        region_(std::move(region)),
         state_(std::move(state)),
         account_id_(std::move(account_id)),
-        targets_(cluster.env, cluster.buckets) {}
+        targets_(env, meta) {}
 
   // Sends no request if the manifest has none of these settings.
   Task<Result<void>> plan(const api::Manifest& manifest);
@@ -36,12 +43,15 @@ class DeclaredNotifications {
     FeedSettings options{};
   };
 
+  Instant deadline() const { return clock_.now() + 10s; }  // of one step
   Result<void> plan_targets(const JsonMap<api::TargetSettings>& targets);
   Result<std::vector<events::Rule>> plan_rules(const JsonMap<api::NotificationRule>& rules) const;
   Task<Result<void>> plan_bucket(const std::string& name, const api::BucketSettings& settings);
   Task<Result<void>> store_bucket(const BucketChange& change);
 
-  const ApplyTarget& cluster_;
+  Clock& clock_;
+  meta::MetaService& meta_;
+  std::string region_;
   access::AccessStatePtr state_;
   std::string account_id_;
   TargetPlan targets_;

@@ -24,11 +24,11 @@ Result<void> check_new_url(const events::Target& stored, const events::TargetUrl
   PREDA_TRY(const events::TargetUrl before, events::parse_target_url(stored.url));
   const bool keeps_token = !stored.token.empty() && !settings.token && !url.token;
   const bool keeps_password = !stored.password.empty() && !settings.password && !url.password;
-  if (before.host == url.host || !(keeps_token || keeps_password)) return {};
-  return invalid_setting(
-      fmt::format("its {0} would be sent to another host. Specify the {0} again, or remove it with "
-                  "`predastore target add {1} --replace --unset {0}`",
-                  keeps_token ? "token" : "password", stored.name));
+  if (before.recipients == url.recipients || !(keeps_token || keeps_password)) return {};
+  return invalid_setting(fmt::format(
+      "its {0} would be sent to another host or scheme. Specify the {0} again, or remove it with "
+      "`predastore target add {1} --replace --unset {0}`",
+      keeps_token ? "token" : "password", stored.name));
 }
 
 Result<void> set_target_url(events::Target& target, const api::TargetSettings& settings) {

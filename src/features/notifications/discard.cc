@@ -20,6 +20,8 @@ struct PlannedLoss : api::BucketLoss {
   std::uint32_t subscription = 0;
   std::uint64_t age_ms = 0;
   std::uint64_t end = 0;  // a sequence number
+  bool is_failing = false;
+  bool is_bucket_deleted = false;
 };
 
 std::string planned_losses_text(const std::vector<PlannedLoss>& losses) {
@@ -29,9 +31,10 @@ std::string planned_losses_text(const std::vector<PlannedLoss>& losses) {
     if (parts.size() == kListedLossesMax)
       other_events += loss.events;
     else
-      parts.push_back(fmt::format("{}{} pending event{} of bucket {}{}",
+      parts.push_back(fmt::format("{}{} pending event{} of {}bucket {}{}",
                                   loss.rules_removed ? "the target's rules and " : "", loss.events,
-                                  loss.events == 1 ? "" : "s", loss.bucket,
+                                  loss.events == 1 ? "" : "s",
+                                  loss.is_bucket_deleted ? "deleted " : "", loss.bucket,
                                   loss.key ? ", key " + *loss.key : ""));
   }
   if (losses.size() > parts.size())
@@ -51,6 +54,11 @@ class EventDiscarder {
   Task<Result<api::DiscardedEvents>> run() {
     PREDA_CO_TRY(std::vector<PlannedLoss> losses, co_await plan());
     if (request_.oldest && !losses.empty()) {
+      std::erase_if(losses, [](const PlannedLoss& loss) { return !loss.is_failing; });
+      if (losses.empty())
+        co_return make_error(
+            ErrorCode::Conflict,
+            "nothing was discarded, because no delivery is failing; see `predastore target ls`");
       PlannedLoss oldest = *std::ranges::max_element(losses, {}, &PlannedLoss::age_ms);
       PREDA_CO_CHECK(co_await limit_to_first_event(oldest));
       losses.assign(oldest.events, oldest);
@@ -95,9 +103,14 @@ class EventDiscarder {
                           Incarnation{feed.incarnation()},
                           each.id(),
                           each.oldest_age_ms(),
-                          feed.next()});
+                          feed.next(),
+                          !each.last_error().empty(),
+                          feed.is_bucket_deleted()});
       }
     }
+    // A new bucket with the same name can have another owner, so it needs a second request.
+    if (request_.bucket && std::ranges::any_of(losses, &PlannedLoss::is_bucket_deleted))
+      std::erase_if(losses, [](const PlannedLoss& loss) { return !loss.is_bucket_deleted; });
     if (is_subscribed) co_return losses;
     PREDA_CO_TRY(const auto stored,
                  co_await call_.meta.get_setting(events::kTarget.key(target_), deadline_));

@@ -16,7 +16,7 @@
 #include "events/target_checks.h"
 #include "features/notifications/discard.h"
 #include "features/notifications/health.h"
-#include "features/notifications/minio_targets.h"
+#include "features/notifications/startup.h"
 #include "meta/client/requests.h"
 #include "notify/sink.h"
 
@@ -256,7 +256,7 @@ void attach_targets(Registry& registry, const Host& host) {
   registry.on(Event::draining, [&tests] {
     for (const auto& sink : tests.sinks) sink->stop();
   });
-  attach_minio_targets(registry, host);
+  attach_deferred_targets(registry, host);
 }
 
 }  // namespace predastore::features

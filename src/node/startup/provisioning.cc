@@ -6,11 +6,12 @@
 
 #include "access/access_keys.h"
 #include "admin/access/apply.h"
+#include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/founders.h"
 #include "features/features.h"
-#include "features/notifications/minio_targets.h"
+#include "features/notifications/startup.h"
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
@@ -124,7 +125,14 @@ class Provisioner {
   Task<Result<void>> apply_manifest() {
     const admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
                                     node_.config().region};
-    const auto applied = co_await admin::apply_manifest(target, *wanted_.manifest);
+    admin::api::Manifest manifest = *wanted_.manifest;
+    PREDA_CO_TRY(const bool has_feeds,
+                 co_await node_.meta().has_reached(feature::kChangeFeed, deadline()));
+    if (!has_feeds && admin::declares_notifications(manifest)) {
+      telemetry::log_warn("deferred the declared notifications until the upgrade has finished");
+      manifest = admin::without_notifications(std::move(manifest));
+    }
+    const auto applied = co_await admin::apply_manifest(target, manifest);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
     for (const admin::api::AppliedChange& change : applied->changes)
       telemetry::log_info(

@@ -1,6 +1,7 @@
-#include "features/notifications/minio_targets.h"
+#include "features/notifications/startup.h"
 
-#include "admin/targets/target_plan.h"
+#include "admin/targets/declared_notifications.h"
+#include "events/target_checks.h"
 #include "telemetry/log.h"
 
 namespace predastore::features {
@@ -11,7 +12,7 @@ constexpr Duration kMinioTargetTimeout = 3s;
 class DeferredTargets final : public PeriodicTask {
  public:
   explicit DeferredTargets(const Host& host)
-      : PeriodicTask(host.env.clock, {"MinIO webhook variables", 1s, true}), host_(host) {}
+      : PeriodicTask(host.env.clock, {"declared targets", 1s, true}), host_(host) {}
 
  private:
   Task<Result<void>> run_once() override {
@@ -23,11 +24,26 @@ class DeferredTargets final : public PeriodicTask {
       co_return Result<void>{};
     }
     if (is_deferred_) {
-      PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
-      const api::Manifest* declared = host_.options.config.startup.minio.webhooks.get();
-      PREDA_CO_CHECK(co_await store_minio_targets(host_.env, &host_.meta, state, declared));
+      PREDA_CO_CHECK(co_await store(deadline));
     }
     stop();
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> store(Instant deadline) {
+    const node::Config& config = host_.options.config;
+    PREDA_CO_TRY(const auto state, co_await host_.identities.latest(deadline));
+    if (const api::Manifest* webhooks = config.startup.minio.webhooks.get()) {
+      PREDA_CO_CHECK(co_await store_minio_targets(host_.env, &host_.meta, state, webhooks));
+    }
+    if (config.startup.manifest == nullptr) co_return Result<void>{};
+    admin::DeclaredNotifications declared{host_.env, host_.meta, config.region, state,
+                                          state->first_account().id};
+    Result<void> stored = co_await declared.plan(*config.startup.manifest);
+    if (stored) stored = co_await declared.store();
+    if (stored || stored.error().code != ErrorCode::InvalidArgument) co_return stored;
+    telemetry::log_error("failed to apply the declared notifications",
+                         {{"error", stored.error().detail}});
     co_return Result<void>{};
   }
 
@@ -37,10 +53,20 @@ class DeferredTargets final : public PeriodicTask {
 
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,
                                       const access::AccessState& state, const std::string& name,
-                                      const api::TargetSettings& settings) {
+                                      api::TargetSettings settings) {
   const Instant deadline = env.clock.now() + kMinioTargetTimeout;
   admin::TargetPlan plan{env, meta};
   PREDA_CO_CHECK(co_await plan.load(deadline));
+  if (const events::Target* stored = plan.find(name)) {
+    PREDA_CO_TRY(const auto before, events::parse_target_url(stored->url));
+    PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
+    // Credentials belong to their host. Rejecting the change would keep events going there.
+    if (url.recipients != before.recipients) {
+      if (!settings.token) settings.token.emplace();
+      if (!url.user) settings.user.emplace();
+      if (!url.password) settings.password.emplace();
+    }
+  }
   PREDA_CO_CHECK(plan.put(name, settings, state, state.first_account().id));
   co_return co_await plan.store(deadline);
 }
@@ -69,8 +95,10 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
   co_return Result<void>{};
 }
 
-void attach_minio_targets(Registry& registry, const Host& host) {
-  if (host.options.config.startup.minio.webhooks != nullptr)
+void attach_deferred_targets(Registry& registry, const Host& host) {
+  const node::StartupOptions& startup = host.options.config.startup;
+  if (startup.minio.webhooks != nullptr ||
+      (startup.manifest != nullptr && admin::declares_notifications(*startup.manifest)))
     registry.task(registry.create<DeferredTargets>(host));
 }
 
