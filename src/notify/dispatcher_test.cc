@@ -300,6 +300,21 @@ TEST_F(DispatcherTest, the_limit_of_all_feeds_trims_the_largest) {
   EXPECT_EQ(delivered + feed().counts().lost(), 1100U);
 }
 
+TEST_F(DispatcherTest, rows_for_readers_displace_no_pending_event) {
+  subscribe("c");
+  meta::pb::WatchFeed watch;
+  watch.set_bucket("c");
+  submit(watch);
+  put_many(400, std::string(1000, 'k'), "c");
+  world_.run_for(3s);
+  hook_.set_reachable(false);
+  put("pending", "c");
+  put_many(800, std::string(1000, 'k'));
+  world_.run_for(1min);
+  EXPECT_LE(feed().bytes() + feed("c").bytes(), kTotalBytes);
+  EXPECT_EQ(feed().counts().lost() + feed("c").counts().lost(), 0U);
+}
+
 TEST_F(DispatcherTest, the_rows_of_an_expired_watch_are_deleted) {
   subscribe("c", {});
   meta::pb::WatchFeed watch;

@@ -22,8 +22,10 @@ class FeedTrimmer final : public PeriodicTask {
   bool is_enabled() const override { return is_leader_(); }
 
  private:
+  enum class Pending : std::uint8_t { keep, drop };
+
   Task<Result<void>> run_once() override;
-  Task<Result<void>> trim(meta::pb::Feed* feed, std::uint64_t bytes_max);
+  Task<Result<void>> trim(meta::pb::Feed* feed, std::uint64_t bytes_max, Pending pending);
 
   Clock& clock_;
   meta::Client& meta_;
