@@ -17,6 +17,7 @@ PORTABLE_GLIBC = (2, 34)
 GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+")
 RUNTIME_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
 OPENSSL_LIBRARIES = ("libcrypto.so.3", "libssl.so.3")
+KAFKA_LIBRARIES = ("librdkafka.so.1", "libsasl2.so.3")
 # Header-only or statically linked.
 COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libprotobuf-dev",
                "librocksdb-dev", "libtomlplusplus-dev")
@@ -95,8 +96,8 @@ def conda_component(prefix: Path, name: str, project: str, licence: Path) -> Com
                      licence)
 
 
-def conda_libraries(runtime: Path | None,
-                    openssl: Path | None) -> tuple[dict[str, Path], set[Component]]:
+def conda_libraries(runtime: Path | None, openssl: Path | None,
+                    rdkafka: Path | None) -> tuple[dict[str, Path], set[Component]]:
     """Returns the libraries that replace those of the system, and their components."""
     libraries: dict[str, Path] = {}
     components: set[Component] = set()
@@ -113,6 +114,12 @@ def conda_libraries(runtime: Path | None,
                      "directory, and run `scripts/conda_prefix openssl`.")
         licence = COMMON_LICENCES / "Apache-2.0"
         components.add(conda_component(openssl, "openssl", "OpenSSL", licence))
+    if rdkafka:
+        libraries |= {library: rdkafka / "lib" / library for library in KAFKA_LIBRARIES}
+        licence = rdkafka / "share/doc/librdkafka/LICENSES.txt"
+        components.add(conda_component(rdkafka, "librdkafka", "librdkafka", licence))
+        licence = Path("/usr/share/doc/libsasl2-2/copyright")  # of the same upstream version
+        components.add(conda_component(rdkafka, "cyrus-sasl", "Cyrus SASL", licence))
     return libraries, components
 
 
@@ -189,6 +196,7 @@ def parse_options() -> argparse.Namespace:
                       help="take the C++ runtime from this conda prefix, and enforce glibc 2.34")
     kind.add_argument("--root", type=Path, help="add glibc and CA certificates to this image root")
     parser.add_argument("--openssl", type=Path, help="take OpenSSL from this conda prefix")
+    parser.add_argument("--rdkafka", type=Path, help="take librdkafka from this conda prefix")
     parser.add_argument("--tools", nargs="+", metavar="PACKAGE",
                         help="with --root: add the programs of these Debian packages")
     return parser.parse_args()
@@ -198,7 +206,7 @@ def main() -> None:
     options = parse_options()
     program = options.tree / "bin/predastore"
     system = Path("/usr/lib", options.triplet)
-    replaced, components = conda_libraries(options.runtime, options.openssl)
+    replaced, components = conda_libraries(options.runtime, options.openssl, options.rdkafka)
     found = find_libraries([program], system, replaced)
     glibc = [library for library in found if GLIBC_LIBRARY.fullmatch(library.name)]
     bundled = [library for library in found if library not in glibc]

@@ -93,6 +93,7 @@ class Release(unittest.TestCase):
         licences = root / "opt/share/doc/predastore/licences"
         listed = re.findall(r"(?m)^(lib\S+|openssl) +\d", (licences / "README").read_text())
         self.assertLessEqual({"openssl", "libgnutls30", "libstdcxx", "librocksdb-dev"}, set(listed))
+        self.assertIn("librdkafka", listed)  # Debian's is librdkafka1
         self.assertLessEqual(set(listed),
                              {file.name.removesuffix(".gz") for file in licences.iterdir()})
 
@@ -124,7 +125,7 @@ class Release(unittest.TestCase):
         user, size = podman("inspect", "--format={{.User}} {{.Size}}", self.image).split()
         self.assertEqual(user, "10001:0")
         harness.log(f"the image has {size} bytes")
-        self.assertLessEqual(int(size), 60_000_000)
+        self.assertLessEqual(int(size), 70_000_000)
 
     def require_cgroups(self):
         try:
