@@ -1502,6 +1502,22 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/TopologyChange" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/notifications/{bucket}:
+    get:
+      operationId: browse2
+      summary: "Show the usable targets and the backlogs of a bucket"
+      description: "A session needs s3:GetBucketNotification."
+      x-audience: operators
+      x-action: predastore:Browse
+      x-sessions: handler
+      x-feature-level: 16
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketNotifications" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/permissions:
     post:
       operationId: getPermissions
@@ -1592,6 +1608,87 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Status" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/targets:
+    get:
+      operationId: listTargets
+      summary: "List the notification targets and the backlogs of all buckets"
+      x-audience: operators
+      x-action: predastore:ListTargets
+      x-feature-level: 16
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/TargetList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/targets/{name}:
+    put:
+      operationId: setTarget
+      summary: "Add or change a notification target"
+      description: "Unless `signing_secret` is present, a new webhook gets a generated one."
+      x-audience: operators
+      x-action: predastore:SetTarget
+      x-sessions: root
+      x-feature-level: 16
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetTarget" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StoredTarget" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/targets/{name}/discard:
+    post:
+      operationId: discardEvents
+      summary: "Discard pending events of a target"
+      description: "They count as lost."
+      x-audience: operators
+      x-action: predastore:DiscardEvents
+      x-feature-level: 16
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/DiscardEvents" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DiscardedEvents" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/targets/{name}/remove:
+    post:
+      operationId: removeTarget
+      summary: "Remove a target"
+      description: "Without `force`, returns 409 while it has rules or pending events."
+      x-audience: operators
+      x-action: predastore:RemoveTarget
+      x-feature-level: 16
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RemoveTarget" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DiscardedEvents" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/targets/{name}/test:
+    post:
+      operationId: testTarget
+      summary: "Send a test message from this node"
+      description: "Also returns 200 if that fails."
+      x-audience: operators
+      x-action: predastore:TestTarget
+      x-feature-level: 16
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/TestTarget" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/TargetTest" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/trace:
     post:
       operationId: traceRequests
@@ -1679,7 +1776,7 @@ components:
       required: [action, kind, name]
       properties:
         action: { type: string, enum: ["create", "update"] }
-        kind: { type: string, enum: ["bucket", "group", "key", "policy", "user"] }
+        kind: { type: string, enum: ["bucket", "group", "key", "policy", "target", "user"] }
         name: { type: string }
     AppliedChanges:
       type: object
@@ -1767,6 +1864,9 @@ components:
         account: { type: string, description: "The name of the owner." }
         account_id: { type: string }
         leading_slashes: { type: string, enum: ["keep", "strip"], description: "With `strip`, a request for /key addresses key. Absent in lists." }
+        keep_changes_seconds: { type: integer, minimum: 0, description: "How long the change feed keeps all changes; 0 is off. Absent in lists." }
+        backlog_limit_bytes: { type: integer, minimum: 0, description: "For kept changes and undelivered events; 0 is the default. Absent in lists." }
+        when_full: { type: string, enum: ["drop", "refuse"], description: "Absent in lists." }
     BucketImport:
       type: object
       required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages, accepted_settings, deleted_versions, deleted_bytes, hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent, removal_pending, removal_error, all_buckets]
@@ -1815,6 +1915,21 @@ components:
       required: [buckets]
       properties:
         buckets: { type: array, items: { $ref: "#/components/schemas/Bucket" }, description: "Sorted by name." }
+    BucketLoss:
+      type: object
+      required: [bucket, events, rules_removed]
+      properties:
+        bucket: { type: string }
+        events: { type: integer, minimum: 0 }
+        rules_removed: { type: boolean }
+        key: { type: string, description: "Of the event, if only the oldest was discarded." }
+    BucketNotifications:
+      type: object
+      description: "Contains no addresses."
+      required: [targets, subscriptions]
+      properties:
+        targets: { type: array, items: { $ref: "#/components/schemas/TargetName" }, description: "Those that the caller may use in the bucket's rules." }
+        subscriptions: { type: array, items: { $ref: "#/components/schemas/Subscription" } }
     BucketSettings:
       type: object
       description: "A field that is present replaces the stored value."
@@ -1822,6 +1937,10 @@ components:
       properties:
         is_public: { type: boolean, description: "Whether everyone may read the objects." }
         policy: { type: string, description: "The bucket policy; empty removes it." }
+        notifications: { type: object, additionalProperties: { $ref: "#/components/schemas/NotificationRule" }, description: "All rules, by id." }
+        keep_changes: { type: string, description: "Such as 7d, or `off`." }
+        backlog_limit: { type: string, description: "Such as 1GiB, or `default`." }
+        when_full: { type: string, enum: ["drop", "refuse"] }
     Capacity:
       type: object
       description: "Of the nodes that are up and store data. Drives on one file system count its free space once."
@@ -1936,6 +2055,32 @@ components:
         mode: { type: string, enum: ["GOVERNANCE", "COMPLIANCE"] }
         days: { type: integer, minimum: 0 }
         years: { type: integer, minimum: 0 }
+    DeliveryState:
+      type: object
+      description: "Of one subscription, or of several together."
+      required: [pending, oldest_age_ms, delivered, rejected, lost]
+      properties:
+        pending: { type: integer, minimum: 0, description: "Events that await an acknowledgement." }
+        oldest_age_ms: { type: integer, minimum: 0, description: "Of the pending events." }
+        delivered: { type: integer, minimum: 0 }
+        rejected: { type: integer, minimum: 0, description: "Skipped, because the target rejected them permanently." }
+        lost: { type: integer, minimum: 0, description: "Dropped from a full backlog, or discarded by an operator." }
+        last_gap_ms: { type: integer, description: "The last rejection or loss, since 1970." }
+        last_error: { type: string, description: "Absent while deliveries succeed." }
+        failing_since_ms: { type: integer, description: "Since 1970." }
+    DiscardEvents:
+      type: object
+      additionalProperties: false
+      properties:
+        bucket: { type: string, description: "Default: all buckets." }
+        oldest: { type: boolean, description: "Discards only the oldest event." }
+        rules: { type: boolean, description: "Also removes the rules that name the target." }
+        force: { type: boolean, description: "Without it, a 409 response describes the loss." }
+    DiscardedEvents:
+      type: object
+      required: [buckets]
+      properties:
+        buckets: { type: array, items: { $ref: "#/components/schemas/BucketLoss" } }
     Drive:
       type: object
       required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, capacity_bytes]
@@ -2545,6 +2690,7 @@ components:
         keys: { type: object, additionalProperties: { $ref: "#/components/schemas/ImportKey" } }
         buckets: { type: object, additionalProperties: { $ref: "#/components/schemas/BucketSettings" } }
         dry_run: { type: boolean, description: "Validates and reports the changes without applying them." }
+        targets: { type: object, additionalProperties: { $ref: "#/components/schemas/TargetSettings" }, description: "A new webhook needs `signing_secret`, which is empty for unsigned requests." }
     MasterKey:
       type: object
       required: [name, versions]
@@ -2641,6 +2787,30 @@ components:
         membership: { type: string, enum: ["active", "draining", "spare"], description: "`spare`: the node is not in the ring, such as before it joins." }
         bulk_unencrypted: { type: boolean, description: "Present if the node transfers shard data without encryption, also while it is `mixed`." }
         quic_loss_permille: { type: integer, minimum: 0, description: "The share of recent QUIC packets that the node retransmitted. Absent below 5." }
+    NotificationRule:
+      type: object
+      additionalProperties: false
+      required: [target, events]
+      properties:
+        target: { type: string, description: "Its name." }
+        events: { type: array, items: { type: string }, description: "Such as `s3:ObjectCreated:*`." }
+        prefix: { type: string, description: "Not URL-encoded." }
+        suffix: { type: string, description: "Not URL-encoded." }
+    NotificationStatus:
+      type: object
+      description: "Of the whole cluster. The counts include subscriptions that have ended."
+      required: [pending, oldest_age_ms, delivered, rejected, lost, subscriptions, full_buckets]
+      properties:
+        pending: { type: integer, minimum: 0, description: "Events that await an acknowledgement." }
+        oldest_age_ms: { type: integer, minimum: 0, description: "Of the pending events." }
+        delivered: { type: integer, minimum: 0 }
+        rejected: { type: integer, minimum: 0, description: "Skipped, because the target rejected them permanently." }
+        lost: { type: integer, minimum: 0, description: "Dropped from a full backlog, or discarded by an operator." }
+        last_gap_ms: { type: integer, description: "The last rejection or loss, since 1970." }
+        last_error: { type: string, description: "Absent while deliveries succeed." }
+        failing_since_ms: { type: integer, description: "Since 1970." }
+        subscriptions: { type: integer, minimum: 0 }
+        full_buckets: { type: integer, minimum: 0, description: "Those whose backlog has reached its limit." }
     Objection:
       type: object
       required: [reason, consent]
@@ -2786,6 +2956,11 @@ components:
       additionalProperties: false
       properties:
         replaced: { type: string, description: "The path of a failed drive that has been replaced." }
+    RemoveTarget:
+      type: object
+      additionalProperties: false
+      properties:
+        force: { type: boolean, description: "Also removes its rules and discards its pending events." }
     RestoreBucket:
       type: object
       additionalProperties: false
@@ -2907,6 +3082,9 @@ components:
         quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
         is_public: { type: boolean, description: "True lets everyone read the objects. False blocks all public access." }
         leading_slashes: { type: string, enum: ["keep", "strip"], description: "`strip` is rejected while a key starts with a slash." }
+        keep_changes: { type: string, description: "Such as 7d, at least 10m, or `off`." }
+        backlog_limit: { type: string, description: "Such as 1GiB, at least 64KiB, or `default`." }
+        when_full: { type: string, enum: ["drop", "refuse"], description: "At the backlog limit, drop the oldest events or refuse writes." }
     SetCluster:
       type: object
       description: "At least one field must be present."
@@ -2933,6 +3111,23 @@ components:
       properties:
         rs: { type: string, description: "Such as 3+2, or `default`. Rejected if the ring is too small." }
         compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
+    SetTarget:
+      type: object
+      additionalProperties: false
+      properties:
+        url: { type: string, description: "A new target needs it. Its scheme selects the type." }
+        format: { type: string, enum: ["aws", "minio"] }
+        accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
+        user: { type: string }
+        password: { type: string }
+        token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
+        signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
+        ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
+        client_cert: { type: string, description: "PEM." }
+        client_key: { type: string, description: "PEM." }
+        batch: { type: integer, minimum: 0, description: "The most records in one request to a webhook." }
+        skip_statuses: { type: array, items: { type: integer, minimum: 0 }, description: "Besides 413, the statuses with which a webhook rejects an event permanently." }
+        replace: { type: boolean, description: "Changes the target if it exists." }
     ShardCounts:
       type: object
       required: [before, after]
@@ -3043,6 +3238,7 @@ components:
         misplaced_chunks: { type: integer, minimum: 0, description: "Chunks with too many shards in one zone." }
         file_system_failures_left: { type: integer, minimum: 0, description: "How many file systems may fail. Present only if that is less than `drive_failures_left`, because drives share a file system." }
         journal: { $ref: "#/components/schemas/JournalStatus", description: "Absent if the leader has not reported one." }
+        notifications: { $ref: "#/components/schemas/NotificationStatus", description: "Absent if unknown, or never used." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -3055,6 +3251,100 @@ components:
       required: [classes]
       properties:
         classes: { type: array, items: { $ref: "#/components/schemas/StorageClass" }, description: "All classes that clients can use." }
+    StoredTarget:
+      type: object
+      required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery, created]
+      properties:
+        name: { type: string }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
+        arn: { type: string }
+        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+        address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
+        format: { type: string, enum: ["aws", "minio"] }
+        accounts: { type: array, items: { type: string }, description: "Names, or `*`." }
+        credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
+        batch: { type: integer, minimum: 0 }
+        skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
+        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions." }
+        delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
+        created: { type: boolean }
+        signing_secret: { type: string, description: "Only if this request has generated it." }
+    Subscription:
+      type: object
+      description: "The events of one bucket for one target. It exists while it has rules or pending events."
+      required: [pending, oldest_age_ms, delivered, rejected, lost, bucket, target, has_rules, bucket_deleted, full, refuses_when_full]
+      properties:
+        pending: { type: integer, minimum: 0, description: "Events that await an acknowledgement." }
+        oldest_age_ms: { type: integer, minimum: 0, description: "Of the pending events." }
+        delivered: { type: integer, minimum: 0 }
+        rejected: { type: integer, minimum: 0, description: "Skipped, because the target rejected them permanently." }
+        lost: { type: integer, minimum: 0, description: "Dropped from a full backlog, or discarded by an operator." }
+        last_gap_ms: { type: integer, description: "The last rejection or loss, since 1970." }
+        last_error: { type: string, description: "Absent while deliveries succeed." }
+        failing_since_ms: { type: integer, description: "Since 1970." }
+        bucket: { type: string }
+        target: { type: string }
+        has_rules: { type: boolean }
+        bucket_deleted: { type: boolean }
+        full: { type: boolean, description: "The bucket's backlog has reached its limit." }
+        refuses_when_full: { type: boolean, description: "Writes then fail; otherwise the oldest events are lost." }
+    TargetDetails:
+      type: object
+      required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery]
+      properties:
+        name: { type: string }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
+        arn: { type: string }
+        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+        address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
+        format: { type: string, enum: ["aws", "minio"] }
+        accounts: { type: array, items: { type: string }, description: "Names, or `*`." }
+        credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
+        batch: { type: integer, minimum: 0 }
+        skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
+        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions." }
+        delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
+    TargetList:
+      type: object
+      required: [targets, subscriptions, truncated]
+      properties:
+        targets: { type: array, items: { $ref: "#/components/schemas/TargetDetails" } }
+        subscriptions: { type: array, items: { $ref: "#/components/schemas/Subscription" }, description: "At most 1,000, the oldest backlog first." }
+        truncated: { type: boolean, description: "There are more subscriptions." }
+    TargetName:
+      type: object
+      required: [name, type, arn, minio_arn]
+      properties:
+        name: { type: string }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
+        arn: { type: string }
+        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+    TargetSettings:
+      type: object
+      description: "A field that is present replaces the stored value, and an empty string removes it."
+      additionalProperties: false
+      properties:
+        url: { type: string, description: "A new target needs it. Its scheme selects the type." }
+        format: { type: string, enum: ["aws", "minio"] }
+        accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
+        user: { type: string }
+        password: { type: string }
+        token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
+        signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
+        ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
+        client_cert: { type: string, description: "PEM." }
+        client_key: { type: string, description: "PEM." }
+        batch: { type: integer, minimum: 0, description: "The most records in one request to a webhook." }
+        skip_statuses: { type: array, items: { type: integer, minimum: 0 }, description: "Besides 413, the statuses with which a webhook rejects an event permanently." }
+    TargetTest:
+      type: object
+      required: [delivered, node, leader, duration_ms]
+      properties:
+        delivered: { type: boolean }
+        error: { type: string }
+        node: { type: string, description: "The name of the sender." }
+        leader: { type: boolean, description: "The sender is the node that delivers events." }
+        duration_ms: { type: integer, minimum: 0 }
     TaskStatus:
       type: object
       required: [name, interval_ms, enabled]
@@ -3063,6 +3353,11 @@ components:
         interval_ms: { type: integer }
         enabled: { type: boolean, description: "Some tasks run only on the leader." }
         last_error: { type: string }
+    TestTarget:
+      type: object
+      additionalProperties: false
+      properties:
+        leader_only: { type: boolean, description: "Any other node returns 503 and sends nothing." }
     TopologyChange:
       type: object
       description: "A completed change or, with `dry_run`, its plan."
