@@ -128,7 +128,6 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_CONNECTTIMEOUT_MS, long{options_.connect_timeout / 1ms});
     set(CURLOPT_MAXAGE_CONN, kIdleConnectionMaxSeconds);
-    set(CURLOPT_BUFFERSIZE, kReceiveBufferBytes);
     if (!may_use_proxy(options_, url_)) set(CURLOPT_PROXY, "");
     set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     set(CURLOPT_ERRORBUFFER, error_text_.data());
@@ -162,6 +161,7 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     set(CURLOPT_PATH_AS_IS, 1L);  // "." and ".." are valid in keys
     set(CURLOPT_USERAGENT, "predastore");
     set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    if (request.method == "GET") set(CURLOPT_BUFFERSIZE, kReceiveBufferBytes);
     if (request.method == "HEAD") set(CURLOPT_NOBODY, 1L);
     if (request.method == "PUT" || request.method == "POST") {
       upload_ = request.body;
