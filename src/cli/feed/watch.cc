@@ -162,7 +162,8 @@ class BucketWatch {
           ErrorCode::Conflict,
           fmt::format(
               "some changes of bucket {} are no longer available. {} again, and then list "
-              "the bucket. See --keep-changes and --backlog-limit of `predastore bucket set`",
+              "the bucket. Tokens expire after a metadata restore, and beyond --keep-changes or "
+              "--backlog-limit of `predastore bucket set`",
               options_.bucket,
               options_.token_file.empty() ? "Watch" : "Delete " + options_.token_file + ", watch"));
     ErrorCode code = response.status == 404 ? ErrorCode::NotFound : ErrorCode::InvalidArgument;
