@@ -300,9 +300,12 @@ class DuringAnUpgrade(DeclaredServerTest):
         self.wait_for("the node is healthy", lambda: cli("status").returncode == 0)
         self.assertEqual(cli("bucket", "show", "new").returncode, 0)
         self.assertIn("deferred a target", self.log())
+        warning = "wait for the upgrade"
+        self.wait_for("the status warns", lambda: warning in cli("status").stdout)
         self.assertIn("requires level 16", cli("target", "add", "app", receiver.url).stderr)
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
         self.wait_for("the rule exists", lambda: " new " in cli("target", "ls").stdout)
+        self.wait_for("the warning ends", lambda: warning not in cli("status").stdout)
         self.assertEqual(cli("target", "test", "_").returncode, 0)
 
 

@@ -8,11 +8,24 @@ namespace predastore::features {
 namespace {
 
 constexpr Duration kMinioTargetTimeout = 3s;
+constexpr cluster::Advice kDeferredAdvice{
+    "notifications_deferred",
+    "Upgrade all nodes, and then raise the feature level. After that, a downgrade is impossible.",
+    "cluster set --upgrade now"};
 
 class DeferredTargets final : public PeriodicTask {
  public:
   explicit DeferredTargets(const Host& host)
       : PeriodicTask(host.env.clock, {"declared targets", 1s, true}), host_(host) {}
+
+  Task<Result<FeatureHealth>> check(Instant /*deadline*/) const {
+    FeatureHealth health;
+    if (is_deferred_)
+      health.findings.push_back(
+          {{.advice = &kDeferredAdvice},
+           "the declared notifications wait for the upgrade, so writes cause no events yet"});
+    co_return health;
+  }
 
  private:
   Task<Result<void>> run_once() override {
@@ -25,6 +38,7 @@ class DeferredTargets final : public PeriodicTask {
     }
     if (is_deferred_) {
       PREDA_CO_CHECK(co_await store(deadline));
+      is_deferred_ = false;
     }
     stop();
     co_return Result<void>{};
@@ -98,8 +112,11 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
 void attach_deferred_targets(Registry& registry, const Host& host) {
   const node::StartupOptions& startup = host.options.config.startup;
   if (startup.minio.webhooks != nullptr ||
-      (startup.manifest != nullptr && admin::declares_notifications(*startup.manifest)))
-    registry.task(registry.create<DeferredTargets>(host));
+      (startup.manifest != nullptr && admin::declares_notifications(*startup.manifest))) {
+    auto& targets = registry.create<DeferredTargets>(host);
+    registry.task(targets);
+    registry.health(std::bind_front(&DeferredTargets::check, &targets));
+  }
 }
 
 }  // namespace predastore::features
