@@ -65,10 +65,16 @@ void report_target(admin::FeatureHealth& health, const std::string& name,
                        "1 while deliveries to the target fail.", state.last_error ? 1 : 0, labels);
 }
 
+bool receives_events(const meta::pb::Feed& feed) {
+  return !feed.is_bucket_deleted() &&
+         std::ranges::any_of(feed.subscriptions(), &meta::pb::Subscription::has_rules);
+}
+
 void report_full_feeds(admin::FeatureHealth& health, const meta::pb::FeedList& list) {
   for (const bool refuses : {true, false}) {
     const std::string buckets = buckets_where(list, [refuses](const meta::pb::Feed& feed) {
-      return feed.is_full() && feed.options().refuses_when_full() == refuses;
+      return feed.is_full() && receives_events(feed) &&
+             feed.options().refuses_when_full() == refuses;
     });
     if (buckets.empty()) continue;
     health.findings.push_back(
@@ -141,7 +147,7 @@ admin::FeatureHealth judge_notifications(const meta::pb::FeedList& list, std::in
   for (const meta::pb::Feed& feed : list.feeds()) {
     describe_subscriptions(feed, subscriptions);
     feed_bytes += feed.bytes();
-    if (feed.is_full()) ++total.full_buckets;
+    if (feed.is_full() && receives_events(feed)) ++total.full_buckets;
   }
   std::map<std::string, DeliveryState> targets;
   for (const admin::api::Subscription& subscription : subscriptions) {

@@ -35,11 +35,17 @@ TEST(NotificationHealth, reports_the_consequence_of_a_full_backlog) {
     meta::pb::Feed& feed = *list.add_feeds();
     feed.set_bucket(name);
     feed.set_is_full(true);
+    feed.add_subscriptions()->set_has_rules(true);
   }
   list.mutable_feeds(1)->mutable_options()->set_refuses_when_full(true);
   EXPECT_EQ(notification_warnings(list),
             "the event backlog of bucket b is full, so writes are rejected;the event backlog of "
             "bucket a and 1 more is full, so new events replace the oldest ones;");
+
+  list.mutable_feeds(0)->set_is_bucket_deleted(true);
+  list.mutable_feeds(1)->mutable_subscriptions(0)->set_has_rules(false);
+  EXPECT_EQ(notification_warnings(list),
+            "the event backlog of bucket c is full, so new events replace the oldest ones;");
 }
 
 TEST(NotificationHealth, a_gap_outlives_its_feed_and_warns_for_a_day) {
