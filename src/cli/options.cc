@@ -189,7 +189,8 @@ int cluster_options(const ClusterChoice& cluster, const OptionsCommand& command)
   if (reply.exit_code == kExitOk && command.upgrade == "now" &&
       reply.body.feature_level < static_cast<std::uint32_t>(kBuildFeatureLevel))
     fmt::print(stderr,
-               "note: the feature level stays at {} until every node supports a higher one. "
+               "note: the feature level is still {}. It rises within seconds if every node "
+               "supports a higher one; "
                "`predastore status` shows which nodes need an upgrade\n",
                reply.body.feature_level);
   if (reply.exit_code == kExitOk && command.bulk_transport == kBulkOverUnencryptedTcp)
