@@ -14,7 +14,7 @@ struct TargetSettings {
   std::optional<std::string> password{};
   std::optional<std::string> token{};  // A webhook's Authorization header, or a NATS token.
   std::optional<std::string> signing_secret{};  // Of a webhook: `whsec_` and a key in base64.
-  std::optional<std::string> ca{};              // PEM. It replaces the system's CAs.
+  std::optional<std::string> ca{};              // PEM. Only NATS then also trusts system CAs.
   std::optional<std::string> client_cert{};     // PEM.
   std::optional<std::string> client_key{};      // PEM.
   std::optional<std::uint32_t> batch{};         // The most records in one request to a webhook.

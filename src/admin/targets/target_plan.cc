@@ -132,7 +132,8 @@ Result<void> TargetPlan::check_users(const events::Target& target,
     const std::string& account = access::owning_account(state, user.owner);
     if (user.target != target.name || events::allows_account(target, account)) continue;
     return invalid_setting(
-        fmt::format("bucket {0} of account {1} still uses it. Allow that account, or run "
+        fmt::format("bucket {0} of account {1} still uses it. Include that account in the "
+                    "new list of accounts, or run "
                     "`predastore target discard {2} --bucket {0} --rules`",
                     user.bucket, account, target.name));
   }

@@ -168,8 +168,11 @@ class BucketWatch {
               options_.token_file.empty() ? "Watch" : "Delete " + options_.token_file + ", watch"));
     ErrorCode code = response.status == 404 ? ErrorCode::NotFound : ErrorCode::InvalidArgument;
     if (s3client::is_retryable(response)) code = ErrorCode::Unavailable;
-    return make_error(code, fmt::format("cannot watch bucket {}: {}", options_.bucket,
-                                        s3client::status_text(response)));
+    std::string detail =
+        fmt::format("cannot watch bucket {}: {}", options_.bucket, s3client::status_text(response));
+    if (response.error.code == "AccessDenied")
+      detail += ". The key needs predastore:ListChanges and s3:ListBucket on this bucket";
+    return make_error(code, std::move(detail));
   }
 
   void print(const events::ListedChange& change) const {

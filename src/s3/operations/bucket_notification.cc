@@ -15,7 +15,8 @@ using RuleTargets = std::map<std::string, std::optional<events::Target>>;
 S3Error unusable_destination(const events::Rule& rule) {
   return S3Error{S3Code::InvalidArgument,
                  fmt::format("Unable to validate the following destination configurations: {}. "
-                             "Ask an operator to add this target for the bucket's account with "
+                             "Check the ARN, or ask an operator to add this target for the "
+                             "bucket's account with "
                              "`predastore target add`",
                              rule.arn)}
       .with("ArgumentName1", rule.arn)
