@@ -14,7 +14,7 @@ import installed
 from containers import output, podman
 
 GLIBC = ("ld-linux-x86-64.so.2", "libc.so.6", "libdl.so.2", "libm.so.6", "libpthread.so.0",
-         "libresolv.so.2")
+         "libresolv.so.2", "librt.so.1")
 CONFINED = ("--network=host", "--read-only", "--read-only-tmpfs=false", "--cap-drop=all",
             "--security-opt=no-new-privileges", "--passwd=false", *containers.CGROUP_OPTIONS)
 KEY = ("--env=PREDASTORE_ROOT_ACCESS_KEY=key", "--env=PREDASTORE_ROOT_SECRET_KEY=test-secret")
