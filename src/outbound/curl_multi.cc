@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <utility>
 
 namespace predastore::outbound {
 
@@ -55,7 +56,11 @@ int CurlMulti::on_socket(CURL* easy, curl_socket_t fd, int events, void* context
   CurlMulti& self = *static_cast<CurlMulti*>(context);
   if (const auto old = self.sockets_.extract(fd)) old.mapped()->wanted_events = 0;
   const auto owner = self.transfers_.find(easy);
-  if (events == CURL_POLL_REMOVE || owner == self.transfers_.end()) return 0;
+  if (owner == self.transfers_.end()) return 0;
+  if (events == CURL_POLL_REMOVE) {
+    self.without_socket_.push_back(easy);
+    return 0;
+  }
   auto socket =
       std::make_shared<Socket>(Descriptor{self.env_.executor}, fd, *owner->second, events);
   const int duplicate = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -104,9 +109,22 @@ void CurlMulti::act(curl_socket_t fd, int events) {
   curl_multi_socket_action(multi_, fd, events, &count);
   while (const CURLMsg* done = curl_multi_info_read(multi_, &count))
     transfers_.at(done->easy_handle)->on_done(done->data.result);
+  continue_connecting();
   long timeout_ms = -1;
   curl_multi_timeout(multi_, &timeout_ms);
   timer_.set(timeout_ms < 0 ? kNever : env_.clock.now() + std::chrono::milliseconds{timeout_ms});
+}
+
+// When an address times out, libcurl 7.88 sets no timer to try the next one. Unpausing sets one.
+void CurlMulti::continue_connecting() {
+  for (CURL* easy : std::exchange(without_socket_, {})) {
+    if (!transfers_.contains(easy)) continue;
+    curl_off_t connected_after_us = 0;
+    curl_easy_getinfo(easy, CURLINFO_PRETRANSFER_TIME_T, &connected_after_us);
+    if (connected_after_us != 0) continue;
+    curl_easy_pause(easy, CURLPAUSE_RECV);
+    curl_easy_pause(easy, CURLPAUSE_CONT);
+  }
 }
 
 }  // namespace predastore::outbound

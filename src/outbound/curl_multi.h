@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "env/environment.h"
 #include "http/stream.h"
@@ -38,11 +39,13 @@ class CurlMulti {
   void watch(const std::shared_ptr<Socket>& socket);
   void serve(std::shared_ptr<Socket> socket, int events);
   void act(curl_socket_t fd, int events);
+  void continue_connecting();
 
   Environment env_;
   http::Watchdog timer_;
   std::map<CURL*, Transfer*> transfers_;
   std::map<curl_socket_t, std::shared_ptr<Socket>> sockets_;
+  std::vector<CURL*> without_socket_;
   CURLM* multi_ = curl_multi_init();
 };
 

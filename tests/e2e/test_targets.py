@@ -5,9 +5,11 @@ import base64
 import hmac
 import json
 import re
+import socket
 import subprocess
 import tarfile
 
+import disks
 import golden
 import harness
 from declared_server import DeclaredServerTest, fetch
@@ -56,6 +58,24 @@ class OneNode(OneServerTest):
         page = fetch(f"127.0.0.1:{self.port + 1}", "/metrics")[1]
         found = re.findall(r"(?m)^predastore_notification_(\S+) (\S+)$", page)
         return {name: float(value) for name, value in found}
+
+    def test_a_silent_address_does_not_hide_the_next_one(self) -> None:
+        hosts = self.base / "hosts"
+        hosts.write_text("127.0.0.1 localhost app.test\n127.0.0.2 app.test\n")
+        disks.mount("--bind", hosts, "/etc/hosts")  # in a mount namespace
+        self.addCleanup(disks.unmount, "/etc/hosts")
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=0))
+        self.enterContext(socket.create_connection(silent.getsockname()))  # fills the backlog
+        port = silent.getsockname()[1]
+        second = self.enterContext(socket.create_server(("127.0.0.2", port)))
+        second.settimeout(60)
+        self.start(RESOLV_MULTI="on")
+        self.cli("target", "add", "app", f"http://app.test:{port}/")
+        put_rules(self.s3, "data", minio_rule("app"))
+        self.put("key")
+        with second.accept()[0] as connection:
+            connection.settimeout(60)
+            self.assertEqual(connection.recv(4), b"POST")
 
     def test_mistakes_change_nothing(self) -> None:
         self.start()
