@@ -205,6 +205,7 @@ predastore_folder(lifecycle USES s3wire repair chunk meta model env LINKS Boost:
 predastore_folder(events USES s3wire outbound access meta model env digest LINKS Boost::json ${PUGIXML_LIBRARY})
 predastore_folder(notify USES events outbound meta http model env telemetry digest crypto LINKS Boost::json
                   ${RDKAFKA_LIBRARY} ${NATS_LIBRARY} ${RABBITMQ_LIBRARY} TEST_USES kv)
+predastore_folder(replication USES events s3wire access meta model env digest LINKS Boost::json ${PUGIXML_LIBRARY})
 predastore_folder(activity USES rpc model env)
 # control plane
 set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
@@ -213,12 +214,16 @@ predastore_folder(cluster USES lifecycle repair object chunk meta shard raft rpc
 predastore_folder(backup USES outbound cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
 predastore_folder(journal USES backup cluster kms meta raft rpc ring erasure crypto model env telemetry digest)
 # faces
-predastore_folder(s3 READS_TIMES USES events s3wire lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
+predastore_folder(s3 READS_TIMES USES replication events s3wire lifecycle kms object access http model env telemetry digest LINKS Boost::json ${PUGIXML_LIBRARY}
                   PkgConfig::ZLIB TEST_USES meta kv)
 predastore_folder(iam USES s3 outbound access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES events outbound s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
-predastore_folder(admin USES notify events activity cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
+predastore_folder(standby USES importer events outbound s3 s3client lifecycle kms jobs object access meta rpc model env telemetry digest
+                  LINKS Boost::json TEST_USES kv)
+predastore_folder(push USES replication importer events outbound s3 s3client kms jobs object meta rpc model env telemetry digest
+                  LINKS Boost::json ${PUGIXML_LIBRARY} TEST_USES kv)
+predastore_folder(admin USES replication notify events activity cluster kms lifecycle object repair access meta shard http crypto model env telemetry LINKS Boost::json
                   ${PROMETHEUS_LIBRARY})
 predastore_folder(minio_admin USES admin iam importer s3 cluster access crypto model env
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
@@ -235,7 +240,7 @@ endif()
 predastore_folder(audit USES admin s3 s3wire outbound crypto model env telemetry)
 predastore_folder(config USES audit cluster kms access shard ring outbound crypto model env telemetry)
 predastore_folder(drives USES config admin cluster repair meta shard raft rpc ring crypto model env telemetry)
-predastore_folder(features USES notify events drives config admin importer journal backup cluster kms jobs object access meta shard raft rpc kv crypto model env telemetry)
+predastore_folder(features USES standby push replication notify events drives config admin importer journal backup cluster kms jobs object access meta shard raft rpc kv crypto model env telemetry)
 predastore_folder(node USES features drives config audit console minio_admin admin importer iam s3 kms journal backup cluster repair object access chunk meta shard raft rpc net http kv crypto model env telemetry)
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli READS_TIMES USES node http shard LINKS Boost::json)

@@ -26,9 +26,10 @@ enum class FeatureLevel : std::uint32_t {
   fourteenth = 14,
   fifteenth = 15,
   sixteenth = 16,
+  seventeenth = 17,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::sixteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::seventeenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -84,6 +85,8 @@ inline constexpr FeatureLevel kMinioProfile = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kMinioAdmin = FeatureLevel::fourteenth;
 inline constexpr FeatureLevel kShardLane = FeatureLevel::fifteenth;
 inline constexpr FeatureLevel kChangeFeed = FeatureLevel::sixteenth;
+inline constexpr FeatureLevel kStandby = FeatureLevel::seventeenth;
+inline constexpr FeatureLevel kReplication = FeatureLevel::seventeenth;
 }  // namespace feature
 
 }  // namespace predastore
