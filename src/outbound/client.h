@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -26,11 +27,22 @@ struct Options {
   std::string client_key_pem{};
 };
 
+class Body;
+
+// The body of a request, read while it is sent. Its error becomes that of the request.
+struct UploadStream {
+  Body* body = nullptr;  // outlives send()
+  std::uint64_t size_bytes = 0;
+};
+
 struct Request {
   std::string method = "GET";
   std::string url{};  // its path is sent unchanged
   http::Headers headers{};
   Buffer body{};
+  UploadStream upload{};  // replaces `body`; such a request is never repeated
+  // Whether it may be sent again if a reused connection closes without a response.
+  bool is_repeatable = true;
 };
 
 // Received only as fast as it is read. Destroying it before its end closes the connection.

@@ -75,8 +75,15 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     set_connection_options();
     set_request(request);
     if (!url_.ip_address.empty() && !admit(url_.ip_address)) on_done(CURLE_COULDNT_CONNECT);
+    if (!outcome_ && unread_upload_bytes_ > 0) co_await read_upload(request.upload.body);
     if (!outcome_) multi_->add(easy_, *this);
     co_await wait();
+    while (needs_upload_piece()) {
+      co_await read_upload(request.upload.body);
+      if (!is_awaited()) break;
+      multi_->unpause(easy_);
+      co_await wait();
+    }
     if (!has_head_) co_return outcome_->error();
     co_return std::move(head_);
   }
@@ -104,11 +111,27 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
  private:
   bool is_awaited() const override { return !outcome_ && (!has_head_ || !unfilled_.empty()); }
 
+  bool needs_upload_piece() const { return is_upload_paused_ && !has_head_ && !outcome_; }
+
+  Task<void> read_upload(Body* body) {
+    const std::size_t max_bytes = std::min<std::uint64_t>(unread_upload_bytes_, kReadMaxBytes);
+    Result<Buffer> piece = co_await body->read(max_bytes);
+    if (piece && piece->empty())
+      piece = make_error(ErrorCode::InvalidArgument, "the body is shorter than its length");
+    is_upload_paused_ = false;
+    if (piece) {
+      upload_ = *std::move(piece);
+      unread_upload_bytes_ -= upload_.size();
+    } else if (!outcome_) {
+      outcome_ = piece.error();
+    }
+  }
+
   // Takes at least one turn of the loop, so that a fast server cannot monopolize it.
   Task<void> wait() {
     active_at = clock_.now();
     if (!is_awaited()) co_await changed_.wait_until(active_at);
-    while (is_awaited()) {
+    while (is_awaited() && !needs_upload_piece()) {
       const Instant limit = std::min(deadline_, active_at + options_.idle_timeout);
       if (clock_.now() >= limit) fail(ErrorCode::TimedOut, "timed out");
       co_await changed_.wait_until(limit);
@@ -164,15 +187,47 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     if (request.method == "GET") set(CURLOPT_BUFFERSIZE, kReceiveBufferBytes);
     if (request.method == "HEAD") set(CURLOPT_NOBODY, 1L);
     if (request.method == "PUT" || request.method == "POST") {
-      upload_ = request.body;
-      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(upload_.size()));
-      set(CURLOPT_POSTFIELDS, upload_.empty() ? "" : upload_.text().data());
+      set_body(request);
       // Suppresses libcurl's default, which is the type of an HTML form.
       if (request.headers.find("content-type") == nullptr) add_header("content-type:");
     }
     for (const auto& [name, value] : request.headers.entries())
       add_header(value.empty() ? name + ";" : name + ": " + value);
     set(CURLOPT_HTTPHEADER, header_lines_);
+    if (request.is_repeatable && request.upload.body == nullptr) return;
+    set(CURLOPT_PREREQFUNCTION, &on_attempt);
+    set(CURLOPT_PREREQDATA, this);
+  }
+
+  void set_body(const Request& request) {
+    upload_ = request.body;
+    unread_upload_bytes_ = request.upload.size_bytes;
+    const std::uint64_t size_bytes = upload_.size() + unread_upload_bytes_;
+    has_upload_ = size_bytes > 0;
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(size_bytes));
+    if (unread_upload_bytes_ == 0)
+      return set(CURLOPT_POSTFIELDS, upload_.empty() ? "" : upload_.text().data());
+    set(CURLOPT_POST, 1L);
+    set(CURLOPT_READFUNCTION, &on_upload);
+    set(CURLOPT_READDATA, this);
+  }
+
+  static int on_attempt(void* context, char*, char*, int, int) {
+    auto& self = *static_cast<CurlTransfer*>(context);
+    self.is_repeat_ = std::exchange(self.was_sent_, true);
+    return self.is_repeat_ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+  }
+
+  static std::size_t on_upload(char* data, std::size_t, std::size_t max_bytes, void* context) {
+    auto& self = *static_cast<CurlTransfer*>(context);
+    if (self.upload_.empty() && self.unread_upload_bytes_ > 0) {
+      self.is_upload_paused_ = true;
+      self.changed_.notify_all();
+      return CURL_READFUNC_PAUSE;
+    }
+    const std::size_t size_bytes = self.upload_.text().copy(data, max_bytes);
+    self.upload_ = self.upload_.slice(size_bytes);
+    return size_bytes;
   }
 
   void add_header(const std::string& line) {
@@ -225,7 +280,7 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
             http::parse_response_head(std::exchange(head_text_, {}), kResponseHeadLimits, head_))
       return fail(ErrorCode::Unsupported, bad->reason);
     has_head_ = head_.status >= 200;
-    is_upload_rejected_ = head_.status >= 400 && !upload_.empty();
+    is_upload_rejected_ = head_.status >= 400 && has_upload_;
     changed_.notify_all();
   }
 
@@ -251,6 +306,7 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
 
   void on_done(CURLcode code) override {
     changed_.notify_all();
+    if (is_repeat_ || code == CURLE_SEND_FAIL_REWIND) code = CURLE_GOT_NOTHING;
     if (code == CURLE_ABORTED_BY_CALLBACK) is_cancelled_ = true;
     if (is_cancelled_) outcome_ = cancelled();
     // A server may reject an upload and close the connection. Its response is the real cause.
@@ -314,13 +370,18 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
   CURL* const easy_ = curl_easy_init();
   curl_slist* header_lines_ = nullptr;
   http::TlsContext system_cas_;
-  Buffer upload_;
+  Buffer upload_;  // the body, or what is left of the latest piece of its stream
+  std::uint64_t unread_upload_bytes_ = 0;
   std::array<char, CURL_ERROR_SIZE> error_text_{};
   std::string forbidden_address_;
   std::string head_text_;
   http::ResponseHead head_;
   bool has_started_tls_ = false;
   bool has_head_ = false;
+  bool was_sent_ = false;
+  bool is_repeat_ = false;
+  bool has_upload_ = false;
+  bool is_upload_paused_ = false;
   bool is_upload_rejected_ = false;
   bool is_cancelled_ = false;
   bool is_paused_ = false;

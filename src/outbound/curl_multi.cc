@@ -48,6 +48,11 @@ void CurlMulti::resume(const Transfer& transfer) {
   }
 }
 
+void CurlMulti::unpause(CURL* easy) {
+  curl_easy_pause(easy, CURLPAUSE_CONT);
+  act(CURL_SOCKET_TIMEOUT, 0);
+}
+
 void CurlMulti::abort_all() {
   for (const auto& [easy, transfer] : transfers_) transfer->on_done(CURLE_ABORTED_BY_CALLBACK);
 }

@@ -31,6 +31,7 @@ class CurlMulti {
   void add(CURL* easy, Transfer& transfer);
   void remove(CURL* easy);
   void resume(const Transfer& transfer);  // after it has become awaited again
+  void unpause(CURL* easy);
   void abort_all();
 
  private:

@@ -22,6 +22,7 @@ constexpr std::size_t kErrorBodyMaxBytes = 64 * 1024;
 constexpr std::size_t kListPageMaxBytes = std::size_t{64} << 20;
 
 Fields digests_of(const Request& request) {
+  if (request.upload.body != nullptr) return {{"x-amz-content-sha256", "UNSIGNED-PAYLOAD"}};
   Fields digests{{"x-amz-content-sha256", to_hex(as_bytes(digest::sha256(request.body.text())))}};
   if ((request.method == "PUT" || !request.body.empty()) &&
       !request.headers.contains("content-md5"))
@@ -64,6 +65,7 @@ Task<Result<Response>> Client::send(const Request& request, RetryBudget& budget)
   }
   for (bool may_change_region = options_.region.empty();;) {
     Result<Response> response = co_await attempt(request, digests, budget);
+    if (!request.is_repeatable || request.upload.body != nullptr) co_return response;
     if (response && may_change_region && !demanded_region(*response).empty()) {
       regions_[request.bucket] = demanded_region(*response);
       may_change_region = false;
@@ -137,7 +139,8 @@ outbound::Request Client::sign(const Request& request, Fields headers,
                    request.accepts_encodings ? "gzip, deflate, br, zstd" : "identity");
   head.headers.add("user-agent", options_.user_agent);
   const char* const scheme = options_.endpoint.is_https ? "https://" : "http://";
-  return {request.method, scheme + host + head.target, std::move(head.headers), request.body};
+  return {request.method, scheme + host + head.target, std::move(head.headers), request.body,
+          request.upload, request.is_repeatable};
 }
 
 // As in the AWS SDKs, a name stays in the path unless DNS and a wildcard certificate can cover it.

@@ -24,6 +24,9 @@ struct Request {
   bool is_streamed = false;       // the body of a successful response is left on the connection
   bool holds_connection = false;  // the caller has one, and must not wait for another
   bool accepts_encodings = false;
+  bool is_repeatable = true;  // false: one attempt, because a second one could add a version
+  // Replaces `body`, and gets one attempt. It is not signed, so the caller sets Content-MD5.
+  outbound::UploadStream upload{};
 };
 
 // The unread body of a response. It counts as one of the client's connections.

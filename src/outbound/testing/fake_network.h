@@ -114,6 +114,10 @@ class FakeNetwork final : public Network {
 
     Task<Result<Response>> send(Request request) override {
       if (is_stopped_) co_return ErrorCode::Cancelled;
+      if (Body* const upload = request.upload.body) {
+        PREDA_CO_TRY(const auto body, co_await upload->read_all(request.upload.size_bytes));
+        request.body = body.value_or(Buffer{});
+      }
       PREDA_CO_TRY(const auto exchange, network_.start(std::move(request), options_));
       // Polling lets either side crash without leaving the other a dangling reference.
       const Instant deadline =
