@@ -36,6 +36,7 @@ enum class MessageType : std::uint16_t {
   store_keys = 53,
   keyring_status = 54,
   import_order = 55,  // kImport: an OrderRequest, which returns an OrderStatus
+  push_order = 59,    // kReplication: the same
   // kMetadataJournal: journal/storage/messages.h
   survey_drives = 60,
   list_fragments = 61,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "importer/copy/task_runner.h"
+
 namespace predastore::importer {
 namespace {
 
@@ -43,6 +45,7 @@ Task<void> LoopWorker::sweep() {
     return entry.second->has_ended() && !entry.second->scope().check_wanted();
   });
   std::erase_if(sources_, [](const OpenSource& open) { return open.source.use_count() == 1; });
+  if (store_.runner != nullptr) store_.runner->sweep();
   co_return;
 }
 
@@ -50,6 +53,7 @@ Task<void> LoopWorker::stop() {
   stopping_.stop();
   for (const auto& [id, order] : orders_) order->scope().cancel();
   for (const OpenSource& open : sources_) open.source->stop();
+  if (store_.runner != nullptr) store_.runner->stop();
   (void)co_await tasks_.join();
 }
 

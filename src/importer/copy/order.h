@@ -22,8 +22,9 @@ struct VersionTask {
   std::string action{};
   SourceVersion version{};
   std::string position{};  // in hexadecimal
+  std::string argument{};  // for a TaskRunner
 };
-BOOST_DESCRIBE_STRUCT(VersionTask, (), (action, version, position))
+BOOST_DESCRIBE_STRUCT(VersionTask, (), (action, version, position, argument))
 
 struct OrderContext {
   std::string bucket{};
@@ -33,10 +34,11 @@ struct OrderContext {
   SourceBucket source_bucket{};
   bool checks_etags = true;
   bool verifies_bytes = false;
+  std::string argument{};  // for a TaskRunner
 };
 BOOST_DESCRIBE_STRUCT(OrderContext, (),
                       (bucket, incarnation, import_epoch, source, source_bucket, checks_etags,
-                       verifies_bytes))
+                       verifies_bytes, argument))
 
 // The tasks of a key are adjacent, and start in order. Any task can be repeated.
 struct Order {

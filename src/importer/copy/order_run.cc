@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "importer/copy/task_runner.h"
 #include "importer/copy/version_tasks.h"
 #include "meta/imports.h"
 
@@ -63,6 +64,15 @@ Task<void> OrderRun::run_key(std::size_t first, std::size_t end) {
 }
 
 Task<void> OrderRun::run_task(std::size_t index) {
+  if (TaskRunner* const runner = scope_.local().runner.get()) {
+    Result<TaskResult> result = co_await runner->run(&scope_, &tasks_[index]);
+    if (result) {
+      results_[index] = *std::move(result);
+    } else if (scope_.check_wanted()) {
+      abort(std::move(result).error());
+    }
+    co_return;
+  }
   Clock& clock = scope_.local().env.clock;
   Result<TaskResult> result = co_await execute_task(scope_, tasks_[index]);
   for (int attempt = 1; !result && is_worth_retrying(result.error(), attempt); ++attempt) {

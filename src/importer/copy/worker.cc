@@ -27,10 +27,11 @@ Task<void> destroy_loop_worker(std::unique_ptr<LoopWorker>* worker) {
 
 }  // namespace
 
-Worker::Worker(const LocalStore& home)
-    : PeriodicTask(home.env.clock, {.name = "import-worker", .interval = 30s}),
+Worker::Worker(const LocalStore& home, std::string_view name)
+    : PeriodicTask(home.env.clock, {.name = name, .interval = 30s}),
       home_clock_(home.env.clock),
       meta_(home.meta),
+      serves_imports_(home.runner == nullptr),
       shares_(std::make_shared<SharedCount>(WorkerLimits::kShares)),
       call_ended_(home.env.clock) {
   loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
@@ -98,6 +99,7 @@ Task<Result<void>> Worker::run_once() {
     auto sweep = [worker = loops_[i].worker.get()] { return worker->sweep(); };
     co_await call_on(loops_[i].executor, std::move(sweep));
   }
+  if (!serves_imports_) co_return Result<void>{};
   // The next run continues after a failure.
   ImportStore store{meta_};
   (void)co_await store.disable_legacy_removals(home_clock_.now() + kLegacyRemovalsTimeout);

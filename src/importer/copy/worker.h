@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "env/periodic_task.h"
@@ -18,7 +19,8 @@ class LoopWorker;
 // Used on the home loop.
 class Worker final : public PeriodicTask {
  public:
-  explicit Worker(const LocalStore& home);
+  // `name` is a literal.
+  explicit Worker(const LocalStore& home, std::string_view name = "import-worker");
   ~Worker() override;
 
   // That loop must run until run() has returned.
@@ -45,6 +47,7 @@ class Worker final : public PeriodicTask {
 
   Clock& home_clock_;
   meta::MetaService& meta_;
+  bool serves_imports_;
   std::shared_ptr<SharedCount> shares_;
   std::vector<Loop> loops_;                // the home loop is first
   std::map<std::uint64_t, Route> routes_;  // by order

@@ -24,14 +24,13 @@ Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was
 OrderSender::OrderSender(Environment env, Parts parts)
     : env_(env),
       parts_(parts),
-      pool_(env.clock,
-            {.slots_of = [this](NodeId) { return std::max(kOrdersPerNodeMin, requests_max_ / 2); },
-             .failure_pause = kFailedNodePause,
-             .waits_if_all_failed = true}) {}
+      pool_(env.clock, {.slots_of = [this](NodeId) { return slots_per_node(); },
+                        .failure_pause = kFailedNodePause,
+                        .waits_if_all_failed = true}) {}
 
 Task<Result<void>> OrderSender::refresh() {
   const Instant deadline = env_.clock.now() + kPoolCallTimeout;
-  PREDA_CO_TRY(const auto rate, co_await meta::settings::kImportRate.get(parts_.meta, deadline));
+  PREDA_CO_TRY(const auto rate, co_await parts_.rate.get(parts_.meta, deadline));
   PREDA_CO_TRY(const auto requests,
                co_await meta::settings::kImportRequests.get(parts_.meta, deadline));
   bytes_per_second_ = rate.value_or(0);
@@ -41,6 +40,14 @@ Task<Result<void>> OrderSender::refresh() {
   std::set<NodeId> up = co_await parts_.nodes.up(deadline);
   pool_.set_nodes(std::move(up));
   co_return Result<void>{};
+}
+
+std::size_t OrderSender::slots_per_node() const {
+  return std::max(kOrdersPerNodeMin, requests_max_ / 2);
+}
+
+std::size_t OrderSender::slot_count() const {
+  return pool_.usable_nodes().size() * slots_per_node();
 }
 
 Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
@@ -58,7 +65,7 @@ Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Or
     if (caller->is_cancelled) co_return caller_cancelled();
     if (status) co_return status;
     telemetry::log_warn(
-        "failed to run an import order on a node; sending it again",
+        "failed to run an order on a node; sending it again",
         {{"worker", telemetry::node_name(node)}, {"error", status.error().to_string()}});
     PREDA_CO_TRY(node, co_await reserve(caller, order));
   }
@@ -93,7 +100,7 @@ Task<Result<OrderStatus>> OrderSender::send(NodeId node, OrderRequest request) {
   if (node == parts_.self) co_return co_await parts_.worker.serve(std::move(request));
   BufferChain body{Buffer::take(encode_json(request))};
   PREDA_CO_TRY(const Buffer response,
-               co_await parts_.client.call(node, rpc::MessageType::import_order, std::move(body),
+               co_await parts_.client.call(node, parts_.message, std::move(body),
                                            env_.clock.now() + kPoolCallTimeout));
   OrderStatus status;
   PREDA_CO_CHECK(decode_json(response.text(), status));

@@ -4,6 +4,7 @@
 
 #include "importer/copy/worker.h"
 #include "jobs/worker_pool.h"
+#include "meta/settings.h"
 #include "repair/healing/healer.h"
 
 namespace predastore::importer {
@@ -21,6 +22,8 @@ class OrderSender {
     rpc::Client& client;
     repair::HealNodes& nodes;
     meta::MetaService& meta;
+    rpc::MessageType message = rpc::MessageType::import_order;  // which the workers answer
+    meta::Setting<std::uint64_t> rate = meta::settings::kImportRate;
   };
   struct Transfer {
     std::uint64_t bytes = 0;
@@ -37,12 +40,15 @@ class OrderSender {
   // Reads the limits, and the nodes that are up.
   Task<Result<void>> refresh();
 
+  std::size_t slot_count() const;  // the orders that can run at once
+
   // Waits until a node can take another order, and reserves it. The only error is Cancelled.
   Task<Result<NodeId>> reserve(Caller* caller, const Order* order);
   // Runs the order on the reserved node, and on others if that fails. The only error is Cancelled.
   Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
 
  private:
+  std::size_t slots_per_node() const;
   Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
   Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
 
