@@ -18,6 +18,7 @@ enum class JobKind : std::uint8_t {
   key_rotation = 5,
   bucket_import = 6,
   conversion = 7,
+  standby = 8,
 };
 enum class JobState : std::uint8_t { running = 1, paused = 2, done = 3, failed = 4, cancelled = 5 };
 

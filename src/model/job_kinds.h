@@ -24,6 +24,7 @@ inline constexpr auto kJobKinds = std::to_array<JobKindInfo>({
     {JobKind::key_rotation, "key-rotation", feature::kEncryption},
     {JobKind::bucket_import, "import", feature::kImport, true},
     {JobKind::conversion, "conversion", feature::kConversion},
+    {JobKind::standby, "standby", feature::kStandby, true},
 });
 
 // Null if this build does not know the stored number.

@@ -1,0 +1,158 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "importer/records.h"
+
+// The stored state of the standby, as JSON. A time of 0 is absent. See
+// docs/internals/formats/standby.md.
+namespace predastore::standby {
+
+using importer::Difference;
+
+enum class VerifyLevel : std::uint8_t { listing, metadata, bytes };
+constexpr std::array<std::string_view, 3> json_names(VerifyLevel /*tag*/) {
+  return {"listing", "metadata", "bytes"};
+}
+
+struct VerifyRequest {
+  std::uint64_t id = 0;  // pending for a bucket until a Verification with this id has ended
+  VerifyLevel level = VerifyLevel::metadata;
+  std::vector<std::string> buckets{};  // empty: all that were followed before the request
+  friend bool operator==(const VerifyRequest&, const VerifyRequest&) = default;
+};
+BOOST_DESCRIBE_STRUCT(VerifyRequest, (), (id, level, buckets))
+
+enum class OperationKind : std::uint8_t { rewind, promote, stop };
+constexpr std::array<std::string_view, 3> json_names(OperationKind /*tag*/) {
+  return {"rewind", "promote", "stop"};
+}
+
+struct Operation {
+  OperationKind kind = OperationKind::rewind;
+  std::int64_t to_ms = 0;
+  friend bool operator==(const Operation&, const Operation&) = default;
+};
+BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms))
+
+// What the operator requested. It holds the credentials, and is deleted when the standby ends.
+struct Spec {
+  importer::SourceSpec source{};
+  std::vector<std::string> buckets{};  // empty: all, including future ones
+  bool follows_identities = false;
+  std::int64_t started_ms = 0;
+  std::uint64_t keep_deleted_ms = 0;
+  std::uint64_t bytes_per_second = 0;  // 0: no limit
+  std::uint32_t requests_per_node = 16;
+  std::string pause_reason{};  // empty unless the standby is paused
+  // A new generation accepts the source as it is now, and compares all listings and settings.
+  std::uint64_t generation = 1;
+  bool needs_generation = false;  // to end this pause
+  std::int64_t rewound_to_ms = 0;
+  VerifyRequest verify{};
+  std::optional<Operation> operation{};  // pending
+  friend bool operator==(const Spec&, const Spec&) = default;
+};
+BOOST_DESCRIBE_STRUCT(Spec, (),
+                      (source, buckets, follows_identities, started_ms, keep_deleted_ms,
+                       bytes_per_second, requests_per_node, pause_reason, generation,
+                       needs_generation, rewound_to_ms, verify, operation))
+
+// The progress of the whole standby.
+struct State {
+  std::uint64_t generation = 0;  // of the spec, when the next three were accepted
+  bool has_feed = false;
+  std::string source_cluster{};
+  std::string source_recovery{};
+
+  // Covers all buckets, their list, their settings and the identities.
+  std::int64_t complete_until_ms = 0;
+  std::int64_t first_complete_ms = 0;
+  std::string scope{};             // a digest of the spec's selection that these times cover
+  std::int64_t idle_until_ms = 0;  // the time of all buckets with BucketProgress::is_idle
+
+  std::int64_t updated_ms = 0;
+  std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
+  std::string error{};                 // also of a bucket that cannot be created; it is retried
+};
+BOOST_DESCRIBE_STRUCT(State, (),
+                      (generation, has_feed, source_cluster, source_recovery, complete_until_ms,
+                       first_complete_ms, scope, idle_until_ms, updated_ms, bytes_per_second,
+                       error))
+
+// A comparison of both listings that is due or running.
+struct PassProgress {
+  std::string cursor{};  // it is complete through this key, in hexadecimal
+  std::int64_t started_ms = 0;
+  bool checks_versions = false;  // also their tags and locks
+  std::uint64_t versions = 0;    // listed so far
+  std::uint64_t changes = 0;
+  std::optional<std::uint64_t> source_versions{};  // absent until they are counted
+};
+BOOST_DESCRIBE_STRUCT(PassProgress, (),
+                      (cursor, started_ms, checks_versions, versions, changes, source_versions))
+
+// Versions that are not here, with the reason.
+struct ProblemList {
+  std::vector<Difference> listed{};
+  std::uint64_t unlisted = 0;  // did not fit; an upper bound until the next pass
+
+  std::uint64_t count() const { return listed.size() + unlisted; }
+};
+BOOST_DESCRIBE_STRUCT(ProblemList, (), (listed, unlisted))
+
+struct BucketProgress {
+  std::uint64_t verify_id = 0;  // of the last request before the bucket was added
+  std::uint64_t generation = 0;
+  std::string source_cluster{};
+  std::string source_incarnation{};
+  bool is_deleted = false;  // at the source, and all its versions here are retained
+
+  std::int64_t complete_until_ms = 0;  // use complete_until()
+  std::int64_t first_complete_ms = 0;
+  bool is_idle = false;
+
+  // All rows of the source's feed before this position are applied, or are in `failed`.
+  std::uint64_t era = 0;
+  std::uint64_t sequence = 0;
+  std::int64_t round_ms = 0;  // the time of the round or pass that ended there
+  std::optional<PassProgress> pass{};
+  std::int64_t checked_ms = 0;  // the end of the last pass that compared tags and locks
+
+  ProblemList failed{};  // they are retried, and hold the time
+  ProblemList skipped{};
+  std::uint64_t versions_copied = 0;
+  std::uint64_t bytes_copied = 0;
+  std::string error{};  // why the bucket cannot continue; it is retried
+};
+BOOST_DESCRIBE_STRUCT(BucketProgress, (),
+                      (verify_id, generation, source_cluster, source_incarnation, is_deleted,
+                       complete_until_ms, first_complete_ms, is_idle, era, sequence, round_ms, pass,
+                       checked_ms, failed, skipped, versions_copied, bytes_copied, error))
+
+// The last comparison of a bucket for `standby verify`.
+struct Verification {
+  std::uint64_t id = 0;
+  bool has_ended = false;
+  std::uint64_t versions = 0;
+  std::uint64_t differences = 0;
+  std::uint32_t pages = 0;  // of importer::DifferencePage, numbered from 0
+  std::string error{};
+};
+BOOST_DESCRIBE_STRUCT(Verification, (), (id, has_ended, versions, differences, pages, error))
+
+// The time up to which a bucket is complete. `state` must have been read before `progress`.
+std::int64_t complete_until(const State& state, const BucketProgress& progress);
+// The same for the whole standby. 0 until the first copy of what `spec` selects is complete.
+std::int64_t complete_until(const Spec& spec, const State& state);
+std::string scope_of(const Spec& spec);
+
+bool is_selected(const VerifyRequest& request, const std::string& bucket,
+                 const BucketProgress& progress);
+
+}  // namespace predastore::standby
