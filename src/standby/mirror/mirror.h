@@ -1,0 +1,114 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "access/identity/access_store.h"
+#include "kms/key_service.h"
+#include "meta/meta_service.h"
+#include "model/job.h"
+#include "standby/mirror/origin.h"
+
+namespace predastore::kms {
+class KeyManager;
+}
+
+// Copies everything but objects: buckets, their settings, and identities. Every function can be
+// repeated. A BucketRecord must have the current epoch. See docs/internals/standby_mirror.md.
+namespace predastore::standby {
+
+// References and pointers outlive the tasks.
+struct MirrorContext {
+  Environment env;
+  meta::MetaService& meta;
+  access::AccessStore& identities;
+  kms::KeyService* keys = nullptr;
+  kms::KeyManager* master_keys = nullptr;  // null: missing master keys are not created
+  std::function<RsConfig()> bucket_rs{};
+  JobId job{};  // with `claim`, it fences a former leader
+  std::uint64_t claim = 0;
+
+  Instant deadline() const { return env.clock.now() + 30s; }
+};
+
+// A setting or identity that differs from the source's. It does not hold the complete time.
+struct MirrorNote {
+  std::string bucket{};  // empty for an identity or a master key
+  std::string subject{};
+  std::string detail{};
+};
+BOOST_DESCRIBE_STRUCT(MirrorNote, (), (bucket, subject, detail))
+using MirrorNotes = std::vector<MirrorNote>;
+
+struct MirrorTimes {
+  std::int64_t requested_ms = 0;  // of the round's overview
+  std::int64_t horizon_ms = 0;    // no rewind needs an earlier time
+};
+
+// Conflict for a cycle, or if the first accounts of the two clusters have different ids.
+Task<Result<void>> check_origin(MirrorContext context, const Overview* overview);
+
+// Follows the accounts, identities and master key names of a Predastore source, for one generation
+// of the spec. Accounts are always followed, because they own buckets.
+class IdentityMirror {
+ public:
+  IdentityMirror(MirrorContext context, bool follows_identities);
+
+  // Includes check_origin(). Sends no request and writes nothing while neither side changes.
+  Task<Result<void>> update(Origin* origin, const Overview* overview, MirrorTimes times);
+
+ private:
+  Task<Result<void>> update_cluster(const Overview& overview);
+  Task<Result<void>> record_history(MirrorTimes times);
+
+  MirrorContext context_;
+  bool follows_identities_;
+  OriginIdentities source_;
+  std::uint64_t installed_generation_ = 0;  // the local one; 0 while an update is incomplete
+  std::map<std::string, std::string> recorded_digests_;  // by history
+  std::string cluster_digest_;
+};
+
+// Returns the standby bucket of this name. Creates it, or takes over an empty one; Conflict if the
+// local bucket has data. For a source without an overview, set only the name.
+Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source);
+
+// These give a bucket the source's present settings, except for those that wait for the promotion.
+// Conflict if the owner changes while the bucket has versions: remove those first.
+Task<Result<importer::SourceBucket>> mirror_settings(MirrorContext context, BucketRecord bucket,
+                                                     Origin* origin, OriginBucket source,
+                                                     MirrorTimes times);
+Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext context,
+                                                             BucketRecord bucket,
+                                                             importer::Source* source,
+                                                             MirrorTimes times);
+
+// The remaining functions need no source.
+
+// The time at which the bucket got its present owner, or 0 if it never had another one. Versions
+// that were removed earlier belong to another account.
+Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket);
+// Before versions move between live and retained: if the bucket has had several owners, only the
+// first account can read it until its settings are installed again.
+Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket);
+// A `to_ms` of 0 selects the latest state.
+Task<Result<void>> rewind_settings(MirrorContext context, BucketRecord bucket, std::int64_t to_ms);
+Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t to_ms);
+
+// Turns the mirrored identities into local ones, including changes that the operator has made.
+Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms);
+// After promote_identities(), and before the bucket opens: installs the deferred settings.
+Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
+                                    std::int64_t rewound_to_ms);
+// For a stop: removes the mirrored identities. Accounts that own something become local.
+Task<Result<void>> drop_identities(MirrorContext context);
+
+// The notes of the last change of each bucket and of the identities, up to 1,000.
+Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline);
+// Of the history, which holds secrets, and of the notes. Erase it when the standby ends.
+inline constexpr const char* kMirrorPrefix = "standby/mirror/";
+
+}  // namespace predastore::standby

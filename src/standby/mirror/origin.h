@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/source/source.h"
+#include "s3/origin/protocol.h"
+
+namespace predastore::standby {
+
+using OriginBucket = s3::origin::Bucket;
+using OriginChange = s3::origin::Change;
+using s3::origin::ChangePage;
+using s3::origin::FeedPosition;
+
+// Identity records or bucket settings, in their stored form.
+using NamedValues = std::map<std::string, std::string>;
+
+struct Overview {
+  std::int64_t requested_ms = 0;  // by the local clock
+  // The overview reflects every change before this time, by the clocks of both sides.
+  std::int64_t time_ms = 0;
+  s3::origin::Cluster cluster{};
+  std::vector<OriginBucket> buckets{};  // by name
+};
+
+struct OriginSettings {
+  std::string digest{};
+  NamedValues values{};
+};
+
+struct OriginIdentities {
+  std::uint64_t generation = 0;  // 0: not read yet
+  NamedValues records{};
+};
+
+// Carries the requests of s3/origin/answers.h. Errors as of importer::Source, and Unsupported if
+// the source does not know these requests.
+class OriginTransport {
+ public:
+  virtual ~OriginTransport() = default;
+  virtual Task<Result<std::string>> send(std::map<std::string, std::string> query) = 0;
+  virtual void stop() = 0;
+};
+
+// Reads what a Predastore source offers beyond S3, and validates it. Used on one loop. Errors as of
+// the transport; an invalid response is Unavailable.
+class Origin {
+ public:
+  Origin(Clock& clock, std::unique_ptr<OriginTransport> transport);
+
+  // Changes nothing at the source. None if the source is not a Predastore cluster with this
+  // feature. An empty `selection` stands for all buckets.
+  Task<Result<std::optional<Overview>>> fetch_overview(std::vector<std::string> selection);
+  // Also keeps the feeds of these buckets recording. A bucket can still lack a position.
+  Task<Result<std::optional<Overview>>> watch_overview(std::vector<std::string> selection);
+  // Up to 1,000 consecutive rows. The page's time is limited by the local clock, as an overview's.
+  Task<Result<ChangePage>> fetch_changes(std::string incarnation, FeedPosition from);
+  // NotFound if this incarnation of the bucket is deleted.
+  Task<Result<OriginSettings>> fetch_settings(OriginBucket bucket);
+  // Brings `known` up to date. Without secrets, it has only the accounts.
+  Task<Result<OriginIdentities>> fetch_identities(OriginIdentities known, bool has_secrets);
+
+  // As importer::Source::stop().
+  void stop() { transport_->stop(); }
+
+ private:
+  Clock& clock_;
+  std::unique_ptr<OriginTransport> transport_;
+  std::shared_ptr<const std::vector<s3::origin::OverviewPage>> pages_;  // of the last overview
+};
+
+// Over HTTP. InvalidArgument for an invalid endpoint, CA or key. Opens no connection.
+Result<std::unique_ptr<Origin>> make_origin(Environment env, importer::SourceSpec spec,
+                                            importer::SourceOptions options = {});
+
+}  // namespace predastore::standby
