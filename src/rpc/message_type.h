@@ -35,8 +35,9 @@ enum class MessageType : std::uint16_t {
   fetch_keys = 52,
   store_keys = 53,
   keyring_status = 54,
-  import_order = 55,  // kImport: an OrderRequest, which returns an OrderStatus
-  push_order = 59,    // kReplication: the same
+  import_order = 55,   // kImport: an OrderRequest, which returns an OrderStatus
+  standby_order = 58,  // kStandby: the same
+  push_order = 59,     // kReplication: the same
   // kMetadataJournal: journal/storage/messages.h
   survey_drives = 60,
   list_fragments = 61,
