@@ -48,6 +48,9 @@ inline constexpr std::uint64_t kFeedDefaultBytes = std::uint64_t{256} << 20;
 inline constexpr std::uint64_t kAllFeedsBytes = std::uint64_t{1} << 30;  // with default limits
 // The shortest retention for readers.
 inline constexpr std::uint64_t kFeedWatchMs = std::uint64_t{10} * 60 * 1000;
+// A standby renews its watch daily, and its position survives an outage of a week.
+inline constexpr std::uint64_t kStandbyKeepMs = std::uint64_t{7} * 24 * 3600 * 1000;
+inline constexpr std::uint64_t kStandbyWatchMs = std::uint64_t{8} * 24 * 3600 * 1000;
 
 std::uint64_t bytes_max_of(const pb::Feed& feed);
 // Only such feeds count towards kAllFeedsBytes.

@@ -38,6 +38,8 @@
   /* queries/feed_queries.cc */                                                                    \
   ROW(ReadFeed, read_feed, answer_feed_page, FeedPage, feed_page, kChangeFeed, scan)               \
   ROW(ListFeeds, list_feeds, answer_feeds, FeedList, feeds, kChangeFeed, scan)                     \
+  /* queries/origin_queries.cc */                                                                  \
+  ROW(ListOrigins, list_origins, answer_origins, OriginPage, origin_page, kStandby, scan)          \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \

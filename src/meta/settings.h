@@ -48,6 +48,8 @@ inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 inline constexpr Setting<int> kIsRestoredFromDrives{"restore/drives"};
 inline constexpr Setting<int> kIsRecovered{"restore/recovered"};  // by a restore or a recovery
+// Of the last restore or recovery, from feature::kStandby on.
+inline constexpr Setting<std::int64_t> kRecoveredMs{"restore/time"};
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 
 // Names of settings whose Setting<T> is declared next to its value type.

@@ -62,6 +62,7 @@ struct BucketAccess {
   bool has_default_retention = false;
   std::uint64_t lifecycle_generation = 0;  // as in BucketRecord; 0: no lifecycle rules
   bool strips_leading_slashes = false;
+  bool is_standby = false;
 
   void set_document(std::string_view document_name, std::string_view value);
 

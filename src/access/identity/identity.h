@@ -49,6 +49,8 @@ struct Identity {
   std::string source_principal{};
   std::string source_key_id{};
   std::vector<std::uint32_t> omitted_claims{};
+  bool is_standby_key = false;  // a root key of the first account whose policy names kStandbyAction
+  bool is_mirrored = false;     // derives from a record that the standby's source controls
 
   // The results refer to this object.
   policy::Caller caller() const {
