@@ -13,6 +13,9 @@
 namespace predastore::cli {
 namespace {
 
+constexpr const char* kImportBucketHelp =
+    "Source buckets, as BUCKET or BUCKET=LOCAL_NAME (default: all)";
+
 auto change_action(const char* verb, const char* confirmation) {
   return [=](const ImportArguments& arguments) -> CommandResult<void> {
     ImportClient client{arguments.cluster};
@@ -63,7 +66,7 @@ class ImportCommandTree {
   void add_plan() {
     CLI::App* app =
         add("plan", "Report the size of an import, and what it cannot keep", import_plan);
-    add_source_options(*app);
+    add_source_options(*app, *parsed_, kImportBucketHelp);
     app->add_flag("--quick", parsed_->is_quick,
                   "Read only the listings, and not the headers of every version");
     app->footer("Changes nothing. Exits with 1 if the import could not start or does not fit.");
@@ -72,7 +75,7 @@ class ImportCommandTree {
   void add_start() {
     CLI::App* app =
         add("start", "Copy buckets with all versions, and keep catching up", import_start);
-    add_source_options(*app);
+    add_source_options(*app, *parsed_, kImportBucketHelp);
     add_limit_options(*app);
     app->add_option("--keys", parsed_->keys_file,
                     "Also import the keys in this file, which the source does not list. Each line "
@@ -167,23 +170,6 @@ class ImportCommandTree {
     return app.add_flag_callback(name, [&field] { field = true; }, help);
   }
 
-  void add_source_options(CLI::App& app) {
-    app.add_option("URL", parsed_->url, "S3 endpoint of the source, which all nodes must reach")
-        ->required();
-    app.add_option("BUCKET", parsed_->buckets,
-                   "Source buckets, as BUCKET or BUCKET=LOCAL_NAME (default: all)");
-    app.add_option("--access-key", parsed_->access_key,
-                   "Use this access key id (default: PREDASTORE_SOURCE_ACCESS_KEY)");
-    app.add_option("--secret-key-file", parsed_->secret_key_file,
-                   "Read the secret key from this file, or - for standard input (default: "
-                   "PREDASTORE_SOURCE_SECRET_KEY)");
-    app.add_option("--region", parsed_->region, "Sign requests for this region (default: detect)");
-    app.add_flag("--virtual-hosted", parsed_->is_virtual_hosted,
-                 "Address buckets as BUCKET.HOST instead of HOST/BUCKET");
-    app.add_option("--source-ca", parsed_->ca_file,
-                   "Trust the CAs in this PEM file (default: those of the nodes' system)");
-  }
-
   void add_limit_options(CLI::App& app) {
     app.add_option("--rate", parsed_->rate,
                    "Limit all imports to this many bytes per second, such as 100MiB; 0 removes "
@@ -204,6 +190,22 @@ class ImportCommandTree {
 };
 
 }  // namespace
+
+void add_source_options(CLI::App& app, ImportArguments& arguments, const char* bucket_help) {
+  app.add_option("URL", arguments.url, "S3 endpoint of the source, which all nodes must reach")
+      ->required();
+  app.add_option("BUCKET", arguments.buckets, bucket_help);
+  app.add_option("--access-key", arguments.access_key,
+                 "Use this access key id (default: PREDASTORE_SOURCE_ACCESS_KEY)");
+  app.add_option("--secret-key-file", arguments.secret_key_file,
+                 "Read the secret key from this file, or - for standard input (default: "
+                 "PREDASTORE_SOURCE_SECRET_KEY)");
+  app.add_option("--region", arguments.region, "Sign requests for this region (default: detect)");
+  app.add_flag("--virtual-hosted", arguments.is_virtual_hosted,
+               "Address buckets as BUCKET.HOST instead of HOST/BUCKET");
+  app.add_option("--source-ca", arguments.ca_file,
+                 "Trust the CAs in this PEM file (default: those of the nodes' system)");
+}
 
 void add_import_commands(CLI::App& root, std::function<int()>* command) {
   CLI::App* group =
