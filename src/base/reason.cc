@@ -36,6 +36,11 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::protected_by_lock, Unauthorized, "object lock"},
     {Reason::bucket_state, Conflict, "bucket state"},
     {Reason::bucket_importing, Conflict, "the bucket is being imported"},
+    {Reason::bucket_standby, Conflict, "the bucket is a standby", Match::exact,
+     "the bucket is a standby, and is read-only until `predastore standby promote`"},
+    {Reason::versions_retained, Conflict, "the bucket has retained versions", Match::exact,
+     "the bucket has versions that an earlier standby retained; see `predastore standby deleted` "
+     "and `predastore standby purge`"},
     {Reason::quota_exceeded, NoSpace, "quota"},
     {Reason::if_match, Conflict, "If-Match"},
     {Reason::if_none_match, Conflict, "If-None-Match"},

@@ -28,6 +28,8 @@ enum class Reason : std::uint8_t {
   protected_by_lock,
   bucket_state,
   bucket_importing,
+  bucket_standby,
+  versions_retained,
   quota_exceeded,
   if_match,
   if_none_match,

@@ -58,6 +58,15 @@
   ROW(UpdateImport, update_import, apply_update_import, pb::Bucket, kImport, internal)             \
   ROW(EndImport, end_import, apply_end_import, void, kImport, internal)                            \
   ROW(ImportVersion, import_version, apply_import_version, pb::Object, kImport, internal)          \
+  /* Standby */                                                                                    \
+  ROW(PutStandbyDocuments, put_standby_documents, apply_put_standby_documents, void, kStandby,     \
+      internal)                                                                                    \
+  ROW(BeginStandby, begin_standby, apply_begin_standby, pb::Bucket, kStandby, internal)            \
+  ROW(EndStandby, end_standby, apply_end_standby, void, kStandby, internal)                        \
+  ROW(SetRewind, set_rewind, apply_set_rewind, void, kStandby, internal)                           \
+  ROW(MoveRetained, move_retained, apply_move_retained, pb::DeleteResults, kStandby, internal)     \
+  ROW(ExpireRetained, expire_retained, apply_expire_retained, pb::DeleteResults, kStandby,         \
+      internal)                                                                                    \
   /* Lifecycle */                                                                                  \
   ROW(SetLifecycleRules, set_lifecycle_rules, apply_set_lifecycle_rules, void, kLifecycle, client) \
   ROW(SetLifecycleOptions, set_lifecycle_options, apply_set_lifecycle_options, void, kLifecycle,   \

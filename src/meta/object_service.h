@@ -190,6 +190,10 @@ class ObjectService : public virtual LayoutReader {
   Task<Result<ObjectAndLayouts>> get_object(std::string bucket, std::string key,
                                             std::uint64_t first_byte, std::uint64_t last_byte,
                                             Instant deadline, std::string version_id = {});
+  // The same for a version that a listing has returned, which may be a retained one.
+  Task<Result<ObjectAndLayouts>> get_listed(std::string bucket, std::string key,
+                                            std::string version_id, RetainedId retained_id,
+                                            std::uint64_t last_byte, Instant deadline);
   // The same, but of several parts the record has only those that hold these bytes, and the last
   // one; none when first_byte > last_byte.
   Task<Result<ObjectAndLayouts>> get_some_parts(std::string bucket, std::string key,

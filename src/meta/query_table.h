@@ -40,6 +40,11 @@
   ROW(ListFeeds, list_feeds, answer_feeds, FeedList, feeds, kChangeFeed, scan)                     \
   /* queries/origin_queries.cc */                                                                  \
   ROW(ListOrigins, list_origins, answer_origins, OriginPage, origin_page, kStandby, scan)          \
+  /* queries/retained_queries.cc */                                                                \
+  ROW(ListRetained, list_retained, answer_retained_page, RetainedPage, retained_page, kStandby,    \
+      scan)                                                                                        \
+  ROW(ListRetainedStates, retained_states, answer_retained_states, RetainedStates,                 \
+      retained_states, kStandby, scan)                                                             \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \

@@ -42,6 +42,7 @@ struct MoveParts {
   std::optional<ClassChange> class_change{};
   // From feature::kCompleteMoves: the old parts are unreadable, so K shards of each chunk suffice.
   bool is_relink = false;
+  RetainedId retained_id{};  // not 0: selects a retained version instead of `version_id`
 };
 
 struct StorageClassChange {

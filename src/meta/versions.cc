@@ -25,4 +25,19 @@ std::optional<DeleteMarker> delete_marker_in(const Error& error) {
   return marker;
 }
 
+// XML cannot carry the leading zero byte, so no imported version has such an id.
+std::string retained_marker(RetainedId id) { return '\0' + std::to_string(id.value()); }
+
+std::optional<RetainedId> retained_id_in(std::string_view marker) {
+  std::uint64_t id = 0;
+  if (!marker.starts_with('\0') ||
+      std::from_chars(marker.data() + 1, marker.data() + marker.size(), id).ec != std::errc{})
+    return std::nullopt;
+  return RetainedId{id};
+}
+
+Error closed_bucket_error(const BucketRecord& bucket) {
+  return make_error(bucket.is_standby ? Reason::bucket_standby : Reason::bucket_importing);
+}
+
 }  // namespace predastore::meta

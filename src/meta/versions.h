@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -15,12 +16,15 @@ namespace predastore::meta {
 // A request that selects a delete marker fails with NotFound, and the error names the marker.
 Error delete_marker_error(const DeleteMarker& marker);
 std::optional<DeleteMarker> delete_marker_in(const Error& error);
+// For a client's write to a bucket with an import epoch.
+Error closed_bucket_error(const BucketRecord& bucket);
 
 struct VersionToDelete {
   std::string key;
   std::string version_id{};     // empty: the key, which adds a delete marker in a versioned bucket
   Precondition precondition{};  // applies to the named version, or else to the current object
   bool bypasses_governance = false;
+  std::int64_t removed_ms = 0;  // only in a standby bucket: see ObjectRecord; 0: now
 };
 inline constexpr std::size_t kDeleteEntriesMax = 1000;
 
@@ -38,8 +42,13 @@ struct VersionQuery {
   std::string key_marker{};
   std::string version_id_marker{};  // empty: continue after all versions of the marker's key
   std::uint32_t max_entries = 1000;
-  bool is_single_key = false;  // `prefix` is a complete key
+  bool is_single_key = false;      // `prefix` is a complete key
+  bool includes_retained = false;  // after the live versions of each key
 };
+// The version id marker that continues a listing with `includes_retained` after this version.
+std::string retained_marker(RetainedId id);
+std::optional<RetainedId> retained_id_in(std::string_view marker);
+
 struct ListedVersion {
   std::string key;
   ObjectRecord record;  // without parts; see ObjectRecord::version_selector()

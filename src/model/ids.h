@@ -23,6 +23,7 @@ using WriteId = Strong<std::uint64_t, struct WriteIdTag>;          // one try at
 using Generation = Strong<std::uint32_t, struct GenerationTag>;    // how often a layout has changed
 using Incarnation = Strong<std::uint64_t, struct IncarnationTag>;  // one life of a bucket name
 using ImportEpoch = Strong<std::uint64_t, struct ImportEpochTag>;  // see meta/imports.h
+using RetainedId = Strong<std::uint64_t, struct RetainedIdTag>;    // by bucket, counted from 1
 using Sequence = Strong<std::uint64_t, struct SequenceTag>;        // order of records on one drive
 using ChunkIndex = Strong<std::uint32_t, struct ChunkIndexTag>;  // part_number * 2^16 + i; a plain
                                                                  // object is part 0

@@ -125,7 +125,14 @@ struct ObjectRecord {
   ObjectEncryption encryption{};
   // When the version became noncurrent. Set by the metadata; 0 if it is current or unknown.
   std::int64_t noncurrent_since_ms = 0;
+  // When the source of a standby stored and removed the version. If it still has the version, the
+  // removal is 0, or kLatestMs in a retained row.
+  std::int64_t appeared_ms = 0;
+  std::int64_t removed_ms = 0;
+  RetainedId retained_id{};  // these two only in a retained row
+  std::int64_t retained_ms = 0;
 
+  bool is_retained() const { return retained_id != RetainedId{}; }
   bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
   // Selects this version in any later state of the bucket.
   std::string version_selector() const {
@@ -161,6 +168,7 @@ struct BucketRecord {
   BucketEncryption encryption{};
   ImportEpoch import_epoch{};  // not 0: only the import may write, and only with this epoch
   bool has_feed = false;       // apply must record its changes
+  bool is_standby = false;     // the import epoch belongs to the standby; see meta/standby.h
 
   bool is_importing() const { return import_epoch != ImportEpoch{}; }
   bool was_versioned() const { return versioning != Versioning::never_enabled; }

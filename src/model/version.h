@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <string_view>
 
 // Versioning, Object Lock and lifecycle state of buckets and objects. The numbers of the
@@ -12,6 +13,7 @@ enum class Versioning : std::uint8_t { never_enabled = 0, enabled = 1, suspended
 
 inline constexpr std::string_view kNullVersionId = "null";
 inline constexpr std::size_t kVersionIdMaxBytes = 1024;
+inline constexpr std::int64_t kLatestMs = std::numeric_limits<std::int64_t>::max();
 
 enum class RetentionMode : std::uint8_t { none = 0, governance = 1, compliance = 2 };
 enum class LegalHold : std::uint8_t { unset = 0, off = 1, on = 2 };

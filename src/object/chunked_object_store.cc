@@ -170,7 +170,7 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   }
   // Apply would reject it too, but only after the whole body was stored.
   if (needs_current && context.bucket.is_importing() && request.import_epoch == ImportEpoch{})
-    co_return make_error(Reason::bucket_importing);
+    co_return meta::closed_bucket_error(context.bucket);
   if (!check_quota(context.bucket, *request.body)) {
     PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
   }

@@ -10,6 +10,7 @@ VersionScan::VersionScan(meta::ObjectService& meta, std::string bucket, std::str
   query_.bucket = std::move(bucket);
   query_.key_marker = std::move(after_key);
   query_.max_entries = page_size;
+  query_.includes_retained = true;
 }
 
 Task<Result<std::vector<meta::ListedVersion>>> VersionScan::next(Instant deadline) {

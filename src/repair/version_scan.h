@@ -8,7 +8,7 @@
 
 namespace predastore::repair {
 
-// Pages through all versions of a bucket that hold data, by key and newest first. A version that
+// Pages through all versions of a bucket that hold data, also retained ones, by key. A version that
 // exists during the entire scan is returned once. On one loop.
 class VersionScan {
  public:

@@ -46,6 +46,16 @@ S3Error translate_code(const Error& error, ErrorContext context) {
   return InternalError;
 }
 
+constexpr const char* kImportingMessage =
+    "The bucket is being imported, and is read-only until `predastore import finish` has "
+    "completed.";
+constexpr const char* kStandbyBucketMessage =
+    "The bucket is a standby, and is read-only until `predastore standby promote`. Send writes to "
+    "its source.";
+constexpr const char* kRetainedMessage =
+    "The bucket has versions that a standby retained. It can be deleted when they have expired, "
+    "or after `predastore standby purge`.";
+
 // The switch has no default, so a new reason does not compile until it is listed here.
 S3Error translate_reason(const Error& error, ErrorContext context) {
   switch (reason_of(error)) {
@@ -63,10 +73,9 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::protected_by_lock:
       return {AccessDenied, "Access Denied because object protected by object lock."};
     case Reason::bucket_state: return InvalidBucketState;
-    case Reason::bucket_importing:
-      return {InvalidBucketState,
-              "The bucket is being imported, and is read-only until `predastore import finish` has "
-              "completed."};
+    case Reason::bucket_importing: return {InvalidBucketState, kImportingMessage};
+    case Reason::bucket_standby: return {InvalidBucketState, kStandbyBucketMessage};
+    case Reason::versions_retained: return {InvalidBucketState, kRetainedMessage};
     case Reason::quota_exceeded: return QuotaExceeded;
     case Reason::if_match:
     case Reason::if_none_match:

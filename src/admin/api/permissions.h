@@ -18,11 +18,12 @@ struct BrowsableBucket {
   std::optional<std::uint64_t> noncurrent_versions{};  // Without delete markers.
   std::optional<std::uint64_t> noncurrent_bytes{};
   std::optional<std::uint64_t> delete_markers{};
+  bool is_standby = false;  // The bucket is read-only until the standby is promoted.
 };
 BOOST_DESCRIBE_STRUCT(BrowsableBucket, (),
                       (name, created_ms, can_list, prefixes, versioning, objects, object_bytes,
                        is_importing, is_public, noncurrent_versions, noncurrent_bytes,
-                       delete_markers))
+                       delete_markers, is_standby))
 
 struct BrowsableBuckets {
   // Those that ListBuckets returns to the caller, and those that it may list. Sorted by name.

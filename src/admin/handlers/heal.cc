@@ -91,6 +91,10 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
       heal.damaged.back().key = name->second.key;
       if (!name->second.version_id.empty())
         heal.damaged.back().version_id = name->second.version_id;
+      // Its own id could name an intact live version, which the operator might then delete.
+      if (name->second.retained_id != RetainedId{})
+        heal.damaged.back().version_id =
+            "retained-" + std::to_string(name->second.retained_id.value());
     }
   }
   for (const cluster::NodeReport& node : report.nodes) {

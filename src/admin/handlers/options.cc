@@ -152,6 +152,7 @@ Task<Result<BucketRecord>> store_bucket_options(const Call& call, meta::BucketOp
 
 // Requests for an existing "/key" would read, overwrite and delete "key" instead.
 Task<Result<void>> check_no_leading_slashes(const Call& call, BucketRecord bucket) {
+  if (bucket.is_standby) co_return meta::closed_bucket_error(bucket);
   if (bucket.is_importing())
     co_return make_error(ErrorCode::Conflict,
                          "bucket " + bucket.name + " is being imported; finish the import first");

@@ -67,11 +67,13 @@ Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
     PREDA_CO_CHECK(co_await reads.join());
     for (std::size_t i = 0; i < batch.size(); ++i) {
       if (batch[i] == nullptr) continue;
-      api::BrowsableBucket bucket{.name = batch[i]->name,
-                                  .created_ms = buckets[first + i].created_ms,
-                                  .prefixes = probe.listable_prefixes(*batch[i]),
-                                  .versioning = versioning_state_name(batch[i]->versioning),
-                                  .is_importing = buckets[first + i].is_importing()};
+      api::BrowsableBucket bucket{
+          .name = batch[i]->name,
+          .created_ms = buckets[first + i].created_ms,
+          .prefixes = probe.listable_prefixes(*batch[i]),
+          .versioning = versioning_state_name(batch[i]->versioning),
+          .is_importing = buckets[first + i].is_importing() && !buckets[first + i].is_standby,
+          .is_standby = buckets[first + i].is_standby};
       const bool is_own = batch[i]->account(*state) == caller.identity->account.id;
       if (bucket.prefixes.empty() && !(is_own && sees_own_buckets)) continue;
       if (is_own) bucket.is_public = is_bucket_public(*state, *batch[i]);

@@ -33,6 +33,9 @@ Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket
     PREDA_CO_TRY(const bool is_known, co_await has_reached(feature::kBucketDocuments, deadline.at));
     if (!is_known) co_return no_documents();
   }
+  if (bucket.is_standby) {
+    PREDA_CO_CHECK(co_await require_level(feature::kStandby, "A standby", deadline.at));
+  }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
   if (bucket.has_object_lock) bucket.versioning = Versioning::enabled;
   if (bucket.was_versioned()) {

@@ -49,6 +49,16 @@ Task<Result<ObjectAndLayouts>> ObjectService::get_object(std::string bucket, std
   return find_object(this, std::move(wanted), deadline);
 }
 
+Task<Result<ObjectAndLayouts>> ObjectService::get_listed(std::string bucket, std::string key,
+                                                         std::string version_id,
+                                                         RetainedId retained_id,
+                                                         std::uint64_t last_byte,
+                                                         Instant deadline) {
+  pb::GetObject wanted = get_object_query(bucket, key, 0, last_byte, std::move(version_id));
+  wanted.set_retained_id(retained_id.value());
+  return find_object(this, std::move(wanted), deadline);
+}
+
 Task<Result<ObjectAndLayouts>> ObjectService::get_some_parts(std::string bucket, std::string key,
                                                              std::uint64_t first_byte,
                                                              std::uint64_t last_byte,

@@ -63,6 +63,7 @@ Task<Result<void>> TopologyService::move_parts(MoveParts move, Instant deadline)
   request.set_bucket(move.bucket);
   request.set_key(move.key);
   request.set_upload_id(move.upload_id);
+  request.set_retained_id(move.retained_id.value());
   request.set_incarnation(move.incarnation.value());
   for (const MoveParts::Move& part : move.moves) {
     pb::PartMove* added = request.add_moves();

@@ -24,6 +24,7 @@ pb::DeleteVersions delete_command(const std::string& bucket,
     if (entries[i].precondition.if_match)
       *added->mutable_precondition() = to_message(entries[i].precondition);
     added->set_bypasses_governance(entries[i].bypasses_governance);
+    added->set_removed_ms(entries[i].removed_ms);
   }
   return request;
 }
@@ -132,6 +133,7 @@ Task<Result<VersionPage>> ObjectService::list_versions(VersionQuery wanted, Inst
   request.set_version_id_marker(std::move(wanted.version_id_marker));
   request.set_max_entries(wanted.max_entries);
   request.set_is_single_key(wanted.is_single_key);
+  request.set_includes_retained(wanted.includes_retained);
   PREDA_CO_TRY(const auto found, co_await fetch(std::move(request), deadline));
   VersionPage page;
   page.versions.reserve(static_cast<std::size_t>(found.versions_size()));

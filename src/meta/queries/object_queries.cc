@@ -61,9 +61,16 @@ pb::GetObject bytes_of_part(pb::GetObject query, const pb::ObjectAnswer& found) 
   return query;
 }
 
+Result<VersionRow> find_queried_row(VersionRows& rows, const pb::GetObject& query) {
+  if (query.retained_id() == 0) return rows.find_object(query.key(), query.version_id());
+  auto row = rows.find_retained(query.key(), RetainedId{query.retained_id()});
+  if (!row) return make_error(Reason::no_version);
+  return *std::move(row);
+}
+
 Result<void> all_of_object(State& state, const pb::GetObject& query, VersionRows& rows,
                            pb::ObjectAnswer& out) {
-  PREDA_TRY(const VersionRow row, rows.find_object(query.key(), query.version_id()));
+  PREDA_TRY(const VersionRow row, find_queried_row(rows, query));
   PREDA_TRY(const StoredVersion version, rows.load(query.key(), row));
   *out.mutable_object() = to_message(version.record);
   std::uint64_t begin = 0;  // of the part within the object

@@ -5,12 +5,13 @@
 #include "meta/queries/listing.h"
 #include "meta/queries/queries.h"
 #include "meta/state/position.h"
+#include "meta/state/retained_rows.h"
 #include "meta/state/version_rows.h"
 
 namespace predastore::meta {
 namespace {
 
-// The next row of one key range. The two ranges of a bucket share a cursor, which is a snapshot, so
+// The next row of one key range. The ranges of a bucket share a cursor, which is a snapshot, so
 // a version that moves between them during a listing appears exactly once.
 class RowRange {
  public:
@@ -80,14 +81,20 @@ class VersionListing {
         rows_(state, bucket),
         cursor_(state.view(), kObjects),
         current_(state.view(), cursor_, bucket.incarnation, query),
-        history_(state.view(), cursor_, bucket.history, query) {}
+        history_(state.view(), cursor_, bucket.history, query),
+        retained_(state.view(), cursor_, keys::retained_range(bucket.incarnation), query) {}
 
   Result<void> fill(pb::VersionPage& page) {
-    PREDA_TRY(below_, marker_position(rows_, bucket_, query_));
+    const auto last_retained =
+        query_.includes_retained() ? retained_id_in(query_.version_id_marker()) : std::nullopt;
+    if (!last_retained) {
+      PREDA_TRY(below_, marker_position(rows_, bucket_, query_));
+    }
     const std::uint32_t count_max = entries_max(query_.max_entries());
     if (count_max == 0) return {};
     start(current_);
     if (bucket_.was_versioned()) start(history_);
+    if (query_.includes_retained()) start_retained(last_retained.value_or(RetainedId{}));
     for (std::uint32_t count = 0; RowRange* range = next_version(); ++count) {
       if (count == count_max || bytes_ > kPageBytesMax) {
         page.set_is_truncated(true);
@@ -107,6 +114,11 @@ class VersionListing {
                                     query_.key_marker()));
   }
 
+  void start_retained(RetainedId after) {
+    if (query_.version_id_marker().empty()) return start(retained_);
+    retained_.seek(keys::retained(bucket_.incarnation, query_.key_marker(), after) + '\0');
+  }
+
   // The range whose row is listed next, parsed into `object_`. Null at the end.
   RowRange* next_version() {
     for (;;) {
@@ -117,6 +129,8 @@ class VersionListing {
       const bool is_current =
           current_.name() && (!history_.name() || *current_.name() <= *history_.name());
       RowRange& range = is_current ? current_ : history_;
+      if (retained_.name() && (!range.name() || retained_.name() < range.name()))
+        return rows_.parse_listed(retained_.value(), object_) ? &retained_ : nullptr;
       if (!range.name() || !rows_.parse_listed(range.value(), object_)) return nullptr;
       if (!below_ || range.name() != query_.key_marker() || object_.position() < *below_)
         return &range;
@@ -133,6 +147,7 @@ class VersionListing {
         !group.empty()) {
       current_.skip_prefix(group);
       history_.skip_prefix(group);
+      retained_.skip_prefix(group);
       bytes_ += group.size();
       page.set_next_key_marker(group);
       page.clear_next_version_id_marker();
@@ -144,10 +159,13 @@ class VersionListing {
     // A position stays a valid marker after its version is deleted; a null or foreign id does not.
     page.set_next_version_id_marker(bucket_.was_versioned() ? position::to_id(object_.position())
                                                             : std::string{kNullVersionId});
+    if (&range == &retained_)
+      page.set_next_version_id_marker(retained_marker(RetainedId{object_.retained_id()}));
     pb::ListedVersion& listed = *page.add_versions();
     listed.set_key(name);
     listed.set_is_latest(&range == &current_ ||
-                         keys::history_row(range.row_key()) == keys::HistoryRow::current_marker);
+                         (&range == &history_ &&
+                          keys::history_row(range.row_key()) == keys::HistoryRow::current_marker));
     listed.mutable_object()->Swap(&object_);
     range.next();
   }
@@ -158,6 +176,7 @@ class VersionListing {
   Cursor cursor_;
   RowRange current_;
   RowRange history_;
+  RowRange retained_;
   std::optional<std::string> below_;
   pb::Object object_;
   std::size_t bytes_ = 0;

@@ -30,13 +30,6 @@ void erase_difference_pages(Transaction& txn, const std::string& bucket, std::ui
   for (std::string& page : pages) txn.state.view().erase(kTopology, std::move(page));
 }
 
-// The log index keeps the epochs of a later import above those of an earlier one.
-void advance_import_epoch(Transaction& txn, BucketRecord& bucket) {
-  bucket.import_epoch =
-      ImportEpoch{std::max(bucket.import_epoch.value(), txn.system.applied_index()) + 1};
-  txn.state.put_bucket(bucket);
-}
-
 Result<BucketRecord> find_importing_bucket(Transaction& txn, const std::string& name) {
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, name, txn.incarnation));
   if (!bucket.is_importing()) return make_error(Reason::import_fenced);
@@ -69,6 +62,7 @@ Result<pb::Object> import_staged(Transaction& txn, const BucketRecord& bucket,
 }  // namespace
 
 Result<void> check_import_epoch(const Transaction& txn, const BucketRecord& bucket) {
+  if (bucket.is_standby && txn.import_epoch == ImportEpoch{}) return closed_bucket_error(bucket);
   if (txn.import_epoch == ImportEpoch{} || txn.import_epoch == bucket.import_epoch) return {};
   return make_error(Reason::import_fenced);
 }
@@ -79,6 +73,23 @@ Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& n
   PREDA_CHECK(check_import_epoch(txn, bucket));
   if (txn.import_epoch != bucket.import_epoch) return make_error(Reason::bucket_importing);
   return bucket;
+}
+
+// The log index keeps the epochs of a later import above those of an earlier one.
+void advance_import_epoch(Transaction& txn, BucketRecord& bucket) {
+  bucket.import_epoch =
+      ImportEpoch{std::max(bucket.import_epoch.value(), txn.system.applied_index()) + 1};
+  txn.state.put_bucket(bucket);
+}
+
+Result<void> check_unused(Transaction& txn, const BucketRecord& bucket) {
+  if (!VersionRows{txn.state, bucket}.is_empty())
+    return make_error(ErrorCode::Conflict, "the bucket already holds objects");
+  if (txn.state.has_uploads(bucket.incarnation))
+    return make_error(ErrorCode::Conflict, "the bucket has incomplete multipart uploads");
+  if (bucket.lifecycle.generation != 0)
+    return make_error(ErrorCode::Conflict, "the bucket has lifecycle rules");
+  return {};
 }
 
 bool has_running_imports(Transaction& txn) {
@@ -98,12 +109,7 @@ void erase_import_results(Transaction& txn, const std::string& bucket) {
 // The bucket is empty now and closed afterwards, so the import can replace only what it has stored.
 Result<void> apply_begin_import(Transaction& txn, pb::BeginImport& command) {
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
-  if (!VersionRows{txn.state, bucket}.is_empty())
-    return make_error(ErrorCode::Conflict, "the bucket already holds objects");
-  if (txn.state.has_uploads(bucket.incarnation))
-    return make_error(ErrorCode::Conflict, "the bucket has incomplete multipart uploads");
-  if (bucket.lifecycle.generation != 0)
-    return make_error(ErrorCode::Conflict, "the bucket has lifecycle rules");
+  PREDA_CHECK(check_unused(txn, bucket));
   erase_import_results(txn, bucket.name);
   PREDA_CHECK(put_import_document(txn, settings::kImportSpec.key(bucket.name), command.spec()));
   PREDA_CHECK(
@@ -125,6 +131,7 @@ Result<pb::Bucket> apply_update_import(Transaction& txn, pb::UpdateImport& comma
     advance_import_epoch(txn, bucket);
     return to_message(bucket);
   }
+  if (bucket.is_standby) return closed_bucket_error(bucket);
   std::uint32_t number = command.first_page();
   erase_difference_pages(txn, bucket.name, number);
   for (const std::string& page : command.pages()) {
@@ -140,6 +147,7 @@ Result<pb::Bucket> apply_update_import(Transaction& txn, pb::UpdateImport& comma
 
 Result<void> apply_end_import(Transaction& txn, pb::EndImport& command) {
   PREDA_TRY(BucketRecord bucket, find_importing_bucket(txn, command.bucket()));
+  if (bucket.is_standby) return closed_bucket_error(bucket);
   PREDA_CHECK(
       put_import_document(txn, settings::kImportProgress.key(bucket.name), command.progress()));
   txn.state.view().erase(kTopology, keys::setting(settings::kImportSpec.key(bucket.name)));
@@ -153,6 +161,7 @@ Result<pb::Object> apply_import_version(Transaction& txn, pb::ImportVersion& com
   PREDA_TRY(ObjectRecord record, from_message(put.object()));
   PREDA_TRY(BucketRecord bucket, find_importing_bucket(txn, put.bucket()));
   if (record.incarnation != bucket.incarnation) return make_error(Reason::no_bucket);
+  PREDA_CHECK(check_not_rewound(txn, bucket));
   admit_foreign_id(txn, bucket, put.object());
   if (!command.upload_id().empty()) return import_staged(txn, bucket, command, std::move(record));
   if (record.is_delete_marker) {

@@ -46,7 +46,9 @@ Result<void> apply_move_parts(Transaction& txn, pb::MoveParts& command) {
   std::vector<PartRecord> stored;
   std::vector<ObjectPart*> owned;
   if (command.upload_id().empty()) {
-    PREDA_TRY(object, versions.find_object(command.key(), command.version_id()));
+    PREDA_TRY(object, command.retained_id() != 0
+                          ? versions.find_retained(command.key(), RetainedId{command.retained_id()})
+                          : versions.find_object(command.key(), command.version_id()));
     if (command.has_class_change()) {
       PREDA_CHECK(change_class(bucket, command.class_change(), object->record));
     }

@@ -34,7 +34,10 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
 
 Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  PREDA_CHECK(check_import_epoch(txn, bucket));
+  // The operator of a standby chooses its scheme and compression.
+  if (command.has_quota() || txn.import_epoch != ImportEpoch{}) {
+    PREDA_CHECK(check_import_epoch(txn, bucket));
+  }
   if (command.has_compression()) {
     if (!is_known_compression(command.compression()))
       return make_error(ErrorCode::InvalidArgument, "a compression that is not known");

@@ -134,6 +134,7 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   for (JobRecord& job : txn.state.jobs()) {
     if (pause_import_after_recovery(job)) txn.state.put_job(job);
   }
+  pause_standby_after_recovery(txn);
   reset_access_after_recovery(txn);
   begin_feed_eras(txn);
   if (txn.has_reached(feature::kRecoveryMark))
@@ -158,6 +159,7 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
   }
   if (!command.documents().empty()) count_document_change(txn, bucket.incarnation);
   begin_use(txn, bucket.incarnation);
+  if (bucket.is_standby) make_standby(txn, bucket);
   txn.state.put_bucket(bucket);
   return to_message(bucket);
 }
@@ -167,6 +169,8 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
             find_writable_bucket(txn, command.bucket(), txn.incarnation));
   if (!VersionRows{txn.state, bucket}.is_empty())
     return make_error(ErrorCode::Conflict, "the bucket holds objects");
+  if (bucket.is_standby) return closed_bucket_error(bucket);
+  PREDA_CHECK(check_nothing_retained(txn, bucket));
   // As AWS has it, uploads under way do not keep a bucket. There may be many: ticks abort them.
   if (txn.state.has_uploads(bucket.incarnation))
     txn.state.view().put(kTopology, keys::deleted_bucket(bucket.incarnation), {});

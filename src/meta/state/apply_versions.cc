@@ -20,13 +20,14 @@ Result<void> delete_entry(Versions& versions, const pb::VersionToDelete& entry,
     result.set_version_id(std::move(marker_id));
     return {};
   }
-  PREDA_TRY(const auto version, versions.find(entry.key(), entry.version_id()));
+  PREDA_TRY(auto version, versions.find(entry.key(), entry.version_id()));
   result.set_version_id(entry.version_id());
   if (!version) return {};
   if (precondition.if_match) {
     PREDA_CHECK(check_precondition(version->record, precondition));
   }
   result.set_is_delete_marker(version->record.is_delete_marker);
+  version->record.removed_ms = entry.removed_ms();
   return versions.remove(entry.key(), *version, entry.bypasses_governance());
 }
 
@@ -53,6 +54,7 @@ Result<pb::Bucket> apply_set_versioning(Transaction& txn, pb::SetVersioning& com
 Result<pb::DeleteResults> apply_delete_versions(Transaction& txn, pb::DeleteVersions& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_writable_bucket(txn, command.bucket(), txn.incarnation));
+  PREDA_CHECK(check_not_rewound(txn, bucket));
   if (command.entries_size() > static_cast<int>(kDeleteEntriesMax))
     return make_error(ErrorCode::InvalidArgument, "too many versions in one delete request");
   Versions versions{txn, bucket};

@@ -154,6 +154,7 @@ Result<DefaultRetention> from_message(const pb::DefaultRetention& message) {
 
 // Unused fields stay unset, so that objects without versions are encoded as in earlier releases.
 void set_version_fields(const ObjectRecord& record, pb::Object& message) {
+  message.set_retained_id(record.retained_id.value());
   if (record.version_id.empty()) return;
   message.set_position(record.position);
   if (position::from_id(record.version_id) != record.position)
@@ -174,6 +175,9 @@ pb::Object to_message(const ObjectRecord& record) {
   *message.mutable_checksum() = to_message(record.checksum);
   set_version_fields(record, message);
   message.set_noncurrent_since_ms(record.noncurrent_since_ms);
+  message.set_appeared_ms(record.appeared_ms);
+  message.set_removed_ms(record.removed_ms);
+  message.set_retained_ms(record.retained_ms);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   if (record.encryption.is_encrypted())
     *message.mutable_encryption() = to_message(record.encryption);
@@ -200,6 +204,10 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
       message.version_id().empty() ? position::to_id(record.position) : message.version_id();
   record.is_delete_marker = message.is_delete_marker();
   record.noncurrent_since_ms = message.noncurrent_since_ms();
+  record.appeared_ms = message.appeared_ms();
+  record.removed_ms = message.removed_ms();
+  record.retained_ms = message.retained_ms();
+  record.retained_id = RetainedId{message.retained_id()};
   PREDA_TRY(record.lock, from_message(message.lock()));
   if (message.has_encryption()) {
     PREDA_TRY(record.encryption, from_message(message.encryption()));
@@ -254,6 +262,7 @@ pb::Bucket to_message(const BucketRecord& record) {
     *message.mutable_encryption() = to_message(record.encryption);
   message.set_import_epoch(record.import_epoch.value());
   message.set_has_feed(record.has_feed);
+  message.set_is_standby(record.is_standby);
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -277,6 +286,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   PREDA_TRY(record.encryption, from_message(message.encryption()));
   record.import_epoch = ImportEpoch{message.import_epoch()};
   record.has_feed = message.has_feed();
+  record.is_standby = message.is_standby();
   return record;
 }
 

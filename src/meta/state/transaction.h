@@ -122,10 +122,21 @@ void admit_foreign_id(Transaction& txn, BucketRecord& bucket, const pb::Object& 
 // find_bucket() for a command that changes objects or the rules for them. See meta/imports.h.
 Result<BucketRecord> find_writable_bucket(Transaction& txn, const std::string& name,
                                           std::optional<Incarnation> incarnation);
-// For settings that clients may change during an import: rejects only a fenced importer.
+// For settings that clients may change during an import, but not in a standby bucket.
 Result<void> check_import_epoch(const Transaction& txn, const BucketRecord& bucket);
+// Stores the bucket with a new epoch.
+void advance_import_epoch(Transaction& txn, BucketRecord& bucket);
+// Rejects a bucket with versions, uploads or lifecycle rules.
+Result<void> check_unused(Transaction& txn, const BucketRecord& bucket);
 bool has_running_imports(Transaction& txn);
 void erase_import_results(Transaction& txn, const std::string& bucket);
+
+// ---- apply_standby.cc
+// Stores the bucket as a standby.
+void make_standby(Transaction& txn, BucketRecord& bucket);
+Result<void> check_not_rewound(Transaction& txn, const BucketRecord& bucket);
+Result<void> check_nothing_retained(Transaction& txn, const BucketRecord& bucket);
+void pause_standby_after_recovery(Transaction& txn);
 
 // ---- apply_uploads.cc
 void keep_completed(Transaction& txn, std::string key, pb::CompletedUpload completed);

@@ -4,6 +4,7 @@
 
 #include "base/reason.h"
 #include "meta/state/position.h"
+#include "meta/state/retained_rows.h"
 
 namespace predastore::meta {
 namespace {
@@ -16,7 +17,7 @@ Error changed_during_lookup() {
 
 // Null and foreign ids do not contain their position.
 bool needs_alias(const pb::Object& object, bool is_current) {
-  return !is_current && !object.version_id().empty();
+  return !is_current && !object.version_id().empty() && object.retained_id() == 0;
 }
 
 bool is_same_row(const std::optional<VersionRow>& one, const std::optional<VersionRow>& other) {
@@ -67,6 +68,10 @@ Result<VersionRow> VersionRows::find_object(const std::string& key, const std::s
 std::optional<VersionRow> VersionRows::find_noncurrent(const std::string& key,
                                                        std::string_view position) {
   return read(keys::noncurrent(bucket_.history, key, position), false);
+}
+
+std::optional<VersionRow> VersionRows::find_retained(const std::string& key, RetainedId id) {
+  return read(keys::retained(bucket_.incarnation, key, id), false);
 }
 
 std::optional<VersionRow> VersionRows::find_noncurrent_by_id(const std::string& key,
@@ -203,12 +208,15 @@ void VersionRows::erase_row(const std::string& key, const pb::Object& object, bo
 
 std::string VersionRows::row_key_of(const std::string& key, const pb::Object& object,
                                     bool is_current) const {
+  if (object.retained_id() != 0)
+    return keys::retained(bucket_.incarnation, key, RetainedId{object.retained_id()});
   if (!is_current) return keys::noncurrent(bucket_.history, key, object.position());
   return object.is_delete_marker() ? keys::current_marker(bucket_.history, key)
                                    : keys::object(bucket_.incarnation, key);
 }
 
 std::string VersionRows::parts_key_of(const std::string& key, const pb::Object& object) const {
+  if (object.retained_id() != 0) return row_key_of(key, object, false);
   const bool is_null = object.position().empty() || object.version_id() == kNullVersionId;
   return is_null ? keys::object(bucket_.incarnation, key)
                  : keys::version_parts(bucket_.incarnation, key, object.position());

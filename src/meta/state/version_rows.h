@@ -34,6 +34,7 @@ class VersionRows {
   // The same for a request that needs an object, with the errors of meta/versions.h.
   Result<VersionRow> find_object(const std::string& key, const std::string& version_id);
   std::optional<VersionRow> find_noncurrent(const std::string& key, std::string_view position);
+  std::optional<VersionRow> find_retained(const std::string& key, RetainedId id);
   // The newest noncurrent version before a position. This scans; all others are point reads.
   std::optional<VersionRow> find_older(const std::string& key, std::string_view position);
 

@@ -8,6 +8,7 @@
 #include "digest/hash.h"
 #include "meta/state/locks.h"
 #include "meta/state/position.h"
+#include "meta/state/retained_rows.h"
 
 namespace predastore::meta {
 namespace {
@@ -53,6 +54,12 @@ Result<std::optional<StoredVersion>> Versions::find(const std::string& key,
 Result<StoredVersion> Versions::find_object(const std::string& key, const std::string& version_id) {
   PREDA_TRY(const VersionRow row, rows_.find_object(key, version_id));
   return rows_.load(key, row);
+}
+
+Result<StoredVersion> Versions::find_retained(const std::string& key, RetainedId id) {
+  const auto row = rows_.find_retained(key, id);
+  if (!row) return make_error(Reason::no_version);
+  return rows_.load(key, *row);
 }
 
 std::uint64_t Versions::bytes_replaced_by_write(const std::string& key) {
@@ -135,10 +142,15 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
     record.version_id.clear();
     record.position.clear();
   }
-  PREDA_TRY(const auto existing, find(key, record.version_selector()));
+  if (bucket_.is_standby && record.appeared_ms == 0) record.appeared_ms = txn_.time_ms;
+  PREDA_TRY(auto existing, find(key, record.version_selector()));
   if (existing) {
     if (is_same_version(existing->record, record))
       return make_error(ErrorCode::AlreadyExists, "version");
+    if (bucket_.is_standby) {
+      record.appeared_ms = std::max(record.appeared_ms, existing->record.appeared_ms);
+      existing->record.removed_ms = record.appeared_ms;
+    }
     PREDA_CHECK(remove(key, *existing, true));
   }
   if (bucket_.was_versioned()) return insert(key, std::move(record));
@@ -208,16 +220,29 @@ Result<void> Versions::rename(const std::string& source, const std::string& targ
   return {};
 }
 
-// The only function that destroys a version, so the only one that must check locks.
+// The only function that destroys a live version, so the only one that must check locks.
 Result<void> Versions::destroy(const std::string& key, const StoredVersion& version,
                                bool bypasses_governance) {
   const ObjectRecord& record = version.record;
-  PREDA_CHECK(check_removable(record.lock, txn_.safe_time_ms(), bypasses_governance));
+  if (bucket_.is_standby) {
+    retain(key, record);
+  } else {
+    PREDA_CHECK(check_removable(record.lock, txn_.safe_time_ms(), bypasses_governance));
+    release(txn_, record.parts);
+  }
   rows_.erase(key, version);
-  release(txn_, record.parts);
+  index_marker(txn_.state, bucket_, key, record, false);
   released_part_count_ += record.parts.size();
   count(record.is_delete_marker, version.is_current, record.size_bytes, -1);
   return {};
+}
+
+void Versions::retain(const std::string& key, ObjectRecord record) {
+  if (record.removed_ms == 0) record.removed_ms = txn_.time_ms;
+  record.removed_ms = std::max(record.removed_ms, record.appeared_ms);
+  record.retained_ms = txn_.time_ms;
+  add_retained(txn_.state, bucket_, key, std::move(record));
+  rename_conversion(txn_, bucket_, key, key);  // a running conversion may miss the moved version
 }
 
 // Promotes nothing: the caller stores a newer version. Resets `current` if it was the null version.
@@ -237,6 +262,7 @@ Result<void> Versions::replace_null_version(const std::string& key,
 
 void Versions::store(const std::string& key, const StoredVersion& version) {
   rows_.put(key, version);
+  index_marker(txn_.state, bucket_, key, version.record, true);
   count(version.record.is_delete_marker, version.is_current, version.record.size_bytes, 1);
 }
 

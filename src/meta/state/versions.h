@@ -23,6 +23,7 @@ class Versions {
   Result<std::optional<StoredVersion>> find(const std::string& key, const std::string& version_id);
   // Errors as of VersionRows::find_object.
   Result<StoredVersion> find_object(const std::string& key, const std::string& version_id);
+  Result<StoredVersion> find_retained(const std::string& key, RetainedId id);
   // The bytes that a write to this key would free.
   std::uint64_t bytes_replaced_by_write(const std::string& key);
 
@@ -38,6 +39,7 @@ class Versions {
   // Adds a delete marker and returns its id. If the bucket was never versioned, removes the object.
   Result<std::string> delete_key(const std::string& key, const Precondition& precondition);
   // Destroys a version unless it is locked. The newest remaining version becomes current.
+  // A standby bucket retains the version instead, as removed at its `removed_ms`, or else now.
   Result<void> remove(const std::string& key, const StoredVersion& version,
                       bool bypasses_governance = false);
   // Stores changed headers, parts or lock of a version. Its id and size must be unchanged.
@@ -52,6 +54,7 @@ class Versions {
  private:
   Result<void> destroy(const std::string& key, const StoredVersion& version,
                        bool bypasses_governance);
+  void retain(const std::string& key, ObjectRecord record);
   Result<void> replace_null_version(const std::string& key, std::optional<VersionRow>& current);
   void store(const std::string& key, const StoredVersion& version);
   void flip(const std::string& key, VersionRow row, std::int64_t noncurrent_since_ms = 0);

@@ -66,6 +66,11 @@ Task<void> ObjectNames::look_into(Search* search, ObjectName after) {
   query.bucket = after.bucket;
   query.key_marker = after.key;
   query.version_id_marker = after.version_id;
+  if (after.retained_id != RetainedId{})
+    query.version_id_marker = meta::retained_marker(after.retained_id);
+  else if (!after.key.empty() && after.version_id.empty())
+    query.version_id_marker = kNullVersionId;
+  query.includes_retained = true;
   query.max_entries = kPageObjects;
   for (bool is_truncated = true; is_truncated && !search->is_over(env_.clock.now());) {
     const auto page = co_await meta_.list_versions(query, search->until);
@@ -79,7 +84,7 @@ Task<void> ObjectNames::look_into(Search* search, ObjectName after) {
         slots.release(1);
         break;
       }
-      after = {query.bucket, version.key, version.record.version_id};
+      after = {query.bucket, version.key, version.record.version_id, version.record.retained_id};
       tasks.spawn(look_at(search, &slots, after));
     }
     (void)co_await tasks.join();
@@ -93,8 +98,8 @@ Task<void> ObjectNames::look_into(Search* search, ObjectName after) {
 // `slots` has given one to this.
 Task<void> ObjectNames::look_at(Search* search, Semaphore* slots, ObjectName name) {
   const SemaphoreHold slot{*slots, 1};
-  const auto object =
-      co_await meta_.get_object(name.bucket, name.key, 0, 0, search->until, name.version_id);
+  const auto object = co_await meta_.get_listed(name.bucket, name.key, name.version_id,
+                                                name.retained_id, 0, search->until);
   if (!object) co_return;
   for (const ObjectPart& part : object->record.parts) {
     if (search->missing.erase(part.object_id) == 0) continue;

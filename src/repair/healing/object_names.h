@@ -15,6 +15,7 @@ struct ObjectName {
   std::string bucket;
   std::string key;
   std::string version_id{};  // empty if the bucket was never versioned
+  RetainedId retained_id{};
   friend bool operator==(const ObjectName&, const ObjectName&) = default;
 };
 

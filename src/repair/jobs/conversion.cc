@@ -113,6 +113,7 @@ Task<Result<std::uint64_t>> ConversionJob::convert_versions(jobs::JobControl* co
   query.bucket = entry.bucket;
   query.prefix = entry.key;
   query.is_single_key = true;
+  query.includes_retained = true;
   query.max_entries = kConversionPage;
   std::uint64_t bytes = 0;
   std::optional<Error> damage;

@@ -22,6 +22,7 @@ meta::MoveParts owner_of(std::string bucket, const meta::ListedVersion& version)
   owner.bucket = std::move(bucket);
   owner.key = version.key;
   owner.version_id = version.record.version_id;
+  owner.retained_id = version.record.retained_id;
   return owner;
 }
 
@@ -93,9 +94,8 @@ Task<Result<std::uint64_t>> PartMover::migrate_upload(meta::UploadRecord upload)
 }
 
 Task<Result<meta::ObjectAndLayouts>> PartMover::fetch_version() {
-  return meta_.get_object(command_.bucket, command_.key, 0,
-                          std::numeric_limits<std::uint64_t>::max(), call_deadline(),
-                          command_.version_id);
+  return meta_.get_listed(command_.bucket, command_.key, command_.version_id, command_.retained_id,
+                          std::numeric_limits<std::uint64_t>::max(), call_deadline());
 }
 
 Task<Result<void>> PartMover::open(std::string from, std::string to) {

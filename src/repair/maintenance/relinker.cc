@@ -8,6 +8,7 @@
 #include "chunk/shard_drives.h"
 #include "model/rs_scheme.h"
 #include "repair/jobs/migrated_id.h"
+#include "repair/jobs/part_mover.h"
 #include "repair/version_scan.h"
 #include "segment/geometry.h"
 #include "telemetry/log.h"
@@ -100,8 +101,7 @@ Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
     PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
     for (const meta::ListedVersion& object : page) {
       if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
-      const Result<void> done =
-          co_await relink_object(bucket, object.key, object.record.version_id);
+      const Result<void> done = co_await relink_object(owner_of(bucket, object));
       if (done || done.error().code == ErrorCode::NotFound) continue;
       if (++result_.failed_objects > 1) continue;
       telemetry::log_warn(
@@ -112,14 +112,10 @@ Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> Relinker::relink_object(std::string bucket, std::string key,
-                                           std::string version_id) {
+Task<Result<void>> Relinker::relink_object(meta::MoveParts owner) {
   PREDA_CO_TRY(const meta::ObjectAndLayouts object,
-               co_await meta_.get_object(bucket, key, 0, 0, call_deadline(), version_id));
-  meta::MoveParts owner;
-  owner.bucket = std::move(bucket);
-  owner.key = std::move(key);
-  owner.version_id = std::move(version_id);
+               co_await meta_.get_listed(owner.bucket, owner.key, owner.version_id,
+                                         owner.retained_id, 0, call_deadline()));
   for (const ObjectPart& part : object.record.parts) {
     if (part.is_inline() || part.size_bytes == 0) continue;
     const Result<void> done = co_await relink_part(owner, part);

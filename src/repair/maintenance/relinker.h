@@ -46,7 +46,7 @@ class Relinker {
 
   Task<Result<bool>> has_orphaned_migrated_shard();
   Task<Result<void>> relink_bucket(std::string bucket);
-  Task<Result<void>> relink_object(std::string bucket, std::string key, std::string version_id);
+  Task<Result<void>> relink_object(meta::MoveParts owner);
   Task<Result<void>> relink_part(meta::MoveParts owner, ObjectPart part);
   Task<Result<std::vector<ObjectId>>> local_relatives(ObjectId id);
   Task<bool> is_readable(ChunkLayout layout);

@@ -170,7 +170,7 @@ class Extraction {
                                                                                call_.deadline()),
                        ErrorContext::write));
     if (context.bucket.is_importing())
-      co_return reader_.explain(make_error(Reason::bucket_importing));
+      co_return reader_.explain(meta::closed_bucket_error(context.bucket));
     std::uint64_t total_bytes = 0;
     while (true) {
       PREDA_CO_TRY(const TarEvent entry, co_await reader_.next_member());

@@ -78,7 +78,7 @@ Task<S3Result<Reply>> put_object_acl(Call& call) {
   const Result<void> stored =
       co_await call.objects().metadata().set_acl(std::move(command), call.event_deadline());
   if (!stored && stored.error().code == ErrorCode::Conflict &&
-      reason_of(stored) != Reason::bucket_importing)
+      reason_of(stored) != Reason::bucket_importing && reason_of(stored) != Reason::bucket_standby)
     co_return S3Code::OperationAborted;
   PREDA_CO_CHECK(as_s3(stored));
   co_return reply;

@@ -1,6 +1,7 @@
 // Tags of buckets by S3 Control, which Terraform asks. See parse_control_address().
 #include <utility>
 
+#include "base/reason.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
 #include "s3wire/settings/settings.h"
@@ -44,7 +45,9 @@ Task<S3Result<Reply>> change_tags(Call& call, Tags added, std::vector<std::strin
     change.expected_changes = found.changes;
     const Result<void> changed =
         co_await call.buckets().set_bucket_document(std::move(change), call.write_deadline());
-    if (!changed && changed.error().code == ErrorCode::Conflict) continue;
+    if (!changed && changed.error().code == ErrorCode::Conflict &&
+        reason_of(changed) != Reason::bucket_standby)
+      continue;
     if (!changed) co_return to_s3_error(changed.error());
     Reply reply;
     reply.status = 204;

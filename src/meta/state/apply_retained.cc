@@ -1,0 +1,136 @@
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "base/reason.h"
+#include "meta/standby.h"
+#include "meta/state/retained_rows.h"
+#include "meta/state/versions.h"
+
+namespace predastore::meta {
+namespace {
+
+// Other writes wait for a command, so one command handles a bounded number of parts.
+constexpr std::size_t kRetainedPartsMax = 20'000;
+constexpr std::size_t kRestoredKeyMaxBytes = 1024;
+
+Result<StoredVersion> find_named_version(Versions& versions, const pb::VersionName& name) {
+  if (name.retained_id() != 0)
+    return versions.find_retained(name.key(), RetainedId{name.retained_id()});
+  PREDA_TRY(auto version, versions.find(name.key(), name.version_id()));
+  if (!version) return make_error(Reason::no_version);
+  return *std::move(version);
+}
+
+// An error of `change` is the result of its entry, and must have changed no version.
+template <class Command, class Change>
+Result<pb::DeleteResults> change_named_versions(Transaction& txn, const BucketRecord& bucket,
+                                                const Command& command, const Change& change) {
+  if (command.versions_size() > static_cast<int>(kDeleteEntriesMax))
+    return make_error(ErrorCode::InvalidArgument, "too many versions in one command");
+  Versions versions{txn, bucket};
+  pb::DeleteResults results;
+  std::size_t part_count = 0;
+  for (const pb::VersionName& name : command.versions()) {
+    if (part_count >= kRetainedPartsMax) break;
+    pb::DeleteResult& result = *results.add_results();
+    Result<StoredVersion> version = find_named_version(versions, name);
+    if (!version) {
+      set_error(result, version.error());
+      continue;
+    }
+    part_count += version->record.parts.size();
+    if (const Result<void> changed = change(name.key(), *std::move(version)); !changed)
+      set_error(result, changed.error());
+  }
+  return results;
+}
+
+Result<void> hide_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                          StoredVersion version) {
+  if (!bucket.is_standby) return make_error(Reason::bucket_state);
+  if (version.record.removed_ms == 0) version.record.removed_ms = kLatestMs;
+  return Versions{txn, bucket}.remove(key, version);
+}
+
+// A later version may have taken the position of a removed one, which then goes below it.
+void move_to_free_position(VersionRows rows, const std::string& key, std::string& position) {
+  const auto current = rows.find_current(key);
+  while ((current && current->object.position() == position) ||
+         rows.find_noncurrent(key, position)) {
+    for (auto byte = position.rbegin(); byte != position.rend(); ++byte) {
+      *byte = static_cast<char>(static_cast<unsigned char>(*byte) - 1);
+      if (*byte != '\xFF') break;
+    }
+  }
+}
+
+Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::string& key,
+                            const ObjectRecord& retained, const std::string& key_prefix) {
+  const std::string target = key_prefix + key;
+  if (!key_prefix.empty() && target.size() > kRestoredKeyMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "the new key would exceed 1024 bytes");
+  VersionRows rows{txn.state, bucket};
+  PREDA_TRY(const auto occupant, rows.find(target, retained.version_selector()));
+  if (occupant) return make_error(ErrorCode::AlreadyExists, "another object has this name");
+
+  ObjectRecord record = retained;
+  record.retained_id = {};
+  record.retained_ms = 0;
+  record.noncurrent_since_ms = 0;
+  if (record.removed_ms == kLatestMs) record.removed_ms = 0;
+  if (!bucket.is_standby) {
+    PREDA_CHECK(check_quota(txn, bucket, record.size_bytes, 0));
+  }
+  if (bucket.was_versioned()) {
+    move_to_free_position(rows, target, record.position);
+    pb::Object identity;
+    set_version_fields(record, identity);
+    admit_foreign_id(txn, bucket, identity);
+  }
+  PREDA_CHECK(Versions(txn, bucket).replace(target, std::move(record)));
+  erase_retained(txn.state, bucket, key, retained);
+  rename_conversion(txn, bucket, key, target);
+  return {};
+}
+
+// The only function that destroys a retained version.
+Result<void> expire_retained_version(Transaction& txn, const BucketRecord& bucket,
+                                     const std::string& key, const ObjectRecord& record,
+                                     const pb::ExpiryTerms& terms) {
+  pb::RetainedState retained = load_retained_state(txn.state, bucket);
+  if (!record.is_retained() || !is_retained_expired(record, retained, terms, txn.safe_time_ms()))
+    return make_error(ErrorCode::Conflict, "the version has not expired");
+  if (bucket.is_standby)
+    retained.set_horizon_ms(std::max(retained.horizon_ms(), record.removed_ms));
+  put_retained_state(txn.state, bucket, std::move(retained));
+  erase_retained(txn.state, bucket, key, record);
+  release(txn, record.parts);
+  return {};
+}
+
+}  // namespace
+
+Result<pb::DeleteResults> apply_move_retained(Transaction& txn, pb::MoveRetained& command) {
+  PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
+  return change_named_versions(
+      txn, bucket, command, [&](const std::string& key, StoredVersion version) {
+        if (version.record.is_retained())
+          return revive_version(txn, bucket, key, version.record, command.key_prefix());
+        return hide_version(txn, bucket, key, std::move(version));
+      });
+}
+
+Result<pb::DeleteResults> apply_expire_retained(Transaction& txn, pb::ExpireRetained& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  if (bucket.is_standby && txn.state.view().has(kTopology, keys::setting(kStandbyRestoredMs.name)))
+    return make_error(ErrorCode::Conflict,
+                      "the metadata was restored; resume or promote the standby first");
+  return change_named_versions(
+      txn, bucket, command, [&](const std::string& key, const StoredVersion& version) {
+        return expire_retained_version(txn, bucket, key, version.record, command.terms());
+      });
+}
+
+}  // namespace predastore::meta

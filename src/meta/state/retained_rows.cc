@@ -1,0 +1,113 @@
+#include "meta/state/retained_rows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "meta/state/locks.h"
+
+namespace predastore::meta {
+namespace {
+
+std::string retained_state_key(const BucketRecord& bucket) {
+  return keys::kRetainedStates + keys::be64(bucket.incarnation.value());
+}
+
+std::string removal_row_key(const BucketRecord& bucket, const ObjectRecord& record) {
+  return keys::removal_index(bucket.incarnation) + keys::latest_first(record.removed_ms) +
+         keys::be64(~record.retained_id.value());
+}
+
+}  // namespace
+
+namespace keys {
+
+std::string retained(Incarnation incarnation, std::string_view key, RetainedId id) {
+  return be64(retained_range(incarnation).value()) + terminated(key) + be64(id.value());
+}
+std::string removal_index(Incarnation incarnation) { return "k" + be64(incarnation.value()); }
+std::string marker_index(Incarnation incarnation) { return "l" + be64(incarnation.value()); }
+std::string latest_first(std::int64_t time_ms) {
+  return be64(~static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 0)));
+}
+
+}  // namespace keys
+
+pb::RetainedState load_retained_state(State& state, const BucketRecord& bucket) {
+  return state.view()
+      .get_record<pb::RetainedState>(kTopology, retained_state_key(bucket))
+      .value_or(pb::RetainedState{});
+}
+
+void put_retained_state(State& state, const BucketRecord& bucket, pb::RetainedState retained) {
+  retained.set_bucket(bucket.name);
+  if (bucket.is_standby || retained.versions() > 0)
+    state.view().put(kTopology, retained_state_key(bucket), encode_record(std::move(retained)));
+  else
+    state.view().erase(kTopology, retained_state_key(bucket));
+}
+
+void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
+                  ObjectRecord record) {
+  pb::RetainedState retained = load_retained_state(state, bucket);
+  retained.set_last_id(retained.last_id() + 1);
+  retained.set_versions(retained.versions() + 1);
+  retained.set_bytes(retained.bytes() + record.size_bytes);
+  record.retained_id = RetainedId{retained.last_id()};
+  put_retained_state(state, bucket, std::move(retained));
+
+  pb::VersionName name;
+  name.set_key(key);
+  name.set_retained_id(record.retained_id.value());
+  state.view().put(kCompleted, removal_row_key(bucket, record), encode_record(std::move(name)));
+  VersionRows{state, bucket}.put(key, {std::move(record), false});
+}
+
+void erase_retained(State& state, const BucketRecord& bucket, const std::string& key,
+                    const ObjectRecord& record) {
+  pb::RetainedState retained = load_retained_state(state, bucket);
+  retained.set_versions(retained.versions() - 1);
+  retained.set_bytes(retained.bytes() - record.size_bytes);
+  put_retained_state(state, bucket, std::move(retained));
+  state.view().erase(kCompleted, removal_row_key(bucket, record));
+  VersionRows{state, bucket}.erase(key, {record, false});
+}
+
+void index_marker(State& state, const BucketRecord& bucket, const std::string& key,
+                  const ObjectRecord& record, bool is_live) {
+  if (!record.is_delete_marker || record.appeared_ms == 0) return;
+  std::string row_key = keys::marker_index(bucket.incarnation) +
+                        keys::latest_first(record.appeared_ms) + keys::terminated(key) +
+                        record.position;
+  if (!is_live) return state.view().erase(kCompleted, std::move(row_key));
+  pb::VersionName name;
+  name.set_key(key);
+  name.set_version_id(record.version_selector());
+  state.view().put(kCompleted, std::move(row_key), encode_record(std::move(name)));
+}
+
+std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,
+                                             const pb::ExpiryTerms& terms,
+                                             std::int64_t safe_time_ms) {
+  if (retained.ended_ms() != 0) {
+    if (terms.is_purge() || safe_time_ms - retained.ended_ms() >= retained.keep_ms())
+      return kLatestMs;
+    return std::nullopt;
+  }
+  if (retained.rewound_to_ms() != 0 || terms.keep_ms() < 0 ||
+      terms.complete_until_ms() <= terms.keep_ms())
+    return std::nullopt;
+  return terms.complete_until_ms() - terms.keep_ms();
+}
+
+bool is_retained_expired(const ObjectRecord& record, const pb::RetainedState& retained,
+                         const pb::ExpiryTerms& terms, std::int64_t safe_time_ms) {
+  const auto cutoff_ms = expiry_cutoff_ms(retained, terms, safe_time_ms);
+  if (!cutoff_ms || record.removed_ms > *cutoff_ms) return false;
+  // The source can influence the times above, but not this one.
+  if (retained.ended_ms() == 0 && safe_time_ms - record.retained_ms < terms.keep_ms()) return false;
+  ObjectLock lock = record.lock;
+  if (terms.is_purge()) lock.legal_hold = LegalHold::off;
+  return check_removable(lock, safe_time_ms, terms.is_purge()).has_value();
+}
+
+}  // namespace predastore::meta

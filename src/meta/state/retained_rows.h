@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "meta/state/version_rows.h"
+
+// The retained versions of a bucket, and its indexes of deletions by time
+// (docs/internals/retained_versions.md).
+namespace predastore::meta {
+namespace keys {
+
+// The third key range of a bucket in `objects` and `object_parts`.
+inline Incarnation retained_range(Incarnation incarnation) {
+  return Incarnation{~incarnation.value()};
+}
+std::string retained(Incarnation incarnation, std::string_view key, RetainedId id);
+
+inline constexpr const char* kRetainedStates = "k";  // topology
+// completed. The rows of an index continue with latest_first().
+std::string removal_index(Incarnation incarnation);
+std::string marker_index(Incarnation incarnation);
+std::string latest_first(std::int64_t time_ms);
+
+}  // namespace keys
+
+// Empty for a bucket that is no standby and has no retained versions.
+pb::RetainedState load_retained_state(State& state, const BucketRecord& bucket);
+void put_retained_state(State& state, const BucketRecord& bucket, pb::RetainedState retained);
+
+// These keep the index and the counters consistent. They neither create nor release data.
+void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
+                  ObjectRecord record);
+void erase_retained(State& state, const BucketRecord& bucket, const std::string& key,
+                    const ObjectRecord& record);
+
+// For every version that becomes or ceases to be live. Only a standby's markers are indexed.
+void index_marker(State& state, const BucketRecord& bucket, const std::string& key,
+                  const ObjectRecord& record, bool is_live);
+
+// No version with a later removal can expire now. None: no version can.
+std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,
+                                             const pb::ExpiryTerms& terms,
+                                             std::int64_t safe_time_ms);
+bool is_retained_expired(const ObjectRecord& record, const pb::RetainedState& retained,
+                         const pb::ExpiryTerms& terms, std::int64_t safe_time_ms);
+
+}  // namespace predastore::meta
