@@ -21,18 +21,6 @@ namespace {
 constexpr std::size_t kStartSpecMaxBytes = 63 * 1024;
 constexpr int kProbedVersionsMax = 3;
 
-// Also converts the endpoint to its stored form.
-Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
-  PREDA_CO_TRY(const outbound::Url endpoint, outbound::parse_endpoint(source->endpoint));
-  source->endpoint = endpoint.origin;
-  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
-  if (const auto node = node_at_endpoint(source->endpoint, state.nodes))
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("{} is node {} of this cluster. Specify the source's URL",
-                                     source->endpoint, *node));
-  co_return Result<void>{};
-}
-
 Result<void> check_spec_limits(const ImportSpec& spec) {
   const auto invalid = [&](std::string_view reason) {
     return make_error(ErrorCode::InvalidArgument,
@@ -49,22 +37,6 @@ Result<void> check_spec_limits(const ImportSpec& spec) {
         "its --keys and --source-ca exceed 63 KiB. Pass only the CA that signed the source's "
         "certificate, and fewer keys");
   return {};
-}
-
-// What keeps an existing bucket from being a destination. Empty if nothing does.
-Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket) {
-  meta::VersionQuery versions{.bucket = bucket.name, .max_entries = 1};
-  PREDA_CO_TRY(const auto page,
-               co_await context.meta.list_versions(std::move(versions), context.deadline()));
-  if (!page.versions.empty()) co_return std::string{"already holds objects"};
-  meta::ListUploadsQuery uploads;
-  uploads.bucket = bucket.name;
-  uploads.max_entries = 1;
-  PREDA_CO_TRY(const auto open,
-               co_await context.meta.list_uploads(std::move(uploads), context.deadline()));
-  if (!open.uploads.empty()) co_return std::string{"has incomplete multipart uploads"};
-  if (bucket.lifecycle.generation != 0) co_return std::string{"has lifecycle rules"};
-  co_return std::string{};
 }
 
 Task<Result<StartCheck>> check_destination(ControlContext context, std::string name,
@@ -233,6 +205,32 @@ Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext contex
   if (!buckets) co_return lease->failure(std::move(buckets).error());
   std::ranges::sort(*buckets);
   co_return buckets;
+}
+
+Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
+  PREDA_CO_TRY(const outbound::Url endpoint, outbound::parse_endpoint(source->endpoint));
+  source->endpoint = endpoint.origin;
+  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
+  if (const auto node = node_at_endpoint(source->endpoint, state.nodes))
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("{} is node {} of this cluster. Specify the source's URL",
+                                     source->endpoint, *node));
+  co_return Result<void>{};
+}
+
+Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket) {
+  meta::VersionQuery versions{.bucket = bucket.name, .max_entries = 1};
+  PREDA_CO_TRY(const auto page,
+               co_await context.meta.list_versions(std::move(versions), context.deadline()));
+  if (!page.versions.empty()) co_return std::string{"already holds objects"};
+  meta::ListUploadsQuery uploads;
+  uploads.bucket = bucket.name;
+  uploads.max_entries = 1;
+  PREDA_CO_TRY(const auto open,
+               co_await context.meta.list_uploads(std::move(uploads), context.deadline()));
+  if (!open.uploads.empty()) co_return std::string{"has incomplete multipart uploads"};
+  if (bucket.lifecycle.generation != 0) co_return std::string{"has lifecycle rules"};
+  co_return std::string{};
 }
 
 std::optional<std::string> node_at_endpoint(const std::string& endpoint,

@@ -41,6 +41,11 @@ Task<Result<BucketImport>> start_import(ControlContext context, std::string buck
 
 Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext context, SourceSpec spec);
 
+// Also converts the endpoint to its stored form.
+Task<Result<void>> validate_source(ControlContext context, SourceSpec* source);
+// What keeps an existing bucket from being a destination. Empty if nothing does.
+Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket);
+
 // The node whose S3 address is `endpoint`. A load balancer is not recognized.
 std::optional<std::string> node_at_endpoint(const std::string& endpoint,
                                             const std::vector<NodeRecord>& nodes);

@@ -15,7 +15,7 @@ constexpr SourceOptions kLeasedSourceOptions{.connections_max = 16, .retry_timeo
 
 Result<std::unique_ptr<SourceLease>> SourceLeases::acquire(SourceSpec spec) {
   if (is_stopped_) return make_error(ErrorCode::Unavailable, "the node is shutting down");
-  if (sources_.size() >= kSourceLeasesMax)
+  if (leases_.size() >= kSourceLeasesMax)
     return make_error(ErrorCode::Unavailable, "the node is checking too many sources; retry later");
   std::string endpoint = spec.endpoint;
   PREDA_TRY(auto source, make_source(env_, std::move(spec), kLeasedSourceOptions));
@@ -24,7 +24,7 @@ Result<std::unique_ptr<SourceLease>> SourceLeases::acquire(SourceSpec spec) {
 
 void SourceLeases::stop() {
   is_stopped_ = true;
-  for (Source* source : sources_) source->stop();
+  for (SourceLease* lease : leases_) lease->stop();
 }
 
 SourceLease::SourceLease(SourceLeases& owner, std::string endpoint, std::unique_ptr<Source> source)
@@ -32,14 +32,19 @@ SourceLease::SourceLease(SourceLeases& owner, std::string endpoint, std::unique_
       endpoint_(std::move(endpoint)),
       source_(std::move(source)),
       timer_(owner.env_.clock.call_at(owner.env_.clock.now() + kSourceLeaseDuration,
-                                      [this] { source_->stop(); })) {
-  owner_.sources_.insert(source_.get());
+                                      [this] { stop(); })) {
+  owner_.leases_.insert(this);
 }
 
 SourceLease::~SourceLease() {
   owner_.env_.clock.cancel(timer_);
-  owner_.sources_.erase(source_.get());
+  owner_.leases_.erase(this);
+  stop();
+}
+
+void SourceLease::stop() {
   source_->stop();
+  if (stop_hook_) stop_hook_();
 }
 
 Error SourceLease::failure(Error error) const {

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "importer/source/source.h"
 
@@ -24,7 +26,7 @@ class SourceLeases {
   friend class SourceLease;
 
   Environment env_;
-  std::set<Source*> sources_;
+  std::set<SourceLease*> leases_;
   bool is_stopped_ = false;
 };
 
@@ -38,6 +40,9 @@ class SourceLease {
   ~SourceLease();
 
   Source& source() { return *source_; }
+  // `hook` stops another client of the same source, which outlives the lease.
+  void on_stop(std::function<void()> hook) { stop_hook_ = std::move(hook); }
+  void stop();
   // Converts an error of the source to Io, which distinguishes it from this cluster's errors.
   // During a shutdown it is Unavailable, so that the caller retries on another node.
   Error failure(Error error) const;
@@ -46,6 +51,7 @@ class SourceLease {
   SourceLeases& owner_;
   std::string endpoint_;
   std::unique_ptr<Source> source_;
+  std::function<void()> stop_hook_;
   Clock::TimerId timer_;
 };
 
