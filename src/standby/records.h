@@ -28,17 +28,18 @@ struct VerifyRequest {
 };
 BOOST_DESCRIBE_STRUCT(VerifyRequest, (), (id, level, buckets))
 
-enum class OperationKind : std::uint8_t { rewind, promote, stop };
-constexpr std::array<std::string_view, 3> json_names(OperationKind /*tag*/) {
-  return {"rewind", "promote", "stop"};
+enum class OperationKind : std::uint8_t { rewind, resume, promote, stop };
+constexpr std::array<std::string_view, 4> json_names(OperationKind /*tag*/) {
+  return {"rewind", "resume", "promote", "stop"};
 }
 
 struct Operation {
   OperationKind kind = OperationKind::rewind;
-  std::int64_t to_ms = 0;
+  std::int64_t to_ms = 0;  // 0 once a promotion has rewound
+  std::string error{};     // of the last attempt
   friend bool operator==(const Operation&, const Operation&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms))
+BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error))
 
 // What the operator requested. It holds the credentials, and is deleted when the standby ends.
 struct Spec {
@@ -54,6 +55,7 @@ struct Spec {
   std::uint64_t generation = 1;
   bool needs_generation = false;  // to end this pause
   std::int64_t rewound_to_ms = 0;
+  std::int64_t horizon_ms = 0;  // earlier history may have expired under a shorter keep_deleted_ms
   VerifyRequest verify{};
   std::optional<Operation> operation{};  // pending
   friend bool operator==(const Spec&, const Spec&) = default;
@@ -61,7 +63,7 @@ struct Spec {
 BOOST_DESCRIBE_STRUCT(Spec, (),
                       (source, buckets, follows_identities, started_ms, keep_deleted_ms,
                        bytes_per_second, requests_per_node, pause_reason, generation,
-                       needs_generation, rewound_to_ms, verify, operation))
+                       needs_generation, rewound_to_ms, horizon_ms, verify, operation))
 
 // The progress of the whole standby.
 struct State {

@@ -64,7 +64,8 @@ struct StandbyLimits {
 BOOST_DESCRIBE_STRUCT(StandbyLimits, (), (bytes_per_second, requests_per_node))
 
 struct StandbyStatus {
-  // One of: none, copying, following, paused, rewinding, promoting, stopping, promoted, stopped.
+  // One of: none, copying, following, paused, rewinding, resuming, promoting, stopping, promoted,
+  // stopped.
   std::string state = "none";
   std::int64_t time_ms = 0;  // The clock of the responding node.
   std::string endpoint{};
@@ -76,7 +77,7 @@ struct StandbyStatus {
   std::int64_t started_ms = 0;
   std::optional<std::int64_t> ended_ms{};
   // Every key that is not skipped has the source's state of this time, or a later one. Absent while
-  // a bucket has no complete first copy.
+  // the first copy is incomplete, and while a rewind is being made or undone.
   std::optional<std::int64_t> complete_until_ms{};
   std::optional<std::int64_t> earliest_rewind_ms{};
   std::optional<std::int64_t> rewound_to_ms{};
@@ -100,13 +101,16 @@ BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
 
 // If the standby exists, absent options keep their values.
 struct StartStandby {
-  ImportSource source{};               // Required.
-  std::vector<std::string> buckets{};  // Empty for all buckets, including future ones.
-  std::optional<bool> identities{};    // By default, if the source is a Predastore cluster.
+  ImportSource source{};  // Required.
+  std::vector<std::string>
+      buckets{};             // Added to the selection. A new standby without any follows all.
+  bool all_buckets = false;  // Follow all buckets, including future ones.
+  std::optional<bool> identities{};  // By default, if the source is a Predastore cluster.
   std::optional<std::uint64_t> keep_deleted_seconds{};  // By default 30 days.
   StandbyLimits limits{};
 };
-BOOST_DESCRIBE_STRUCT(StartStandby, (), (source, buckets, identities, keep_deleted_seconds, limits))
+BOOST_DESCRIBE_STRUCT(StartStandby, (),
+                      (source, buckets, all_buckets, identities, keep_deleted_seconds, limits))
 
 struct StandbyRetention {
   std::optional<std::uint64_t> keep_deleted_seconds{};  // Required.
@@ -120,13 +124,14 @@ struct VerifyStandby {
 BOOST_DESCRIBE_STRUCT(VerifyStandby, (), (buckets, level))
 
 struct RewindStandby {
-  std::string to{};  // Required. ISO 8601 with a time zone.
+  std::string to{};    // Required. ISO 8601 with a time zone.
+  bool force = false;  // Accept a time for which the copy is incomplete.
 };
-BOOST_DESCRIBE_STRUCT(RewindStandby, (), (to))
+BOOST_DESCRIBE_STRUCT(RewindStandby, (), (to, force))
 
 struct PromoteStandby {
   std::optional<std::string> to{};  // Rewind to this time first. ISO 8601 with a time zone.
-  bool force = false;               // Promote even if a bucket has no complete first copy.
+  bool force = false;               // Accept an incomplete copy.
 };
 BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force))
 
@@ -138,6 +143,7 @@ inline constexpr Endpoint<StandbyRetention, StandbyStatus> kSetStandbyRetention{
     "PUT", "/v1/standby/keep-deleted"};
 inline constexpr Endpoint<Empty, StandbyStatus> kPauseStandby{"POST", "/v1/standby/pause"};
 inline constexpr Endpoint<Empty, StandbyStatus> kResumeStandby{"POST", "/v1/standby/resume"};
+inline constexpr Endpoint<Empty, StandbyStatus> kResyncStandby{"POST", "/v1/standby/resync"};
 inline constexpr Endpoint<VerifyStandby, StandbyStatus> kVerifyStandby{"POST",
                                                                        "/v1/standby/verify"};
 inline constexpr Endpoint<RewindStandby, StandbyStatus> kRewindStandby{"POST",
@@ -145,8 +151,9 @@ inline constexpr Endpoint<RewindStandby, StandbyStatus> kRewindStandby{"POST",
 inline constexpr Endpoint<PromoteStandby, StandbyStatus> kPromoteStandby{"POST",
                                                                          "/v1/standby/promote"};
 inline constexpr Endpoint<Empty, StandbyStatus> kStopStandby{"POST", "/v1/standby/stop"};
+inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyNotes{"GET", "/v1/standby/notes"};
 inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyProblems{
-    "GET", "/v1/standby/buckets/{bucket}/problems/{page}"};
+    "GET", "/v1/standby/buckets/{bucket}/problems"};
 inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyDifferences{
     "GET", "/v1/standby/buckets/{bucket}/differences/{page}"};
 
