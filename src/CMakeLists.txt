@@ -169,7 +169,7 @@ set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFIN
 predastore_folder(raft LONG_TESTS USES rpc model env telemetry digest)
 # services
 # Generated code is compiled without our warnings and seen as a system header.
-set(meta_messages records feed standby commands queries access)
+set(meta_messages records feed replication standby commands queries access)
 set(meta_generated ${CMAKE_BINARY_DIR}/generated)
 set(meta_generated_sources)
 foreach(message ${meta_messages})

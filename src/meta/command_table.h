@@ -80,6 +80,13 @@
   ROW(WatchFeed, watch_feed, apply_watch_feed, void, kChangeFeed, internal)                        \
   ROW(AdvanceFeed, advance_feed, apply_advance_feed, void, kChangeFeed, internal)                  \
   ROW(TrimFeed, trim_feed, apply_trim_feed, void, kChangeFeed, internal)                           \
+  /* Replication */                                                                                \
+  ROW(SetReplication, set_replication, apply_set_replication, void, kReplication, client)          \
+  ROW(AdvanceReplication, advance_replication, apply_advance_replication, void, kReplication,      \
+      internal)                                                                                    \
+  ROW(ScanReplication, scan_replication, apply_scan_replication, void, kReplication, internal)     \
+  ROW(ControlReplication, control_replication, apply_control_replication, void, kReplication,      \
+      internal)                                                                                    \
   /* Repair and garbage */                                                                         \
   ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                     \
   ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                           \

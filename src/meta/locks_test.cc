@@ -162,19 +162,32 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"SetVersioning", [&] { (void)set_versioning(Versioning::suspended), (void)put("k"); }},
   };
   // These commands cannot name a version. Add a new command here, or an attempt above.
-  const std::set<std::string> unrelated = {
-      "Initialise",        "RaiseFeatureLevel", "Recover",           "Tick",
-      "OpenSession",       "KeepAlive",         "SetClusterOptions", "PutSetting",
-      "ChangeSetting",     "ChangeAccess",      "CreateBucket",      "SetBucketOptions",
-      "SetBucketDocument", "CountUse",          "CreateUpload",      "PutPart",
-      "AbortUpload",       "ReportDamage",      "SwapLayout",        "ReportDrives",
-      "HoldGarbage",       "GarbageDone",       "PutNode",           "SetNodeState",
-      "SetVoters",         "NewRing",           "DropRing",          "SettleRing",
-      "ChangeShape",       "StartJob",          "ClaimJob",          "ReportJob",
-      "SetJobState",       "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
-      "PurgeLifecycle",    "StartLifecycle",    "BeginImport",       "UpdateImport",
-      "EndImport",         "FinishConversion",  "CheckPlacement",    "SetFeedRules",
-      "SetFeedOptions",    "WatchFeed",         "AdvanceFeed",       "TrimFeed"};
+  const std::set<std::string> unrelated = {"Initialise",        "RaiseFeatureLevel",
+                                           "Recover",           "Tick",
+                                           "OpenSession",       "KeepAlive",
+                                           "SetClusterOptions", "PutSetting",
+                                           "ChangeSetting",     "ChangeAccess",
+                                           "CreateBucket",      "SetBucketOptions",
+                                           "SetBucketDocument", "CountUse",
+                                           "CreateUpload",      "PutPart",
+                                           "AbortUpload",       "ReportDamage",
+                                           "SwapLayout",        "ReportDrives",
+                                           "HoldGarbage",       "GarbageDone",
+                                           "PutNode",           "SetNodeState",
+                                           "SetVoters",         "NewRing",
+                                           "DropRing",          "SettleRing",
+                                           "ChangeShape",       "StartJob",
+                                           "ClaimJob",          "ReportJob",
+                                           "SetJobState",       "SetStorageClass",
+                                           "SetLifecycleRules", "SetLifecycleOptions",
+                                           "PurgeLifecycle",    "StartLifecycle",
+                                           "BeginImport",       "UpdateImport",
+                                           "EndImport",         "FinishConversion",
+                                           "CheckPlacement",    "SetFeedRules",
+                                           "SetFeedOptions",    "WatchFeed",
+                                           "AdvanceFeed",       "TrimFeed",
+                                           "SetReplication",    "AdvanceReplication",
+                                           "ScanReplication",   "ControlReplication"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

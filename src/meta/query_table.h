@@ -45,6 +45,11 @@
       scan)                                                                                        \
   ROW(ListRetainedStates, retained_states, answer_retained_states, RetainedStates,                 \
       retained_states, kStandby, scan)                                                             \
+  /* queries/replication_queries.cc */                                                             \
+  ROW(ListReplications, list_replications, answer_replications, ReplicationList, replications,     \
+      kReplication, scan)                                                                          \
+  ROW(ReadReplication, read_replication, answer_replication_page, ReplicationPage,                 \
+      replication_page, kReplication, scan)                                                        \
   /* queries/upkeep_queries.cc */                                                                  \
   ROW(GetLayout, get_layout, answer_layout, LayoutList, layouts, kBase, scan)                      \
   ROW(LayoutsAfter, layouts_after, answer_layouts_after, LayoutList, layouts, kBase, scan)         \

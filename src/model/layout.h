@@ -9,6 +9,7 @@
 #include "model/bucket_encryption.h"
 #include "model/encryption.h"
 #include "model/ids.h"
+#include "model/replica_mark.h"
 #include "model/version.h"
 
 namespace predastore {
@@ -133,6 +134,9 @@ struct ObjectRecord {
   std::int64_t retained_ms = 0;
 
   bool is_retained() const { return retained_id != RetainedId{}; }
+  std::vector<ReplicaMark> replicas{};
+  ReplicationStatus replication_status = ReplicationStatus::none;  // set by a lookup, not stored
+
   bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
   // Selects this version in any later state of the bucket.
   std::string version_selector() const {
@@ -169,6 +173,7 @@ struct BucketRecord {
   ImportEpoch import_epoch{};  // not 0: only the import may write, and only with this epoch
   bool has_feed = false;       // apply must record its changes
   bool is_standby = false;     // the import epoch belongs to the standby; see meta/standby.h
+  bool has_replication = false;
 
   bool is_importing() const { return import_epoch != ImportEpoch{}; }
   bool was_versioned() const { return versioning != Versioning::never_enabled; }

@@ -5,6 +5,7 @@
 #include "base/reason.h"
 #include "meta/queries/queries.h"
 #include "meta/state/part_scan.h"
+#include "meta/state/replication_rows.h"
 #include "meta/state/version_rows.h"
 
 namespace predastore::meta {
@@ -141,8 +142,11 @@ Result<UploadRecord> find_upload(State& state, const Query& query) {
 Result<void> answer_object(State& state, const pb::GetObject& query, pb::ObjectAnswer& out) {
   PREDA_TRY(const BucketRecord found, find_bucket(state, query.bucket()));
   VersionRows rows{state, found};
-  return query.some_parts() ? object_with_some_parts(state, query, rows, out)
-                            : all_of_object(state, query, rows, out);
+  PREDA_CHECK(query.some_parts() ? object_with_some_parts(state, query, rows, out)
+                                 : all_of_object(state, query, rows, out));
+  const auto replication = replication_of(state.view(), found, query.key(), out.object());
+  out.mutable_object()->set_replication_status(static_cast<std::uint32_t>(replication.status));
+  return {};
 }
 
 Result<void> answer_object_page(State& state, const pb::ListObjects& query, pb::ObjectPage& out) {

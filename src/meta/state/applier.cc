@@ -138,6 +138,7 @@ pb::Answer Applier::apply_command(pb::Command& command) {
   txn_.incarnation.reset();
   if (command.bucket_incarnation() != 0) txn_.incarnation.emplace(command.bucket_incarnation());
   txn_.import_epoch = ImportEpoch{command.import_epoch()};
+  txn_.is_lifecycle = command.has_apply_lifecycle();
   txn_.changes.clear();
   Result<pb::Answer> result = run_handler(txn_, command);
   if (result) {

@@ -22,6 +22,7 @@ class Applier {
   Result<std::string> apply(std::string_view entry, std::uint64_t term);
   pb::System& system() { return txn_.system; }
   const std::set<Incarnation>& woken_feeds() const { return txn_.woken_feeds; }
+  const std::set<Incarnation>& woken_replications() const { return txn_.woken_replications; }
 
  private:
   pb::Answer apply_proposal(pb::Proposal& proposal);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "meta/state/lifecycle_rows.h"
+#include "meta/state/replication_rows.h"
 #include "meta/state/versions.h"
 
 namespace predastore::meta {
@@ -11,6 +12,7 @@ constexpr std::size_t kLifecyclePartsMax = 20'000;  // released by one command
 constexpr std::size_t kPurgedRowsMax = 4096;
 constexpr std::size_t kEndedLifecycleJobsKept = 7;
 constexpr std::int64_t kMinutesPerDay = 1440;
+constexpr std::int64_t kReplicationChecksPerDay = 24;
 
 bool has_buckets(State& state) {
   Cursor cursor{state.view(), kBuckets};
@@ -41,9 +43,14 @@ class LifecycleExecutor {
       if (versions_.released_part_count() + aborted_parts_ >= kLifecyclePartsMax)
         return txn_.safe_time_ms();
       const bool is_due = txn_.safe_time_ms() > 0 && action.due_ms() <= txn_.safe_time_ms();
-      if (is_due && action.newer_count() <= newer_count && execute(update.key(), action)) continue;
+      const bool is_spared = awaits_replication(update.key(), action);
+      if (is_due && !is_spared && action.newer_count() <= newer_count &&
+          execute(update.key(), action))
+        continue;
       counts_.set_actions_skipped(counts_.actions_skipped() + 1);
-      retry_ms = txn_.safe_time_ms() + 1 + lifecycle_calendar(txn_.system).day_ms / kMinutesPerDay;
+      retry_ms = txn_.safe_time_ms() + 1 +
+                 lifecycle_calendar(txn_.system).day_ms /
+                     (is_spared ? kReplicationChecksPerDay : kMinutesPerDay);
     }
     return retry_ms;
   }
@@ -51,6 +58,12 @@ class LifecycleExecutor {
   const pb::LifecycleCounts& counts() const { return counts_; }
 
  private:
+  bool awaits_replication(const std::string& key, const pb::LifecycleAction& action) {
+    if (!bucket_.has_replication || !action.upload_id().empty()) return false;
+    const std::optional<VersionRow> row = find_unchanged(key, action.version());
+    return row && replication_of(txn_.state.view(), bucket_, key, row->object).is_awaited;
+  }
+
   bool execute(const std::string& key, const pb::LifecycleAction& action) {
     const auto kind = static_cast<LifecycleActionKind>(action.kind());
     if (kind == LifecycleActionKind::abort_upload) return abort_upload(key, action.upload_id());

@@ -4,6 +4,7 @@
 #include "meta/settings.h"
 #include "meta/state/import_recovery.h"
 #include "meta/state/lifecycle_rows.h"
+#include "meta/state/replication_changes.h"
 #include "meta/state/transaction.h"
 #include "meta/state/version_rows.h"
 #include "model/limits.h"
@@ -137,6 +138,7 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   pause_standby_after_recovery(txn);
   reset_access_after_recovery(txn);
   begin_feed_eras(txn);
+  pause_replication_after_recovery(txn);
   if (txn.has_reached(feature::kRecoveryMark))
     txn.state.view().put(kTopology, keys::setting(settings::kIsRecovered.name), "1");
   return {};
@@ -177,6 +179,7 @@ Result<void> apply_delete_bucket(Transaction& txn, pb::DeleteBucket& command) {
   erase_documents(txn, bucket.incarnation);
   end_lifecycle(txn, bucket);
   end_feed(txn, bucket);
+  end_replication(txn, bucket);
   erase_import_results(txn, bucket.name);
   txn.state.view().erase(kTopology, keys::bucket_use(bucket.incarnation));
   txn.state.erase_bucket(bucket.name);

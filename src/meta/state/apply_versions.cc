@@ -38,7 +38,7 @@ Result<pb::Bucket> apply_set_versioning(Transaction& txn, pb::SetVersioning& com
   const auto wanted = static_cast<Versioning>(command.versioning());
   if (wanted != Versioning::enabled && wanted != Versioning::suspended)
     return make_error(ErrorCode::InvalidArgument, "versioning can only be enabled or suspended");
-  if (wanted == Versioning::suspended && bucket.has_object_lock)
+  if (wanted == Versioning::suspended && (bucket.has_object_lock || bucket.has_replication))
     return make_error(Reason::bucket_state);
   if (!bucket.was_versioned()) {
     bucket.history = Incarnation{command.history()};

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/build_name.h"
+#include "meta/replication.h"
 #include "meta/state/position.h"
 #include "model/compression.h"
 
@@ -178,6 +179,7 @@ pb::Object to_message(const ObjectRecord& record) {
   message.set_appeared_ms(record.appeared_ms);
   message.set_removed_ms(record.removed_ms);
   message.set_retained_ms(record.retained_ms);
+  for (const ReplicaMark& mark : record.replicas) *message.add_replicas() = to_message(mark);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   if (record.encryption.is_encrypted())
     *message.mutable_encryption() = to_message(record.encryption);
@@ -212,6 +214,11 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
   if (message.has_encryption()) {
     PREDA_TRY(record.encryption, from_message(message.encryption()));
   }
+  for (const pb::ReplicaMark& mark : message.replicas()) {
+    PREDA_TRY(ReplicaMark decoded, from_message(mark));
+    record.replicas.push_back(std::move(decoded));
+  }
+  record.replication_status = static_cast<ReplicationStatus>(message.replication_status());
   return record;
 }
 
@@ -262,6 +269,7 @@ pb::Bucket to_message(const BucketRecord& record) {
     *message.mutable_encryption() = to_message(record.encryption);
   message.set_import_epoch(record.import_epoch.value());
   message.set_has_feed(record.has_feed);
+  message.set_has_replication(record.has_replication);
   message.set_is_standby(record.is_standby);
   return message;
 }
@@ -286,6 +294,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   PREDA_TRY(record.encryption, from_message(message.encryption()));
   record.import_epoch = ImportEpoch{message.import_epoch()};
   record.has_feed = message.has_feed();
+  record.has_replication = message.has_replication();
   record.is_standby = message.is_standby();
   return record;
 }

@@ -205,6 +205,9 @@ Task<Result<std::vector<std::string>>> StateMachine::apply(
   for (const Incarnation feed : std::exchange(woken_feeds_, {})) {
     if (feed_listener_) feed_listener_(feed);
   }
+  for (const Incarnation bucket : std::exchange(woken_replications_, {})) {
+    if (replication_listener_) replication_listener_(bucket);
+  }
   co_return std::move(answers);
 }
 
@@ -268,6 +271,8 @@ Result<std::string> StateMachine::apply_one(BatchedStore& store, const raft::Com
   if (view.failure()) return *view.failure();
   PREDA_CHECK(store.take(view.take_changes()));
   woken_feeds_.insert(applier.woken_feeds().begin(), applier.woken_feeds().end());
+  woken_replications_.insert(applier.woken_replications().begin(),
+                             applier.woken_replications().end());
   applied.hashes.push_back(hash_in(system));
   applied.index = entry.index;
   applied.term = entry.term;

@@ -94,6 +94,10 @@ class StateMachine final : public raft::StateMachine {
   void on_feed_change(std::function<void(Incarnation)> listener) {
     feed_listener_ = std::move(listener);
   }
+  // The same for any change to the replication items or destinations of a bucket.
+  void on_replication_change(std::function<void(Incarnation)> listener) {
+    replication_listener_ = std::move(listener);
+  }
 
   RepairFeed& repair_feed() { return cache_.repair_feed; }
   kv::KeyValueStore& store() { return *store_; }
@@ -162,6 +166,8 @@ class StateMachine final : public raft::StateMachine {
   LogClock log_clock_;  // on the loop
   std::function<void(Incarnation)> feed_listener_;
   std::set<Incarnation> woken_feeds_;  // by the running apply()
+  std::function<void(Incarnation)> replication_listener_;
+  std::set<Incarnation> woken_replications_;
 };
 
 // SHA-256 over every key and value of every family: equal states have equal hashes. Reads

@@ -32,10 +32,12 @@ struct Transaction {
   std::optional<Error> fatal_error;        // stops the replica
   std::optional<Incarnation> incarnation;  // of the bucket, if the current command requires one
   ImportEpoch import_epoch{};              // of the current command
+  bool is_lifecycle = false;               // the current command executes lifecycle rules
   std::uint64_t position_count = 0;        // version positions assigned in this entry
   std::vector<pb::Change> changes;  // by the current command, for the feed of `changed_bucket`
   Incarnation changed_bucket{};
   std::set<Incarnation> woken_feeds;  // this entry has changed their events or rules
+  std::set<Incarnation> woken_replications;
 };
 
 // How a change to the versions of one key affects the usage of its bucket.

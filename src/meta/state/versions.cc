@@ -8,6 +8,7 @@
 #include "digest/hash.h"
 #include "meta/state/locks.h"
 #include "meta/state/position.h"
+#include "meta/state/replication_changes.h"
 #include "meta/state/retained_rows.h"
 
 namespace predastore::meta {
@@ -87,6 +88,7 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   if (record.is_null_version()) {
     PREDA_CHECK(replace_null_version(key, current));
   }
+  replicate_version(txn_, bucket_, key, record, current);
   if (current) flip(key, *std::move(current), record.last_modified_ms);
   record.noncurrent_since_ms = 0;  // a restore adds a copy of an older version
   StoredVersion added{std::move(record), true};
@@ -124,6 +126,7 @@ Result<ObjectRecord> Versions::insert(const std::string& key, ObjectRecord recor
   if (same_id) {
     PREDA_CHECK(replace_null_version(key, current));
   }
+  replicate_version(txn_, bucket_, key, record, current);
   if (current && is_newest) flip(key, *std::move(current));
   StoredVersion added{std::move(record), is_newest};
   store(key, added);
@@ -154,6 +157,7 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
     PREDA_CHECK(remove(key, *existing, true));
   }
   if (bucket_.was_versioned()) return insert(key, std::move(record));
+  replicate_version(txn_, bucket_, key, record);
   StoredVersion added{std::move(record), true};
   store(key, added);
   finish(key);
@@ -175,6 +179,7 @@ Result<std::string> Versions::delete_key(const std::string& key, const Precondit
   if (current) {
     PREDA_TRY(const StoredVersion version, rows_.load(key, *current));
     PREDA_CHECK(remove(key, version));
+    replicate_deletion(txn_, bucket_, key, version.record);
   }
   return std::string{};
 }
@@ -195,7 +200,14 @@ Result<void> Versions::remove(const std::string& key, const StoredVersion& versi
 
 void Versions::update(const std::string& key, const StoredVersion& version,
                       std::optional<ChangeKind> kind) {
-  rows_.put(key, version);
+  if (version.record.replicas.empty() || !kind || kind == ChangeKind::acl ||
+      kind == ChangeKind::transition) {
+    rows_.put(key, version);
+  } else {
+    StoredVersion marked = version;
+    replicate_details(txn_, bucket_, key, marked.record);
+    rows_.put(key, marked);
+  }
   finish(key);
   if (kind) note_change(txn_, bucket_, *kind, key, version.record, !version.is_current);
   schedule_lifecycle(txn_, bucket_, key);
@@ -212,7 +224,11 @@ Result<void> Versions::rename(const std::string& source, const std::string& targ
   rows_.erase(source, version);
   count(false, true, version.record.size_bytes, -1);
   finish(source);
-  store(target, version);
+  StoredVersion moved = version;
+  replicate_version(txn_, bucket_, target, moved.record);
+  replicate_deletion(txn_, bucket_, source, version.record);
+  forget_replicas(txn_, bucket_, source, version.record);
+  store(target, moved);
   finish(target);
   note_change(txn_, bucket_, ChangeKind::put, target, version.record);
   note_change(txn_, bucket_, ChangeKind::removal, source, version.record);
@@ -233,6 +249,7 @@ Result<void> Versions::destroy(const std::string& key, const StoredVersion& vers
   rows_.erase(key, version);
   index_marker(txn_.state, bucket_, key, record, false);
   released_part_count_ += record.parts.size();
+  forget_replicas(txn_, bucket_, key, record);
   count(record.is_delete_marker, version.is_current, record.size_bytes, -1);
   return {};
 }
