@@ -9,7 +9,7 @@ namespace predastore::events {
 // The stored form is {"version":1,"target":{...}}, with these names. A new member needs a feature
 // level, because a node must not deliver with settings that it does not understand.
 constexpr auto json_names(TargetType /*tag*/) {
-  return std::to_array<std::string_view>({"webhook", "kafka", "nats", "amqp"});
+  return std::to_array<std::string_view>({"webhook", "kafka", "nats", "amqp", "s3"});
 }
 constexpr auto json_names(MessageFormat /*tag*/) {
   return std::to_array<std::string_view>({"aws", "minio"});

@@ -10,10 +10,10 @@
 
 namespace predastore::events {
 
-enum class TargetType : std::uint8_t { webhook, kafka, nats, amqp };
+enum class TargetType : std::uint8_t { webhook, kafka, nats, amqp, s3 };
 enum class MessageFormat : std::uint8_t { aws, minio };
 
-// A destination of notifications. Only operators define it; buckets refer to it by name.
+// Receives notifications or replicas. Only operators define it; buckets refer to it by name.
 struct Target {
   std::string name{};
   TargetType type = TargetType::webhook;
@@ -22,6 +22,7 @@ struct Target {
   //   kafka[+tls]://HOST[:PORT]/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
   //   nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
   //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY
+  //   s3+http[s]://HOST[:PORT]/BUCKET, as in events/s3_target.h
   std::string url{};
   MessageFormat format = MessageFormat::aws;
   std::vector<std::string> accounts{};  // ids of the accounts whose buckets may use it, or "*"

@@ -10,9 +10,9 @@ struct TargetSettings {
   std::optional<std::string> format{};  // One of: aws, minio.
   // Names or ids of the accounts whose buckets may use the target, or `*`.
   std::optional<std::vector<std::string>> accounts{};
-  std::optional<std::string> user{};
-  std::optional<std::string> password{};
-  std::optional<std::string> token{};  // A webhook's Authorization header, or a NATS token.
+  std::optional<std::string> user{};      // For s3, the access key.
+  std::optional<std::string> password{};  // For s3, the secret key.
+  std::optional<std::string> token{};     // A webhook's Authorization header, or a NATS token.
   std::optional<std::string> signing_secret{};  // Of a webhook: `whsec_` and a key in base64.
   std::optional<std::string> ca{};              // PEM. Only NATS then also trusts system CAs.
   std::optional<std::string> client_cert{};     // PEM.
@@ -59,9 +59,9 @@ BOOST_DESCRIBE_STRUCT(Subscription, (DeliveryState),
 
 struct TargetName {
   std::string name{};
-  std::string type{};  // One of: webhook, kafka, nats, amqp.
-  std::string arn{};
-  std::string minio_arn{};  // The form that `mc event add` expects.
+  std::string type{};       // One of: webhook, kafka, nats, amqp, s3.
+  std::string arn{};        // For rules. A final `*` stands for the rest of a bucket name.
+  std::string minio_arn{};  // The form that `mc event add` expects. Empty for s3.
 };
 BOOST_DESCRIBE_STRUCT(TargetName, (), (name, type, arn, minio_arn))
 
@@ -72,7 +72,7 @@ struct TargetDetails : TargetName {
   std::vector<std::string> credentials{};  // The names of those that are set, such as `token`.
   std::uint32_t batch = 1;
   std::vector<std::uint32_t> skip_statuses{};
-  std::uint64_t buckets = 0;  // The number of its subscriptions.
+  std::uint64_t buckets = 0;  // The number of its subscriptions or replication destinations.
   DeliveryState delivery{};   // Of these subscriptions.
 };
 BOOST_DESCRIBE_STRUCT(TargetDetails, (TargetName),

@@ -36,6 +36,8 @@ class Permit {
                                 std::string_view etag);
   // Whether the caller may send the bucket's events to a target, which need not exist.
   S3Result<void> require_target(std::string_view name);
+  // Whether the caller may read all versions below a prefix, and send them to a target.
+  S3Result<void> require_replication(std::string_view target, const std::string& prefix);
   bool may_list(const access::BucketAccess& listed, std::string_view prefix);
   // Whether a response may reveal what `action` would return about the confirmed object.
   bool may_read(std::string_view action);
