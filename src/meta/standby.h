@@ -46,7 +46,8 @@ struct RetainedSummary {
   std::int64_t horizon_ms = 0;     // versions that an earlier time needs have expired
   std::int64_t rewound_to_ms = 0;  // not 0: the bucket accepts no changes from its source
   bool is_rewinding = false;
-  std::int64_t expires_ms = 0;  // of all versions, once the standby has ended; else 0
+  std::int64_t expires_ms = 0;   // of all versions, once the standby has ended; else 0
+  bool had_other_owner = false;  // some versions may belong to another account
 };
 
 Task<Result<void>> put_standby_documents(Client* meta, StandbyDocuments documents,

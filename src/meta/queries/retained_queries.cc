@@ -105,7 +105,6 @@ class RetainedListing {
     object.clear_encryption();
     pb::RetainedVersion& version = *page.add_versions();
     version.set_key(key);
-    version.set_cursor(page.cursor());
     *version.mutable_object() = std::move(object);
   }
 

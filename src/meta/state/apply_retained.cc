@@ -7,13 +7,13 @@
 #include "meta/standby.h"
 #include "meta/state/retained_rows.h"
 #include "meta/state/versions.h"
+#include "model/limits.h"
 
 namespace predastore::meta {
 namespace {
 
 // Other writes wait for a command, so one command handles a bounded number of parts.
 constexpr std::size_t kRetainedPartsMax = 20'000;
-constexpr std::size_t kRestoredKeyMaxBytes = 1024;
 
 Result<StoredVersion> find_named_version(Versions& versions, const pb::VersionName& name) {
   if (name.retained_id() != 0)
@@ -49,7 +49,6 @@ Result<pb::DeleteResults> change_named_versions(Transaction& txn, const BucketRe
 
 Result<void> hide_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                           StoredVersion version) {
-  if (!bucket.is_standby) return make_error(Reason::bucket_state);
   if (version.record.removed_ms == 0) version.record.removed_ms = kLatestMs;
   return Versions{txn, bucket}.remove(key, version);
 }
@@ -66,30 +65,49 @@ void move_to_free_position(VersionRows rows, const std::string& key, std::string
   }
 }
 
-Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::string& key,
-                            const ObjectRecord& retained, const std::string& key_prefix) {
-  const std::string target = key_prefix + key;
-  if (!key_prefix.empty() && target.size() > kRestoredKeyMaxBytes)
-    return make_error(ErrorCode::InvalidArgument, "the new key would exceed 1024 bytes");
-  VersionRows rows{txn.state, bucket};
-  PREDA_TRY(const auto occupant, rows.find(target, retained.version_selector()));
-  if (occupant) return make_error(ErrorCode::AlreadyExists, "another object has this name");
-
-  ObjectRecord record = retained;
+ObjectRecord as_live_version(ObjectRecord record) {
   record.retained_id = {};
   record.retained_ms = 0;
   record.noncurrent_since_ms = 0;
   if (record.removed_ms == kLatestMs) record.removed_ms = 0;
-  if (!bucket.is_standby) {
-    PREDA_CHECK(check_quota(txn, bucket, record.size_bytes, 0));
-  }
+  return record;
+}
+
+Error name_in_use() { return make_error(ErrorCode::AlreadyExists, "another object has this name"); }
+
+// In a standby bucket, a version returns with its id and times.
+Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::string& key,
+                            const ObjectRecord& retained) {
+  VersionRows rows{txn.state, bucket};
+  PREDA_TRY(const auto occupant, rows.find(key, retained.version_selector()));
+  if (occupant) return name_in_use();
+  ObjectRecord record = as_live_version(retained);
   if (bucket.was_versioned()) {
-    move_to_free_position(rows, target, record.position);
+    move_to_free_position(rows, key, record.position);
     pb::Object identity;
     set_version_fields(record, identity);
     admit_foreign_id(txn, bucket, identity);
   }
-  PREDA_CHECK(Versions(txn, bucket).replace(target, std::move(record)));
+  PREDA_CHECK(Versions(txn, bucket).replace(key, std::move(record)));
+  erase_retained(txn.state, bucket, key, retained);
+  rename_conversion(txn, bucket, key, key);
+  return {};
+}
+
+// In an open bucket, it becomes a new object. With its old time and position, a delete marker could
+// hide it, or a lifecycle rule delete it immediately.
+Result<void> restore_as_object(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                               const ObjectRecord& retained, const std::string& target) {
+  if (!retained.is_retained() || retained.is_delete_marker)
+    return make_error(ErrorCode::InvalidArgument, "only a retained object can be restored");
+  if (target.size() > kKeyMaxBytes)
+    return make_error(ErrorCode::InvalidArgument, "the new key would exceed 1024 bytes");
+  VersionRows rows{txn.state, bucket};
+  if (rows.find_object(target, {}) || (bucket.versioning == Versioning::suspended &&
+                                       rows.find_object(target, std::string{kNullVersionId})))
+    return name_in_use();
+  PREDA_CHECK(check_quota(txn, bucket, retained.size_bytes, 0));
+  PREDA_CHECK(Versions(txn, bucket).add(target, as_live_version(retained), {}));
   erase_retained(txn.state, bucket, key, retained);
   rename_conversion(txn, bucket, key, target);
   return {};
@@ -116,8 +134,9 @@ Result<pb::DeleteResults> apply_move_retained(Transaction& txn, pb::MoveRetained
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   return change_named_versions(
       txn, bucket, command, [&](const std::string& key, StoredVersion version) {
-        if (version.record.is_retained())
-          return revive_version(txn, bucket, key, version.record, command.key_prefix());
+        if (!bucket.is_standby)
+          return restore_as_object(txn, bucket, key, version.record, command.key_prefix() + key);
+        if (version.record.is_retained()) return revive_version(txn, bucket, key, version.record);
         return hide_version(txn, bucket, key, std::move(version));
       });
 }

@@ -46,6 +46,12 @@ void put_retained_state(State& state, const BucketRecord& bucket, pb::RetainedSt
     state.view().erase(kTopology, retained_state_key(bucket));
 }
 
+void note_owner_change(State& state, const BucketRecord& bucket) {
+  pb::RetainedState retained = load_retained_state(state, bucket);
+  if (retained.versions() > 0) retained.set_had_other_owner(true);
+  put_retained_state(state, bucket, std::move(retained));
+}
+
 void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
                   ObjectRecord record) {
   pb::RetainedState retained = load_retained_state(state, bucket);

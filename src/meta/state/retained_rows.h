@@ -29,6 +29,7 @@ std::string latest_first(std::int64_t time_ms);
 // Empty for a bucket that is no standby and has no retained versions.
 pb::RetainedState load_retained_state(State& state, const BucketRecord& bucket);
 void put_retained_state(State& state, const BucketRecord& bucket, pb::RetainedState retained);
+void note_owner_change(State& state, const BucketRecord& bucket);
 
 // These keep the index and the counters consistent. They neither create nor release data.
 void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
