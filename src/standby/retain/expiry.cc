@@ -1,0 +1,93 @@
+#include "standby/retain/expiry.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "meta/standby.h"
+#include "standby/retain/retained_bucket.h"
+#include "standby/store.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr Duration kExpiryTimeout = 10s;
+constexpr int kLockedPagesPerRun = 16;
+
+// The default terms let nothing in a standby bucket expire.
+Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, std::string bucket,
+                                                       Instant deadline) {
+  meta::pb::ExpiryTerms terms;
+  Store store{*meta};
+  PREDA_CO_TRY(const auto spec, co_await store.spec(deadline));
+  // A pending rewind was checked against the present horizon.
+  if (!spec || spec->operation) co_return terms;
+  PREDA_CO_TRY(const auto restored_ms, co_await meta::kStandbyRestoredMs.get(*meta, deadline));
+  PREDA_CO_TRY(const State state, co_await store.state(deadline));
+  PREDA_CO_TRY(const auto progress, co_await store.bucket(std::move(bucket), deadline));
+  if (restored_ms || !progress) co_return terms;
+  terms.set_keep_ms(
+      static_cast<std::int64_t>(std::min<std::uint64_t>(spec->keep_deleted_ms, kLatestMs)));
+  terms.set_complete_until_ms(complete_until(state, *progress));
+  co_return terms;
+}
+
+}  // namespace
+
+Task<Result<ExpiredPage>> expire_page(Clock* clock, meta::MetaService* meta, std::string bucket,
+                                      bool is_purge, std::string cursor) {
+  const Instant deadline = clock->now() + kExpiryTimeout;
+  PREDA_CO_TRY(BucketRecord record, co_await meta->get_bucket(bucket, deadline));
+  PREDA_CO_TRY(auto terms, co_await fetch_expiry_terms(meta, std::move(bucket), deadline));
+  terms.set_is_purge(is_purge);
+  meta::pb::ListRetained query;
+  *query.mutable_expired() = terms;
+  query.set_cursor(std::move(cursor));
+  RetainedBucket retained{*clock, *meta, std::move(record)};
+  PREDA_CO_TRY(const auto versions, co_await retained.next_page(&query));
+  PREDA_CO_TRY(const auto outcomes, co_await retained.expire(versions, std::move(terms)));
+  ExpiredPage page{.cursor = query.cursor()};
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    if (!outcomes[i]) continue;
+    ++page.versions;
+    page.bytes += versions[i].record.size_bytes;
+  }
+  co_return page;
+}
+
+RetainedExpiry::RetainedExpiry(Clock& clock, meta::MetaService& meta,
+                               std::function<bool()> is_leader)
+    : PeriodicTask(clock, {.name = "standby-expiry", .interval = 10s}),
+      clock_(clock),
+      meta_(meta),
+      is_leader_(std::move(is_leader)) {}
+
+// A failing bucket does not keep the others from expiring.
+Task<Result<void>> RetainedExpiry::run_once() {
+  PREDA_CO_TRY(const auto summaries,
+               co_await meta::fetch_retained_summaries(&meta_, "", clock_.now() + kExpiryTimeout));
+  std::map<std::string, std::string> previous = std::exchange(cursors_, {});
+  Result<void> outcome;
+  for (const meta::RetainedSummary& summary : summaries) {
+    if (summary.versions == 0) continue;
+    auto cursor = co_await expire_bucket(summary.bucket, previous[summary.bucket]);
+    if (cursor)
+      cursors_[summary.bucket] = *std::move(cursor);
+    else
+      outcome = std::move(cursor).error();
+  }
+  co_return outcome;
+}
+
+Task<Result<std::string>> RetainedExpiry::expire_bucket(std::string bucket, std::string cursor) {
+  for (int locked_pages = 0; locked_pages < kLockedPagesPerRun && is_enabled() && !is_stopping();) {
+    PREDA_CO_TRY(ExpiredPage page, co_await expire_page(&clock_, &meta_, bucket, false, cursor));
+    cursor = std::move(page.cursor);
+    if (cursor.empty()) break;
+    if (page.versions == 0) ++locked_pages;
+  }
+  co_return cursor;
+}
+
+}  // namespace predastore::standby

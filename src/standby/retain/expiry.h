@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "env/periodic_task.h"
+#include "meta/meta_service.h"
+
+namespace predastore::standby {
+
+struct ExpiredPage {
+  std::uint64_t versions = 0;
+  std::uint64_t bytes = 0;
+  std::string cursor{};  // empty at the end
+};
+
+// Destroys the expired versions of one page. A purge overrides legal holds and governance
+// retention and, once the standby has ended, the rest of the period.
+Task<Result<ExpiredPage>> expire_page(Clock* clock, meta::MetaService* meta, std::string bucket,
+                                      bool is_purge, std::string cursor);
+
+// Destroys expired versions. It runs on the leader, also after the standby has ended.
+class RetainedExpiry final : public PeriodicTask {
+ public:
+  RetainedExpiry(Clock& clock, meta::MetaService& meta, std::function<bool()> is_leader);
+
+  bool is_enabled() const override { return is_leader_(); }
+
+ protected:
+  Task<Result<void>> run_once() override;
+
+ private:
+  // Returns the cursor for the next run.
+  Task<Result<std::string>> expire_bucket(std::string bucket, std::string cursor);
+
+  Clock& clock_;
+  meta::MetaService& meta_;
+  std::function<bool()> is_leader_;
+  std::map<std::string, std::string> cursors_;  // by bucket; they pass the locked versions
+};
+
+}  // namespace predastore::standby
