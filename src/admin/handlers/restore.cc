@@ -6,6 +6,7 @@
 
 #include "access/policy/date.h"
 #include "admin/handlers/jobs.h"
+#include "admin/handlers/restore_time.h"
 #include "admin/route.h"
 #include "base/text.h"
 #include "env/utc.h"
@@ -26,16 +27,6 @@ std::string utc_ms_text(std::int64_t time_ms) {
   return utc_text(WallTime{std::chrono::milliseconds{time_ms}}) + " UTC";
 }
 
-// The zone is required: a local time that is read as UTC would restore the wrong versions.
-Result<std::int64_t> parse_restore_time(std::string_view text) {
-  const auto seconds = access::policy::parse_iso_date(text);
-  if (!seconds || text.find_first_of("Z+-", text.find('T')) == std::string_view::npos)
-    return invalid_restore(
-        "the time must be in ISO 8601 format with a time zone, such as 2026-01-31T12:00:00Z or "
-        "2026-01-31T13:00:00+01:00");
-  return std::llround(*seconds * 1e6) / 1000;
-}
-
 Task<Result<repair::RestoreSpec>> restore_spec(const Call& call, std::string at,
                                                std::string prefix) {
   PREDA_CO_TRY(const std::int64_t at_ms, parse_restore_time(at));
@@ -43,6 +34,7 @@ Task<Result<repair::RestoreSpec>> restore_spec(const Call& call, std::string at,
     co_return invalid_restore(fmt::format("the prefix is longer than {} bytes", kKeyMaxBytes));
   PREDA_CO_TRY(const BucketRecord bucket,
                co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
+  if (bucket.is_standby) co_return meta::closed_bucket_error(bucket);
   if (!bucket.was_versioned())
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("bucket {} has no earlier versions to restore, because "
@@ -129,6 +121,16 @@ Task<Result<api::RestorePlan>> plan_bucket_restore(const Call& call, api::PlanRe
 }
 
 }  // namespace
+
+// The zone is required: a local time that is read as UTC would restore the wrong versions.
+Result<std::int64_t> parse_restore_time(std::string_view text) {
+  const auto seconds = access::policy::parse_iso_date(text);
+  if (!seconds || text.find_first_of("Z+-", text.find('T')) == std::string_view::npos)
+    return invalid_restore(
+        "the time must be in ISO 8601 format with a time zone, such as 2026-01-31T12:00:00Z or "
+        "2026-01-31T13:00:00+01:00");
+  return std::llround(*seconds * 1e6) / 1000;
+}
 
 std::span<const Route> restore_routes() {
   static constexpr RouteOptions kGated{.feature = feature::kBucketRestore};

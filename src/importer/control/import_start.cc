@@ -219,6 +219,7 @@ Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
 }
 
 Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket) {
+  if (bucket.is_standby) co_return std::string{"is a standby"};
   meta::VersionQuery versions{.bucket = bucket.name, .max_entries = 1};
   PREDA_CO_TRY(const auto page,
                co_await context.meta.list_versions(std::move(versions), context.deadline()));
