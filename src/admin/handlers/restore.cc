@@ -6,6 +6,7 @@
 
 #include "access/policy/date.h"
 #include "admin/handlers/jobs.h"
+#include "admin/handlers/restore.h"
 #include "admin/handlers/restore_time.h"
 #include "admin/route.h"
 #include "base/text.h"
@@ -122,7 +123,6 @@ Task<Result<api::RestorePlan>> plan_bucket_restore(const Call& call, api::PlanRe
 
 }  // namespace
 
-// The zone is required: a local time that is read as UTC would restore the wrong versions.
 Result<std::int64_t> parse_restore_time(std::string_view text) {
   const auto seconds = access::policy::parse_iso_date(text);
   if (!seconds || text.find_first_of("Z+-", text.find('T')) == std::string_view::npos)
