@@ -22,7 +22,7 @@ BOOST_DESCRIBE_STRUCT(StandbyProblem, (), (bucket, kind, key, version_id, detail
 
 struct StandbyProblemPage {
   std::vector<StandbyProblem> problems{};
-  bool truncated = false;  // There is a further page.
+  bool truncated = false;  // Further problems exist.
 };
 BOOST_DESCRIBE_STRUCT(StandbyProblemPage, (), (problems, truncated))
 
