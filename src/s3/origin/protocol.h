@@ -14,10 +14,12 @@ namespace predastore::s3::origin {
 inline constexpr const char* kSelector = "predastore-standby";
 inline constexpr std::size_t kWatchedBucketsMax = 32;  // in one request
 inline constexpr std::size_t kMasterKeysMax = 256;
+inline constexpr std::size_t kPageEntriesMax = 1000;  // buckets or changes
 
 // GetObject and HeadObject add these for a standby key. The last two are the stored values of
 // access::kObjectOwnerHeader and access::kObjectAclHeader, if the version has them.
 inline constexpr const char* kModifiedHeader = "x-predastore-modified-ms";
+inline constexpr const char* kPositionHeader = "x-predastore-position";  // in hexadecimal
 inline constexpr const char* kOwnerHeader = "x-predastore-owner";
 inline constexpr const char* kAclHeader = "x-predastore-acl";
 

@@ -32,6 +32,7 @@ struct MirrorContext {
   std::uint64_t claim = 0;
 
   Instant deadline() const { return env.clock.now() + 30s; }
+  std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
 };
 
 // A setting or identity that differs from the source's. It does not hold the complete time.
@@ -62,14 +63,16 @@ class IdentityMirror {
 
  private:
   Task<Result<void>> update_cluster(const Overview& overview);
-  Task<Result<void>> record_history(MirrorTimes times);
+  Task<Result<void>> record_history(const NamedValues& records, const std::string& first_account,
+                                    MirrorTimes times);
 
   MirrorContext context_;
   bool follows_identities_;
   OriginIdentities source_;
   std::uint64_t installed_generation_ = 0;  // the local one; 0 while an update is incomplete
   std::map<std::string, std::string> recorded_digests_;  // by history
-  std::string cluster_digest_;
+  std::string cluster_;  // as last followed
+  Instant retry_at_{};  // of master keys that are missing
 };
 
 // Returns the standby bucket of this name. Creates it, or takes over an empty one; Conflict if the
@@ -108,7 +111,8 @@ Task<Result<void>> drop_identities(MirrorContext context);
 
 // The notes of the last change of each bucket and of the identities, up to 1,000.
 Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline);
-// Of the history, which holds secrets, and of the notes. Erase it when the standby ends.
+// Of the history, which holds secrets. Erase it when the standby ends.
 inline constexpr const char* kMirrorPrefix = "standby/mirror/";
+inline constexpr const char* kMirrorNotesPrefix = "standby/notes/";
 
 }  // namespace predastore::standby
