@@ -7,7 +7,6 @@
 #include "access/policy/date.h"
 #include "admin/handlers/jobs.h"
 #include "admin/handlers/restore.h"
-#include "admin/handlers/restore_time.h"
 #include "admin/route.h"
 #include "base/text.h"
 #include "env/utc.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "admin/api/retained.h"
-#include "admin/handlers/restore_time.h"
+#include "admin/handlers/restore.h"
 #include "base/reason.h"
 #include "base/text.h"
 #include "meta/standby.h"
