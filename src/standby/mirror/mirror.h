@@ -30,6 +30,7 @@ struct MirrorContext {
   std::function<RsConfig()> bucket_rs{};
   JobId job{};  // with `claim`, it fences a former leader
   std::uint64_t claim = 0;
+  std::string region{};  // of this cluster; empty: that of the source bucket
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
