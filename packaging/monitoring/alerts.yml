@@ -195,3 +195,21 @@ groups:
         annotations:
           summary: "A target of {{ $labels.job }} rejected events in the last hour."
           runbook: guides/notifications.md#troubleshooting
+
+      - alert: PredastoreStandbyLagging
+        expr: max by (job) (predastore_standby_lag_seconds) > 600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The copy in the standby {{ $labels.job }} is more than 10 minutes old."
+          runbook: guides/standby.md#troubleshooting
+
+      - alert: PredastoreStandbyFailing
+        expr: max by (job) (predastore_standby_failing_buckets) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby {{ $labels.job }} cannot copy some changes."
+          runbook: guides/standby.md#troubleshooting

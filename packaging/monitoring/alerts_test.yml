@@ -368,3 +368,35 @@ tests:
               summary: A target of predastore rejected events in the last hour.
               runbook: guides/notifications.md#troubleshooting
       - {alertname: PredastoreNotificationsRejected, eval_time: 70m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: predastore_standby_lag_seconds{job="predastore",instance="n1"}
+        values: 900+0x60
+      - series: predastore_standby_lag_seconds{job="predastore-ok",instance="n1"}
+        values: 2+0x60
+    alert_rule_test:
+      - {alertname: PredastoreStandbyLagging, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreStandbyLagging
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: The copy in the standby predastore is more than 10 minutes old.
+              runbook: guides/standby.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_standby_failing_buckets{job="predastore",instance="n1"}
+        values: 1+0x60
+      - series: predastore_standby_failing_buckets{job="predastore-ok",instance="n1"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreStandbyFailing, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreStandbyFailing
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: The standby predastore cannot copy some changes.
+              runbook: guides/standby.md#troubleshooting
