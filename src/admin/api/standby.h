@@ -102,9 +102,9 @@ BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
 // If the standby exists, absent options keep their values.
 struct StartStandby {
   ImportSource source{};  // Required.
-  std::vector<std::string>
-      buckets{};             // Added to the selection. A new standby without any follows all.
-  bool all_buckets = false;  // Follow all buckets, including future ones.
+  // Added to the selection. A new standby without any follows all.
+  std::vector<std::string> buckets{};
+  bool all_buckets = false;          // Follow all buckets, including future ones.
   std::optional<bool> identities{};  // By default, if the source is a Predastore cluster.
   std::optional<std::uint64_t> keep_deleted_seconds{};  // By default 30 days.
   StandbyLimits limits{};
