@@ -72,8 +72,8 @@ class IdentityMirror {
   OriginIdentities source_;
   std::uint64_t installed_generation_ = 0;  // the local one; 0 while an update is incomplete
   std::map<std::string, std::string> recorded_digests_;  // by history
-  std::string cluster_;  // as last followed
-  Instant retry_at_{};  // of master keys that are missing
+  std::string cluster_;                                  // as last followed
+  Instant retry_at_{};                                   // of master keys that are missing
 };
 
 // Returns the standby bucket of this name. Creates it, or takes over an empty one; Conflict if the
@@ -82,9 +82,9 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
 
 // These give a bucket the source's present settings, except for those that wait for the promotion.
 // Conflict if the owner changes while the bucket has versions: remove those first.
-Task<Result<importer::SourceBucket>> mirror_settings(MirrorContext context, BucketRecord bucket,
-                                                     Origin* origin, OriginBucket source,
-                                                     MirrorTimes times);
+// The first returns the digest of what it has installed, which can be newer than `source`.
+Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bucket,
+                                          Origin* origin, OriginBucket source, MirrorTimes times);
 Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext context,
                                                              BucketRecord bucket,
                                                              importer::Source* source,
