@@ -4,6 +4,7 @@
 
 #include "meta/client/requests.h"
 #include "meta/lifecycle.h"
+#include "meta/standby.h"
 #include "meta/testing/versions_fixture.h"
 
 namespace predastore::meta {
@@ -137,6 +138,12 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
     removal.successor = facts_of(get("k")->record);
     EXPECT_EQ(run(client.apply({page.basis, {{"k", {removal}}}}, kNever))->actions_skipped, 1U);
   };
+  const auto name_null = [&](auto command) {
+    command.set_bucket("b");
+    command.add_versions()->set_key("k");
+    command.mutable_versions(0)->set_version_id("null");
+    EXPECT_NE(run(meta_.submit(command, kNever))->results(0).code(), 0U);
+  };
   const SetObjectAcl acl{"b", "k", "acl", locked.etag, locked.last_modified_ms, "null"};
   const std::map<std::string, std::function<void()>> attempts = {
       {"PutObject", [&] { (void)put("k"); }},
@@ -144,6 +151,9 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"InsertVersion", insert_null},
       {"ImportVersion", import_null},
       {"MoveParts", move_parts},
+      {"BeginStandby", [&] { EXPECT_FALSE(run(begin_standby(&meta_, context().bucket, kNever))); }},
+      {"MoveRetained", [&] { name_null(pb::MoveRetained{}); }},
+      {"ExpireRetained", [&] { name_null(pb::ExpireRetained{}); }},
       {"RestoreKey", restore_key},
       {"ApplyLifecycle", apply_lifecycle},
       {"DeleteObjects", [&] { (void)run(meta_.delete_objects("b", {"k"}, {}, kNever)); }},
@@ -162,32 +172,21 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"SetVersioning", [&] { (void)set_versioning(Versioning::suspended), (void)put("k"); }},
   };
   // These commands cannot name a version. Add a new command here, or an attempt above.
-  const std::set<std::string> unrelated = {"Initialise",        "RaiseFeatureLevel",
-                                           "Recover",           "Tick",
-                                           "OpenSession",       "KeepAlive",
-                                           "SetClusterOptions", "PutSetting",
-                                           "ChangeSetting",     "ChangeAccess",
-                                           "CreateBucket",      "SetBucketOptions",
-                                           "SetBucketDocument", "CountUse",
-                                           "CreateUpload",      "PutPart",
-                                           "AbortUpload",       "ReportDamage",
-                                           "SwapLayout",        "ReportDrives",
-                                           "HoldGarbage",       "GarbageDone",
-                                           "PutNode",           "SetNodeState",
-                                           "SetVoters",         "NewRing",
-                                           "DropRing",          "SettleRing",
-                                           "ChangeShape",       "StartJob",
-                                           "ClaimJob",          "ReportJob",
-                                           "SetJobState",       "SetStorageClass",
-                                           "SetLifecycleRules", "SetLifecycleOptions",
-                                           "PurgeLifecycle",    "StartLifecycle",
-                                           "BeginImport",       "UpdateImport",
-                                           "EndImport",         "FinishConversion",
-                                           "CheckPlacement",    "SetFeedRules",
-                                           "SetFeedOptions",    "WatchFeed",
-                                           "AdvanceFeed",       "TrimFeed",
-                                           "SetReplication",    "AdvanceReplication",
-                                           "ScanReplication",   "ControlReplication"};
+  const std::set<std::string> unrelated = {
+      "Initialise",          "RaiseFeatureLevel", "Recover",           "Tick",
+      "OpenSession",         "KeepAlive",         "SetClusterOptions", "PutSetting",
+      "ChangeSetting",       "ChangeAccess",      "CreateBucket",      "SetBucketOptions",
+      "SetBucketDocument",   "CountUse",          "CreateUpload",      "PutPart",
+      "AbortUpload",         "ReportDamage",      "SwapLayout",        "ReportDrives",
+      "HoldGarbage",         "GarbageDone",       "PutNode",           "SetNodeState",
+      "SetVoters",           "NewRing",           "DropRing",          "SettleRing",
+      "ChangeShape",         "StartJob",          "ClaimJob",          "ReportJob",
+      "SetJobState",         "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
+      "PurgeLifecycle",      "StartLifecycle",    "BeginImport",       "UpdateImport",
+      "EndImport",           "FinishConversion",  "CheckPlacement",    "SetFeedRules",
+      "SetFeedOptions",      "WatchFeed",         "AdvanceFeed",       "TrimFeed",
+      "PutStandbyDocuments", "EndStandby",        "SetRewind",         "SetReplication",
+      "AdvanceReplication",  "ScanReplication",   "ControlReplication"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {
