@@ -98,6 +98,7 @@ struct Difference {
   std::string key{};
   std::string version_id{};
   std::string detail{};
+  friend bool operator==(const Difference&, const Difference&) = default;
 };
 BOOST_DESCRIBE_STRUCT(Difference, (), (kind, key, version_id, detail))
 

@@ -38,12 +38,19 @@ class ComparingSink final : public object::BodySink {
   std::optional<std::uint64_t> first_difference_;
 };
 
-// Returns the offset of the first byte that differs.
+std::string take_tagging(std::map<std::string, std::string>& headers) {
+  auto node = headers.extract(kTaggingHeader);
+  return node ? std::move(node.mapped()) : std::string{};
+}
+
+}  // namespace
+
 Task<Result<std::optional<std::uint64_t>>> compare_bytes(OrderScope& scope, object::ObjectName name,
                                                          SourceBody& body) {
   const object::ReadScope everything;
   PREDA_CO_TRY(const auto reader, co_await scope.local().objects.open(std::move(name), everything));
   const ObjectRecord& record = reader->record();
+  if (record.size_bytes == 0) co_return std::optional<std::uint64_t>{0};
   if (record.encryption.is_encrypted()) {
     PREDA_CO_TRY(crypto::Secret key, co_await unwrap_data_key(scope, record.encryption));
     PREDA_CO_CHECK(reader->unlock(std::move(key)));
@@ -55,13 +62,7 @@ Task<Result<std::optional<std::uint64_t>>> compare_bytes(OrderScope& scope, obje
   co_return sink.first_difference();
 }
 
-std::string take_tagging(std::map<std::string, std::string>& headers) {
-  auto node = headers.extract(kTaggingHeader);
-  return node ? std::move(node.mapped()) : std::string{};
-}
-
 // Tags and locks change without a trace in the listing, so no earlier pass has followed them.
-// Returns whether the other metadata is equal.
 Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName name,
                                         VersionDetails details) {
   meta::MetaService& meta = scope.local().meta;
@@ -80,8 +81,6 @@ Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName na
   }
   co_return local.headers == details.headers&& local.user_metadata == details.user_metadata;
 }
-
-}  // namespace
 
 Task<Result<TaskResult>> check_version(OrderScope& scope, const VersionTask& task) {
   const OrderContext& context = scope.context();

@@ -31,7 +31,7 @@ struct PlainApproval {
   Task<Result<void>> approve(ObjectRecord& record) const {
     if (const auto md5 = md5_to_verify(context, task.version, details)) {
       if (record.parts.front().etag_md5 != object::etag_of_part(record.encryption, data_key, *md5))
-        co_return etag_mismatch();
+        co_return etag_mismatch(context);
     }
     ObjectChecksum computed = record.checksum;
     PREDA_CO_CHECK(object::open_checksum(data_key, computed));
@@ -41,11 +41,8 @@ struct PlainApproval {
   }
 };
 
-Task<Result<void>> copy_plain_version(OrderScope& scope, const VersionTask& task) {
+Task<Result<void>> store_opened(OrderScope& scope, const VersionTask& task, OpenedVersion& opened) {
   const OrderContext& context = scope.context();
-  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(task.version.size_bytes));
-  PREDA_CO_TRY(OpenedVersion opened,
-               from_source(co_await scope.source().open(context.source_bucket, task.version)));
   const VersionDetails& details = opened.details;
   CopiedBody body{scope, std::move(opened.body), task.version.size_bytes,
                   details.checksum.algorithm};
@@ -64,20 +61,32 @@ Task<Result<void>> copy_plain_version(OrderScope& scope, const VersionTask& task
   co_return Result<void>{};
 }
 
-Task<Result<void>> store_version(OrderScope& scope, const VersionTask& task) {
-  const SourceVersion& version = task.version;
-  if (version.is_delete_marker) return copy_delete_marker(scope, task);
-  if (part_count_of(version.etag) > 0 || version.size_bytes > kPutSizeMaxBytes)
-    return copy_in_parts(scope, task);
+Task<Result<void>> copy_plain_version(OrderScope& scope, const VersionTask& task) {
+  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(task.version.size_bytes));
+  PREDA_CO_TRY(OpenedVersion opened, from_source(co_await scope.source().open(
+                                         scope.context().source_bucket, task.version)));
+  co_return co_await store_opened(scope, task, opened);
+}
+
+Task<Result<void>> store_version(OrderScope& scope, const VersionTask& task,
+                                 OpenedVersion* opened) {
+  if (opened != nullptr) return store_opened(scope, task, *opened);
+  if (task.version.is_delete_marker) return copy_delete_marker(scope, task);
+  if (is_copied_in_parts(task.version)) return copy_in_parts(scope, task);
   return copy_plain_version(scope, task);
 }
 
 }  // namespace
 
-Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task) {
+bool is_copied_in_parts(const SourceVersion& version) {
+  return part_count_of(version.etag) > 0 || version.size_bytes > kPutSizeMaxBytes;
+}
+
+Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task,
+                                      OpenedVersion* opened) {
   if (const auto& has_room = scope.local().has_room; has_room && !has_room())
     co_return make_error(ErrorCode::NoSpace, "the file system of the metadata is full");
-  const Result<void> stored = co_await store_version(scope, task);
+  const Result<void> stored = co_await store_version(scope, task, opened);
   if (!stored && stored.error().code != ErrorCode::AlreadyExists) co_return stored.error();
   co_return TaskResult{kDone};
 }

@@ -15,10 +15,10 @@ Task<void> run_order(std::shared_ptr<OrderRun> order) { co_await order->run(); }
 
 }  // namespace
 
-LoopWorker::LoopWorker(LocalStore store, std::shared_ptr<SharedCount> shares)
+LoopWorker::LoopWorker(LocalStore store, const WorkerLimits::NodeShares& shares)
     : store_(std::move(store)),
       stopping_(store_.env.clock),
-      limits_(store_.env, stopping_, std::move(shares)),
+      limits_(store_.env, stopping_, shares),
       tasks_(store_.env.executor, store_.env.clock) {}
 
 Task<Result<OrderStatus>> LoopWorker::serve(OrderRequest request) {
@@ -57,12 +57,14 @@ Task<void> LoopWorker::stop() {
   (void)co_await tasks_.join();
 }
 
-Result<std::shared_ptr<Source>> LoopWorker::source_for(const SourceSpec& spec) {
+Result<std::shared_ptr<Source>> LoopWorker::source_for(const SourceSpec& spec, bool is_urgent) {
   for (const OpenSource& open : sources_) {
-    if (open.spec == spec && open.requests_max == limits_.requests_max) return open.source;
+    if (open.spec == spec && open.requests_max == limits_.requests_max &&
+        open.is_urgent == is_urgent)
+      return open.source;
   }
   PREDA_TRY(auto source, make_source(store_.env, spec, {.connections_max = limits_.requests_max}));
-  sources_.push_back({spec, limits_.requests_max, std::move(source)});
+  sources_.push_back({spec, limits_.requests_max, is_urgent, std::move(source)});
   return sources_.back().source;
 }
 
@@ -70,7 +72,7 @@ Result<void> LoopWorker::start(std::uint64_t id, Order order) {
   if (stopping_.is_stopping())
     return make_error(ErrorCode::Unavailable, "the node is shutting down");
   if (orders_.contains(id)) return {};
-  PREDA_TRY(auto source, source_for(order.context.source));
+  PREDA_TRY(auto source, source_for(order.context.source, order.context.is_urgent));
   auto started = std::make_shared<OrderRun>(store_, limits_, std::move(source), std::move(order));
   orders_.emplace(id, started);
   tasks_.spawn(run_order(std::move(started)));

@@ -13,8 +13,7 @@ namespace predastore::importer {
 // Executes import orders on one event loop. Created, used and destroyed on that loop.
 class LoopWorker {
  public:
-  // `shares` is the count of WorkerLimits::shares, common to the loops of a node.
-  LoopWorker(LocalStore store, std::shared_ptr<SharedCount> shares);
+  LoopWorker(LocalStore store, const WorkerLimits::NodeShares& shares);
 
   // Waits up to a second for the end of the order. NotFound if the order is unknown.
   Task<Result<OrderStatus>> serve(OrderRequest request);
@@ -27,10 +26,11 @@ class LoopWorker {
   struct OpenSource {
     SourceSpec spec;
     std::uint32_t requests_max = 0;
+    bool is_urgent = false;
     std::shared_ptr<Source> source;
   };
 
-  Result<std::shared_ptr<Source>> source_for(const SourceSpec& spec);
+  Result<std::shared_ptr<Source>> source_for(const SourceSpec& spec, bool is_urgent);
   Result<void> start(std::uint64_t id, Order order);
 
   LocalStore store_;

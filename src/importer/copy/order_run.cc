@@ -17,7 +17,13 @@ Task<Result<TaskResult>> execute_task(OrderScope& scope, const VersionTask& task
   if (task.action == kCopyAction) return copy_version(scope, task);
   if (task.action == kRemoveAction) return remove_version(scope, task);
   if (task.action == kMarkAction) return mark_version(scope, task);
+  if (task.action == kSyncAction && task.sync) return sync_version(scope, task);
+  if (task.action == kVerifyAction) return verify_version(scope, task);
   return check_version(scope, task);
+}
+
+const std::string& expected_action(const VersionTask& task) {
+  return task.sync ? task.sync->expected : task.action;
 }
 
 // The source has already retried its own errors. A mismatch gets one more read.
@@ -58,8 +64,8 @@ Task<OrderStatus> OrderRun::wait(Instant deadline) {
 
 // Removals and the newest copy go first, so that readers do not see an old version as current.
 Task<void> OrderRun::run_key(std::size_t first, std::size_t end) {
-  while (first < end && tasks_[first].action == kRemoveAction) co_await run_task(first++);
-  if (first < end && tasks_[first].action == kCopyAction) co_await run_task(first++);
+  while (first < end && expected_action(tasks_[first]) == kRemoveAction) co_await run_task(first++);
+  if (first < end && expected_action(tasks_[first]) == kCopyAction) co_await run_task(first++);
   while (first < end) running_.spawn(run_task(first++));
 }
 
@@ -80,7 +86,8 @@ Task<void> OrderRun::run_task(std::size_t index) {
     co_await sleep_for(clock, kTaskRetryDelay * (1 << (attempt - 1)));
     result = co_await execute_task(scope_, tasks_[index]);
   }
-  if (result && tasks_[index].action == kCopyAction) ++versions_copied_;
+  if (result && (tasks_[index].action == kCopyAction || result->outcome == kCopied))
+    ++versions_copied_;
   if (!scope_.check_wanted()) co_return;
   if (result) {
     results_[index] = *std::move(result);

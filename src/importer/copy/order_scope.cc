@@ -37,8 +37,9 @@ Task<Result<SemaphoreHold>> OrderScope::admit(std::uint64_t size_bytes) {
   const std::uint64_t weight = size_bytes >= kLargeTransferBytes ? kLargeTransferWeight : 1;
   const std::uint64_t count =
       std::min(WorkerLimits::kShares, weight * (WorkerLimits::kShares / limits_.requests_max));
-  PREDA_CO_CHECK(co_await limits_.shares.acquire(count, kNever));
-  SemaphoreHold hold{limits_.shares, count};
+  Semaphore& shares = context_.is_urgent ? limits_.urgent_shares : limits_.shares;
+  PREDA_CO_CHECK(co_await shares.acquire(count, kNever));
+  SemaphoreHold hold{shares, count};
   PREDA_CO_CHECK(check_wanted());
   co_return std::move(hold);
 }

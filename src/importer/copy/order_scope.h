@@ -17,12 +17,19 @@ inline constexpr Duration kOrderLease = 15s;
 // The limits that the orders of one loop share.
 struct WorkerLimits {
   static constexpr std::uint64_t kShares = 1U << 16;
+  struct NodeShares {
+    std::shared_ptr<SharedCount> normal = std::make_shared<SharedCount>(kShares);
+    std::shared_ptr<SharedCount> urgent = std::make_shared<SharedCount>(kShares);
+  };
 
-  WorkerLimits(const Environment& env, StopSignal& stop, std::shared_ptr<SharedCount> of_node)
-      : rate(env, stop, 0), shares(env.executor, env.clock, std::move(of_node)) {}
+  WorkerLimits(const Environment& env, StopSignal& stop, const NodeShares& of_node)
+      : rate(env, stop, 0),
+        shares(env.executor, env.clock, of_node.normal),
+        urgent_shares(env.executor, env.clock, of_node.urgent) {}
 
   jobs::Throttle rate;
   Semaphore shares;  // of the node; a request takes kShares / requests_max of them
+  Semaphore urgent_shares;
   std::uint32_t requests_max = 1;
 };
 
@@ -62,6 +69,9 @@ class OrderScope {
 // Errors of the source and of this cluster have the same codes, but call for different reactions.
 Error source_error(Error error);
 std::optional<Error> as_source_error(const Error& error);
+inline bool is_replaced_at_source(const Error& error) {
+  return error.code == ErrorCode::Conflict && as_source_error(error);
+}
 template <class T>
 Result<T> from_source(Result<T> result) {
   if (result) return result;

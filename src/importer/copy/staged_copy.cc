@@ -32,17 +32,23 @@ class StagedCopy {
     TaskGroup lanes{env.executor, env.clock};
     for (std::size_t i = 0; i < std::min(kStagedLanesMax, parts_.size()); ++i)
       lanes.spawn(run_lane());
-    PREDA_CO_CHECK(co_await lanes.join());
+    const Result<void> copied = co_await lanes.join();
+    if (!copied && is_replaced_at_source(copied.error())) co_await discard();
+    PREDA_CO_CHECK(copied);
     // Another worker may have written parts too, so verify what is stored.
     PREDA_CO_CHECK(co_await load_staged());
     auto record = verified_record();
     if (record) co_return co_await commit(*std::move(record));
-    (void)co_await scope_.local().meta.abort_upload(context_.bucket, task_.version.key,
-                                                    upload_.upload_id, scope_.write_deadline());
+    co_await discard();
     co_return record.error();
   }
 
  private:
+  Task<void> discard() {
+    (void)co_await scope_.local().meta.abort_upload(context_.bucket, task_.version.key,
+                                                    upload_.upload_id, scope_.write_deadline());
+  }
+
   Task<Result<void>> read_layout() {
     PREDA_CO_TRY(const SemaphoreHold slot, co_await scope_.admit(0));
     Source& source = scope_.source();
@@ -160,7 +166,7 @@ class StagedCopy {
     if (parts.size() != parts_.size())
       return make_error(ErrorCode::Unavailable, "the staged parts were deleted during the copy");
     if (const auto expected = expected_md5(); expected && md5.finish() != *expected)
-      return etag_mismatch();
+      return etag_mismatch(context_);
     ObjectChecksum checksum = s3::combine_parts(wanted_, parts);
     PREDA_CHECK(verify_checksum(context_, details_.checksum, checksum));
 

@@ -18,7 +18,13 @@ std::string local_key_name(const std::string& key_id) {
   return s3::check_kms_key_id(name) ? name : std::string{};
 }
 
-Error mismatch_of(std::string_view what) {
+Error mismatch_of(const OrderContext& context, std::string_view what) {
+  if (context.is_standby)
+    return make_error(
+        ErrorCode::Corruption,
+        fmt::format(
+            "the source's data does not match its {}. Upload the object again or delete it there",
+            what));
   return make_error(ErrorCode::Corruption,
                     fmt::format("the source's data does not match its {}. Repair the object there, "
                                 "or repeat `import start` with --no-etag-check to copy it as it is",
@@ -56,6 +62,7 @@ void set_identity(const VersionTask& task, ObjectRecord& record) {
   record.position = from_hex(task.position).value_or(std::string{});
   record.last_modified_ms = task.version.last_modified_ms;
   record.etag = task.version.etag;
+  if (task.sync) record.appeared_ms = task.sync->last_ms;
 }
 
 Task<Result<object::NewEncryption>> choose_encryption(OrderScope& scope,
@@ -100,9 +107,9 @@ Result<void> verify_checksum(const OrderContext& context, const ObjectChecksum& 
   if (!context.checks_etags || of_source.algorithm != computed.algorithm ||
       of_source.type != computed.type || of_source.value == computed.value)
     return {};
-  return mismatch_of(fmt::format("{} checksum", info_of(of_source.algorithm).name));
+  return mismatch_of(context, fmt::format("{} checksum", info_of(of_source.algorithm).name));
 }
 
-Error etag_mismatch() { return mismatch_of("ETag"); }
+Error etag_mismatch(const OrderContext& context) { return mismatch_of(context, "ETag"); }
 
 }  // namespace predastore::importer

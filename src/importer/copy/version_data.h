@@ -49,6 +49,6 @@ std::optional<std::string> md5_to_verify(const OrderContext& context, const Sour
 // `computed` is open, and has the algorithm of the source's checksum if the source has one.
 Result<void> verify_checksum(const OrderContext& context, const ObjectChecksum& of_source,
                              const ObjectChecksum& computed);
-Error etag_mismatch();
+Error etag_mismatch(const OrderContext& context);
 
 }  // namespace predastore::importer

@@ -16,8 +16,8 @@ constexpr std::size_t kLoopsToSpareHome = 4;
 constexpr Duration kLegacyRemovalsTimeout = 2s;  // a shutdown waits for it
 
 Task<std::unique_ptr<LoopWorker>> make_loop_worker(LocalStore store,
-                                                   std::shared_ptr<SharedCount> shares) {
-  co_return std::make_unique<LoopWorker>(std::move(store), std::move(shares));
+                                                   WorkerLimits::NodeShares shares) {
+  co_return std::make_unique<LoopWorker>(std::move(store), shares);
 }
 
 Task<void> destroy_loop_worker(std::unique_ptr<LoopWorker>* worker) {
@@ -32,7 +32,6 @@ Worker::Worker(const LocalStore& home, std::string_view name)
       home_clock_(home.env.clock),
       meta_(home.meta),
       serves_imports_(home.runner == nullptr),
-      shares_(std::make_shared<SharedCount>(WorkerLimits::kShares)),
       call_ended_(home.env.clock) {
   loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
 }

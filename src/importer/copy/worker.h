@@ -8,7 +8,7 @@
 
 #include "env/periodic_task.h"
 #include "importer/copy/local_store.h"
-#include "importer/copy/order.h"
+#include "importer/copy/order_scope.h"
 
 namespace predastore::importer {
 
@@ -48,7 +48,7 @@ class Worker final : public PeriodicTask {
   Clock& home_clock_;
   meta::MetaService& meta_;
   bool serves_imports_;
-  std::shared_ptr<SharedCount> shares_;
+  WorkerLimits::NodeShares shares_;
   std::vector<Loop> loops_;                // the home loop is first
   std::map<std::uint64_t, Route> routes_;  // by order
   bool has_served_ = false;                // until then, the other loops need no sweep

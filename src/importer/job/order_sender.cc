@@ -24,20 +24,32 @@ Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was
 OrderSender::OrderSender(Environment env, Parts parts)
     : env_(env),
       parts_(parts),
-      pool_(env.clock, {.slots_of = [this](NodeId) { return slots_per_node(); },
-                        .failure_pause = kFailedNodePause,
-                        .waits_if_all_failed = true}) {}
+      pool_(env.clock, pool_options()),
+      urgent_pool_(env.clock, pool_options()) {}
+
+jobs::WorkerPool::Options OrderSender::pool_options() const {
+  return {.slots_of = [this](NodeId) { return slots_per_node(); },
+          .failure_pause = kFailedNodePause,
+          .waits_if_all_failed = true};
+}
 
 Task<Result<void>> OrderSender::refresh() {
   const Instant deadline = env_.clock.now() + kPoolCallTimeout;
   PREDA_CO_TRY(const auto rate, co_await parts_.rate.get(parts_.meta, deadline));
   PREDA_CO_TRY(const auto requests,
                co_await meta::settings::kImportRequests.get(parts_.meta, deadline));
-  bytes_per_second_ = rate.value_or(0);
-  requests_max_ = requests.value_or(kDefaultRequestsPerNode);
+  co_return co_await refresh(rate.value_or(0), requests.value_or(kDefaultRequestsPerNode));
+}
+
+Task<Result<void>> OrderSender::refresh(std::uint64_t bytes_per_second,
+                                        std::uint32_t requests_max) {
+  const Instant deadline = env_.clock.now() + kPoolCallTimeout;
+  bytes_per_second_ = bytes_per_second;
+  requests_max_ = requests_max;
   PREDA_CO_TRY(can_all_nodes_mark_,
                co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
   std::set<NodeId> up = co_await parts_.nodes.up(deadline);
+  urgent_pool_.set_nodes(up);
   pool_.set_nodes(std::move(up));
   co_return Result<void>{};
 }
@@ -55,15 +67,22 @@ Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   const auto marks = [](const VersionTask& task) { return task.action == kMarkAction; };
   if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
     request.required = parts_.self;
-  co_return co_await pool_.reserve(request);
+  co_return co_await pool_of(*order).reserve(request);
 }
 
 Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Order* order) {
   for (;;) {
+    ++running_[node];
     Result<OrderStatus> status = co_await follow(caller, node, order);
-    pool_.release(node, !status && !caller->is_cancelled);
+    if (--running_[node] == 0) running_.erase(node);
+    pool_of(*order).release(node, !status && !caller->is_cancelled);
     if (caller->is_cancelled) co_return caller_cancelled();
     if (status) co_return status;
+    if (order->context.is_standby)
+      co_return OrderStatus{.abort_reason = "failed to run an order on node " +
+                                            telemetry::node_name(node) + ": " +
+                                            status.error().to_string()};
+    caller->was_resent = true;
     telemetry::log_warn(
         "failed to run an order on a node; sending it again",
         {{"worker", telemetry::node_name(node)}, {"error", status.error().to_string()}});
@@ -78,8 +97,7 @@ Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const
     OrderRequest request{.id = id, .cancels = caller->is_cancelled, .requests_max = requests_max_};
     if (is_first) request.order = *order;
     if (bytes_per_second_ > 0)
-      request.bytes_per_second =
-          std::max<std::uint64_t>(1, bytes_per_second_ / pool_.busy_node_count());
+      request.bytes_per_second = std::max<std::uint64_t>(1, bytes_per_second_ / running_.size());
     const bool cancels = request.cancels;
     PREDA_CO_TRY(OrderStatus status, co_await send(node, std::move(request)));
     if (cancels) co_return caller_cancelled();

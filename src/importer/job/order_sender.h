@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 
 #include "importer/copy/worker.h"
 #include "jobs/worker_pool.h"
@@ -32,13 +33,16 @@ class OrderSender {
   // The sender of an order. It outlives the calls.
   struct Caller {
     bool is_cancelled = false;
-    Transfer transfer;  // grows while orders run
+    Transfer transfer;        // grows while orders run
+    bool was_resent = false;  // an order may still be running on a node that has failed
   };
 
   OrderSender(Environment env, Parts parts);
 
   // Reads the limits, and the nodes that are up.
   Task<Result<void>> refresh();
+  // The same with these limits.
+  Task<Result<void>> refresh(std::uint64_t bytes_per_second, std::uint32_t requests_max);
 
   std::size_t slot_count() const;  // the orders that can run at once
 
@@ -49,6 +53,10 @@ class OrderSender {
 
  private:
   std::size_t slots_per_node() const;
+  jobs::WorkerPool::Options pool_options() const;
+  jobs::WorkerPool& pool_of(const Order& order) {
+    return order.context.is_urgent ? urgent_pool_ : pool_;
+  }
   Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
   Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
 
@@ -58,6 +66,8 @@ class OrderSender {
   std::uint32_t requests_max_ = kDefaultRequestsPerNode;
   bool can_all_nodes_mark_ = false;
   jobs::WorkerPool pool_;
+  jobs::WorkerPool urgent_pool_;
+  std::map<NodeId, std::size_t> running_;  // orders of both pools; none is 0
 };
 
 }  // namespace predastore::importer

@@ -14,18 +14,17 @@ constexpr std::uint64_t kBatchListedVersions = 1000;
 constexpr std::size_t kPendingDifferencesMax = 10'000;
 constexpr std::size_t kDifferenceFieldMaxBytes = 1100;
 
-// The source chooses these texts, and a page must hold the difference.
-Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail) {
-  return {kind, version.key.substr(0, kDifferenceFieldMaxBytes),
-          version.version_id.substr(0, kDifferenceFieldMaxBytes),
-          std::string{detail.substr(0, kDifferenceFieldMaxBytes)}};
-}
-
 meta::VersionQuery local_query(const PassOptions& options) {
   return {.bucket = options.context.bucket, .key_marker = options.after_key};
 }
 
 }  // namespace
+
+Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail) {
+  return {kind, version.key.substr(0, kDifferenceFieldMaxBytes),
+          version.version_id.substr(0, kDifferenceFieldMaxBytes),
+          std::string{detail.substr(0, kDifferenceFieldMaxBytes)}};
+}
 
 Pass::Pass(Environment env, meta::MetaService& meta, Source& source, OrderSender& pool,
            const Marks& previous, PassOptions options)
@@ -152,7 +151,9 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   for (VersionTask& task : tasks) {
     // A key that is listed out of order has already been visited as one that is only here.
     if (task.action == kRemoveAction && found.key <= last_key_) continue;
-    const SourceVersion* deleted = version_deleted_by(task, local);
+    const SourceVersion* deleted =
+        options_.delegate == nullptr ? version_deleted_by(task, local) : nullptr;
+    const bool reads_bytes = task.action == kCopyAction || options_.context.verifies_bytes;
     if (!(deleted != nullptr ? prepare_delete(task, *deleted, of_key) : prepare_copy(task, of_key)))
       continue;
     if (is_batch_full()) {
@@ -160,7 +161,7 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
     }
     if (deleted != nullptr)
       batch_.deleted.emplace(batch_.order.tasks.size(), *deleted);
-    else if (task.action == kCopyAction || options_.context.verifies_bytes)
+    else if (reads_bytes)
       batch_.transfer_bytes += task.version.size_bytes;
     batch_.order.tasks.push_back(std::move(task));
     batch_.tally.through_key.reset();
@@ -173,7 +174,8 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
 }
 
 // This and the next return whether a worker must run the task.
-bool Pass::prepare_copy(const VersionTask& task, Tally& tally) const {
+bool Pass::prepare_copy(VersionTask& task, Tally& tally) const {
+  if (options_.delegate != nullptr) return options_.delegate->begin(task);
   if (options_.expects_no_changes)
     tally.differences.push_back(
         difference_of(kChanged, task.version, "was written at the source after the comparison"));
@@ -242,6 +244,7 @@ Task<Result<void>> Pass::dispatch() {
   }
   while (ends_key && ledger_.difference_count() > kPendingDifferencesMax && !caller_.is_cancelled)
     co_await may_continue_.wait();
+  if (options_.delegate != nullptr) co_return co_await options_.delegate->pace();
   co_return Result<void>{};
 }
 
@@ -263,6 +266,7 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
 }
 
 void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally) const {
+  if (options_.delegate != nullptr) return options_.delegate->end(task, result);
   const auto report = [&](const char* kind, std::string_view detail) {
     if (options_.mode != PassMode::report_changes || std::string_view{kind} == kChanged)
       tally.differences.push_back(difference_of(kind, task.version, detail));

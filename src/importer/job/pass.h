@@ -23,14 +23,31 @@ enum class PassMode : std::uint8_t {
   remove,      // copies nothing, and removes the versions that the previous pass has marked
 };
 
+// Takes over the decisions about a pass's tasks, and their results. Such a pass marks nothing, and
+// its tallies count only what is listed.
+class PassDelegate {
+ public:
+  virtual ~PassDelegate() = default;
+  // May change the task. Returns whether a worker must run it.
+  virtual bool begin(VersionTask& task) = 0;
+  // Also reports a key that is skipped, as a task without a version id.
+  virtual void end(const VersionTask& task, const TaskResult& result) = 0;
+  // Runs between orders, and can delay the pass.
+  virtual Task<Result<void>> pace() { co_return Result<void>{}; }
+};
+
+// Shortens the texts, which the source chooses, so that a stored page can hold them.
+Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail);
+
 struct PassOptions {
   OrderContext context;
   std::string after_key;
   std::set<std::string> unlisted_keys;
   PassMode mode = PassMode::copy;
   std::int64_t import_started_ms = 0;
-  bool keeps_marked = false;        // the bucket will open with them
-  bool expects_no_changes = false;  // a pass that copies nothing reports them
+  bool keeps_marked = false;         // the bucket will open with them
+  bool expects_no_changes = false;   // a pass that copies nothing reports them
+  PassDelegate* delegate = nullptr;  // outlives the pass
 };
 
 // One walk over both listings of a bucket. It turns their differences into orders, and the results
@@ -63,7 +80,7 @@ class Pass {
   Task<Result<void>> visit_local_before(std::optional<std::string> key);
   Task<Result<std::vector<LocalVersion>>> local_versions(std::string key);
   Task<Result<void>> add_key(SourceKey found, std::vector<LocalVersion> local);
-  bool prepare_copy(const VersionTask& task, Tally& tally) const;
+  bool prepare_copy(VersionTask& task, Tally& tally) const;
   bool prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally& tally);
   void mark(const SourceVersion& version, Tally& tally);
   void report_shadowed(const SourceKey& found, const std::vector<LocalVersion>& local,

@@ -35,6 +35,10 @@ class SettingsOnlySource final : public Source {
   Task<Result<bool>> exists(SourceBucket, std::string, std::string) override {
     co_return make_error(ErrorCode::Internal);
   }
+  Task<Result<std::optional<PresentVersion>>> fetch_present(SourceBucket, SourceVersion,
+                                                            bool) override {
+    co_return ErrorCode::Internal;
+  }
   Task<Result<VersionDetails>> describe(SourceBucket, SourceVersion) override {
     co_return ErrorCode::Internal;
   }

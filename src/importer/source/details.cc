@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/bucket/acl.h"
 #include "base/utf8.h"
 #include "meta/object_service.h"
 #include "model/storage_class.h"
+#include "s3/origin/protocol.h"
 #include "s3client/documents.h"
 #include "s3wire/checksums.h"
 #include "s3wire/encryption/headers.h"
@@ -179,6 +181,13 @@ Result<void> take_encryption(const http::Headers& response, VersionDetails& deta
   return {};
 }
 
+void take_owner_and_acl(const http::Headers& response, VersionDetails& details) {
+  if (const std::string* owner = response.find(s3::origin::kOwnerHeader))
+    details.headers[access::kObjectOwnerHeader] = *owner;
+  if (const std::string* acl = response.find(s3::origin::kAclHeader))
+    details.headers[access::kObjectAclHeader] = *acl;
+}
+
 }  // namespace
 
 Result<VersionDetails> details_of(const SourceBucket& bucket, const SourceVersion& version,
@@ -186,6 +195,7 @@ Result<VersionDetails> details_of(const SourceBucket& bucket, const SourceVersio
   VersionDetails details;
   PREDA_CHECK(take_content_headers(response, details));
   take_tags(tags, details);
+  if (bucket.is_origin) take_owner_and_acl(response, details);
   PREDA_CHECK(take_lock(bucket, response, details));
   take_checksum(version, response, details);
   PREDA_CHECK(take_encryption(response, details));

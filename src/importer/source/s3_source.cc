@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "base/parse.h"
 #include "importer/source/details.h"
 #include "importer/source/documents.h"
 #include "importer/source/part_layout.h"
@@ -10,7 +11,9 @@
 #include "importer/source/resuming_body.h"
 #include "importer/source/source.h"
 #include "importer/source/version_checks.h"
+#include "meta/state/position.h"
 #include "model/storage_class.h"
+#include "s3/origin/protocol.h"
 #include "s3wire/dates.h"
 #include "s3wire/range.h"
 
@@ -19,6 +22,7 @@ namespace {
 
 constexpr std::size_t kListingMaxBytes = std::size_t{16} << 20;  // 1,000 encoded keys need 4 MiB
 constexpr std::size_t kBucketPagesMax = 1000;
+constexpr std::int64_t kModifiedMaxMs = 253'402'300'799'999;  // the end of the year 9999
 
 Result<void> check_source_bucket_name(const std::string& name) {
   if (!name.empty() && name.find('/') == std::string::npos) return {};
@@ -103,6 +107,36 @@ Result<SourceVersion> version_of_head(std::string key, const Response& response)
       .storage_class = std::string{storage_class.empty() ? kStandardClass : storage_class},
       .is_restored = true,  // the GET decides
   };
+}
+
+Result<PresentVersion> present_at_origin(const SourceVersion& expected, const Response& response) {
+  PresentVersion present;
+  present.version = {.key = expected.key, .is_delete_marker = true};
+  if (response.is_success()) {
+    PREDA_TRY(present.version, version_of_head(expected.key, response));
+  }
+  const auto time_ms =
+      parse_integer<std::int64_t>(response.headers.get(s3::origin::kModifiedHeader));
+  present.position = response.headers.get(s3::origin::kPositionHeader);
+  if (present.position.empty())
+    present.position = meta::position::to_id(meta::position::make(time_ms.value_or(0)));
+  if (!time_ms || *time_ms < 0 || *time_ms > kModifiedMaxMs ||
+      !meta::position::from_id(present.position))
+    return unexpected_response(response, "the response has no valid x-predastore-* headers");
+  present.version.version_id = expected.version_id;
+  present.version.last_modified_ms = *time_ms;
+  return present;
+}
+
+// A listing has more exact values than the headers, and only a null version can have changed.
+Result<PresentVersion> present_elsewhere(const SourceVersion& expected, const Response& response) {
+  PresentVersion present{expected};
+  if (expected.version_id == kNullVersionId &&
+      unquoted_etag(response.headers.get("etag")) != expected.etag) {
+    PREDA_TRY(present.version, version_of_head(expected.key, response));
+    present.version.version_id = expected.version_id;
+  }
+  return present;
 }
 
 class S3Source final : public Source {
@@ -190,6 +224,37 @@ class S3Source final : public Source {
     const bool is_empty_object = response.status == 416;
     if (response.is_success() || is_empty_object || is_unreadable(response)) co_return true;
     co_return requester_->failure(request, response);
+  }
+
+  Task<Result<std::optional<PresentVersion>>> fetch_present(SourceBucket bucket,
+                                                            SourceVersion expected,
+                                                            bool needs_body) override {
+    Request request = whole_version_request(bucket, expected);
+    request.is_streamed = needs_body;
+    if (!needs_body) request.method = "HEAD";
+    if (bucket.is_origin) {
+      request.stored_bytes.reset();
+    } else {
+      PREDA_CO_CHECK(co_await permissions_.check(bucket, expected));
+    }
+    auto sending = needs_body ? requester_->send(request) : requester_->send_head(request);
+    PREDA_CO_TRY(Response response, co_await std::move(sending));
+    const bool is_marker = is_delete_marker(response);
+    if (is_absent(response) && !is_marker) co_return std::optional<PresentVersion>{};
+    if (!response.is_success() && !(is_marker && bucket.is_origin))
+      co_return requester_->failure(request, response);
+    Result<PresentVersion> present =
+        (bucket.is_origin ? present_at_origin : present_elsewhere)(expected, response);
+    if (!present) co_return requester_->failure(request, present.error());
+    if (!is_marker) {
+      OpenedVersion& opened = present->opened;
+      PREDA_CO_TRY(opened.details,
+                   co_await read_details(bucket, present->version, request, response));
+      const SourcePart whole{PartNumber{}, 0, present->version.size_bytes};
+      opened.body = std::make_unique<ResumingBody>(*requester_, bucket, present->version, whole,
+                                                   std::move(response.connection));
+    }
+    co_return std::optional{*std::move(present)};
   }
 
   Task<Result<VersionDetails>> describe(SourceBucket bucket, SourceVersion version) override {

@@ -33,8 +33,9 @@ struct SourceBucket {
   std::string name{};
   bool was_versioned = false;  // false: requests name no version, so any S3 service can answer them
   bool has_object_lock = false;
+  bool is_origin = false;  // the key is a standby key, and gets the headers of s3/origin/protocol.h
 };
-BOOST_DESCRIBE_STRUCT(SourceBucket, (), (name, was_versioned, has_object_lock))
+BOOST_DESCRIBE_STRUCT(SourceBucket, (), (name, was_versioned, has_object_lock, is_origin))
 
 struct ListMarker {
   std::string key{};  // alone: continue after all versions of this key
@@ -78,6 +79,12 @@ struct OpenedVersion {
   VersionDetails details;
   std::unique_ptr<SourceBody> body;
 };
+// What the source has now under a key and a version id.
+struct PresentVersion {
+  SourceVersion version{};
+  std::string position{};  // in hexadecimal; only from an origin
+  OpenedVersion opened{};
+};
 
 // For fetch_setting: MinIO's quota of the bucket, as JSON, from its admin API.
 inline constexpr const char* kMinioQuotaSetting = "minio-quota";
@@ -112,6 +119,11 @@ class Source {
   // False only if the source responds with NoSuchKey or NoSuchVersion. Delete markers exist.
   virtual Task<Result<bool>> exists(SourceBucket bucket, std::string key,
                                     std::string version_id) = 0;
+  // Unlike open(), it also returns a null version that has replaced `expected`. None if the source
+  // denies the version. Only an origin returns delete markers.
+  virtual Task<Result<std::optional<PresentVersion>>> fetch_present(SourceBucket bucket,
+                                                                    SourceVersion expected,
+                                                                    bool needs_body) = 0;
 
   // The next four are not for delete markers. They check ETag and size against `version`.
   virtual Task<Result<VersionDetails>> describe(SourceBucket bucket, SourceVersion version) = 0;

@@ -1,0 +1,277 @@
+// The tasks of a standby. They act on what the source has now, so the order in which they run does
+// not matter, as long as only one of them runs for a version. See docs/internals/standby.md.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/reason.h"
+#include "importer/copy/version_tasks.h"
+#include "importer/job/listings.h"
+#include "meta/state/position.h"
+#include "model/storage_class.h"
+
+namespace predastore::importer {
+namespace {
+
+constexpr int kSyncAttemptsMax = 4;
+
+using StoredHeaders = std::map<std::string, std::string>;
+
+std::string stored_header(const StoredHeaders& headers, const char* name) {
+  const auto found = headers.find(name);
+  return found == headers.end() ? std::string{} : found->second;
+}
+
+// A transition at the source is not worth a second copy.
+StoredHeaders immutable_headers(StoredHeaders headers) {
+  for (const char* name : {kTaggingHeader, meta::kAclHeader, kStorageClassHeader})
+    headers.erase(name);
+  return headers;
+}
+
+bool is_listed_as(const ObjectRecord& local, const SourceVersion& version) {
+  return local.is_delete_marker == version.is_delete_marker && local.etag == version.etag &&
+         local.size_bytes == version.size_bytes &&
+         local.last_modified_ms == version.last_modified_ms;
+}
+
+// One version on both sides.
+class VersionPair {
+ public:
+  VersionPair(OrderScope& scope, const VersionTask& task)
+      : scope_(scope),
+        task_(task),
+        name_{scope.context().bucket, task.version.key, task.version.version_id} {}
+
+  Task<Result<TaskResult>> sync() {
+    const std::string& expected = task_.sync->expected;
+    const bool is_removal = expected == kRemoveAction;
+    PREDA_CO_CHECK(check_task());
+    if (expected != kCopyAction) {
+      PREDA_CO_CHECK(co_await find_local());
+      if (is_removal && !local_) co_return TaskResult{kDone};
+    }
+    // Only a GET tells why it has failed.
+    const bool is_here = local_ && is_listed_as(*local_, task_.version);
+    const bool needs_body = is_removal || (!is_here && !is_copied_in_parts(task_.version));
+    PREDA_CO_CHECK(co_await fetch_present(needs_body));
+
+    const bool is_gone =
+        !present_ || (present_->version.is_delete_marker && !task_.version.is_delete_marker);
+    if (is_gone) {
+      PREDA_CO_CHECK(co_await remove_local());
+    }
+    const bool needs_copy = present_ && !content_difference().empty();
+    if (needs_copy) {
+      PREDA_CO_CHECK(co_await copy_present());
+    } else if (present_ && !attribute_difference().empty()) {
+      PREDA_CO_CHECK(co_await update_attributes());
+    }
+    if (is_gone) co_return TaskResult{kGone};
+    co_return TaskResult{needs_copy ? kCopied : kDone};
+  }
+
+  Task<Result<TaskResult>> verify() {
+    const bool reads_bytes = scope_.context().verifies_bytes;
+    PREDA_CO_CHECK(check_task());
+    PREDA_CO_CHECK(co_await fetch_present(reads_bytes));
+    PREDA_CO_CHECK(co_await find_local());
+    if (!present_ && !local_) co_return TaskResult{kDone};
+    if (!present_) co_return finding(kChanged, "is here, but not at the source");
+    if (!local_) co_return finding(kChanged, "is at the source, but not here");
+    std::string detail = content_difference();
+    if (detail.empty()) detail = attribute_difference();
+    if (detail.empty() && reads_bytes && local_->size_bytes > 0) {
+      PREDA_CO_TRY(const auto offset,
+                   co_await compare_bytes(scope_, name_, *present_->opened.body));
+      if (offset) detail = fmt::format("the data differs from byte {} on", *offset);
+    }
+    if (detail.empty()) detail = fmt::format("{}", fmt::join(details().losses, "; "));
+    if (detail.empty()) co_return TaskResult{kDone};
+    co_return finding(kContent, std::move(detail));
+  }
+
+ private:
+  // A retry knows only the name of its version.
+  Result<void> check_task() const {
+    SourceVersion version = task_.version;
+    if (scope_.context().source_bucket.is_origin) version.is_delete_marker = true;
+    return from_source(check_importable(version));
+  }
+
+  Task<Result<void>> find_local() {
+    local_.reset();
+    auto found = co_await scope_.local().objects.find(name_, object::PartList::omitted);
+    const Reason reason = reason_of(found);
+    if (found) {
+      local_ = *std::move(found);
+    } else if (const auto marker = meta::delete_marker_in(found.error())) {
+      local_.emplace().is_delete_marker = true;
+      local_->last_modified_ms = marker->last_modified_ms;
+    } else if (reason != Reason::no_version && reason != Reason::no_key &&
+               reason != Reason::malformed_version_id) {
+      co_return found.error();
+    }
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> fetch_present(bool needs_body) {
+    const SourceBucket& bucket = scope_.context().source_bucket;
+    const SourceVersion& version = task_.version;
+    const std::uint64_t read_bytes = needs_body ? version.size_bytes : 0;
+    PREDA_CO_TRY(slot_, co_await scope_.admit(read_bytes));
+    if (bucket.is_origin || !version.is_delete_marker) {
+      PREDA_CO_TRY(present_, from_source(co_await scope_.source().fetch_present(bucket, version,
+                                                                                needs_body)));
+    } else {
+      present_.emplace().version = version;
+      // A copy trusts the listing, as an import does.
+      if (!task_.sync || task_.sync->expected != kCopyAction) {
+        PREDA_CO_TRY(const bool is_deleted,
+                     from_source(co_await confirm_deleted(&scope_.source(), bucket, version)));
+        if (is_deleted) present_.reset();
+      }
+    }
+    if (present_ && present_->position.empty()) present_->position = task_.position;
+    co_return scope_.check_wanted();
+  }
+
+  const VersionDetails& details() const { return present_->opened.details; }
+
+  // What only a new copy can change. Empty if there is no difference.
+  std::string content_difference() const {
+    if (!local_ || !is_listed_as(*local_, present_->version))
+      return "the size, the ETag or the time differs";
+    if (!local_->position.empty() && !present_->position.empty() &&
+        meta::position::to_id(local_->position) != present_->position)
+      return "the order of the versions differs";
+    if (local_->user_metadata != details().user_metadata ||
+        immutable_headers(local_->headers) != immutable_headers(details().headers))
+      return "the metadata differs";
+    return {};
+  }
+  std::string attribute_difference() const {
+    if (differs_in(kTaggingHeader)) return "the tags differ";
+    if (differs_in(meta::kAclHeader)) return "the ACL differs";
+    if (local_->lock != details().lock) return "the retention or the legal hold differs";
+    return {};
+  }
+  bool differs_in(const char* header) const {
+    return stored_header(local_->headers, header) != stored_header(details().headers, header);
+  }
+
+  Task<Result<void>> copy_present() {
+    PREDA_CO_CHECK(from_source(check_importable(present_->version)));
+    VersionTask copy = task_;
+    copy.version = present_->version;
+    copy.position = present_->position;
+    copy.sync->last_ms = appearance_ms();
+    OpenedVersion* opened = &present_->opened;
+    if (copy.version.is_delete_marker || is_copied_in_parts(copy.version)) {
+      std::exchange(opened, nullptr)->body.reset();
+      slot_.release();
+    }
+    PREDA_CO_CHECK(co_await copy_version(scope_, copy, opened));
+    co_return Result<void>{};
+  }
+
+  // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
+  std::int64_t appearance_ms() const {
+    const SyncRequest& sync = *task_.sync;
+    const SourceVersion& version = present_->version;
+    const bool is_expected = version.etag == task_.version.etag &&
+                             version.last_modified_ms == task_.version.last_modified_ms;
+    if (is_expected && sync.last_ms != 0) return sync.last_ms;
+    return std::max(
+        {sync.after_ms + 1, sync.last_ms, std::min(version.last_modified_ms, now_ms())});
+  }
+
+  Task<Result<void>> update_attributes() {
+    present_->opened.body.reset();
+    if (differs_in(meta::kAclHeader)) {
+      meta::SetObjectAcl change{name_.bucket,
+                                name_.key,
+                                stored_header(details().headers, meta::kAclHeader),
+                                local_->etag,
+                                local_->last_modified_ms,
+                                name_.version_id};
+      PREDA_CO_CHECK(
+          co_await scope_.local().meta.set_acl(std::move(change), scope_.write_deadline()));
+    }
+    PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
+    co_return Result<void>{};
+  }
+
+  // None if a later row of the feed will tell the time, or a delete marker replaces the version.
+  std::optional<std::int64_t> removal_ms() const {
+    const SyncRequest& sync = *task_.sync;
+    // It ended when it was overwritten, and a promotion must not revive it after that time.
+    const bool was_overwritten = name_.version_id == kNullVersionId && !local_->is_delete_marker &&
+                                 local_->appeared_ms < sync.first_ms &&
+                                 !is_listed_as(*local_, task_.version);
+    if (was_overwritten) return sync.first_ms;
+    if (present_) return std::nullopt;
+    if (sync.removed_ms == 0) return std::max(sync.after_ms + 1, now_ms());
+    return sync.removed_ms;
+  }
+
+  // The bucket retains the version.
+  Task<Result<void>> remove_local() {
+    if (task_.sync->expected == kCopyAction) {
+      PREDA_CO_CHECK(co_await find_local());
+    }
+    const std::optional<std::int64_t> time_ms = local_ ? removal_ms() : std::nullopt;
+    if (!time_ms) co_return Result<void>{};
+    std::vector<meta::VersionToDelete> entries(1);
+    entries.front() = {.key = name_.key, .version_id = name_.version_id, .removed_ms = *time_ms};
+    PREDA_CO_TRY(const auto results,
+                 co_await scope_.local().meta.delete_versions(name_.bucket, std::move(entries),
+                                                              scope_.write_deadline()));
+    if (results.front().error) co_return *results.front().error;
+    local_.reset();
+    co_return Result<void>{};
+  }
+
+  TaskResult finding(const char* kind, std::string detail) const {
+    std::string state = detail;
+    if (local_) state += fmt::format("/{}/{}", local_->last_modified_ms, local_->headers);
+    if (present_)
+      state +=
+          fmt::format("/{}/{}/{}/{}", present_->version.last_modified_ms, present_->version.etag,
+                      details().headers, details().lock.retention.until_ms);
+    return {kind, std::move(detail), fingerprint_of(state)};
+  }
+
+  std::int64_t now_ms() const {
+    return scope_.local().env.clock.wall_now().time_since_epoch().count();
+  }
+
+  OrderScope& scope_;
+  const VersionTask& task_;
+  const object::ObjectName name_;
+  SemaphoreHold slot_;
+  std::optional<ObjectRecord> local_;
+  std::optional<PresentVersion> present_;
+};
+
+}  // namespace
+
+Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
+  for (int attempt = 0; attempt < kSyncAttemptsMax; ++attempt) {
+    VersionPair pair{scope, task};
+    Result<TaskResult> result = co_await pair.sync();
+    if (result || !is_replaced_at_source(result.error())) co_return result;
+  }
+  co_return TaskResult{kFailed,
+                       "the source replaces the object faster than it can be copied. Enable "
+                       "versioning there, or raise the standby's limits"};
+}
+
+Task<Result<TaskResult>> verify_version(OrderScope& scope, const VersionTask& task) {
+  VersionPair pair{scope, task};
+  co_return co_await pair.verify();
+}
+
+}  // namespace predastore::importer
