@@ -95,9 +95,13 @@ struct PassProgress {
   std::uint64_t versions = 0;    // listed so far
   std::uint64_t changes = 0;
   std::optional<std::uint64_t> source_versions{};  // absent until they are counted
+  std::uint64_t unlisted_failed = 0;               // these two become ProblemList::unlisted
+  std::uint64_t unlisted_skipped = 0;
+  friend bool operator==(const PassProgress&, const PassProgress&) = default;
 };
 BOOST_DESCRIBE_STRUCT(PassProgress, (),
-                      (cursor, started_ms, checks_versions, versions, changes, source_versions))
+                      (cursor, started_ms, checks_versions, versions, changes, source_versions,
+                       unlisted_failed, unlisted_skipped))
 
 // Versions that are not here, with the reason.
 struct ProblemList {
@@ -105,6 +109,7 @@ struct ProblemList {
   std::uint64_t unlisted = 0;  // did not fit; an upper bound until the next pass
 
   std::uint64_t count() const { return listed.size() + unlisted; }
+  friend bool operator==(const ProblemList&, const ProblemList&) = default;
 };
 BOOST_DESCRIBE_STRUCT(ProblemList, (), (listed, unlisted))
 
@@ -118,6 +123,8 @@ struct BucketProgress {
   std::int64_t complete_until_ms = 0;  // use complete_until()
   std::int64_t first_complete_ms = 0;
   bool is_idle = false;
+  // An object may have moved to another bucket until this time.
+  std::int64_t settled_ms = 0;
 
   // All rows of the source's feed before this position are applied, or are in `failed`.
   std::uint64_t era = 0;
@@ -131,11 +138,13 @@ struct BucketProgress {
   std::uint64_t versions_copied = 0;
   std::uint64_t bytes_copied = 0;
   std::string error{};  // why the bucket cannot continue; it is retried
+  friend bool operator==(const BucketProgress&, const BucketProgress&) = default;
 };
 BOOST_DESCRIBE_STRUCT(BucketProgress, (),
                       (verify_id, generation, source_cluster, source_incarnation, is_deleted,
-                       complete_until_ms, first_complete_ms, is_idle, era, sequence, round_ms, pass,
-                       checked_ms, failed, skipped, versions_copied, bytes_copied, error))
+                       complete_until_ms, first_complete_ms, is_idle, settled_ms, era, sequence,
+                       round_ms, pass, checked_ms, failed, skipped, versions_copied, bytes_copied,
+                       error))
 
 // The last comparison of a bucket for `standby verify`.
 struct Verification {

@@ -126,14 +126,6 @@ Task<Result<void>> Store::save(const std::string& bucket, const Verification& ve
   return write(std::move(documents), deadline);
 }
 
-Task<Result<void>> Store::erase_bucket(const std::string& bucket, Instant deadline) {
-  meta::StandbyDocuments documents;
-  documents.erased_prefixes.push_back(kDifferenceDocuments.key(bucket + "/"));
-  documents.values.emplace_back(kBucketDocuments.key(bucket), "");
-  documents.values.emplace_back(kVerificationDocuments.key(bucket), "");
-  return write(std::move(documents), deadline);
-}
-
 Task<Result<void>> Store::write(meta::StandbyDocuments documents, Instant deadline) {
   if (job_ != JobId{}) {
     documents.job = job_;

@@ -46,7 +46,6 @@ class Store {
   // `added` becomes the last of `verification.pages`, unless it is empty.
   Task<Result<void>> save(const std::string& bucket, const Verification& verification,
                           const importer::DifferencePage& added, Instant deadline);
-  Task<Result<void>> erase_bucket(const std::string& bucket, Instant deadline);
 
  private:
   Task<Result<void>> write(meta::StandbyDocuments documents, Instant deadline);

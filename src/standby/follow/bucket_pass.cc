@@ -1,0 +1,136 @@
+#include "standby/follow/bucket_pass.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "model/limits.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr Duration kPassCollectInterval = 1s;
+constexpr int kCountAfterCollections = 5;  // a shorter pass is not worth a second listing
+
+}  // namespace
+
+BucketPass::BucketPass(FollowedBucket& bucket, importer::Source& source, ChangeWindow& window)
+    : bucket_(bucket),
+      env_(bucket.context.mirror.env),
+      source_(source),
+      window_(window),
+      walk_ended_(env_.clock) {}
+
+Task<Result<PassProgress>> BucketPass::run() {
+  PREDA_CO_TRY(const SemaphoreHold turn, co_await wait_for_turn());
+  if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
+  open();
+  TaskGroup tasks{env_.executor, env_.clock};
+  tasks.spawn(walk());
+  for (int count = 1; !walked_; ++count) {
+    (void)co_await walk_ended_.wait_until(env_.clock.now() + kPassCollectInterval);
+    collect();
+    const bool is_first_copy = bucket_.progress.checked_ms == 0;
+    if (count == kCountAfterCollections && is_first_copy && !progress().source_versions)
+      tasks.spawn(count_source());
+  }
+  source_.stop();
+  (void)co_await tasks.join();
+  PREDA_CO_CHECK(*walked_);
+  co_return conclude();
+}
+
+void BucketPass::cancel() {
+  is_cancelled_ = true;
+  source_.stop();
+  if (pass_ != nullptr) pass_->cancel();
+}
+
+Task<Result<SemaphoreHold>> BucketPass::wait_for_turn() {
+  Semaphore& passes = bucket_.context.passes;
+  while (!is_cancelled_) {
+    const auto admitted = co_await passes.acquire(1, env_.clock.now() + kPassCollectInterval);
+    if (admitted) co_return SemaphoreHold{passes, 1};
+  }
+  co_return make_error(ErrorCode::Cancelled);
+}
+
+void BucketPass::open() {
+  // SeaweedFS does not list in key order, so a cursor would skip keys.
+  if (source_.is_seaweedfs())
+    progress() = {.started_ms = progress().started_ms,
+                  .checks_versions = progress().checks_versions};
+  importer::PassOptions options;
+  options.context = bucket_.order_context();
+  options.after_key = from_hex(progress().cursor).value_or(std::string{});
+  if (progress().checks_versions) options.mode = importer::PassMode::compare;
+  options.delegate = this;
+
+  bucket_.unconfirmed.clear();
+  const auto expect_again = [&](const ProblemList& list) {
+    for (const Difference& each : list.listed) {
+      if (each.key > options.after_key) bucket_.unconfirmed.emplace(each.key, each.version_id);
+    }
+  };
+  expect_again(bucket_.progress.skipped);
+  // With a feed, only its retry takes a version off this list.
+  if (!bucket_.source.is_origin) expect_again(bucket_.progress.failed);
+  pass_ = std::make_unique<importer::Pass>(env_, bucket_.context.mirror.meta, source_,
+                                           bucket_.context.sender, no_marks_, std::move(options));
+}
+
+Task<void> BucketPass::walk() {
+  Result<void> walked = co_await pass_->run();
+  walked_ = std::move(walked);
+  walk_ended_.notify_all();
+}
+
+// For the progress bar, because the pass lists only as fast as it copies.
+Task<void> BucketPass::count_source() {
+  std::uint64_t count = 0;
+  for (std::optional<importer::ListMarker> marker = importer::ListMarker{}; marker;) {
+    auto page = co_await source_.list(bucket_.source, *marker);
+    if (!page) co_return;
+    count += page->versions.size();
+    marker = std::move(page->next);
+  }
+  progress().source_versions = count;
+}
+
+bool BucketPass::begin(importer::VersionTask& task) {
+  task.sync = {.expected = std::exchange(task.action, importer::kSyncAction),
+               .after_ms = bucket_.floor_ms(),
+               .removed_ms = 0};
+  return window_.claim(task.version);
+}
+
+void BucketPass::end(const importer::VersionTask& task, const importer::TaskResult& result) {
+  if (result.outcome == importer::kCopied || result.outcome == importer::kGone)
+    ++progress().changes;
+  bucket_.note(task.version, result);
+  window_.finish(task.version, false);
+}
+
+void BucketPass::collect() {
+  bucket_.count(pass_->take_transfer());
+  const std::optional<importer::Tally> tally = pass_->take_complete();
+  if (!tally) return;
+  progress().cursor = to_hex(as_bytes(tally->through_key->substr(0, kKeyMaxBytes)));
+  progress().versions += tally->counts.versions;
+  bucket_.progress.error.clear();
+}
+
+PassProgress BucketPass::conclude() {
+  BucketProgress& stored = bucket_.progress;
+  PassProgress ended = *std::exchange(stored.pass, std::nullopt);
+  const auto is_resolved = [this](const Difference& each) {
+    return bucket_.unconfirmed.contains({each.key, each.version_id});
+  };
+  std::erase_if(stored.failed.listed, is_resolved);
+  std::erase_if(stored.skipped.listed, is_resolved);
+  stored.failed.unlisted = ended.unlisted_failed;
+  stored.skipped.unlisted = ended.unlisted_skipped;
+  if (ended.checks_versions || stored.checked_ms == 0) stored.checked_ms = bucket_.context.now_ms();
+  return ended;
+}
+
+}  // namespace predastore::standby

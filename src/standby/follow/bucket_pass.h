@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "importer/job/pass.h"
+#include "standby/follow/followed_bucket.h"
+
+namespace predastore::standby {
+
+// Continues the pass in a bucket's progress: synchronizes each version in which the two listings
+// differ. Used on the leader's home loop.
+class BucketPass final : private importer::PassDelegate {
+ public:
+  // The references outlive this. `source` is stopped at the end.
+  BucketPass(FollowedBucket& bucket, importer::Source& source, ChangeWindow& window);
+
+  // On success, it removes the pass from the progress and returns it.
+  Task<Result<PassProgress>> run();
+  void cancel();
+
+ private:
+  bool begin(importer::VersionTask& task) override;
+  void end(const importer::VersionTask& task, const importer::TaskResult& result) override;
+
+  Task<Result<SemaphoreHold>> wait_for_turn();
+  void open();
+  Task<void> walk();
+  Task<void> count_source();
+  void collect();
+  PassProgress conclude();
+  PassProgress& progress() { return *bucket_.progress.pass; }
+
+  FollowedBucket& bucket_;
+  Environment env_;
+  importer::Source& source_;
+  ChangeWindow& window_;
+  const importer::Marks no_marks_{};
+  std::unique_ptr<importer::Pass> pass_;
+  std::optional<Result<void>> walked_;
+  Signal walk_ended_;
+  bool is_cancelled_ = false;
+};
+
+}  // namespace predastore::standby

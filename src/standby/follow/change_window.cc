@@ -1,0 +1,131 @@
+#include "standby/follow/change_window.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "importer/job/listings.h"
+#include "meta/feed.h"
+
+namespace predastore::standby {
+namespace {
+
+using meta::ChangeKind;
+
+constexpr std::size_t kChangeBatchTasks = 32;
+constexpr std::uint64_t kChangeBatchBytes = std::uint64_t{16} << 20;
+constexpr std::uint64_t kMultipartMinBytes = std::uint64_t{5} << 20;
+
+bool changes_only_attributes(ChangeKind kind) {
+  return kind == ChangeKind::tagging_put || kind == ChangeKind::tagging_removal ||
+         kind == ChangeKind::acl || kind == ChangeKind::retention || kind == ChangeKind::legal_hold;
+}
+
+// The copy of a multipart object has another ETag.
+std::uint64_t content_of(const s3::origin::Change& row) {
+  return row.size_bytes >= kMultipartMinBytes ? row.size_bytes : importer::fingerprint_of(row.etag);
+}
+
+}  // namespace
+
+void ChangeWindow::add(Round round, std::span<const s3::origin::Change> rows,
+                       std::int64_t after_ms) {
+  round.time_ms = std::max(round.time_ms, round_ms_);
+  const auto added = rounds_.emplace(++last_round_, OpenRound{std::move(round)}).first;
+  for (const s3::origin::Change& row : rows) add_row(row, after_ms);
+  round_ms_ = added->second.round.time_ms;
+  merge_if_applied(added);
+}
+
+void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms) {
+  const auto kind = static_cast<ChangeKind>(row.kind);
+  if (kind == ChangeKind::test || kind == ChangeKind::transition) return;
+  OpenRound& open = rounds_.at(last_round_);
+  const VersionName name{row.key, row.version_id.empty() ? kNullVersionId : row.version_id};
+  Entry& entry = waiting_[name];
+  if (entry.round == 0) {
+    entry.round = last_round_;
+    entry.task = {.action = importer::kSyncAction,
+                  .sync = importer::SyncRequest{.after_ms = after_ms}};
+    ++open.task_count;
+    if (!running_.contains(name)) ready_.push_back(name);
+  }
+  entry.task.version = {.key = name.first,
+                        .version_id = name.second,
+                        .last_modified_ms = row.last_modified_ms,
+                        .etag = row.etag,
+                        .size_bytes = row.size_bytes,
+                        .is_delete_marker = row.is_delete_marker};
+  importer::SyncRequest& sync = *entry.task.sync;
+  sync.expected = importer::kCheckAction;
+  if (changes_only_attributes(kind)) return;
+
+  // The source cannot date a change back into an earlier round.
+  sync.last_ms = std::max(round_ms_ + 1, std::min(row.time_ms, open.round.time_ms));
+  if (sync.first_ms == 0) sync.first_ms = sync.last_ms;
+  const bool is_removal = kind == ChangeKind::removal || kind == ChangeKind::expiration;
+  if (is_removal) {
+    sync.expected = importer::kRemoveAction;
+    sync.removed_ms = sync.last_ms;
+  }
+  if (is_removal || row.is_delete_marker) {
+    // Within one round, the row of a new name precedes this one.
+    if (entry.round != last_round_) note_vanished(entry);
+    entry.content.reset();
+  } else {
+    entry.content = content_of(row);
+    entry.is_copy = kind == ChangeKind::copy || kind == ChangeKind::imported;
+  }
+}
+
+// A large version gets its own order, because an order ends with its slowest task.
+std::vector<importer::VersionTask> ChangeWindow::take_batch() {
+  std::vector<importer::VersionTask> tasks;
+  for (std::uint64_t bytes = 0; !ready_.empty() && tasks.size() < kChangeBatchTasks;
+       ready_.pop_front()) {
+    const auto entry = waiting_.find(ready_.front());
+    const importer::VersionTask& task = entry->second.task;
+    if (task.sync->expected != importer::kRemoveAction) bytes += task.version.size_bytes;
+    if (bytes > kChangeBatchBytes && !tasks.empty()) break;
+    tasks.push_back(task);
+    running_.insert(waiting_.extract(entry));
+  }
+  return tasks;
+}
+
+bool ChangeWindow::claim(const importer::SourceVersion& version) {
+  const VersionName name{version.key, version.version_id};
+  return !waiting_.contains(name) && running_.try_emplace(name).second;
+}
+
+void ChangeWindow::finish(const importer::SourceVersion& version, bool is_gone) {
+  const auto finished = running_.extract({version.key, version.version_id});
+  if (!finished) return;
+  if (waiting_.contains(finished.key())) ready_.push_back(finished.key());
+  const auto round = rounds_.find(finished.mapped().round);
+  if (round == rounds_.end()) return;
+  if (is_gone) note_vanished(finished.mapped());
+  --round->second.task_count;
+  merge_if_applied(round);
+}
+
+std::optional<Round> ChangeWindow::take_applied() {
+  if (rounds_.empty() || rounds_.begin()->second.task_count > 0) return std::nullopt;
+  return std::move(rounds_.extract(rounds_.begin()).mapped().round);
+}
+
+void ChangeWindow::note_vanished(const Entry& entry) {
+  if (entry.content) rounds_.at(entry.round).round.add_vanished(*entry.content, entry.is_copy);
+}
+
+void ChangeWindow::merge_if_applied(Rounds::iterator round) {
+  const auto absorb_next = [this](Rounds::iterator first) {
+    const auto next = std::next(first);
+    if (next == rounds_.end() || first->second.task_count + next->second.task_count > 0) return;
+    first->second.round.append(next->second.round);
+    rounds_.erase(next);
+  };
+  absorb_next(round);
+  if (round != rounds_.begin()) absorb_next(std::prev(round));
+}
+
+}  // namespace predastore::standby

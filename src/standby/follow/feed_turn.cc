@@ -1,0 +1,215 @@
+#include "standby/follow/feed_turn.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "importer/import_store.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr std::size_t kWaitingChangesMax = 2000;  // before another page is read
+
+}  // namespace
+
+// A stored position beyond the complete time stands for the hold of an earlier turn.
+FeedTurn::FeedTurn(FollowedBucket& bucket)
+    : bucket_(bucket),
+      context_(bucket.context),
+      progress_(bucket.progress),
+      window_(std::max(progress_.round_ms, bucket.floor_ms())),
+      read_sequence_(progress_.sequence),
+      was_blocked_(is_blocked() || progress_.round_ms > progress_.complete_until_ms),
+      changed_(context_.mirror.env.clock),
+      tasks_(context_.mirror.env.executor, context_.mirror.env.clock) {}
+
+Task<Result<void>> FeedTurn::run() {
+  tasks_.spawn(dispatch());
+  start_due_work();
+  Result<void> read = co_await read_feed();
+  end(std::move(read));
+  (void)co_await tasks_.join();
+  bucket_.count(caller_.transfer);
+  if (has_gap_) progress_.era = 0;
+  co_return *result_;
+}
+
+void FeedTurn::observe() {
+  if (result_) return;
+  if (!continues()) return end({});
+  const Observation& seen = bucket_.seen;
+  const bool has_read_all = has_settings() && read_sequence_ == seen.source->end.sequence;
+  if (has_read_all) window_.add({read_sequence_, seen.time_ms, seen.requested_at}, {}, 0);
+  apply_rounds();
+  progress_.is_idle = has_read_all && !window_.has_rounds() && !hold_.is_holding();
+  start_due_work();
+  if (!has_read_all || window_.has_batch() || discards_staged_) changed_.notify_all();
+}
+
+void FeedTurn::apply_rounds() {
+  bucket_.count(std::exchange(caller_.transfer, {}));
+  if (std::exchange(was_blocked_, is_blocked()) || was_blocked_) hold_.suspend(context_.now());
+  const std::optional<Round> round = window_.take_applied();
+  if (!round) return;
+  progress_.sequence = round->end_sequence;
+  progress_.round_ms = round->time_ms;
+  if (!progress_.pass) progress_.error.clear();
+  const std::int64_t complete_ms = hold_.apply(*round, context_.now());
+  progress_.settled_ms = std::max(progress_.settled_ms, hold_.settled_ms());
+  bucket_.publish(complete_ms);
+  if (complete_ms != 0 && round->read_at != Instant::min()) discards_staged_ = may_have_staged_;
+}
+
+void FeedTurn::start_due_work() {
+  const ProblemList& failed = progress_.failed;
+  const Instant now = context_.now();
+  if (failed.count() == 0) {
+    retry_backoff_.reset();
+    pass_backoff_.reset();
+  }
+  if (!failed.listed.empty() && retry_due_ <= now) {
+    retry_due_ = kNever;
+    tasks_.spawn(retry_failed());
+  }
+  if (pass_due_ == kNever) return;
+  if (!progress_.pass && failed.unlisted > 0 && (failed.listed.empty() || pass_due_ <= now))
+    progress_.pass = {.started_ms = context_.now_ms(), .checks_versions = true};
+  if (!progress_.pass) return;
+  was_blocked_ = true;
+  pass_due_ = kNever;
+  tasks_.spawn(run_pass());
+}
+
+Task<Result<void>> FeedTurn::read_feed() {
+  while (!result_ && continues()) {
+    const std::uint64_t end_sequence = bucket_.seen.source->end.sequence;
+    if (end_sequence < read_sequence_) {
+      has_gap_ = true;
+    } else if (!has_settings()) {
+      PREDA_CO_CHECK(co_await bucket_.mirror_origin_settings(bucket_.seen));
+    } else if (read_sequence_ < end_sequence && window_.waiting_count() < kWaitingChangesMax) {
+      PREDA_CO_CHECK(co_await read_page());
+    } else {
+      co_await changed_.wait();
+    }
+  }
+  co_return Result<void>{};
+}
+
+// Reads no further than the overview, whose time and settings the round gets.
+Task<Result<void>> FeedTurn::read_page() {
+  const Observation seen = bucket_.seen;
+  const FeedPosition from{progress_.era, read_sequence_};
+  PREDA_CO_TRY(ChangePage page,
+               co_await context_.origin.fetch_changes(seen.source->incarnation, from));
+  has_gap_ = page.has_gap || page.changes.empty();
+  if (has_gap_) co_return Result<void>{};
+  const std::uint64_t remaining = seen.source->end.sequence - read_sequence_;
+  Round round;
+  if (page.changes.size() >= remaining) {
+    page.changes.resize(remaining);
+    round.time_ms = seen.time_ms;
+    round.read_at = seen.requested_at;
+  } else {
+    // Rows of the last millisecond can continue on the next page, and belong to its round.
+    const std::int64_t last_ms = page.changes.back().time_ms;
+    const auto last = std::ranges::find(page.changes, last_ms, &OriginChange::time_ms);
+    if (last != page.changes.begin()) page.changes.erase(last, page.changes.end());
+    round.time_ms = std::min(seen.time_ms, std::max<std::int64_t>(last_ms, 1) - 1);
+  }
+  read_sequence_ += page.changes.size();
+  round.end_sequence = read_sequence_;
+  window_.add(std::move(round), page.changes, bucket_.floor_ms());
+  changed_.notify_all();
+  co_return Result<void>{};
+}
+
+Task<void> FeedTurn::dispatch() {
+  while (!result_) {
+    if (discards_staged_ && window_.running_count() == 0 && !is_blocked()) {
+      Result<void> discarded = co_await discard_staged();
+      if (!discarded) end(std::move(discarded));
+    } else if (window_.has_batch()) {
+      importer::Order order{bucket_.order_context()};
+      order.context.is_urgent = true;
+      const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
+      if (!node) co_return;
+      order.tasks = window_.take_batch();
+      tasks_.spawn(run_order(*node, std::move(order)));
+    } else {
+      co_await changed_.wait();
+    }
+  }
+}
+
+Task<void> FeedTurn::run_order(NodeId node, importer::Order order) {
+  const auto status = co_await context_.sender.run(&caller_, node, &order);
+  if (!status) co_return;
+  if (!status->abort_reason.empty()) {
+    end(status->abort_error());
+    co_return;
+  }
+  for (std::size_t i = 0; i < order.tasks.size(); ++i) {
+    const importer::TaskResult& result = status->results[i];
+    bucket_.note(order.tasks[i].version, result);
+    window_.finish(order.tasks[i].version, result.outcome == importer::kGone);
+    if (result.outcome == importer::kFailed) was_blocked_ = may_have_staged_ = true;
+  }
+  changed_.notify_all();
+}
+
+// Not urgent, because a damaged version occupies its connection for as long as the client retries.
+Task<void> FeedTurn::retry_failed() {
+  importer::Order order{bucket_.order_context()};
+  const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
+  if (!node) co_return;
+  for (const Difference& failed : progress_.failed.listed) {
+    importer::VersionTask task{importer::kSyncAction, {failed.key, failed.version_id}};
+    task.sync = {
+        .expected = importer::kCheckAction, .after_ms = bucket_.floor_ms(), .removed_ms = 0};
+    if (window_.claim(task.version)) order.tasks.push_back(std::move(task));
+  }
+  co_await run_order(*node, std::move(order));
+  retry_due_ = context_.now() + retry_backoff_.next();
+}
+
+Task<void> FeedTurn::run_pass() {
+  const auto source = importer::make_source(context_.mirror.env, context_.spec.source);
+  if (!source) end(source.error());
+  if (result_) co_return;
+  BucketPass pass{bucket_, **source, window_};
+  pass_ = &pass;
+  const Result<PassProgress> ended = co_await pass.run();
+  pass_ = nullptr;
+  if (!ended) end(ended.error());
+  may_have_staged_ = true;
+  pass_due_ = context_.now() + pass_backoff_.next();
+}
+
+Task<Result<void>> FeedTurn::discard_staged() {
+  discards_staged_ = may_have_staged_ = false;
+  importer::ImportStore imports{context_.mirror.meta};
+  co_return co_await imports.abort_staged(bucket_.record, context_.mirror.deadline());
+}
+
+bool FeedTurn::continues() const {
+  const std::optional<OriginBucket>& source = bucket_.seen.source;
+  return !has_gap_ && source && source->incarnation == progress_.source_incarnation &&
+         source->end.era == progress_.era;
+}
+
+bool FeedTurn::has_settings() const {
+  return bucket_.settings_digest == bucket_.seen.source->settings_digest ||
+         bucket_.settings_at == bucket_.seen.requested_at;
+}
+
+bool FeedTurn::is_blocked() const { return progress_.pass || progress_.failed.count() > 0; }
+
+void FeedTurn::end(Result<void> result) {
+  if (!result_) result_ = std::move(result);
+  caller_.is_cancelled = true;
+  if (pass_ != nullptr) pass_->cancel();
+  changed_.notify_all();
+}
+
+}  // namespace predastore::standby

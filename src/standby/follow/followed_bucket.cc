@@ -1,0 +1,105 @@
+#include "standby/follow/followed_bucket.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/reason.h"
+#include "base/utf8.h"
+#include "importer/job/pass.h"
+
+namespace predastore::standby {
+namespace {
+
+// Two lists and an error must fit into a document of 64 KiB.
+constexpr std::size_t kListedProblemsMax = 100;
+constexpr std::size_t kListedProblemsMaxBytes = 24'000;
+constexpr std::size_t kStoredErrorMaxBytes = 1000;
+
+bool try_to_list(ProblemList& list, Difference problem) {
+  if (list.listed.size() >= kListedProblemsMax) return false;
+  list.listed.push_back(std::move(problem));
+  if (encode_json(list).size() <= kListedProblemsMaxBytes) return true;
+  list.listed.pop_back();
+  return false;
+}
+
+}  // namespace
+
+MirrorTimes FollowContext::mirror_times(std::int64_t requested_ms) const {
+  const auto keep_ms = static_cast<std::int64_t>(spec.keep_deleted_ms);
+  return {requested_ms, std::max<std::int64_t>(0, state.complete_until_ms - keep_ms)};
+}
+
+importer::OrderContext FollowedBucket::order_context() const {
+  return {.bucket = name,
+          .incarnation = record.incarnation.value(),
+          .import_epoch = record.import_epoch.value(),
+          .source = context.spec.source,
+          .source_bucket = source,
+          .is_standby = true};
+}
+
+std::int64_t FollowedBucket::floor_ms() const {
+  return std::max(progress.complete_until_ms, context.state.complete_until_ms);
+}
+
+void FollowedBucket::publish(std::int64_t time_ms) {
+  progress.complete_until_ms = std::max(progress.complete_until_ms, time_ms);
+  if (progress.first_complete_ms == 0) progress.first_complete_ms = progress.complete_until_ms;
+}
+
+void FollowedBucket::count(importer::OrderSender::Transfer transfer) {
+  progress.versions_copied += transfer.versions;
+  progress.bytes_copied += transfer.bytes;
+  context.bytes_read += transfer.bytes;
+}
+
+void FollowedBucket::note(const importer::SourceVersion& version,
+                          const importer::TaskResult& result) {
+  Difference problem = importer::difference_of(result.outcome.c_str(), version, result.detail);
+  const auto is_same = [&problem](const Difference& each) {
+    return each.key == problem.key && each.version_id == problem.version_id;
+  };
+  std::erase_if(progress.failed.listed, is_same);
+  std::erase_if(progress.skipped.listed, is_same);
+  const bool has_failed = result.outcome == importer::kFailed;
+  if (!has_failed && result.outcome != importer::kSkipped) return;
+  unconfirmed.erase({problem.key, problem.version_id});
+  ProblemList& list = has_failed ? progress.failed : progress.skipped;
+  if (try_to_list(list, std::move(problem))) return;
+  if (auto& pass = progress.pass) {
+    std::uint64_t& of_pass = has_failed ? pass->unlisted_failed : pass->unlisted_skipped;
+    list.unlisted = std::max(list.unlisted, ++of_pass);
+  } else {
+    ++list.unlisted;
+  }
+}
+
+Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) {
+  const OriginBucket& wanted = *observed.source;
+  const MirrorTimes times = context.mirror_times(observed.requested_ms);
+  PREDA_CO_TRY(const BucketRecord current,
+               co_await context.mirror.meta.get_bucket(name, context.mirror.deadline()));
+  if (current.import_epoch != record.import_epoch) co_return make_error(Reason::import_fenced);
+  PREDA_CO_TRY(settings_digest,
+               co_await mirror_settings(context.mirror, current, &context.origin, wanted, times));
+  settings_at = observed.requested_at;
+  co_return Result<void>{};
+}
+
+importer::SourceBucket bucket_at_origin(std::string name) {
+  return {
+      .name = std::move(name), .was_versioned = true, .has_object_lock = true, .is_origin = true};
+}
+
+std::string stored_text_of(const Error& error) {
+  const std::string full = error.detail.empty() ? error.to_string() : error.detail;
+  std::string text = to_valid_utf8(full.substr(0, kStoredErrorMaxBytes));
+  if (error.code == ErrorCode::Unauthorized)
+    text += ". To use another key, repeat `predastore standby start`";
+  if (reason_of(error) == Reason::import_cluster_full)
+    text += ", or retain less with `predastore standby set --keep-deleted`";
+  return text;
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "importer/job/order_sender.h"
+#include "standby/follow/change_window.h"
+#include "standby/mirror/mirror.h"
+#include "standby/records.h"
+
+// The state that the parts of the follower share. Used on the leader's home loop.
+namespace predastore::standby {
+
+// Of all buckets.
+struct FollowContext {
+  static constexpr std::uint64_t kPassesMax = 4;
+  static constexpr std::uint64_t kPreparationsMax = 8;
+
+  MirrorContext mirror;
+  importer::OrderSender& sender;
+  Spec spec;
+  Origin& origin;
+  State state{};
+  std::uint64_t bytes_read = 0;  // since the rate was last computed
+  bool is_verifying = false;
+  Semaphore passes{mirror.env.clock, kPassesMax};
+  Semaphore preparations{mirror.env.clock, kPreparationsMax};
+
+  Instant now() const { return mirror.env.clock.now(); }
+  std::int64_t now_ms() const { return mirror.env.clock.wall_now().time_since_epoch().count(); }
+  MirrorTimes mirror_times(std::int64_t requested_ms) const;
+};
+
+// What the last overview has reported about a bucket.
+struct Observation {
+  Instant requested_at{};
+  std::int64_t requested_ms = 0;
+  std::int64_t time_ms = 0;
+  std::optional<OriginBucket> source{};  // absent if it was not listed
+};
+
+struct FollowedBucket {
+  FollowContext& context;
+  std::string name;
+  BucketProgress progress{};
+  Observation seen{};
+  BucketRecord record{};  // with the epoch of the current turn
+  importer::SourceBucket source{};
+  std::string settings_digest{};        // as last mirrored
+  Instant settings_at{};                // of the observation that they cover
+  std::set<VersionName> unconfirmed{};  // listed problems that the running pass has not met again
+
+  importer::OrderContext order_context() const;
+  // No change may be dated at or before this time, which was reported as complete.
+  std::int64_t floor_ms() const;
+  // Does nothing unless `time_ms` is later than the complete time.
+  void publish(std::int64_t time_ms);
+  void count(importer::OrderSender::Transfer transfer);
+  // Updates the lists of failed and skipped versions.
+  void note(const importer::SourceVersion& version, const importer::TaskResult& result);
+  // Brings the settings up to this observation, which must have the bucket.
+  Task<Result<void>> mirror_origin_settings(Observation observed);
+};
+
+// Requests to an origin always name the version, and accept any lock.
+importer::SourceBucket bucket_at_origin(std::string name);
+// The error's text for a stored record.
+std::string stored_text_of(const Error& error);
+
+}  // namespace predastore::standby

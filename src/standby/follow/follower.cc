@@ -1,0 +1,225 @@
+#include "standby/follow/follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "telemetry/log.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr Duration kOverviewInterval = 200ms;
+constexpr Duration kOverviewRetryTimeout = 5s;
+constexpr Duration kBucketListInterval = 5s;  // without an overview
+constexpr Duration kIdleSaveInterval = 750ms;
+constexpr Duration kIdentityRetryDelay = 5s;
+constexpr std::size_t kShownNameMaxBytes = 255;
+
+}  // namespace
+
+Result<std::unique_ptr<Follower>> Follower::create(const MirrorContext& mirror, Store store,
+                                                   importer::OrderSender& sender,
+                                                   const Spec& spec) {
+  PREDA_TRY(auto origin,
+            make_origin(mirror.env, spec.source, {.retry_timeout = kOverviewRetryTimeout}));
+  PREDA_TRY(auto source, importer::make_source(mirror.env, spec.source));
+  return std::make_unique<Follower>(mirror, store, sender, spec, std::move(origin),
+                                    std::move(source));
+}
+
+Follower::Follower(const MirrorContext& mirror, Store store, importer::OrderSender& sender,
+                   const Spec& spec, std::unique_ptr<Origin> origin,
+                   std::unique_ptr<importer::Source> source)
+    : origin_(std::move(origin)),
+      source_(std::move(source)),
+      context_{mirror, sender, spec, *origin_},
+      store_(store),
+      identities_(mirror, spec.follows_identities),
+      rated_at_(context_.now()),
+      stopping_(mirror.env.clock),
+      tasks_(mirror.env.executor, mirror.env.clock) {}
+
+Task<Result<void>> Follower::run() {
+  Result<void> polled = co_await poll();
+  if (stopping_.is_stopping()) polled = {};
+  stop();
+  (void)co_await tasks_.join();
+  co_return polled;
+}
+
+void Follower::stop() {
+  stopping_.stop();
+  origin_->stop();
+  source_->stop();
+  for (const auto& [name, bucket] : buckets_) bucket->stop();
+}
+
+bool Follower::can_continue(const Spec& spec) const {
+  const Spec& own = context_.spec;
+  return spec.pause_reason.empty() && !spec.operation && spec.source == own.source &&
+         spec.generation == own.generation && spec.buckets == own.buckets &&
+         spec.follows_identities == own.follows_identities;
+}
+
+void Follower::report(JobProgress& job) const {
+  job.detail = context_.state.error;
+  if (buckets_.empty()) return;
+  job.items_done = job.bytes_done = job.errors = 0;
+  for (const auto& [name, bucket] : buckets_) {
+    const BucketProgress& progress = bucket->progress();
+    job.items_done += progress.versions_copied;
+    job.bytes_done += progress.bytes_copied;
+    job.errors += progress.failed.count();
+    if (job.detail.empty() && !progress.error.empty())
+      job.detail = "bucket " + name + ": " + progress.error;
+  }
+}
+
+Task<Result<void>> Follower::poll() {
+  const MirrorContext& mirror = context_.mirror;
+  PREDA_CO_TRY(context_.state, co_await store_.state(mirror.deadline()));
+  PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
+  for (bool is_first = true; !stopping_.is_stopping(); is_first = false) {
+    const Instant begin = context_.now();
+    PREDA_CO_CHECK(co_await fetch_overview());
+    // After the overview, so that no write that follows a pause starts a task.
+    PREDA_CO_TRY(auto spec, co_await store_.spec(mirror.deadline()));
+    if (!spec || !can_continue(*spec)) break;
+    context_.spec = *std::move(spec);
+    std::string reason = accept_source();
+    if (!reason.empty()) co_return co_await pause(std::move(reason));
+    if (has_feed_) {
+      PREDA_CO_CHECK(co_await check_origin(mirror, &overview_));
+    }
+    if (stopping_.is_stopping()) break;
+    if (has_feed_ && identities_due_ <= begin) {
+      identities_due_ = kNever;
+      // New buckets need the accounts of their owners.
+      if (is_first)
+        co_await update_identities(overview_);
+      else
+        tasks_.spawn(update_identities(overview_));
+    }
+    for (auto& [name, progress] : std::exchange(stored, {})) add_bucket(name, std::move(progress));
+    observe_buckets();
+    PREDA_CO_CHECK(co_await save());
+    (void)co_await stopping_.sleep_until(begin + kOverviewInterval);
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Follower::fetch_overview() {
+  const Instant now = context_.now();
+  if (!has_feed_ && requested_at_ && now < *requested_at_ + kBucketListInterval)
+    co_return Result<void>{};
+  requested_at_ = now;
+  const std::int64_t now_ms = context_.now_ms();
+  std::vector<std::string> names = context_.spec.buckets;
+  PREDA_CO_TRY(auto overview, co_await origin_->watch_overview(names));
+  has_feed_ = overview.has_value();
+  if (has_feed_) {
+    overview_ = *std::move(overview);
+    co_return Result<void>{};
+  }
+  if (names.empty()) {
+    PREDA_CO_TRY(names, co_await source_->list_buckets());
+  }
+  std::ranges::sort(names);
+  overview_ = {.requested_ms = now_ms, .time_ms = now_ms};
+  for (std::string& name : names) overview_.buckets.push_back({std::move(name)});
+  identities_ms_ = now_ms;
+  co_return Result<void>{};
+}
+
+// Returns the reason for a pause, if the source may lack what this cluster has copied from it.
+std::string Follower::accept_source() {
+  State& state = context_.state;
+  const s3::origin::Cluster& cluster = overview_.cluster;
+  if (std::exchange(state.generation, context_.spec.generation) != context_.spec.generation) {
+    state.has_feed = has_feed_;
+    state.source_cluster = cluster.id;
+    state.source_recovery = cluster.recovery;
+  }
+  if (state.has_feed != has_feed_)
+    return has_feed_ ? "the source now offers a change feed, and may be another cluster"
+                     : "the source no longer offers a change feed, and may be another cluster";
+  if (state.source_cluster != cluster.id) return "the source is another cluster";
+  if (state.source_recovery != cluster.recovery)
+    return "the source's metadata was restored, so this cluster may have the only copy of newer "
+           "objects";
+  return {};
+}
+
+Task<Result<void>> Follower::pause(std::string reason) {
+  for (const auto& [name, bucket] : buckets_) bucket->stop();
+  const Store::SpecChange change = [this, &reason](std::optional<Spec>& spec) -> Result<void> {
+    if (!spec || !can_continue(*spec)) return {};
+    spec->pause_reason = reason;
+    spec->needs_generation = true;
+    return {};
+  };
+  PREDA_CO_CHECK(co_await store_.change_spec(change, context_.mirror.deadline()));
+  telemetry::log_error("paused the standby", {{"reason", reason}});
+  co_return Result<void>{};
+}
+
+// A failure holds the complete time, but objects are still copied.
+Task<void> Follower::update_identities(Overview overview) {
+  const MirrorTimes times = context_.mirror_times(overview.requested_ms);
+  const Result<void> updated = co_await identities_.update(origin_.get(), &overview, times);
+  identities_due_ = updated ? Instant{} : context_.now() + kIdentityRetryDelay;
+  identities_error_ = updated ? "" : stored_text_of(updated.error());
+  if (updated) identities_ms_ = overview.time_ms;
+}
+
+void Follower::observe_buckets() {
+  const std::vector<OriginBucket>& listed = overview_.buckets;
+  for (const OriginBucket& each : listed) {
+    if (!buckets_.contains(each.name)) add_bucket(each.name, std::nullopt);
+  }
+  for (const auto& [name, bucket] : buckets_) {
+    Observation seen{*requested_at_, overview_.requested_ms, overview_.time_ms};
+    const auto found = std::ranges::lower_bound(listed, name, {}, &OriginBucket::name);
+    if (found != listed.end() && found->name == name) seen.source = *found;
+    bucket->observe(std::move(seen));
+  }
+}
+
+void Follower::add_bucket(const std::string& name, std::optional<BucketProgress> stored) {
+  auto& bucket = buckets_[name] =
+      std::make_unique<BucketFollower>(context_, name, std::move(stored));
+  if (!stopping_.is_stopping()) tasks_.spawn(bucket->run());
+}
+
+Task<Result<void>> Follower::save() {
+  State& state = context_.state;
+  Store::Buckets changed;
+  ClusterHold::Times times{.complete_ms = identities_ms_};
+  state.error = identities_error_;
+  for (const auto& [name, bucket] : buckets_) {
+    const BucketProgress& progress = bucket->progress();
+    times.complete_ms = std::min(times.complete_ms, progress.complete_until_ms);
+    times.settled_ms = std::max(times.settled_ms, progress.settled_ms);
+    if (state.error.empty() && !bucket->is_adopted() && !progress.error.empty())
+      state.error = "bucket " + name.substr(0, kShownNameMaxBytes) + ": " + progress.error;
+    if (auto taken = bucket->take_changed()) changed.emplace(name, *std::move(taken));
+  }
+  if (const std::int64_t complete_ms = hold_.apply(times); complete_ms > state.complete_until_ms) {
+    state.complete_until_ms = complete_ms;
+    const std::string scope = scope_of(context_.spec);
+    if (std::exchange(state.scope, scope) != scope) state.first_complete_ms = complete_ms;
+  }
+  state.idle_until_ms = std::max(state.idle_until_ms, overview_.time_ms);
+  state.updated_ms = context_.now_ms();
+  if (const Duration elapsed = context_.now() - rated_at_; elapsed >= kIdleSaveInterval) {
+    const std::uint64_t rate =
+        std::exchange(context_.bytes_read, 0) * 1000 / static_cast<std::uint64_t>(elapsed / 1ms);
+    state.bytes_per_second = (state.bytes_per_second + rate) / 2;
+    rated_at_ += elapsed;
+  } else if (changed.empty()) {
+    co_return Result<void>{};
+  }
+  co_return co_await store_.save(std::move(changed), state, context_.mirror.deadline());
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "standby/follow/bucket_follower.h"
+#include "standby/store.h"
+
+namespace predastore::standby {
+
+// Polls the source's overview, passes it to the buckets, and stores their progress and the complete
+// time. Used on the leader's home loop.
+class Follower {
+ public:
+  // `sender` outlives this.
+  static Result<std::unique_ptr<Follower>> create(const MirrorContext& mirror, Store store,
+                                                  importer::OrderSender& sender, const Spec& spec);
+  Follower(const MirrorContext& mirror, Store store, importer::OrderSender& sender,
+           const Spec& spec, std::unique_ptr<Origin> origin,
+           std::unique_ptr<importer::Source> source);
+
+  // Ends all work if an overview fails, because the source could return with restored metadata.
+  // Succeeds if the spec no longer allows it to continue.
+  Task<Result<void>> run();
+  void stop();
+  bool can_continue(const Spec& spec) const;
+  void report(JobProgress& job) const;
+  void set_verifying(bool is_verifying) { context_.is_verifying = is_verifying; }
+
+ private:
+  Task<Result<void>> poll();
+  Task<Result<void>> fetch_overview();
+  std::string accept_source();
+  Task<Result<void>> pause(std::string reason);
+  Task<void> update_identities(Overview overview);
+  void observe_buckets();
+  void add_bucket(const std::string& name, std::optional<BucketProgress> stored);
+  Task<Result<void>> save();
+
+  std::unique_ptr<Origin> origin_;
+  std::unique_ptr<importer::Source> source_;  // for the buckets of a source without an overview
+  FollowContext context_;
+  Store store_;
+  Overview overview_;
+  bool has_feed_ = false;
+  std::optional<Instant> requested_at_;  // of `overview_`
+
+  IdentityMirror identities_;
+  Instant identities_due_{};  // kNever during an update
+  std::int64_t identities_ms_ = 0;
+  std::string identities_error_;
+
+  std::map<std::string, std::unique_ptr<BucketFollower>> buckets_;
+  ClusterHold hold_;
+  Instant rated_at_;
+  StopSignal stopping_;
+  TaskGroup tasks_;
+};
+
+}  // namespace predastore::standby

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/periodic_task.h"
+#include "importer/job/pass.h"
+#include "standby/mirror/mirror.h"
+#include "standby/store.h"
+
+namespace predastore::standby {
+
+// Serves one request of `standby verify`. Its orders have no import epoch, so they can change
+// nothing. It reports a difference only if it is still the same after the follower has caught up.
+// Used on the leader's home loop.
+class Verifier final : private importer::PassDelegate {
+ public:
+  // `sender` outlives this.
+  Verifier(MirrorContext mirror, Store store, importer::OrderSender& sender, Spec spec);
+
+  // Compares the buckets that have no result yet.
+  Task<Result<void>> run();
+  void stop();
+  bool can_continue(const Spec& spec) const {
+    return spec.verify == spec_.verify && spec.source == spec_.source;
+  }
+
+ private:
+  struct Suspect {
+    importer::VersionTask task;
+    importer::TaskResult result;
+  };
+
+  bool begin(importer::VersionTask& task) override;
+  void end(const importer::VersionTask& task, const importer::TaskResult& result) override;
+  Task<Result<void>> pace() override;
+
+  Task<Result<void>> compare_bucket();
+  Task<Result<void>> settle_suspects();
+  Task<Result<void>> wait_for_follower();
+  Task<Result<void>> report(const Suspect& suspect);
+  Task<Result<void>> save(bool closes_page);
+  void collect();
+
+  MirrorContext mirror_;
+  Store store_;
+  importer::OrderSender& sender_;
+  const Spec spec_;
+  std::unique_ptr<importer::Source> source_;
+  importer::OrderSender::Caller caller_;
+  StopSignal stopping_;
+  Instant saved_at_{};
+
+  // Of the current bucket.
+  importer::OrderContext context_;
+  importer::Pass* pass_ = nullptr;
+  Verification verification_;
+  std::vector<Suspect> suspects_;
+  importer::DifferencePage page_;
+  std::size_t page_bytes_ = 0;
+};
+
+}  // namespace predastore::standby
