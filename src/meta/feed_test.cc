@@ -289,6 +289,23 @@ TEST_F(MetaFeed, a_token_does_not_survive_unrecorded_changes) {
   EXPECT_TRUE(resumes(feed()));
 }
 
+TEST_F(MetaFeed, the_position_of_a_standby_lasts_a_week) {
+  pb::WatchFeed command;
+  command.set_bucket("b");
+  command.set_is_for_standby(true);
+  run(meta_.submit(command, kNever)).value();
+  const pb::Feed seen = feed();
+  const ObjectRecord stored = put("k").value();
+  watch();  // another reader does not shorten it
+  meta_.pass(kStandbyKeepMs - 1);
+  trim();
+  ASSERT_TRUE(resumes(seen));
+  EXPECT_EQ(read().changes(0).last_modified_ms(), stored.last_modified_ms);
+  meta_.pass(kTestDayMs + 1);
+  trim();
+  EXPECT_FALSE(is_recording());
+}
+
 TEST_F(MetaFeed, retention_ignores_a_wrong_clock) {
   set_options(0, false, kTestDayMs).value();
   const pb::Feed seen = feed();

@@ -56,7 +56,9 @@ void drop_lone_test_events(Transaction& txn, pb::Feed& feed) {
 
 void renew_watch(const Transaction& txn, FeedWriter& writer) {
   writer.record_all();
-  writer.feed().set_watched_until_ms(txn.system.log_time_ms() + 2 * kFeedWatchMs);
+  pb::Feed& feed = writer.feed();
+  feed.set_watched_until_ms(
+      std::max(txn.system.log_time_ms() + 2 * kFeedWatchMs, feed.standby_until_ms()));
 }
 
 void set_last_error(const Transaction& txn, pb::Subscription& subscription,
@@ -122,6 +124,8 @@ Result<void> apply_set_feed_options(Transaction& txn, pb::SetFeedOptions& comman
 Result<void> apply_watch_feed(Transaction& txn, pb::WatchFeed& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   FeedWriter writer{txn, bucket};
+  if (command.is_for_standby())
+    writer.feed().set_standby_until_ms(txn.system.log_time_ms() + kStandbyWatchMs);
   renew_watch(txn, writer);
   writer.save();
   return {};

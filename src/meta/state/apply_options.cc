@@ -1,6 +1,8 @@
 #include <algorithm>
 
+#include "base/reason.h"
 #include "meta/settings.h"
+#include "meta/state/retained_rows.h"
 #include "meta/state/transaction.h"
 #include "model/compression.h"
 #include "model/limits.h"
@@ -58,6 +60,13 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
                             ", the ring has " + std::to_string(places));
   }
   if (command.has_quota()) bucket.quota_bytes = command.quota_bytes();
+  if (!command.owner().empty()) {
+    if (!bucket.is_standby) return make_error(Reason::bucket_state);
+    PREDA_CHECK(check_import_epoch(txn, bucket));
+    bucket.owner = command.owner();
+    note_owner_change(txn.state, bucket);
+    count_document_change(txn, bucket.incarnation);  // for the caches of access settings
+  }
   txn.state.put_bucket(bucket);
   return to_message(bucket);
 }

@@ -138,6 +138,9 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   pause_standby_after_recovery(txn);
   reset_access_after_recovery(txn);
   begin_feed_eras(txn);
+  if (txn.has_reached(feature::kStandby))
+    txn.state.view().put(kTopology, keys::setting(settings::kRecoveredMs.name),
+                         std::to_string(txn.time_ms));
   pause_replication_after_recovery(txn);
   if (txn.has_reached(feature::kRecoveryMark))
     txn.state.view().put(kTopology, keys::setting(settings::kIsRecovered.name), "1");

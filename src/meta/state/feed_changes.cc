@@ -60,6 +60,7 @@ void note_change(Transaction& txn, const BucketRecord& bucket, ChangeKind kind,
   change.set_etag(record.etag);
   change.set_is_delete_marker(record.is_delete_marker);
   change.set_is_history_only(is_history_only);
+  if (txn.has_reached(feature::kStandby)) change.set_last_modified_ms(record.last_modified_ms);
   if (kind != ChangeKind::put) return;
   if (const auto type = record.headers.find("content-type"); type != record.headers.end())
     change.set_content_type(type->second);

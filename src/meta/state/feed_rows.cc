@@ -69,7 +69,8 @@ bool is_trimmable(const pb::Feed& feed, const pb::Change& oldest, std::uint64_t 
   if (is_pending(feed, oldest)) return is_over_limit && !feed.options().refuses_when_full();
   if (is_over_limit || !can_resume(feed, oldest.era(), oldest.sequence())) return true;
   const std::uint64_t age_ms = log_time_ms - std::min(log_time_ms, oldest.log_time_ms());
-  return age_ms >= std::max(feed.options().keep_ms(), kFeedWatchMs);
+  const bool has_standby = feed.standby_until_ms() > log_time_ms;
+  return age_ms >= std::max(feed.options().keep_ms(), has_standby ? kStandbyKeepMs : kFeedWatchMs);
 }
 
 bool refuses_events(StateView& view, const pb::Feed& feed) {

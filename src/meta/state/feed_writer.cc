@@ -48,6 +48,7 @@ void FeedWriter::record_all() {
 void FeedWriter::record_matches_only() {
   feed_.clear_complete_from();
   feed_.clear_watched_until_ms();
+  feed_.clear_standby_until_ms();
 }
 
 void FeedWriter::append(pb::Change change) {
