@@ -102,11 +102,13 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
   if (previous && previous->incarnation == record.incarnation &&
       previous->changes == found.changes && previous->versioning == record.versioning &&
       previous->has_object_lock == record.has_object_lock &&
+      previous->is_standby == record.is_standby &&
       previous->has_default_retention == has_default_retention)
     co_return previous;
   BucketAccess bucket{std::move(name), record.incarnation, record.owner, found.changes};
   bucket.versioning = record.versioning;
   bucket.has_object_lock = record.has_object_lock;
+  bucket.is_standby = record.is_standby;
   bucket.has_default_retention = has_default_retention;
   bucket.lifecycle_generation = record.lifecycle.generation;
   for (const auto& [document, value] : found.documents) bucket.set_document(document, value);

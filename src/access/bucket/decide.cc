@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "access/bucket/standby_access.h"
 #include "access/policy/stripped_keys.h"
 
 namespace predastore::access {
@@ -88,6 +89,7 @@ bool BucketAction::uses_object_acl() const {
 
 policy::Decision decide(const AccessState& state, const Identity& identity,
                         const BucketAction& request, const policy::Context& context) {
+  if (const auto decided = decide_for_standby(state, identity, request, context)) return *decided;
   const BucketAccess& bucket = request.bucket;
   const std::string& account = bucket.account(state);
   const std::string& owner = request.object != nullptr && request.uses_object_acl()

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "access/bucket/standby_access.h"
 #include "access/identity/session_token.h"
 #include "digest/hash.h"
 
@@ -50,6 +51,11 @@ std::optional<Identity> key_identity(const AccessState& state, const Record& rec
   identity.secret = crypto::Secret{key.secret()};
   identity.expires_ms = key.expires_ms();
   identity.key_policy = record.document;
+  // Only an operator can create such a key, whereas an IAM administrator can write any other
+  // policy.
+  identity.is_standby_key = user == nullptr && account == &state.first_account() &&
+                            record.document != nullptr && names_standby_action(*record.document);
+  if (record.is_mirrored()) restrict_mirrored(identity);
   return identity;
 }
 
@@ -57,6 +63,9 @@ std::optional<Identity> key_identity(const AccessState& state, const Record& rec
 void add_source(const AccessState& state, const pb::SessionToken& session, const Record* key,
                 Identity& identity) {
   identity.expires_ms = session.expires_ms();
+  identity.is_standby_key = false;
+  if ((key != nullptr ? key : state.find_by_id(session.provider()))->is_mirrored())
+    restrict_mirrored(identity);
   if (key == nullptr) {
     identity.source_principal = state.find_by_id(session.provider())->arn + ":" + session.subject();
     return;
@@ -151,6 +160,7 @@ Identity principal_identity(const AccessState& state, const Record& principal,
   identity.unique_id = entity.id();
   identity.rate_limit = {entity.requests_per_second(), entity.bytes_per_second()};
   add_policies(state, principal, identity);
+  if (principal.is_mirrored()) restrict_mirrored(identity);
   for (const std::string& id : entity.groups()) {
     if (const Record* group = state.find_by_id(id)) add_policies(state, *group, identity);
   }

@@ -27,6 +27,24 @@ std::vector<PolicyText> policy_texts_of(const Record* record) {
   return texts;
 }
 
+// The standby's source could otherwise change the rights of a local identity.
+Result<void> check_local_references(const AccessState& state, const Record& record) {
+  if (record.is_mirrored()) return {};
+  const Entity& entity = record.entity();
+  std::vector<std::string_view> ids{record.key().user(), entity.boundary()};
+  ids.insert(ids.end(), entity.groups().begin(), entity.groups().end());
+  ids.insert(ids.end(), entity.attached_policies().begin(), entity.attached_policies().end());
+  for (const std::string_view id : ids) {
+    const Record* used = state.find_by_id(id);
+    if (used != nullptr && used->is_mirrored())
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("{} belongs to the standby's source. Make the change there, or "
+                                    "use a user, group or policy of this cluster",
+                                    used->arn));
+  }
+  return {};
+}
+
 }  // namespace
 
 Transaction::Transaction(AccessStatePtr base, WallTime now, Random& generator)
@@ -38,6 +56,7 @@ Transaction::Transaction(AccessStatePtr base, WallTime now, Random& generator)
 Result<const Record*> Transaction::put(pb::AccessRecord stored) {
   const RecordPtr record = compile_record(std::move(stored));
   if (record->policy_error) return *record->policy_error;
+  PREDA_CHECK(check_local_references(state_, *record));
   if (checks_denials_) {
     PREDA_CHECK(check_denials(*record));
   }

@@ -103,6 +103,7 @@ std::vector<KnownAction> list_known_actions() {
   for (const std::string_view name : admin_actions_on_cluster())
     actions.push_back({std::string{kAdminService} + fold_case(name), kAdminCluster});
   actions.push_back({fold_case(kUseTargetAction), kTargetUse});
+  actions.push_back({fold_case(kStandbyAction), kS3Account});
   return actions;
 }
 

@@ -39,7 +39,8 @@ struct QuotaUse {
   std::int64_t denial_bytes = 0;  // of `bytes`: inline policies that only deny
 
   void add(const Record* record, std::int64_t sign) {
-    if (record == nullptr) return;
+    // The standby's source must not use up the space of local identities.
+    if (record == nullptr || record->is_mirrored()) return;
     const Entity& entity = record->entity();
     const pb::AccessKey& key = record->key();
     const std::uint64_t fixed =

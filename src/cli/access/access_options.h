@@ -25,6 +25,7 @@ struct AccessArguments : AskingArguments {
   std::string bytes_per_second{};
   std::string user{};
   bool is_root = false;
+  bool is_for_standby = false;
   std::string description{};
   std::string expires{};
   std::string secret_file{};

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "access/policy/admin_actions.h"
 #include "cli/access/access_options.h"
 #include "cli/access/inputs.h"
 #include "cli/cluster/answer_fields.h"
@@ -50,6 +51,15 @@ Result<api::CreateKey> key_request(const AccessArguments& given) {
   if (!given.user.empty()) request.user = given.user;
   if (given.is_root) request.root = true;
   PREDA_TRY(request.policy, given.load_policy());
+  if (given.is_for_standby) {
+    if (request.account || request.user || request.policy)
+      return make_error(ErrorCode::InvalidArgument,
+                        "--standby cannot be combined with --account, --user or permissions");
+    request.root = true;
+    request.policy = fmt::format(R"({{"Version": "2012-10-17", "Statement": )"
+                                 R"({{"Effect": "Allow", "Action": "{}", "Resource": "*"}}}})",
+                                 access::policy::kStandbyAction);
+  }
   if (!given.expires.empty()) {
     PREDA_TRY(request.expires_ms, parse_expiry(given.expires, wall_now_ms()));
   }
@@ -94,6 +104,8 @@ void add_new_key_options(AccessCommand command, AccessArguments& given) {
               "Act as this user; the permission options then limit its rights")
       .flag("--root", given.is_root,
             "Act as the account's root user, with all rights including IAM")
+      .flag("--standby", given.is_for_standby,
+            "For a standby cluster: read all buckets and the secrets of all keys")
       .option("--expires", given.expires,
               "Expire after a duration such as 12h or 30d, or on a date (UTC)")
       .in_account()
