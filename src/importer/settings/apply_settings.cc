@@ -65,11 +65,12 @@ access::BucketAccess access_with(const char* document, const SettingValue& value
 class SettingsWriter {
  public:
   SettingsWriter(SettingsTarget target, BucketRecord bucket, const SourceSettings& settings,
-                 AppliedSettings& applied)
+                 AppliedSettings& applied, bool owns_all)
       : target_(std::move(target)),
         bucket_(std::move(bucket)),
         settings_(settings),
         applied_(applied),
+        owns_all_(owns_all),
         wanted_(setting_values(settings, settings.documents)) {
     for (const SettingNote& note : settings.notes) {
       if (note.is_lost) differences_.push_back(note);
@@ -294,7 +295,7 @@ class SettingsWriter {
     return entry != applied_.end() && entry->second == setting_digest(local(name));
   }
   bool is_operators(const std::string& name) const {
-    if (local(name) == wanted(name) || is_imported(name)) return false;
+    if (owns_all_ || local(name) == wanted(name) || is_imported(name)) return false;
     return applied_entry(name) != applied_.end() || !is_default(name, local(name));
   }
   void report(std::string name, std::string detail) {
@@ -305,6 +306,7 @@ class SettingsWriter {
   BucketRecord bucket_;  // as the caller knows it
   const SourceSettings& settings_;
   AppliedSettings& applied_;
+  bool owns_all_;
   std::map<std::string, std::string> wanted_;
   std::map<std::string, std::string> defaults_;  // of a new bucket
   std::vector<SettingNote> differences_;
@@ -320,7 +322,9 @@ Task<Result<std::vector<SettingNote>>> apply_settings(SettingsTarget target, Buc
                                                       const SourceSettings* settings,
                                                       SettingsStage stage,
                                                       AppliedSettings* applied) {
-  SettingsWriter writer{std::move(target), std::move(bucket), *settings, *applied};
+  AppliedSettings none;
+  SettingsWriter writer{std::move(target), std::move(bucket), *settings,
+                        applied != nullptr ? *applied : none, applied == nullptr};
   co_return co_await writer.run(stage);
 }
 

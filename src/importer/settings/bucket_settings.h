@@ -55,6 +55,7 @@ enum class SettingsStage : std::uint8_t {
 };
 // Brings `bucket`, which is being imported, up to date, and updates `applied`. Writes nothing if
 // nothing has changed. Returns the settings that remain different, including the lost ones.
+// If `applied` is null, no local value is the operator's.
 Task<Result<std::vector<SettingNote>>> apply_settings(SettingsTarget target, BucketRecord bucket,
                                                       const SourceSettings* settings,
                                                       SettingsStage stage,

@@ -114,6 +114,8 @@ Task<Result<bool>> master_key_exists(kms::KeyService* keys, std::string name, In
   co_return checked.error();
 }
 
+}  // namespace
+
 // With a key that does not exist, every write to the bucket would fail.
 Task<Result<void>> resolve_default_master_key(kms::KeyService* keys,
                                               SettingsTranslation* translation, Instant deadline) {
@@ -138,8 +140,6 @@ Task<Result<void>> resolve_default_master_key(kms::KeyService* keys,
                     "Create one with `predastore kms key create`");
   co_return Result<void>{};
 }
-
-}  // namespace
 
 Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_bucket,
                                             SettingsTarget target, std::string bucket) {

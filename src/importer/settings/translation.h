@@ -49,6 +49,9 @@ Result<void> translate_versioning(SettingsTranslation& translation);
 // Keeps the notification rules whose targets the bucket may use, and reports the others.
 Task<Result<void>> translate_notification_rules(meta::Client* metadata,
                                                 SettingsTranslation* translation, Instant deadline);
+// Replaces a master key of the default encryption that does not exist here, and reports it.
+Task<Result<void>> resolve_default_master_key(kms::KeyService* keys,
+                                              SettingsTranslation* translation, Instant deadline);
 // Everything else. The master key of the default encryption is not checked.
 void translate_settings(SettingsTranslation& translation);
 
