@@ -10,6 +10,7 @@ namespace predastore::events {
 static_assert(kRulesXmlMaxBytes <= meta::kBucketDocumentMaxBytes);
 
 bool matches_type(const Rule& rule, const Target& target) {
+  if (target.type == TargetType::s3) return false;
   return !rule.has_minio_arn() || rule.target_type == name_of(target.type);
 }
 

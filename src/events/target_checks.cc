@@ -6,6 +6,7 @@
 #include "access/rules/validation.h"
 #include "base/parse.h"
 #include "base/text.h"
+#include "events/s3_target.h"
 #include "s3wire/query.h"
 
 namespace predastore::events {
@@ -23,6 +24,7 @@ Error invalid_target(std::string reason) {
 
 Result<TargetType> type_of_url(std::string_view url) {
   using enum TargetType;
+  if (url.starts_with("s3+http://") || url.starts_with("s3+https://")) return TargetType::s3;
   for (const TargetType type : {webhook, kafka, nats, amqp}) {
     const std::string scheme{type == webhook ? "http" : name_of(type)};
     const char* const tls = type == kafka || type == nats ? "+tls://" : "s://";
@@ -30,7 +32,7 @@ Result<TargetType> type_of_url(std::string_view url) {
   }
   return invalid_target(
       "the URL must start with http://, kafka://, nats:// or amqp://, or for TLS with https://, "
-      "kafka+tls://, nats+tls:// or amqps://");
+      "kafka+tls://, nats+tls:// or amqps://. For replication, use s3+https://HOST/BUCKET");
 }
 
 Result<void> set_url_credentials(std::string_view text, TargetUrl& url) {
@@ -56,6 +58,15 @@ Result<void> check_webhook_settings(const Target& target) {
     return invalid_target(
         "the signing secret must be whsec_ and at least 24 bytes in base64. Generate it with "
         "`echo whsec_$(openssl rand -base64 32)`");
+  return {};
+}
+
+Result<void> check_s3_settings(const Target& target) {
+  PREDA_CHECK(parse_s3_address(target.url));
+  if (target.user.empty() || target.password.empty())
+    return invalid_target("specify the access key as the user, and the secret key as the password");
+  if (target.format != MessageFormat::aws || !target.client_cert_pem.empty())
+    return invalid_target("an s3 target has no message format and no client certificate");
   return {};
 }
 
@@ -114,6 +125,9 @@ Result<void> check_target(const Target& target) {
     return invalid_target("a target has either a token or a user. Unset one of them");
   if (target.client_cert_pem.empty() != target.client_key_pem.empty())
     return invalid_target("specify the client certificate and its key together");
+  if (target.type == TargetType::s3) {
+    PREDA_CHECK(check_s3_settings(target));
+  }
   if (target.type == TargetType::webhook) {
     PREDA_CHECK(check_webhook_settings(target));
   } else if (!target.signing_secret.empty() || target.batch != 1 || !target.skip_statuses.empty()) {

@@ -1,6 +1,7 @@
 #include <span>
 
 #include "base/buffer.h"
+#include "events/s3_target.h"
 #include "events/target_checks.h"
 
 // A stored URL has no credentials, and a stored target is read back unchanged.
@@ -13,6 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     PREDA_ASSERT(!stored.user && !stored.password && !stored.token);
     PREDA_ASSERT(url->shown.find('@') == std::string::npos);
   }
+  if (const auto address = events::parse_s3_address(text))
+    PREDA_ASSERT(address->bucket.find_first_of("/?%*") == std::string::npos);
   if (const auto target = events::Target::decode(text)) {
     (void)events::check_target(*target);
     PREDA_ASSERT(events::Target::decode(target->encode()) == target);

@@ -107,6 +107,8 @@ Result<std::vector<events::Rule>> DeclaredNotifications::plan_rules(
     if (target == nullptr)
       return invalid_declaration("target", rule.target,
                                  "it does not exist. Declare it, or run `predastore target add`");
+    if (!events::matches_type(rule, *target))
+      return invalid_declaration("target", rule.target, "an s3 target cannot receive events");
     if (!events::allows_account(*target, account_id_))
       return invalid_declaration("target", rule.target, "add the bucket's account to its accounts");
   }

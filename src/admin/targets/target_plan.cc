@@ -4,9 +4,13 @@
 
 #include "access/bucket/bucket_access.h"
 #include "access/rules/accounts.h"
+#include "events/s3_target.h"
 #include "events/target_checks.h"
+#include "http/stream.h"
 #include "meta/feed.h"
 #include "meta/feed.pb.h"
+#include "meta/replication.h"
+#include "meta/replication.pb.h"
 #include "notify/sink.h"
 
 namespace predastore::admin {
@@ -60,6 +64,20 @@ Result<std::vector<std::string>> account_ids_of(const std::vector<std::string>& 
   return std::vector<std::string>(ids.begin(), ids.end());
 }
 
+// The client libraries check certificates and their own settings. Nothing connects.
+Result<void> check_with_client(const Environment& env, const events::Target& target) {
+  if (target.type == events::TargetType::s3) {
+    if (target.ca_pem.empty()) return {};
+    http::TlsClientOptions tls;
+    tls.ca_pem = target.ca_pem;
+    PREDA_CHECK(http::make_client_context(tls));
+    return {};
+  }
+  PREDA_TRY(const auto sink, notify::make_sink(env, target));
+  sink->stop();
+  return {};
+}
+
 }  // namespace
 
 Result<events::Target> with_settings(events::Target target, const api::TargetSettings& settings) {
@@ -97,6 +115,16 @@ Task<Result<void>> TargetPlan::load(Instant deadline) {
     for (const meta::pb::Subscription& subscription : feed.subscriptions())
       users_.push_back({subscription.target(), feed.bucket(), feed.owner()});
   }
+  s3_support_ = co_await meta_.require_level(feature::kReplication, "an s3 target", deadline);
+  if (!s3_support_ && is_transient(s3_support_.error())) co_return s3_support_;
+  PREDA_CO_TRY(const auto replications, co_await meta::fetch_replications(meta_, deadline));
+  for (const meta::pb::Replication& source : replications.replications()) {
+    for (const meta::pb::ReplicationDestination& each : source.destinations()) {
+      if (each.is_removed()) continue;
+      users_.push_back(
+          {each.target(), source.bucket(), source.owner(), each.endpoint(), each.bucket()});
+    }
+  }
   co_return Result<void>{};
 }
 
@@ -119,8 +147,8 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
   }
   if (target == before) return false;
   PREDA_CHECK(check_users(target, state));
-  PREDA_TRY(const auto sink, notify::make_sink(env_, target));
-  sink->stop();
+  if (target.type == events::TargetType::s3 && !s3_support_) return s3_support_.error();
+  PREDA_CHECK(check_with_client(env_, target));
   planned_[name] = std::move(target);
   return true;
 }
@@ -128,9 +156,18 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
 // The events of an excluded account would stay pending until its backlog overflows.
 Result<void> TargetPlan::check_users(const events::Target& target,
                                      const access::AccessState& state) const {
+  const auto address = events::parse_s3_address(target.url);
   for (const User& user : users_) {
+    if (user.target != target.name) continue;
+    // Another destination would lack the objects that count as replicated.
+    if (!user.endpoint.empty() && !(address && address->endpoint == user.endpoint &&
+                                    address->covers(user.destination_bucket)))
+      return invalid_setting(
+          fmt::format("bucket {} replicates to {}/{}, so this address cannot change. Add another "
+                      "target, and name it in the bucket's rules",
+                      user.bucket, user.endpoint, user.destination_bucket));
     const std::string& account = access::owning_account(state, user.owner);
-    if (user.target != target.name || events::allows_account(target, account)) continue;
+    if (events::allows_account(target, account)) continue;
     return invalid_setting(
         fmt::format("bucket {0} of account {1} still uses it. Include that account in the "
                     "new list of accounts, or run "

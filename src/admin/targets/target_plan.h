@@ -36,6 +36,8 @@ class TargetPlan {
     std::string target;
     std::string bucket;
     std::string owner;
+    std::string endpoint{};  // with the next one, the destination of a replication rule
+    std::string destination_bucket{};
   };
   Result<void> check_users(const events::Target& target, const access::AccessState& state) const;
 
@@ -44,6 +46,7 @@ class TargetPlan {
   std::map<std::string, events::Target> stored_;
   std::map<std::string, events::Target> planned_;  // all targets
   std::vector<User> users_;
+  Result<void> s3_support_;  // an error below feature::kReplication
 };
 
 }  // namespace predastore::admin

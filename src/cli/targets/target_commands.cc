@@ -23,7 +23,8 @@ struct TargetFile {
 };
 constexpr auto kTargetFiles = std::to_array<TargetFile>({
     {"url", &api::TargetSettings::url, "Read a URL that contains a secret from this file"},
-    {"password", &api::TargetSettings::password, "Read the user's password from this file"},
+    {"password", &api::TargetSettings::password,
+     "Read the password or S3 secret key from this file"},
     {"token", &api::TargetSettings::token,
      "Read a webhook's Authorization header, or a NATS token, from this file"},
     {"signing-secret", &api::TargetSettings::signing_secret,
@@ -137,7 +138,8 @@ void add_target_settings(CLI::App& add, TargetArguments& given) {
          "Allow the buckets of this account, or of all with '*'; repeatable (default: root)")
       ->allow_extra_args(false)
       ->delimiter(',');
-  add.add_option("--user", given.settings.user, "Authenticate as this user");
+  add.add_option("--user", given.settings.user,
+                 "Authenticate as this user, or with this S3 access key");
   for (std::size_t i = 0; i < kTargetFiles.size(); ++i)
     add.add_option(fmt::format("--{}-file", kTargetFiles[i].name), given.files[i],
                    kTargetFiles[i].help);
@@ -163,12 +165,13 @@ void add_target_settings(CLI::App& add, TargetArguments& given) {
 void add_target_commands(CLI::App& root, std::function<int()>* command) {
   const auto given = make_arguments<TargetArguments>(command);
   CLI::App& group = *add_family(
-      root, "target", "Manage the targets of bucket notifications",
-      "A target is a webhook or a broker. A bucket's notification rules name it by its ARN.\n"
+      root, "target", "Manage the targets of notifications and replication",
+      "A target is a webhook, a broker or an S3 service. A bucket's rules name it by its ARN.\n"
       "Secrets are read from files; - is standard input.\n\n"
       "EXAMPLES\n"
       "    predastore target add app https://app.example.com/events\n"
       "    predastore target add stream kafka://kafka.example.com:9092/uploads\n"
+      "    predastore target add dr s3+https://s3.example.com/copy --user KEY --password-file -\n"
       "    predastore target add app --replace --token-file token.txt\n"
       "    predastore target test app\n"
       "    predastore target ls\n"

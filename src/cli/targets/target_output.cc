@@ -10,20 +10,6 @@
 namespace predastore::cli {
 namespace {
 
-using TargetRows = std::vector<std::vector<std::string>>;
-
-void print_target_rows(const TargetRows& rows) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  for (const auto& row : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
-    fmt::print("{}\n", strip(line));
-  }
-}
-
 std::string oldest_event_text(const admin::api::DeliveryState& state) {
   return state.pending == 0 ? "-" : duration_text(static_cast<double>(state.oldest_age_ms) / 1000);
 }
@@ -43,6 +29,18 @@ std::string subscription_state_text(const admin::api::Subscription& subscription
 
 }  // namespace
 
+void print_target_rows(const TargetRows& rows) {
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const auto& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  for (const auto& row : rows) {
+    std::string line;
+    for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
+    fmt::print("{}\n", strip(line));
+  }
+}
+
 void print_stored_target(const admin::api::StoredTarget& target) {
   fmt::print("{} target {}\n", target.created ? "added" : "updated", target.name);
   TargetRows rows{{"address", target.address},
@@ -51,6 +49,7 @@ void print_stored_target(const admin::api::StoredTarget& target) {
                   {"arn", target.arn},
                   {"minio_arn", target.minio_arn}};
   if (target.credentials.empty()) rows[2][1] = "none";
+  if (target.minio_arn.empty()) rows.pop_back();
   if (target.signing_secret) rows.push_back({"signing_secret", *target.signing_secret});
   print_target_rows(rows);
   std::fflush(stdout);
@@ -62,7 +61,7 @@ void print_stored_target(const admin::api::StoredTarget& target) {
 void print_targets(const admin::api::TargetList& list) {
   TargetRows rows{{"NAME", "TYPE", "FORMAT", "ACCOUNTS", "ADDRESS", "ARN"}};
   for (const admin::api::TargetDetails& each : list.targets)
-    rows.push_back({each.name, each.type, each.format,
+    rows.push_back({each.name, each.type, each.type == "s3" ? "-" : each.format,
                     fmt::format("{}", fmt::join(each.accounts, ",")), each.address,
                     each.format == "minio" ? each.minio_arn : each.arn});
   print_target_rows(rows);
