@@ -19,6 +19,7 @@ Handler get_bucket_versioning, get_object_legal_hold, get_object_lock_configurat
     put_object_lock_configuration, put_object_retention;
 Handler delete_bucket_lifecycle, get_bucket_lifecycle, put_bucket_lifecycle;
 Handler delete_bucket_encryption, get_bucket_encryption, put_bucket_encryption;
+Handler delete_bucket_replication, get_bucket_replication, put_bucket_replication;
 Handler get_bucket_notification, list_changes, listen_bucket_notification, put_bucket_notification;
 
 namespace {
@@ -170,12 +171,14 @@ constexpr auto kTable = std::to_array<OperationInfo>({
     OperationInfo{"DeletePublicAccessBlock", delete_setting, "s3:PutBucketPublicAccessBlock",
                   "DELETE", bucket, "publicAccessBlock"}
         .since(feature::kAccessControl),
-    {"GetBucketReplication", get_unset_setting, "s3:GetReplicationConfiguration", "GET", bucket,
-     "replication"},
-    {"PutBucketReplication", nullptr, "s3:PutReplicationConfiguration", "PUT", bucket,
-     "replication"},
-    {"DeleteBucketReplication", nullptr, "s3:PutReplicationConfiguration", "DELETE", bucket,
-     "replication"},
+    {"GetBucketReplication", get_bucket_replication, "s3:GetReplicationConfiguration", "GET",
+     bucket, "replication"},
+    OperationInfo{"PutBucketReplication", put_bucket_replication, "s3:PutReplicationConfiguration",
+                  "PUT", bucket, "replication"}
+        .since(feature::kReplication),
+    OperationInfo{"DeleteBucketReplication", delete_bucket_replication,
+                  "s3:PutReplicationConfiguration", "DELETE", bucket, "replication"}
+        .since(feature::kReplication),
     {"GetBucketRequestPayment", get_setting, "s3:GetBucketRequestPayment", "GET", bucket,
      "requestPayment"},
     {"PutBucketRequestPayment", put_setting, "s3:PutBucketRequestPayment", "PUT", bucket,

@@ -139,6 +139,18 @@ std::string canonical_name(std::string_view name) {
   return out;
 }
 
+const char* replication_status_text(const ObjectRecord& record) {
+  switch (record.replication_status) {
+    case ReplicationStatus::completed: return "COMPLETED";
+    case ReplicationStatus::pending: return "PENDING";
+    case ReplicationStatus::failed: return "FAILED";
+    case ReplicationStatus::none: break;
+  }
+  return !record.user_metadata.empty() && record.user_metadata.contains(kReplicaMetadata)
+             ? "REPLICA"
+             : nullptr;
+}
+
 }  // namespace
 
 bool is_multipart(const ObjectRecord& record) {
@@ -220,6 +232,8 @@ S3Result<http::Headers> answer_headers(const ObjectRecord& record, const Query& 
   }
   if (const std::size_t count = tags_of(record).size(); count > 0)
     headers.add("x-amz-tagging-count", std::to_string(count));
+  if (const char* status = replication_status_text(record))
+    headers.add("x-amz-replication-status", status);
   // Stored objects can have metadata names that HTTP cannot express. AWS reports their number.
   std::size_t missing_count = 0;
   for (const auto& [name, value] : record.user_metadata) {

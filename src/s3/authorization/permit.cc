@@ -8,6 +8,7 @@
 
 #include "access/policy/admin_actions.h"
 #include "events/rules_access.h"
+#include "replication/rule_access.h"
 #include "s3/authorization/acl_syntax.h"
 #include "s3/conditions.h"
 #include "s3/logging/redaction.h"
@@ -274,6 +275,33 @@ S3Result<void> Permit::require_target(std::string_view name) {
                     identity_->arn, action, arn, reason);
   }
   return denied;
+}
+
+S3Result<void> Permit::require_replication(std::string_view target, const std::string& prefix) {
+  const auto check = [this](const char* action, const std::string& arn, bool is_allowed,
+                            const std::string& reason) -> S3Result<void> {
+    if (request_.checks != nullptr) request_.checks->push_back({action, arn, is_allowed, reason});
+    if (is_allowed) return {};
+    return S3Error{S3Code::AccessDenied,
+                   fmt::format("User: {} is not authorized to perform: {} on resource: \"{}\": {}",
+                               identity_->arn, action, arn, reason)};
+  };
+  if (!is_in_bucket_account()) return S3Code::AccessDenied;
+  const ActionScope scope;
+  const ConditionKeys keys{endpoint_, request_, facts_, scope, bucket_->versioning};
+  const char* const use = access::policy::kUseTargetAction;
+  const std::string arn = events::target_arn(endpoint_.region, bucket_account(), target);
+  const Decision decision = access::decide(*identity_, use, {arn, bucket_account()}, keys);
+  PREDA_CHECK(check(use, arn, decision.is_allowed(), decision.explain()));
+  for (const char* read : {"s3:GetObject", "s3:GetObjectVersion", "s3:GetObjectTagging"}) {
+    PREDA_CHECK(
+        check(read, BucketAction{read, *bucket_, prefix + "*"}.resource(),
+              replication::may_access_all(*state_, *identity_, *bucket_, read, prefix, keys),
+              "a replication rule requires it for every object that it can select"));
+  }
+  // Other accounts may own objects, which the caller could read only after disabling ACLs.
+  if (bucket_->has_acls()) return require({"s3:PutBucketOwnershipControls", *bucket_});
+  return {};
 }
 
 bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {

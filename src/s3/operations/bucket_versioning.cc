@@ -1,3 +1,4 @@
+#include "base/reason.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
 #include "s3wire/versioning.h"
@@ -12,15 +13,18 @@ Task<S3Result<Reply>> get_bucket_versioning(Call& call) {
 Task<S3Result<Reply>> put_bucket_versioning(Call& call) {
   PREDA_CO_TRY(const Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const Versioning versioning, parse_versioning(document.text()));
-  auto changed = as_s3(
-      co_await call.buckets().set_versioning(call.bucket(), versioning, call.write_deadline()));
-  if (changed) co_return Reply{};
-  if (changed.error().code == S3Code::InvalidBucketState) {
-    changed.error().message =
-        "An Object Lock configuration is present on this bucket, so the versioning state cannot be "
-        "changed.";
+  auto changed =
+      co_await call.buckets().set_versioning(call.bucket(), versioning, call.write_deadline());
+  if (reason_of(changed) == Reason::bucket_state) {
+    const std::string setting =
+        call.permit.bucket().has_object_lock ? "An Object Lock" : "A replication";
+    co_return S3Error{
+        S3Code::InvalidBucketState,
+        setting +
+            " configuration is present on this bucket, so the versioning state cannot be changed."};
   }
-  co_return std::move(changed).error();
+  PREDA_CO_CHECK(as_s3(std::move(changed)));
+  co_return Reply{};
 }
 
 }  // namespace predastore::s3

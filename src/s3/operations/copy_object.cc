@@ -48,6 +48,7 @@ S3Result<ObjectHeaders> headers_of_copy(const Call& call, const ObjectRecord& so
   PREDA_TRY(ObjectHeaders asked, new_object_headers(call));
   ObjectHeaders made{source.headers, source.user_metadata};
   if (is_replaced) made = asked;
+  made.user_metadata.erase(kReplicaMetadata);  // the copy of a replica is an ordinary object
   const auto take = [&made](const std::map<std::string, std::string>& from, const char* name) {
     made.headers.erase(name);
     if (const auto at = from.find(name); at != from.end()) made.headers.insert(*at);

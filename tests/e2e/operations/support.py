@@ -31,6 +31,7 @@ TOGETHER = {"test_bucket_settings": re.compile("(Get|Put|Delete)Bucket(Accelerat
             "test_bucket_lifecycle": re.compile(".*BucketLifecycle"),
             "test_bucket_encryption": re.compile(".*BucketEncryption"),
             "test_bucket_notification": re.compile(".*BucketNotificationConfiguration"),
+            "test_bucket_replication": re.compile(".*BucketReplication"),
             "test_preflight": re.compile("Preflight")}
 
 

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+
+#include "events/target.h"
+#include "meta/client/client.h"
+
+namespace predastore::replication {
+
+// What a rule's destination must be to name a target of the type s3. It may end with `*`.
+std::string destination_arn(const events::Target& target);
+
+// Replaces the replication rules of a bucket that `account_id` owns. An empty document removes
+// them. InvalidArgument if the document is invalid, or the account may not use a destination.
+// `meta` outlives the task.
+Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
+                                 std::string document, meta::WriteDeadline deadline);
+
+}  // namespace predastore::replication
