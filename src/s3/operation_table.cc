@@ -21,6 +21,7 @@ Handler delete_bucket_lifecycle, get_bucket_lifecycle, put_bucket_lifecycle;
 Handler delete_bucket_encryption, get_bucket_encryption, put_bucket_encryption;
 Handler delete_bucket_replication, get_bucket_replication, put_bucket_replication;
 Handler get_bucket_notification, list_changes, listen_bucket_notification, put_bucket_notification;
+Handler read_for_standby;
 
 namespace {
 
@@ -36,6 +37,10 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "max-buckets continuation-token prefix bucket-region"},
     {"ListDirectoryBuckets", nullptr, "s3:ListAllMyBuckets", "GET", service,
      "max-directory-buckets"},
+    OperationInfo{"ReadForStandby", read_for_standby, "predastore:ReadForStandby", "GET", service,
+                  "predastore-standby", "", "",
+                  "after unless buckets bucket incarnation era sequence since"}
+        .since(feature::kStandby),
 
     // Buckets.
     {"CreateBucket", create_bucket, "s3:CreateBucket", "PUT", bucket},

@@ -111,7 +111,7 @@ class AccessMatrix : public testing::AccessFixture,
 TEST_P(AccessMatrix, the_actions_of_an_operation_allow_it) {
   restore_objects();
   for (const OperationInfo& info : operation_table()) {
-    if (!info.is_signed()) continue;
+    if (!info.is_signed() || info.name == "ReadForStandby") continue;  // no user can have it
     SCOPED_TRACE(info.name);
     std::string allowed;
     for (const std::string_view action : actions_of(info))

@@ -3,6 +3,7 @@
 #include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
+#include "s3/origin/object_reads.h"
 #include "s3/read_plan.h"
 #include "s3wire/range.h"
 
@@ -69,10 +70,13 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
 }  // namespace
 
 Task<S3Result<Reply>> get_object(Call& call) {
-  PREDA_CO_TRY(std::unique_ptr<object::ObjectReader> reader, as_s3(co_await open(call)));
+  auto opened = co_await open(call);
+  if (!opened) co_return co_await origin::answer_failed_lookup(call, std::move(opened).error());
+  const std::unique_ptr<object::ObjectReader> reader = *std::move(opened);
   PREDA_CO_CHECK(call.permit.confirm(reader->record()));
   PREDA_CO_CHECK(co_await unlock_reader(call, *reader, kCustomerKeyHeaders));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, reader->record(), parts_begin_of(*reader)));
+  PREDA_CO_CHECK(origin::add_version_state(call, reader->record(), plan.headers));
   if (has_lifecycle(call) && call.targets.version_id.empty())
     co_await add_expiration_header(call, reader->record(), plan.headers);
   Reply reply;

@@ -3,6 +3,7 @@
 #include "s3/encryption/data_keys.h"
 #include "s3/lifecycle/expiry_headers.h"
 #include "s3/operations/operations.h"
+#include "s3/origin/object_reads.h"
 #include "s3/read_plan.h"
 
 namespace predastore::s3 {
@@ -35,10 +36,13 @@ Task<Result<Found>> find(Call& call) {
 }  // namespace
 
 Task<S3Result<Reply>> head_object(Call& call) {
-  PREDA_CO_TRY(Found found, as_s3(co_await find(call)));
+  Result<Found> lookup = co_await find(call);
+  if (!lookup) co_return co_await origin::answer_failed_lookup(call, std::move(lookup).error());
+  Found& found = *lookup;
   PREDA_CO_CHECK(call.permit.confirm(found.record));
   PREDA_CO_CHECK(co_await unlock_record(call, found.record, wants_checksums(call.headers())));
   PREDA_CO_TRY(ReadPlan plan, plan_permitted_read(call, found.record, found.parts_begin));
+  PREDA_CO_CHECK(origin::add_version_state(call, found.record, plan.headers));
   if (has_lifecycle(call) && call.targets.version_id.empty())
     co_await add_expiration_header(call, found.record, plan.headers);
   Reply reply;
