@@ -219,7 +219,7 @@ predastore_folder(s3 READS_TIMES USES replication events s3wire lifecycle kms ob
 predastore_folder(iam USES s3 outbound access model env telemetry LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
 predastore_folder(importer USES events outbound s3 s3client lifecycle kms repair object access meta rpc http crypto model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} PkgConfig::LIBZIP TEST_USES kv)
-predastore_folder(standby USES importer events outbound s3 s3client lifecycle kms jobs object access meta rpc model env telemetry digest
+predastore_folder(standby USES replication importer events outbound s3 s3client lifecycle kms jobs object access meta rpc model env telemetry digest
                   LINKS Boost::json TEST_USES kv)
 predastore_folder(push USES replication importer events outbound s3 s3client kms jobs object meta rpc model env telemetry digest
                   LINKS Boost::json ${PUGIXML_LIBRARY} TEST_USES kv)

@@ -1,0 +1,208 @@
+#include "standby/mirror/bucket_installer.h"
+
+#include <fmt/format.h>
+
+#include "access/bucket/bucket_access.h"
+#include "base/reason.h"
+#include "events/rules.h"
+#include "importer/import_store.h"
+#include "importer/settings/translation.h"
+#include "lifecycle/rules.h"
+#include "meta/client/requests.h"
+#include "replication/store.h"
+#include "s3wire/settings/logging.h"
+#include "standby/mirror/mirror_store.h"
+
+namespace predastore::standby {
+
+// The account's block is always inherited, because identities and settings arrive separately.
+Task<Result<void>> BucketInstaller::install() {
+  PREDA_CO_CHECK(co_await write_settings(""));
+  co_return co_await store_notes();
+}
+
+Task<Result<void>> BucketInstaller::install_for_promotion(bool was_rewound) {
+  PREDA_CO_TRY(const auto identities, co_await context_.identities.latest(context_.deadline()));
+  const std::string account = access::owning_account(*identities, state_.owner);
+  std::string local_block;
+  if (const access::Account* owner = identities->find_account(account))
+    local_block = owner->public_access_block;
+  PREDA_CO_CHECK(co_await write_settings(std::move(local_block)));
+  PREDA_CO_CHECK(co_await write_limits());
+  PREDA_CO_CHECK(co_await write_notifications(identities));
+  PREDA_CO_CHECK(co_await write_logging());
+  PREDA_CO_CHECK(co_await write_replication(account));
+  PREDA_CO_CHECK(co_await write_lifecycle(was_rewound));
+  co_return co_await store_notes();
+}
+
+Task<Result<void>> BucketInstaller::write_settings(std::string local_block) {
+  PREDA_CO_TRY(BucketRecord current,
+               co_await context_.meta.get_bucket(bucket_.name, context_.deadline()));
+  if (current.incarnation != bucket_.incarnation || current.import_epoch != bucket_.import_epoch)
+    co_return make_error(Reason::import_fenced);
+  bucket_ = std::move(current);
+  fit_versioning();
+  PREDA_CO_CHECK(co_await fit_encryption());
+  state_.inherit_account_block(local_block);
+  if (state_.owner != bucket_.owner) {
+    PREDA_CO_CHECK(co_await change_owner());
+  }
+  co_return co_await apply(state_.settings);
+}
+
+Task<Result<void>> BucketInstaller::apply(importer::SourceSettings settings) {
+  settings.unreadable = {importer::kRetentionSetting, importer::kQuotaSetting,
+                         importer::kNotificationSetting, meta::kLifecycleDocument};
+  const importer::SettingsTarget target{context_.env, context_.meta, context_.keys,
+                                        context_.identities};
+  PREDA_CO_CHECK(co_await importer::apply_settings(
+      target, bucket_, &settings, importer::SettingsStage::during_import, nullptr));
+  co_return Result<void>{};
+}
+
+// Order of writes: the former owner's grants end before the owner changes.
+Task<Result<void>> BucketInstaller::change_owner() {
+  BucketState sealed = state_;
+  sealed.seal();
+  PREDA_CO_CHECK(co_await apply(std::move(sealed.settings)));
+  meta::pb::SetBucketOptions command;
+  command.set_bucket(bucket_.name);
+  command.set_owner(state_.owner);
+  PREDA_CO_CHECK(co_await context_.meta.submit(std::move(command), write_deadline()));
+  co_await sleep_for(context_.env.clock, kAccessCacheAge);
+  co_return Result<void>{};
+}
+
+// After a rewind, or if the source bucket was created again.
+void BucketInstaller::fit_versioning() {
+  importer::SourceSettings& settings = state_.settings;
+  if (bucket_.has_object_lock && !settings.bucket.has_object_lock)
+    state_.lose(importer::kLockSetting, "stays enabled, with versioning: it cannot be removed");
+  if (bucket_.has_object_lock || settings.bucket.has_object_lock) {
+    settings.versioning = Versioning::enabled;
+  } else if (bucket_.was_versioned() && settings.versioning == Versioning::never_enabled) {
+    settings.versioning = Versioning::suspended;
+    state_.lose(importer::kVersioningSetting, "is suspended: it cannot be removed");
+  }
+}
+
+Task<Result<void>> BucketInstaller::fit_encryption() {
+  importer::SettingsTranslation translation;
+  translation.result.encryption = state_.settings.encryption;
+  PREDA_CO_CHECK(co_await importer::resolve_default_master_key(context_.keys, &translation,
+                                                               context_.deadline()));
+  state_.settings.encryption = translation.result.encryption;
+  for (const importer::SettingNote& note : translation.result.notes)
+    state_.lose(note.setting, note.detail);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> BucketInstaller::write_limits() {
+  const importer::SourceSettings& settings = state_.settings;
+  if (settings.quota_bytes != bucket_.quota_bytes) {
+    meta::pb::SetBucketOptions command;
+    command.set_bucket(bucket_.name);
+    command.set_has_quota(true);
+    command.set_quota_bytes(settings.quota_bytes);
+    PREDA_CO_CHECK(co_await context_.meta.submit(std::move(command), write_deadline()));
+  }
+  if (!settings.bucket.has_object_lock || settings.default_retention == bucket_.default_retention)
+    co_return Result<void>{};
+  const auto locked = co_await context_.meta.set_bucket_lock(
+      bucket_.name, settings.default_retention, write_deadline());
+  if (locked) co_return Result<void>{};
+  co_return note_rejection(importer::kRetentionSetting, locked.error());
+}
+
+Task<Result<void>> BucketInstaller::write_lifecycle(bool was_rewound) {
+  const std::string* stored = document(meta::kLifecycleDocument);
+  if (stored == nullptr) co_return Result<void>{};
+  PREDA_CO_TRY(lifecycle::Configuration configuration, lifecycle::decode(*stored));
+  for (lifecycle::Rule& rule : configuration.rules) {
+    if (!was_rewound || !rule.is_enabled || rule.filter.tags.empty()) continue;
+    rule.is_enabled = false;
+    state_.lose(meta::kLifecycleDocument,
+                fmt::format("rule {:?} is disabled, because it selects by tags and tags are not "
+                            "rewound. Check the tags, and enable it",
+                            rule.id));
+  }
+  meta::LifecycleClient client{context_.meta};
+  meta::LifecycleRulesChange rules = lifecycle::rules_change(bucket_.name, configuration);
+  const auto written = co_await client.set_rules(std::move(rules), write_deadline());
+  if (written) co_return Result<void>{};
+  co_return note_rejection(meta::kLifecycleDocument, written.error());
+}
+
+Task<Result<void>> BucketInstaller::write_notifications(access::AccessStatePtr identities) {
+  const char* const name = importer::kNotificationSetting;
+  if (document(name) == nullptr) co_return Result<void>{};
+  importer::SettingsTranslation translation;
+  translation.responses[name] = *document(name);
+  translation.owner = state_.owner;
+  translation.identities = std::move(identities);
+  PREDA_CO_CHECK(co_await importer::translate_notification_rules(&context_.meta, &translation,
+                                                                 context_.deadline()));
+  for (const importer::SettingNote& note : translation.result.notes) state_.lose(name, note.detail);
+  const auto kept = translation.result.documents.find(name);
+  if (kept == translation.result.documents.end()) co_return Result<void>{};
+  events::RulesChange change{bucket_.name};
+  change.rules = events::parse_rules(kept->second, events::Overlaps::allowed).value();
+  Result<void> written =
+      co_await events::store_rules(context_.meta, std::move(change), write_deadline());
+  co_return note_rejection(name, std::move(written));
+}
+
+Task<Result<void>> BucketInstaller::write_logging() {
+  const std::string* stored = document(kLoggingDocument);
+  if (stored == nullptr) co_return Result<void>{};
+  const std::optional<s3::LogTarget> target = s3::read_log_target(*stored);
+  if (!target) co_return Result<void>{};
+  const auto found = co_await context_.meta.get_bucket(target->bucket, context_.deadline());
+  if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
+  if (!found || found->owner != state_.owner) {
+    state_.lose(kLoggingDocument,
+                fmt::format("not installed: the owner has no bucket {:?} here", target->bucket));
+    co_return Result<void>{};
+  }
+  meta::BucketDocumentChange change{bucket_.name, kLoggingDocument, *stored, std::nullopt};
+  co_return co_await context_.meta.set_bucket_document(std::move(change), write_deadline());
+}
+
+Task<Result<void>> BucketInstaller::write_replication(std::string account) {
+  const std::string* stored = document(kReplicationDocument);
+  if (stored == nullptr) co_return Result<void>{};
+  Result<void> written = co_await replication::install_rules(
+      context_.meta, bucket_.name, std::move(account), *stored, write_deadline());
+  co_return note_rejection(kReplicationDocument, std::move(written));
+}
+
+Task<Result<void>> BucketInstaller::store_notes() {
+  MirrorNotes notes;
+  for (const importer::SettingNote& note : state_.settings.notes) {
+    if (note.is_lost) notes.push_back({bucket_.name, note.setting, note.detail});
+  }
+  MirrorStore store{context_};
+  co_return co_await store.put_notes("bucket/" + bucket_.name, std::move(notes));
+}
+
+Result<void> BucketInstaller::note_rejection(const char* setting, Result<void> outcome) {
+  if (outcome || reason_of(outcome) == Reason::import_fenced) return outcome;
+  const ErrorCode code = outcome.error().code;
+  if (code != ErrorCode::InvalidArgument && code != ErrorCode::Unsupported &&
+      code != ErrorCode::Conflict)
+    return outcome;
+  state_.lose(setting, "not installed: " + outcome.error().detail);
+  return {};
+}
+
+const std::string* BucketInstaller::document(const char* name) const {
+  const auto found = state_.settings.documents.find(name);
+  return found == state_.settings.documents.end() ? nullptr : &found->second;
+}
+
+meta::WriteDeadline BucketInstaller::write_deadline() const {
+  return importer::import_deadline(bucket_, context_.deadline());
+}
+
+}  // namespace predastore::standby

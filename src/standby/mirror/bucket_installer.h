@@ -1,0 +1,44 @@
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "standby/mirror/bucket_state.h"
+#include "standby/mirror/mirror.h"
+
+namespace predastore::standby {
+
+// Writes one state into a standby bucket, and replaces the bucket's notes. A setting that is not
+// valid here becomes a note, so the source cannot make a rewind or a promotion fail.
+class BucketInstaller {
+ public:
+  BucketInstaller(const MirrorContext& context, BucketRecord bucket, BucketState state)
+      : context_(context), bucket_(std::move(bucket)), state_(std::move(state)) {}
+
+  // Without the settings that would delete, refuse or send something.
+  Task<Result<void>> install();
+  Task<Result<void>> install_for_promotion(bool was_rewound);
+
+ private:
+  Task<Result<void>> write_settings(std::string local_block);
+  Task<Result<void>> apply(importer::SourceSettings settings);
+  Task<Result<void>> change_owner();
+  void fit_versioning();
+  Task<Result<void>> fit_encryption();
+  Task<Result<void>> write_limits();
+  Task<Result<void>> write_lifecycle(bool was_rewound);
+  Task<Result<void>> write_notifications(access::AccessStatePtr identities);
+  Task<Result<void>> write_logging();
+  Task<Result<void>> write_replication(std::string account);
+  Task<Result<void>> store_notes();
+
+  Result<void> note_rejection(const char* setting, Result<void> outcome);
+  const std::string* document(const char* name) const;
+  meta::WriteDeadline write_deadline() const;
+
+  const MirrorContext& context_;
+  BucketRecord bucket_;
+  BucketState state_;
+};
+
+}  // namespace predastore::standby

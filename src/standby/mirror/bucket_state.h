@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "importer/settings/bucket_settings.h"
+#include "standby/mirror/origin.h"
+
+namespace predastore::standby {
+
+inline constexpr const char* kLoggingDocument = "logging";
+inline constexpr const char* kReplicationDocument = "replication";
+
+// The settings of a source bucket at one time, including those that wait for the promotion.
+struct BucketState {
+  importer::SourceSettings settings{};
+  std::string account_block{};  // the owner's public access block
+  std::string owner{};
+  std::int64_t created_ms = 0;
+  std::int64_t owned_since_ms = 0;  // 0: the bucket never had another owner
+
+  void lose(std::string setting, std::string detail);
+  // Leaves the bucket to the first account, without any grant.
+  void seal();
+  // Adds the flags of `account_block` that `local_block` lacks to the bucket's own block.
+  void inherit_account_block(const std::string& local_block);
+};
+
+// The form in the history.
+inline constexpr const char* kOwnedSinceValue = ":ownedSince";
+NamedValues encode_bucket_state(const BucketState& state);
+Result<BucketState> decode_bucket_state(NamedValues values);
+// From a source. Unknown and invalid documents become notes.
+Result<BucketState> accept_bucket_state(NamedValues values, const std::string& bucket);
+
+}  // namespace predastore::standby

@@ -1,0 +1,177 @@
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "access/bucket/bucket_access.h"
+#include "importer/settings/translation.h"
+#include "meta/standby.h"
+#include "s3/names.h"
+#include "standby/mirror/bucket_installer.h"
+#include "standby/mirror/mirror_store.h"
+
+namespace predastore::standby {
+namespace {
+
+std::string settings_history(const BucketRecord& bucket) { return "bucket/" + bucket.name; }
+
+// None if the bucket has never received settings.
+Task<Result<std::optional<BucketState>>> fetch_bucket_state(const MirrorContext* context,
+                                                            const BucketRecord* bucket,
+                                                            std::int64_t time_ms) {
+  MirrorStore store{*context};
+  PREDA_CO_TRY(const History history, co_await store.fetch_history(settings_history(*bucket)));
+  if (history.entries.empty()) co_return std::optional<BucketState>{};
+  const History::State found = history.state_at(time_ms);
+  PREDA_CO_TRY(BucketState state, decode_bucket_state(found.values));
+  if (!found.is_exact) state.lose("settings", kInexactNote);
+  // The next owner's versions can date from before the standby saw that owner.
+  for (const History::Entry& entry : history.entries) {
+    if (time_ms == 0 || entry.to_ms <= time_ms || !entry.changes.contains(kOwnedSinceValue))
+      continue;
+    PREDA_CO_TRY(const BucketState next, decode_bucket_state(history.state_at(entry.to_ms).values));
+    if (next.owned_since_ms != 0 && (next.created_ms <= time_ms || entry.from_ms <= time_ms)) {
+      state.seal();
+      state.lose("owner",
+                 "is the first account, and no settings apply: another account took over the "
+                 "bucket's name around this time. Choose an earlier time");
+    }
+    break;
+  }
+  co_return std::optional{std::move(state)};
+}
+
+Task<Result<void>> check_owner_change(const MirrorContext* context, std::string bucket) {
+  const meta::VersionQuery query{.bucket = bucket, .max_entries = 1};
+  PREDA_CO_TRY(const auto page, co_await context->meta.list_versions(query, context->deadline()));
+  if (page.versions.empty() && !page.is_truncated) co_return Result<void>{};
+  co_return make_error(ErrorCode::Conflict,
+                       fmt::format("bucket {} belongs to another account at the source, and still "
+                                   "has the versions of its former owner here",
+                                   bucket));
+}
+
+// A setting that the key may not read is unknown, not deleted.
+void keep_unreadable(const importer::SourceSettings& before, importer::SourceSettings& settings) {
+  for (const std::string& name : settings.unreadable) {
+    if (name == importer::kEncryptionSetting) settings.encryption = before.encryption;
+    if (name == importer::kQuotaSetting) settings.quota_bytes = before.quota_bytes;
+    if (before.documents.contains(name)) settings.documents[name] = before.documents.at(name);
+  }
+  // Lifting the block could activate grants that the source no longer has.
+  if (settings.unreadable.contains(access::kPolicyDocument) ||
+      (settings.unreadable.contains(access::kAclDocument) &&
+       before.documents.contains(access::kAclDocument)))
+    settings.documents.erase(access::kPublicAccessDocument);
+}
+
+// Order of writes: the history, then the bucket. A rewind can therefore undo all that is in force.
+Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucket,
+                                BucketState state, MirrorTimes times) {
+  PREDA_CO_TRY(const auto before, co_await fetch_bucket_state(context, &bucket, 0));
+  keep_unreadable(before ? before->settings : importer::SourceSettings{}, state.settings);
+  if (!before) {
+    times.requested_ms = 0;  // the first state is valid for any earlier time
+  } else if (before->owner == state.owner) {
+    state.owned_since_ms = before->owned_since_ms;
+  } else {
+    PREDA_CO_CHECK(co_await check_owner_change(context, bucket.name));
+    state.owned_since_ms = context->now_ms();
+  }
+  MirrorStore store{*context};
+  PREDA_CO_CHECK(
+      co_await store.record(settings_history(bucket), encode_bucket_state(state), times));
+  BucketInstaller installer{*context, std::move(bucket), std::move(state)};
+  co_return co_await installer.install();
+}
+
+}  // namespace
+
+Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source) {
+  if (!s3::check_bucket_name(source.name))
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("{:?} is not a valid bucket name here. Name the other buckets "
+                                     "in `predastore standby start`",
+                                     source.name.substr(0, 255)));
+  if (source.owner.empty()) source.owner = access::kFirstAccountOwner;
+  Result<BucketRecord> existing = co_await context.meta.get_bucket(source.name, context.deadline());
+  if (existing ? existing->is_standby : existing.error().code != ErrorCode::NotFound)
+    co_return existing;
+  if (existing && existing->owner != source.owner)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("bucket {} exists here, and belongs to another account than "
+                                     "at the source. Delete it here",
+                                     source.name));
+  // The deadline precedes the check, and so limits how late a former leader's write can be.
+  const meta::WriteDeadline until{context.env.clock.now() + 5s};
+  MirrorStore store{context};
+  PREDA_CO_CHECK(co_await store.check_claim());
+  if (existing) co_return co_await meta::begin_standby(&context.meta, *existing, until.at);
+  BucketRecord bucket;
+  bucket.name = std::move(source.name);
+  bucket.owner = std::move(source.owner);
+  bucket.region = context.region.empty() ? source.region : context.region;
+  bucket.rs = context.bucket_rs();
+  bucket.is_standby = true;
+  co_return co_await context.meta.create_bucket(std::move(bucket), until);
+}
+
+Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bucket,
+                                          Origin* origin, OriginBucket source, MirrorTimes times) {
+  PREDA_CO_TRY(OriginSettings sent, co_await origin->fetch_settings(source));
+  if (sent.digest != source.settings_digest) times.requested_ms = context.now_ms();
+  PREDA_CO_TRY(BucketState state, accept_bucket_state(std::move(sent.values), bucket.name));
+  state.owner = std::move(source.owner);
+  if (source.region != bucket.region)
+    state.lose("region", fmt::format("is {} here and {} at the source, so clients must change it",
+                                     bucket.region, source.region));
+  PREDA_CO_CHECK(co_await follow_state(&context, std::move(bucket), std::move(state), times));
+  co_return std::move(sent.digest);
+}
+
+Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext context,
+                                                             BucketRecord bucket,
+                                                             importer::Source* source,
+                                                             MirrorTimes times) {
+  const importer::SettingsTarget target{context.env, context.meta, context.keys,
+                                        context.identities};
+  BucketState state{.owner = bucket.owner};
+  PREDA_CO_TRY(state.settings,
+               co_await importer::fetch_settings(source, bucket.name, target, bucket.name));
+  times.requested_ms = context.now_ms();
+  importer::SourceBucket found = state.settings.bucket;
+  PREDA_CO_CHECK(co_await follow_state(&context, std::move(bucket), std::move(state), times));
+  co_return found;
+}
+
+Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket) {
+  PREDA_CO_TRY(const auto state, co_await fetch_bucket_state(&context, &bucket, 0));
+  co_return state ? state->owned_since_ms : 0;
+}
+
+Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket) {
+  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, 0));
+  if (!state || state->owned_since_ms == 0) co_return Result<void>{};
+  state->seal();
+  BucketInstaller installer{context, std::move(bucket), *std::move(state)};
+  PREDA_CO_CHECK(co_await installer.install());
+  co_await sleep_for(context.env.clock, kAccessCacheAge);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> rewind_settings(MirrorContext context, BucketRecord bucket, std::int64_t to_ms) {
+  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, to_ms));
+  if (!state) co_return Result<void>{};
+  BucketInstaller installer{context, std::move(bucket), *std::move(state)};
+  co_return co_await installer.install();
+}
+
+Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
+                                    std::int64_t rewound_to_ms) {
+  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, rewound_to_ms));
+  if (!state) co_return Result<void>{};
+  BucketInstaller installer{context, std::move(bucket), *std::move(state)};
+  co_return co_await installer.install_for_promotion(rewound_to_ms != 0);
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,244 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "base/text.h"
+#include "kms/key_manager.h"
+#include "meta/client/requests.h"
+#include "s3/origin/answers.h"
+#include "standby/mirror/identity_plan.h"
+#include "standby/mirror/mirror_store.h"
+#include "standby/mirror/responses.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr const char* kAccountHistories = "account/";
+constexpr std::size_t kAccountHistoriesMax = 10'000;  // with deleted accounts; 1,000 can exist
+constexpr std::size_t kAccessBatchBytes = std::size_t{1} << 20;
+constexpr int kAccessAttemptsMax = 20;
+constexpr Duration kMasterKeyRetryDelay = 60s;
+
+using IdentityPlanner = std::function<IdentityPlan(const access::AccessState&)>;
+
+struct InstalledIdentities {
+  std::uint64_t generation = 0;
+  MirrorNotes notes{};
+};
+
+// Returns the new generation. Conflict if the records have changed.
+Task<Result<std::uint64_t>> commit_identities(const MirrorContext* context,
+                                              const IdentityPlan* plan, std::uint64_t generation) {
+  auto row = plan->rows.begin();
+  do {
+    meta::pb::ChangeAccess command;
+    command.set_generation(generation++);
+    for (std::size_t bytes = 0; row != plan->rows.end() && bytes < kAccessBatchBytes; ++row) {
+      meta::pb::Pair& added = *command.add_rows();
+      added.set_key(row->first);
+      added.set_value(row->second);
+      bytes += added.ByteSizeLong();
+    }
+    const meta::WriteDeadline until{context->deadline()};
+    PREDA_CO_CHECK(co_await context->meta.submit(std::move(command), until));
+  } while (row != plan->rows.end());
+  co_return generation;
+}
+
+// The claim is checked between the read and the write, so a former leader's write has a generation
+// from before its successor started. With `fences`, even an empty plan invalidates that generation.
+Task<Result<InstalledIdentities>> install_identities(const MirrorContext* context,
+                                                     const IdentityPlanner* planner, bool fences) {
+  MirrorStore store{*context};
+  for (int attempt = 0; attempt < kAccessAttemptsMax; ++attempt) {
+    PREDA_CO_TRY(const auto state, co_await context->identities.latest(context->deadline()));
+    const auto make_plan = [&] { return (*planner)(*state); };
+    IdentityPlan plan = co_await run_blocking(context->env.blocking, make_plan);
+    Result<std::uint64_t> generation = state->generation();
+    if (fences || !plan.rows.empty()) {
+      PREDA_CO_CHECK(co_await store.check_claim());
+      generation = co_await commit_identities(context, &plan, state->generation());
+    }
+    if (generation) co_return InstalledIdentities{*generation, std::move(plan.notes)};
+    if (generation.error().code != ErrorCode::Conflict) co_return generation.error();
+  }
+  co_return make_error(ErrorCode::Unavailable, "too many concurrent identity changes");
+}
+
+Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
+                                              const NamedValues* source, MirrorNotes notes,
+                                              bool fences) {
+  PREDA_CO_TRY(const auto buckets, co_await context->meta.list_buckets(context->deadline()));
+  std::set<std::string> owners;
+  for (const BucketRecord& bucket : buckets) owners.insert(bucket.owner);
+  const IdentityPlanner planner = [&](const access::AccessState& local) {
+    return plan_mirroring(local, *source, owners);
+  };
+  PREDA_CO_TRY(const auto installed, co_await install_identities(context, &planner, fences));
+  notes.insert(notes.end(), installed.notes.begin(), installed.notes.end());
+  MirrorStore store{*context};
+  PREDA_CO_CHECK(co_await store.put_notes("access/identities", std::move(notes)));
+  co_return installed.generation;
+}
+
+Task<Result<void>> adopt_identities(const MirrorContext* context, const NamedValues* source) {
+  const IdentityPlanner planner = [source](const access::AccessState& local) {
+    return plan_adoption(local, *source);
+  };
+  PREDA_CO_CHECK(co_await install_identities(context, &planner, true));
+  co_await sleep_for(context->env.clock, kAccessCacheAge);
+  co_return Result<void>{};
+}
+
+// Applications name these keys in their requests. No key material leaves the source.
+Task<Result<MirrorNotes>> create_master_keys(const MirrorContext* context,
+                                             std::vector<std::string> names) {
+  MirrorNotes notes;
+  if (context->master_keys == nullptr) co_return notes;
+  kms::KeyManager& manager = *context->master_keys;
+  const Instant deadline = context->env.clock.now() + 5s;
+  PREDA_CO_TRY(auto keys, co_await manager.catalog().list_keys(deadline));
+  for (const std::string& name : names) {
+    if (name == kms::kDefaultKeyName || std::ranges::count(keys, name, &kms::MasterKey::name) > 0)
+      continue;
+    Result<kms::MasterKey> created = make_error(ErrorCode::NoSpace, "too many master keys");
+    const kms::NewKeyVersion request{name};
+    if (keys.size() < s3::origin::kMasterKeysMax)
+      created = co_await manager.create_key(request, deadline);
+    if (created)
+      keys.push_back(*std::move(created));
+    else
+      notes.push_back({"", "master key " + name,
+                       "copies use the default key until you run `predastore kms key create`: " +
+                           created.error().detail});
+  }
+  co_return notes;
+}
+
+}  // namespace
+
+Task<Result<void>> check_origin(MirrorContext context, const Overview* overview) {
+  const s3::origin::Cluster& source = overview->cluster;
+  PREDA_CO_TRY(const auto local, co_await context.meta.cluster_state(context.deadline()));
+  const std::string id = to_hex(local.cluster_id.bytes);
+  if (source.id == id)
+    co_return make_error(ErrorCode::Conflict,
+                         "the source is this cluster itself, which would form a cycle, or was "
+                         "created with the same cluster secret. Use the URL of another cluster");
+  if (std::ranges::count(source.chain, id) > 0)
+    co_return make_error(ErrorCode::Conflict,
+                         "the source is a standby of this cluster, which would form a cycle. "
+                         "Promote or stop that standby first");
+  PREDA_CO_TRY(const auto state, co_await context.identities.latest(context.deadline()));
+  if (source.first_account == state->first_account().id) co_return Result<void>{};
+  co_return make_error(
+      ErrorCode::Conflict,
+      fmt::format("the first account is {0} at the source and {1} here, so policies would not "
+                  "match. Create the standby cluster with s3.account_id = \"{0}\"",
+                  source.first_account, state->first_account().id));
+}
+
+IdentityMirror::IdentityMirror(MirrorContext context, bool follows_identities)
+    : context_(std::move(context)), follows_identities_(follows_identities) {}
+
+// Order of writes: the history, then the records. A rewind can therefore undo all that is in force.
+Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overview,
+                                          MirrorTimes times) {
+  PREDA_CO_CHECK(co_await update_cluster(*overview));
+  const std::uint64_t announced = overview->cluster.identity_generation;
+  if (source_.generation == 0 || source_.generation != announced) {
+    installed_generation_ = 0;
+    OriginIdentities known = std::exchange(source_, {});
+    PREDA_CO_TRY(known, co_await origin->fetch_identities(std::move(known), follows_identities_));
+    if (known.generation != announced) times.requested_ms = context_.now_ms();
+    PREDA_CO_CHECK(co_await record_history(known.records, overview->cluster.first_account, times));
+    source_ = std::move(known);
+  }
+  PREDA_CO_TRY(const auto local, co_await context_.identities.latest(context_.deadline()));
+  if (local->generation() == installed_generation_) co_return Result<void>{};
+  const MirrorNotes none;
+  PREDA_CO_TRY(installed_generation_,
+               co_await mirror_identities(&context_, &source_.records, none, false));
+  co_return Result<void>{};
+}
+
+Task<Result<void>> IdentityMirror::update_cluster(const Overview& overview) {
+  s3::origin::Cluster cluster = overview.cluster;
+  cluster.identity_generation = 0;
+  std::string description = encode_json(cluster);
+  if (description == cluster_ && context_.env.clock.now() < retry_at_) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await check_origin(context_, &overview));
+  MirrorStore store{context_};
+  cluster.chain.insert(cluster.chain.begin(), cluster.id);
+  std::string chain = fmt::format("{}", fmt::join(cluster.chain, ","));
+  PREDA_CO_CHECK(co_await store.put_if_changed(s3::origin::kChain.key(), std::move(chain)));
+  PREDA_CO_TRY(const auto notes, co_await create_master_keys(&context_, cluster.master_keys));
+  PREDA_CO_CHECK(co_await store.put_notes("access/master_keys", notes));
+  retry_at_ = notes.empty() ? Instant::max() : context_.env.clock.now() + kMasterKeyRetryDelay;
+  cluster_ = std::move(description);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
+                                                  const std::string& first_account,
+                                                  MirrorTimes times) {
+  MirrorStore store{context_};
+  PREDA_CO_TRY(const auto existing, co_await store.list_histories(kAccountHistories));
+  if (existing.empty()) times.requested_ms = 0;  // the first state is valid for any earlier time
+  NamedValues digests;
+  const auto group = [&] {
+    std::map<std::string, NamedValues> states;
+    for (const std::string& name : existing) states.try_emplace(name);
+    for (auto& [account, values] : group_by_account(records, first_account)) {
+      digests[kAccountHistories + account] = digest_of(values);
+      states[kAccountHistories + account] = std::move(values);
+    }
+    return states;
+  };
+  auto histories = co_await run_blocking(context_.env.blocking, group);
+  if (histories.size() > kAccountHistoriesMax) co_return invalid_response("too many accounts");
+  NamedValues recorded = std::exchange(recorded_digests_, {});
+  for (auto& [name, values] : histories) {
+    if (!values.empty() && recorded[name] == digests[name]) continue;
+    PREDA_CO_CHECK(co_await store.record(name, std::move(values), times));
+  }
+  recorded_digests_ = std::move(digests);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t to_ms) {
+  MirrorStore store{context};
+  PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
+  NamedValues records;
+  MirrorNotes notes;
+  for (const std::string& name : names) {
+    PREDA_CO_TRY(const History history, co_await store.fetch_history(name));
+    History::State state = history.state_at(to_ms);
+    if (!state.is_exact) notes.push_back({"", name, kInexactNote});
+    records.merge(state.values);
+  }
+  PREDA_CO_CHECK(co_await mirror_identities(&context, &records, std::move(notes), true));
+  co_await sleep_for(context.env.clock, kAccessCacheAge);
+  co_return Result<void>{};
+}
+
+Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms) {
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  MirrorStore store{context};
+  PREDA_CO_TRY(const History history,
+               co_await store.fetch_history(kAccountHistories + local->first_account().id));
+  const NamedValues source = history.state_at(rewound_to_ms).values;
+  co_return co_await adopt_identities(&context, &source);
+}
+
+Task<Result<void>> drop_identities(MirrorContext context) {
+  const NamedValues nothing;
+  const MirrorNotes none;
+  PREDA_CO_CHECK(co_await mirror_identities(&context, &nothing, none, true));
+  co_return co_await adopt_identities(&context, &nothing);
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,254 @@
+#include "standby/mirror/identity_plan.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "access/identity/record.h"
+#include "access/rules/validation.h"
+#include "base/utf8.h"
+#include "standby/mirror/responses.h"
+
+namespace predastore::standby {
+namespace {
+
+using access::Entity;
+using meta::pb::AccessRecord;
+namespace access_records = meta::access_records;
+
+constexpr std::size_t kMirroredRecordMaxBytes = std::size_t{4} << 20;
+constexpr std::size_t kMirroredTextMaxBytes = 1024;
+
+// A record refers only to records of a lower rank.
+int rank_of(const AccessRecord& record) {
+  if (record.has_key()) return 4;
+  if (!record.has_entity()) return 0;
+  if (record.entity().kind() == Entity::POLICY) return 1;
+  return record.entity().kind() == Entity::GROUP ? 2 : 3;
+}
+
+const std::string& account_of(const AccessRecord& record) {
+  if (record.has_account()) return record.account().id();
+  return record.has_key() ? record.key().account() : record.entity().account();
+}
+
+std::string encode_access_record(AccessRecord record, bool is_mirrored) {
+  if (record.has_account()) record.mutable_account()->set_is_mirrored(is_mirrored);
+  if (record.has_entity()) record.mutable_entity()->set_is_mirrored(is_mirrored);
+  if (record.has_key()) record.mutable_key()->set_is_mirrored(is_mirrored);
+  return record.SerializeAsString();
+}
+
+// Empty if it is missing or malformed.
+AccessRecord source_record(const NamedValues& source, const std::string& name) {
+  const auto found = source.find(name);
+  AccessRecord record;
+  if (found == source.end() || found->second.size() > kMirroredRecordMaxBytes ||
+      !record.ParseFromString(found->second) || access_records::name_of(record) != name)
+    record.Clear();
+  return record;
+}
+
+bool is_well_formed(AccessRecord record) {
+  // A field of a newer release may restrict the identity.
+  const std::size_t size_bytes = record.ByteSizeLong();
+  record.DiscardUnknownFields();
+  if (record.ByteSizeLong() != size_bytes || !is_account_id(account_of(record))) return false;
+  const auto is_name = [](const std::string& text) {
+    return !text.empty() && access::check_text("name", text, kMirroredTextMaxBytes);
+  };
+  if (record.has_account())
+    return access::NameRule{}.accepts(record.account().name()) &&
+           access::NameRule{}.accepts(record.account().canonical_id());
+  if (record.has_key()) return is_name(record.key().id()) && is_utf8(record.key().description());
+  const Entity& entity = record.entity();
+  return Entity::Kind_IsValid(entity.kind()) && is_name(entity.id()) && is_name(entity.name()) &&
+         is_utf8(entity.path()) && is_utf8(entity.description());
+}
+
+std::vector<const access::Record*> mirrored_by_rank(const access::AccessState& local) {
+  std::vector<const access::Record*> records = local.list("");
+  std::erase_if(records, [](const access::Record* record) { return !record->is_mirrored(); });
+  std::ranges::stable_sort(records, {},
+                           [](const access::Record* record) { return rank_of(record->stored); });
+  return records;
+}
+
+class MirroringPlanner {
+ public:
+  MirroringPlanner(const access::AccessState& local, std::set<std::string> bucket_owners)
+      : local_(local), used_accounts_(std::move(bucket_owners)) {
+    for (const access::Record* record : local.list("")) {
+      if (!record->is_mirrored()) used_accounts_.insert(account_of(record->stored));
+    }
+    for (const access::Record* record : local.list(access_records::kAccounts)) {
+      if (used_accounts_.contains(record->account.id)) reserve_names(record->stored.account());
+    }
+    for (const access::RecordPtr& policy : access::aws_policies())
+      entities_[policy->entity().id()] = &policy->entity();
+  }
+
+  IdentityPlan run(const NamedValues& source) {
+    std::vector<AccessRecord> records;
+    for (const auto& [name, value] : source) {
+      if (name == access_records::kOptions) continue;
+      if (AccessRecord record = source_record(source, name); is_well_formed(record))
+        records.push_back(std::move(record));
+      else
+        note(name,
+             "not copied: it is invalid, or the source has a newer release. Upgrade this "
+             "cluster first");
+    }
+    std::ranges::stable_sort(records, {}, rank_of);
+    for (AccessRecord& record : records) {
+      const std::string name = access_records::name_of(record);
+      const access::Record* existing = local_.find(name);
+      if (existing != nullptr && !existing->is_mirrored())
+        keep_local(*existing, record);
+      else if (record.has_account() ? accept_account(name, record) : accept(name, record))
+        write(name, record, existing);
+    }
+    erase_others();
+    return std::move(plan_);
+  }
+
+ private:
+  void keep_local(const access::Record& existing, const AccessRecord& record) {
+    if (record.has_account()) {
+      accounts_.insert(account_of(record));
+      return;
+    }
+    if (record.has_entity() &&
+        encode_access_record(record, false) == existing.stored.SerializeAsString())
+      entities_[record.entity().id()] = &existing.entity();
+    note(existing.name,
+         "not followed: this cluster has its own. Remove that one to get the source's");
+  }
+
+  bool accept_account(const std::string& name, AccessRecord& record) {
+    meta::pb::Account& account = *record.mutable_account();
+    const auto is_taken = [&](const std::string& text) {
+      const auto found = account_names_.find(text);
+      return found != account_names_.end() && found->second != account.id();
+    };
+    if (is_taken(account.id()) || is_taken(account.canonical_id())) {
+      note(name, "not copied: another account here has its id as a name, or its canonical id");
+      return false;
+    }
+    if (is_taken(account.name())) {
+      note(name, "is named by its id, because another account here is named " + account.name());
+      account.set_name(account.id());
+    }
+    reserve_names(account);
+    accounts_.insert(account.id());
+    return true;
+  }
+
+  // An identity that lacks one of its policies could lack a Deny, so it is left out.
+  bool accept(const std::string& name, const AccessRecord& record) {
+    const Entity& entity = record.entity();
+    const auto has = [&](Entity::Kind kind, const std::string& id) {
+      const auto found = entities_.find(id);
+      return found != entities_.end() && found->second->kind() == kind &&
+             (found->second->account() == account_of(record) ||
+              found->second->account() == access::kAwsAccount);
+    };
+    const auto has_policy = [&](const std::string& id) { return has(Entity::POLICY, id); };
+    const auto has_group = [&](const std::string& id) { return has(Entity::GROUP, id); };
+    const bool is_complete =
+        accounts_.contains(account_of(record)) &&
+        (record.key().user().empty() || has(Entity::USER, record.key().user())) &&
+        (entity.boundary().empty() || has_policy(entity.boundary())) &&
+        std::ranges::all_of(entity.attached_policies(), has_policy) &&
+        std::ranges::all_of(entity.groups(), has_group);
+    if (!is_complete) {
+      note(name, "not copied: its account, its user, a group or a policy is not");
+      return false;
+    }
+    if (!record.has_entity()) return true;
+    const access::Record* same_id = local_.find_by_id(entity.id());
+    if ((same_id == nullptr || same_id->is_mirrored()) &&
+        entities_.emplace(entity.id(), &entity).second)
+      return true;
+    note(name, "not copied: another identity here has its unique id. Remove that one");
+    return false;
+  }
+
+  void write(const std::string& name, const AccessRecord& record, const access::Record* existing) {
+    kept_.insert(name);
+    std::string value = encode_access_record(record, true);
+    if (existing == nullptr || existing->stored.SerializeAsString() != value)
+      plan_.rows.emplace_back(name, std::move(value));
+  }
+
+  void erase_others() {
+    std::vector<const access::Record*> records = mirrored_by_rank(local_);
+    std::ranges::reverse(records);
+    for (const access::Record* record : records) {
+      const bool is_used =
+          record->stored.has_account() && used_accounts_.contains(record->account.id);
+      if (!is_used && !kept_.contains(record->name)) plan_.rows.emplace_back(record->name, "");
+    }
+  }
+
+  void reserve_names(const meta::pb::Account& account) {
+    for (const std::string& text : {account.id(), account.name(), account.canonical_id()})
+      account_names_.emplace(text, account.id());
+  }
+  void note(std::string name, std::string detail) {
+    plan_.notes.push_back({"", std::move(name), std::move(detail)});
+  }
+
+  const access::AccessState& local_;
+  std::set<std::string> used_accounts_;  // they own a bucket or a local record
+  NamedValues account_names_;            // the id for every text that selects an account
+  // By id: what a mirrored record may refer to.
+  std::set<std::string> accounts_;
+  std::map<std::string, const Entity*> entities_;
+  std::set<std::string> kept_;
+  IdentityPlan plan_;
+};
+
+}  // namespace
+
+IdentityPlan plan_mirroring(const access::AccessState& local, const NamedValues& source,
+                            const std::set<std::string>& bucket_owners) {
+  return MirroringPlanner{local, bucket_owners}.run(source);
+}
+
+IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& source) {
+  IdentityPlan plan;
+  const auto write = [&](const AccessRecord& record) {
+    std::string name = access_records::name_of(record);
+    std::string value = encode_access_record(record, false);
+    if (local.find(name)->stored.SerializeAsString() != value)
+      plan.rows.emplace_back(std::move(name), std::move(value));
+  };
+  const std::string options_name{access_records::kOptions};
+  AccessRecord options = local.find(options_name)->stored;
+  options.mutable_options()->MergeFrom(source_record(source, options_name).options());
+  options.mutable_options()->set_first_account(local.first_account().id);
+  options.DiscardUnknownFields();
+  write(options);
+
+  const std::string first_name = std::string{access_records::kAccounts} + local.first_account().id;
+  AccessRecord first = local.find(first_name)->stored;
+  if (first.account().public_access_block().empty())
+    first.mutable_account()->set_public_access_block(
+        source_record(source, first_name).account().public_access_block());
+  write(first);
+
+  for (const access::Record* record : mirrored_by_rank(local)) write(record->stored);
+  return plan;
+}
+
+std::map<std::string, NamedValues> group_by_account(const NamedValues& source,
+                                                    const std::string& first_account) {
+  std::map<std::string, NamedValues> groups{{first_account, {}}};
+  for (const auto& [name, value] : source) {
+    const AccessRecord record = source_record(source, name);
+    groups[is_account_id(account_of(record)) ? account_of(record) : first_account][name] = value;
+  }
+  return groups;
+}
+
+}  // namespace predastore::standby

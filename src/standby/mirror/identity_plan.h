@@ -1,0 +1,34 @@
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "access/identity/access_state.h"
+#include "standby/mirror/mirror.h"
+
+// Decides which identity records change, without I/O.
+namespace predastore::standby {
+
+struct IdentityPlan {
+  // As in pb::ChangeAccess. A record is written after those that it refers to, and erased before
+  // them, so that a large plan can be committed in parts.
+  std::vector<std::pair<std::string, std::string>> rows{};
+  MirrorNotes notes{};
+};
+
+// Makes the mirrored records those of `source`. Never changes a local record, and keeps the
+// accounts in `bucket_owners`.
+IdentityPlan plan_mirroring(const access::AccessState& local, const NamedValues& source,
+                            const std::set<std::string>& bucket_owners);
+// Makes the mirrored records local. Also adopts the options that `source` has turned on, and its
+// first account's public access block unless there is one here.
+IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& source);
+
+// By account id. Records without a valid account count as the first account's.
+std::map<std::string, NamedValues> group_by_account(const NamedValues& source,
+                                                    const std::string& first_account);
+
+}  // namespace predastore::standby
