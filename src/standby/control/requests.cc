@@ -1,0 +1,208 @@
+#include "standby/control/requests.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "s3wire/dates.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr std::uint64_t kKeepDeletedMaxDays = 3650;
+constexpr std::uint32_t kRequestsPerNodeMax = 256;
+constexpr std::size_t kVerifiedBucketsMax = 100;
+constexpr std::int64_t kSnapshotAgeMaxMs = 60'000;
+
+Error request_conflict(std::string detail) {
+  return make_error(ErrorCode::Conflict, std::move(detail));
+}
+
+bool is_pending(const Spec& spec, OperationKind kind) {
+  return spec.operation && spec.operation->kind == kind;
+}
+
+// Buckets may already be open, so there is no way back.
+bool is_ending(const Spec& spec) {
+  return is_pending(spec, OperationKind::stop) ||
+         (is_pending(spec, OperationKind::promote) && spec.operation->to_ms == 0);
+}
+
+// Also in part.
+bool is_rewound(const Spec& spec) {
+  return spec.rewound_to_ms != 0 || (spec.operation && !is_ending(spec));
+}
+
+Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& rewind) {
+  if (rewind.to_ms > snapshot.now_ms)
+    return request_conflict("the time is in the future; it is now " + s3::iso8601(snapshot.now_ms));
+  const std::int64_t earliest = std::max(snapshot.horizon_ms(), snapshot.state.first_complete_ms);
+  if (rewind.to_ms < (rewind.accepts_incomplete ? snapshot.horizon_ms() : earliest))
+    return request_conflict(
+        fmt::format("the standby has no complete history before {}. Choose a later time",
+                    s3::iso8601(earliest)));
+  const std::int64_t complete_ms = complete_until(*snapshot.spec, snapshot.state);
+  if (rewind.to_ms <= complete_ms || rewind.accepts_incomplete) return {};
+  if (complete_ms == 0)
+    return request_conflict(
+        "the first copy is incomplete. Wait for it, or accept missing objects with --force");
+  return request_conflict(
+      fmt::format("the copy is complete only until {}. Choose that time or an earlier one, or "
+                  "accept missing changes with --force",
+                  s3::iso8601(complete_ms)));
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Pause /*pause*/) {
+  PREDA_CHECK(require_no_operation(spec));
+  if (spec.pause_reason.empty()) spec.pause_reason = "requested by an operator";
+  return {};
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Resume& resume) {
+  if (is_ending(spec)) return require_no_operation(spec);
+  const bool accepts_source = spec.needs_generation || snapshot.is_restored;
+  if (resume.is_restricted && (accepts_source || is_rewound(spec)))
+    return request_conflict(
+        "resuming would replace data that may exist only here. Check the source, and run "
+        "`predastore standby resume`");
+  if (accepts_source || resume.compares_listings) ++spec.generation;
+  if (is_rewound(spec)) spec.operation = Operation{OperationKind::resume};
+  spec.needs_generation = false;
+  spec.pause_reason.clear();
+  return {};
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Settings& settings) {
+  spec.bytes_per_second = settings.bytes_per_second.value_or(spec.bytes_per_second);
+  spec.requests_per_node = settings.requests_per_node.value_or(spec.requests_per_node);
+  if (spec.requests_per_node == 0 || spec.requests_per_node > kRequestsPerNodeMax)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("--requests must be from 1 to {}", kRequestsPerNodeMax));
+  if (!settings.keep_deleted_seconds) return {};
+  const std::uint64_t seconds = *settings.keep_deleted_seconds;
+  if (seconds == 0 || seconds > kKeepDeletedMaxDays * 86'400)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("--keep-deleted must be from 1s to {}d", kKeepDeletedMaxDays));
+  if (seconds * 1000 == spec.keep_deleted_ms) return {};
+  PREDA_CHECK(require_no_operation(spec));
+  // A longer period brings no expired history back.
+  const std::int64_t complete_ms =
+      std::min(snapshot.now_ms, snapshot.state.complete_until_ms + kSnapshotAgeMaxMs);
+  spec.horizon_ms =
+      std::max(spec.horizon_ms, complete_ms - static_cast<std::int64_t>(spec.keep_deleted_ms));
+  spec.keep_deleted_ms = seconds * 1000;
+  return {};
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Verify& verify) {
+  PREDA_CHECK(require_no_operation(spec));
+  if (!snapshot.is_job_running)
+    return request_conflict("the standby's job is not running. Run `predastore standby resume`");
+  if (verify.buckets.size() > kVerifiedBucketsMax)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("name at most {} buckets, or none for all", kVerifiedBucketsMax));
+  if (verify.buckets.empty() && complete_until(spec, snapshot.state) == 0)
+    return request_conflict(
+        "the first copy is incomplete. Name buckets, or run `predastore standby status --wait`");
+  for (const std::string& bucket : verify.buckets) {
+    if (!snapshot.buckets.contains(bucket))
+      return make_error(ErrorCode::NotFound,
+                        fmt::format("the standby has no bucket {:.255}", bucket));
+  }
+  spec.verify = {spec.verify.id + 1, verify.level, verify.buckets};
+  return {};
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Rewind& rewind) {
+  if (is_ending(spec)) return require_no_operation(spec);
+  PREDA_CHECK(check_rewind_time(snapshot, rewind));
+  if (spec.pause_reason.empty()) spec.pause_reason = "rewound by an operator";
+  spec.operation = Operation{OperationKind::rewind, rewind.to_ms};
+  return {};
+}
+
+// Rewinding to the same time again would enable the keys that the operator has disabled since.
+Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Promote& promote) {
+  const bool keeps_time =
+      !promote.to_ms || (spec.rewound_to_ms != 0 && promote.to_ms == spec.rewound_to_ms &&
+                         (!spec.operation || is_ending(spec)));
+  if (!keeps_time) {
+    const request::Rewind rewind{*promote.to_ms, promote.accepts_incomplete};
+    PREDA_CHECK(edit_spec(spec, snapshot, rewind));
+    spec.operation->kind = OperationKind::promote;
+    return {};
+  }
+  if (is_pending(spec, OperationKind::promote)) return {};
+  PREDA_CHECK(require_no_operation(spec));
+  if (snapshot.complete_until_ms() == 0 && !promote.accepts_incomplete)
+    return request_conflict(
+        "the first copy is incomplete; see `predastore standby status`. Wait for it, or accept "
+        "missing objects with --force");
+  spec.operation = Operation{OperationKind::promote};
+  return {};
+}
+
+Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Stop /*stop*/) {
+  if (is_pending(spec, OperationKind::stop)) return {};
+  // A stop does less than a promotion, so it can open the buckets if that keeps failing.
+  if (!is_ending(spec) || spec.operation->error.empty()) {
+    PREDA_CHECK(require_no_operation(spec));
+    if (is_rewound(spec))
+      return request_conflict(
+          "the standby is rewound. Keep this state with `predastore standby promote`, or return to "
+          "the latest one with `predastore standby resume`");
+  }
+  spec.operation = Operation{OperationKind::stop};
+  return {};
+}
+
+// The response to the first request may have been lost.
+bool repeats_ending(const Snapshot& snapshot, const ControlRequest& wanted) {
+  if (!snapshot.outcome) return false;
+  if (!snapshot.outcome->is_promoted) return std::holds_alternative<request::Stop>(wanted);
+  const auto* promote = std::get_if<request::Promote>(&wanted);
+  return promote != nullptr &&
+         (!promote->to_ms || promote->to_ms == snapshot.outcome->rewound_to_ms);
+}
+
+}  // namespace
+
+Result<Spec> decide_request(const Snapshot& snapshot, const ControlRequest& wanted) {
+  if (!snapshot.spec)
+    return request_conflict("this cluster is not a standby; see `predastore standby status`");
+  Spec spec = *snapshot.spec;
+  PREDA_CHECK(
+      std::visit([&](const auto& each) { return edit_spec(spec, snapshot, each); }, wanted));
+  return spec;
+}
+
+// Starting the job also ends the follower's claim, so a pause or an operation freezes the times.
+Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, ControlRequest wanted,
+                                  Instant deadline) {
+  PREDA_CO_TRY(Snapshot snapshot, co_await fetch_snapshot(meta, clock, deadline));
+  meta::StandbyDocuments with;
+  with.starts_job = !std::holds_alternative<request::Settings>(wanted) &&
+                    !std::holds_alternative<request::Verify>(wanted);
+  if (repeats_ending(snapshot, wanted))
+    co_return co_await meta::put_standby_documents(meta, with, deadline);
+  if (std::holds_alternative<request::Resume>(wanted) && snapshot.is_restored)
+    with.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
+  const Store::SpecChange change = [&snapshot, &wanted](std::optional<Spec>& spec) -> Result<void> {
+    snapshot.spec = spec;
+    PREDA_TRY(spec, decide_request(snapshot, wanted));
+    return {};
+  };
+  Store store{*meta};
+  co_return co_await store.change_spec(change, with, deadline);
+}
+
+Result<void> require_no_operation(const Spec& spec) {
+  if (!spec.operation) return {};
+  const OperationKind kind = spec.operation->kind;
+  return request_conflict(
+      fmt::format("`standby {}` is in progress; see `predastore standby status`",
+                  json_names(kind).at(static_cast<std::size_t>(kind))));
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,90 @@
+#include "standby/control/snapshot.h"
+
+#include <algorithm>
+
+namespace predastore::standby {
+namespace {
+
+std::int64_t limit_by_rewind(const Snapshot& snapshot, std::int64_t time_ms,
+                             std::int64_t first_complete_ms) {
+  std::int64_t rewound_ms = snapshot.outcome ? snapshot.outcome->rewound_to_ms : 0;
+  if (snapshot.spec) {
+    const std::optional<Operation>& pending = snapshot.spec->operation;
+    if (pending && (pending->to_ms != 0 || pending->kind == OperationKind::resume)) return 0;
+    rewound_ms = snapshot.spec->rewound_to_ms;
+  }
+  if (rewound_ms == 0) return time_ms;
+  return rewound_ms < first_complete_ms ? 0 : std::min(time_ms, rewound_ms);
+}
+
+}  // namespace
+
+std::int64_t Snapshot::complete_until_ms() const {
+  if (!spec) return outcome ? outcome->complete_until_ms : 0;
+  return limit_by_rewind(*this, complete_until(*spec, state), state.first_complete_ms);
+}
+
+std::int64_t Snapshot::complete_until_ms(const BucketProgress& bucket) const {
+  return limit_by_rewind(*this, complete_until(state, bucket), bucket.first_complete_ms);
+}
+
+std::int64_t Snapshot::horizon_ms() const {
+  const auto keep_ms = static_cast<std::int64_t>(spec->keep_deleted_ms);
+  std::int64_t horizon =
+      std::max({spec->started_ms, spec->horizon_ms, state.complete_until_ms - keep_ms});
+  for (const auto& [name, summary] : retained) {
+    if (summary.expires_ms == 0) horizon = std::max(horizon, summary.horizon_ms);
+  }
+  return horizon;
+}
+
+// All buckets share one time, because an object can move between them.
+std::int64_t Snapshot::undo_after_ms() const {
+  std::int64_t earliest = state.complete_until_ms;
+  if (earliest != 0) return earliest;
+  for (const auto& [name, progress] : buckets) {
+    const std::int64_t time_ms = complete_until(state, progress);
+    if (time_ms != 0 && (earliest == 0 || time_ms < earliest)) earliest = time_ms;
+  }
+  return std::max(earliest, spec->started_ms);
+}
+
+std::string Snapshot::pause_reason() const {
+  if (!spec) return {};
+  if (is_restored) return "the metadata of this cluster was restored";
+  if (!spec->pause_reason.empty()) return spec->pause_reason;
+  return is_job_running ? "" : "its job is not running; see `predastore job ls`";
+}
+
+Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Instant deadline) {
+  Snapshot snapshot{.now_ms = clock->wall_now().time_since_epoch().count()};
+  Store store{*meta};
+  PREDA_CO_TRY(snapshot.spec, co_await store.spec(deadline));
+  if (snapshot.spec) {
+    PREDA_CO_TRY(const auto jobs, co_await meta->jobs(deadline));
+    snapshot.is_job_running = std::ranges::any_of(jobs, [](const JobRecord& job) {
+      return job.kind == JobKind::standby && job.state == JobState::running;
+    });
+    PREDA_CO_TRY(const auto restored, co_await meta::kStandbyRestoredMs.get(*meta, deadline));
+    snapshot.is_restored = restored.has_value();
+  } else {
+    PREDA_CO_TRY(const auto text, co_await kOutcomeDocument.get(*meta, deadline));
+    if (!text) co_return snapshot;
+    if (!decode_json(*text, snapshot.outcome.emplace()))
+      co_return make_error(ErrorCode::Corruption,
+                           "cannot decode the cluster setting " + kOutcomeDocument.key());
+  }
+  PREDA_CO_TRY(snapshot.state, co_await store.state(deadline));
+  PREDA_CO_TRY(snapshot.buckets, co_await store.buckets(deadline));
+  const std::string all_buckets;
+  PREDA_CO_TRY(const auto summaries,
+               co_await meta::fetch_retained_summaries(meta, all_buckets, deadline));
+  for (const meta::RetainedSummary& summary : summaries) {
+    snapshot.retained[summary.bucket] = summary;
+    // A new bucket has no progress yet.
+    if (summary.expires_ms == 0) snapshot.buckets.try_emplace(summary.bucket);
+  }
+  co_return snapshot;
+}
+
+}  // namespace predastore::standby

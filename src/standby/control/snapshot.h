@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "standby/store.h"
+
+namespace predastore::standby {
+
+// Replaces the spec when the standby ends. It stays, with the progress, until the next one starts.
+struct Outcome {
+  bool is_promoted = false;
+  std::string endpoint{};
+  std::int64_t started_ms = 0;
+  std::int64_t ended_ms = 0;
+  std::int64_t complete_until_ms = 0;
+  std::int64_t rewound_to_ms = 0;
+  std::uint64_t keep_deleted_ms = 0;
+};
+BOOST_DESCRIBE_STRUCT(Outcome, (),
+                      (is_promoted, endpoint, started_ms, ended_ms, complete_until_ms,
+                       rewound_to_ms, keep_deleted_ms))
+
+inline constexpr meta::Setting<std::string> kOutcomeDocument{"standby/outcome"};
+
+// The stored state of the standby, read document by document. A time of 0 is absent.
+struct Snapshot {
+  std::int64_t now_ms = 0;
+  std::optional<Spec> spec{};
+  std::optional<Outcome> outcome{};  // only without a spec
+  State state{};
+  Store::Buckets buckets{};
+  std::map<std::string, meta::RetainedSummary> retained{};
+  bool is_restored = false;  // see meta::kStandbyRestoredMs
+  bool is_job_running = true;
+
+  // Of what clients can read now, which is earlier after a rewind.
+  std::int64_t complete_until_ms() const;
+  std::int64_t complete_until_ms(const BucketProgress& bucket) const;
+  // Versions or settings that an earlier time needs may have expired. Needs a spec.
+  std::int64_t horizon_ms() const;
+  // A promotion undoes later deletions. Needs a spec.
+  std::int64_t undo_after_ms() const;
+  // Empty unless the standby waits for `standby resume`.
+  std::string pause_reason() const;
+};
+
+Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Instant deadline);
+
+}  // namespace predastore::standby

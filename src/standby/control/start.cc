@@ -1,0 +1,197 @@
+#include "standby/control/start.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "importer/control/import_start.h"
+#include "importer/control/source_lease.h"
+#include "model/bucket_name.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr std::uint64_t kDefaultKeepDeletedMs = std::uint64_t{30} * 86'400'000;
+// The metadata stores 64 KiB. The rest is reserved for later requests.
+constexpr std::size_t kStartedSpecMaxBytes = 48 * 1024;
+constexpr std::size_t kProbedBucketsMax = 20;
+constexpr importer::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout = 4s};
+
+struct ProbedSource {
+  std::optional<Overview> overview{};  // absent for a source without a feed
+  std::set<std::string> buckets{};     // the selected ones that it has
+};
+
+Error start_conflict(std::string detail) {
+  return make_error(ErrorCode::Conflict, std::move(detail));
+}
+
+// The selection only grows: a dropped bucket would stay closed, and silently become stale.
+Result<std::vector<std::string>> select_buckets(const std::optional<Spec>& current,
+                                                const StartRequest& wanted) {
+  for (const std::string& name : wanted.buckets) {
+    if (!is_bucket_name(name))
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("\"{:.255}\" is not a valid bucket name", name));
+  }
+  if (wanted.wants_all_buckets) return std::vector<std::string>{};
+  if (current && current->buckets.empty() && !wanted.buckets.empty())
+    return start_conflict("the standby already follows all buckets. Name no bucket");
+  std::set<std::string> names{wanted.buckets.begin(), wanted.buckets.end()};
+  if (current) names.insert(current->buckets.begin(), current->buckets.end());
+  return std::vector<std::string>{names.begin(), names.end()};
+}
+
+// Everything that needs no response from the source.
+Result<Spec> draft_spec(Snapshot snapshot, const StartRequest& wanted) {
+  const std::optional<Spec> current = snapshot.spec;
+  if (current) {
+    PREDA_CHECK(require_no_operation(*current));
+  } else {
+    snapshot.spec = Spec{.started_ms = snapshot.now_ms, .keep_deleted_ms = kDefaultKeepDeletedMs};
+  }
+  PREDA_TRY(Spec spec, decide_request(snapshot, wanted.settings));
+  if (current && spec.keep_deleted_ms < current->keep_deleted_ms)
+    return start_conflict(
+        "a shorter --keep-deleted deletes retained versions. Use `predastore standby set`");
+  spec.source = wanted.source;
+  PREDA_TRY(spec.buckets, select_buckets(current, wanted));
+  if (encode_json(spec).size() <= kStartedSpecMaxBytes) return spec;
+  return make_error(ErrorCode::InvalidArgument,
+                    "the bucket names and --source-ca exceed 48 KiB. Follow all buckets, or pass "
+                    "only the CA that signed the source's certificate");
+}
+
+Result<void> adapt_to_source(Spec& spec, const Snapshot& snapshot, const StartRequest& wanted,
+                             const std::optional<Overview>& overview) {
+  const std::optional<Spec>& current = snapshot.spec;
+  const bool is_same_cluster = overview && overview->cluster.id == snapshot.state.source_cluster;
+  if (current && current->source.endpoint != spec.source.endpoint && !is_same_cluster) {
+    if (current->pause_reason.empty())
+      return start_conflict(
+          fmt::format("this cluster is already a standby of {}. If {} replaces that source, run "
+                      "`predastore standby pause` and repeat this command",
+                      current->source.endpoint, spec.source.endpoint));
+    spec.needs_generation = true;
+  }
+  spec.follows_identities = wanted.follows_identities.value_or(current ? current->follows_identities
+                                                                       : overview.has_value());
+  if (current && current->follows_identities && !spec.follows_identities)
+    return start_conflict("the standby already follows identities. Omit --no-identities");
+  if (spec.follows_identities && !overview)
+    return start_conflict(
+        "the source does not serve identities to a standby. For MinIO, see `predastore import "
+        "iam`");
+  if (spec.follows_identities && !spec.source.endpoint.starts_with("https://"))
+    return start_conflict(
+        "access keys are copied only over TLS. Use an https:// URL, or pass --no-identities");
+  return {};
+}
+
+// Named buckets are listed rather than looked up, because a key need not have ListAllMyBuckets.
+Task<Result<ProbedSource>> read_source(Origin* origin, importer::Source* source, const Spec* spec,
+                                       const Snapshot* snapshot) {
+  ProbedSource found;
+  PREDA_CO_TRY(found.overview, co_await origin->fetch_overview(spec->buckets));
+  if (found.overview) {
+    for (const OriginBucket& bucket : found.overview->buckets) found.buckets.insert(bucket.name);
+    co_return found;
+  }
+  std::vector<std::string> names = spec->buckets;
+  if (names.empty()) {
+    PREDA_CO_TRY(names, co_await source->list_buckets());
+  }
+  found.buckets.insert(names.begin(), names.end());
+  names.resize(std::min(names.size(), kProbedBucketsMax));
+  const importer::ListMarker few_keys{.prefix = "predastore-standby/"};
+  for (const std::string& name : names) {
+    const importer::SourceBucket bucket{name};
+    const auto page = co_await source->list(bucket, few_keys);
+    if (page) continue;
+    const bool is_deleted = page.error().code == ErrorCode::NotFound && snapshot->spec &&
+                            snapshot->buckets.contains(name);
+    if (!is_deleted) co_return page.error();
+  }
+  co_return found;
+}
+
+Task<Result<ProbedSource>> probe_source(const ControlContext* context, const Spec* spec,
+                                        const Snapshot* snapshot) {
+  PREDA_CO_TRY(const auto origin, make_origin(context->local.env, spec->source, kProbeOptions));
+  PREDA_CO_TRY(const auto lease, context->local.sources->acquire(spec->source));
+  lease->on_stop([client = origin.get()] { client->stop(); });
+  auto found = co_await read_source(origin.get(), &lease->source(), spec, snapshot);
+  if (!found) co_return lease->failure(std::move(found).error());
+  if (found->overview) {
+    PREDA_CO_CHECK(co_await check_origin(context->mirror, &*found->overview));
+  }
+  co_return found;
+}
+
+// Leaves the buckets that this request adds. The others must not prevent a change of credentials.
+Result<void> keep_added_buckets(std::set<std::string>& found, const Spec& spec,
+                                const std::optional<Spec>& current) {
+  const auto is_followed = [&current](const std::string& name) {
+    return current && (current->buckets.empty() || std::ranges::count(current->buckets, name) > 0);
+  };
+  std::erase_if(found, is_followed);
+  for (const std::string& name : spec.buckets) {
+    if (!is_followed(name) && !found.contains(name))
+      return start_conflict(fmt::format("{} has no bucket {}", spec.source.endpoint, name));
+  }
+  const auto invalid = std::ranges::find_if_not(found, is_bucket_name);
+  if (invalid == found.end()) return {};
+  return start_conflict(fmt::format(
+      "the source's bucket name \"{:.255}\" is not valid here. Name the other buckets", *invalid));
+}
+
+Task<Result<void>> check_local_buckets(importer::ControlContext local,
+                                       const std::set<std::string>* added,
+                                       const Snapshot* snapshot) {
+  PREDA_CO_TRY(const auto buckets, co_await local.meta.list_buckets(local.deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    if (bucket.is_standby || !added->contains(bucket.name)) continue;
+    PREDA_CO_TRY(std::string contents, co_await importer::describe_contents(local, bucket));
+    if (bucket.is_importing()) contents = "is being imported";
+    const auto retained = snapshot->retained.find(bucket.name);
+    if (contents.empty() && retained != snapshot->retained.end() && retained->second.versions > 0)
+      contents = "has retained versions (see `predastore standby purge`)";
+    if (!contents.empty())
+      co_return start_conflict(
+          fmt::format("local bucket {} {}, and a standby needs an empty bucket. Empty it, or name "
+                      "only the other buckets",
+                      bucket.name, contents));
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace
+
+Task<Result<void>> start_standby(const ControlContext* context, StartRequest wanted) {
+  const importer::ControlContext& local = context->local;
+  PREDA_CO_CHECK(co_await importer::validate_source(local, &wanted.source));
+  PREDA_CO_TRY(const Snapshot snapshot,
+               co_await fetch_snapshot(&local.meta, &local.env.clock, local.deadline()));
+  PREDA_CO_TRY(Spec spec, draft_spec(snapshot, wanted));
+  PREDA_CO_TRY(ProbedSource source, co_await probe_source(context, &spec, &snapshot));
+  PREDA_CO_CHECK(adapt_to_source(spec, snapshot, wanted, source.overview));
+  PREDA_CO_CHECK(keep_added_buckets(source.buckets, spec, snapshot.spec));
+  PREDA_CO_CHECK(co_await check_local_buckets(local, &source.buckets, &snapshot));
+
+  meta::StandbyDocuments with;
+  with.starts_job = !snapshot.spec || snapshot.is_job_running;
+  if (!snapshot.spec) with.erased_prefixes.emplace_back(meta::kStandbySettings);
+  const Store::SpecChange change = [&snapshot, &spec](std::optional<Spec>& stored) -> Result<void> {
+    if (stored != snapshot.spec)
+      return start_conflict("the standby has changed during this request. Repeat the command");
+    stored = spec;
+    return {};
+  };
+  Store store{local.meta};
+  co_return co_await store.change_spec(change, with, local.deadline());
+}
+
+}  // namespace predastore::standby

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "importer/control/context.h"
+#include "standby/control/requests.h"
+#include "standby/mirror/mirror.h"
+
+namespace predastore::standby {
+
+// The parts of a node that serve an operator's request. They outlive its task.
+struct ControlContext {
+  importer::ControlContext local;
+  MirrorContext mirror;
+};
+
+struct StartRequest {
+  importer::SourceSpec source{};
+  std::vector<std::string> buckets{};
+  bool wants_all_buckets = false;
+  std::optional<bool> follows_identities{};
+  request::Settings settings{};
+};
+
+// Checks the source and the local buckets, and starts the standby. For an existing one, it replaces
+// the source's address and credentials and extends the selection; a paused standby stays paused.
+// A failure of the source is Io; see importer::SourceLease.
+Task<Result<void>> start_standby(const ControlContext* context, StartRequest wanted);
+
+}  // namespace predastore::standby
