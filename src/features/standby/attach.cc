@@ -1,0 +1,47 @@
+#include <functional>
+
+#include "features/features.h"
+#include "features/standby/retention.h"
+#include "features/standby/routes.h"
+#include "features/standby/status.h"
+#include "importer/control/source_lease.h"
+#include "standby/control/standby_job.h"
+
+namespace predastore::features {
+namespace {
+
+Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
+  const auto snapshot = co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline);
+  if (!snapshot) co_return FeatureHealth{};
+  co_return judge_standby(*snapshot);
+}
+
+}  // namespace
+
+void attach_standby(Registry& registry, const Host& host, Shared& shared) {
+  const auto store_of = [&host, &shared](const LoopParts& loop) {
+    return importer::LocalStore{loop.env, loop.objects, loop.meta, shared.key_service,
+                                host.options.has_room};
+  };
+  auto& worker = registry.create<importer::Worker>(store_of(host), "standby-worker");
+  auto& sources = registry.create<importer::SourceLeases>(host.env);
+  auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
+      {host.env, host.meta, shared.key_service, &host.identities, &sources},
+      {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
+  context.mirror.region = host.options.config.region;
+  importer::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
+                                       host.meta};
+  workers.message = rpc::MessageType::standby_order;
+
+  registry.task(worker);
+  registry.job(JobKind::standby,
+               std::bind_front(standby::run_standby_job, context.mirror, workers));
+  registry.messages({workers.message}, worker);
+  registry.routes(standby_routes(), context);
+  registry.health(std::bind_front(check_standby, &host));
+  registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
+  registry.on(Event::draining, [&sources] { sources.stop(); });
+  attach_standby_retention(registry, host);
+}
+
+}  // namespace predastore::features

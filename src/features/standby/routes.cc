@@ -1,0 +1,209 @@
+#include "features/standby/routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <utility>
+
+#include "admin/handlers/restore.h"
+#include "admin/http_messages.h"
+#include "base/parse.h"
+#include "features/import/routes.h"
+#include "features/standby/status.h"
+
+namespace predastore::features {
+namespace {
+
+using StandbyCall = admin::FeatureCall<standby::ControlContext>;
+using StandbyResponse = Task<Result<api::StandbyStatus>>;
+using ProblemsResponse = Task<Result<api::StandbyProblemPage>>;
+
+constexpr std::size_t kStatusNotesMax = 100;
+
+ProblemsResponse list_standby_notes(const StandbyCall& call) {
+  PREDA_CO_TRY(const auto notes, co_await standby::fetch_mirror_notes(&call.meta, call.deadline()));
+  api::StandbyProblemPage page;
+  for (const standby::MirrorNote& note : notes) {
+    const char* kind = note.bucket.empty() ? "identity" : importer::kSetting;
+    page.problems.push_back({note.bucket, kind, note.subject, "", note.detail});
+  }
+  co_return page;
+}
+
+StandbyResponse get_standby(const StandbyCall& call) {
+  PREDA_CO_TRY(const standby::Snapshot snapshot,
+               co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
+  if (!snapshot.spec && !snapshot.outcome) co_return describe_standby(snapshot, {});
+  standby::Store store{call.meta};
+  PREDA_CO_TRY(const auto verifications, co_await store.verifications(call.deadline()));
+  PREDA_CO_TRY(api::StandbyProblemPage notes, co_await list_standby_notes(call));
+  notes.problems.resize(std::min(notes.problems.size(), kStatusNotesMax));
+  api::StandbyStatus status = describe_standby(snapshot, verifications);
+  status.problems.insert(status.problems.end(), notes.problems.begin(), notes.problems.end());
+  co_return status;
+}
+
+ProblemsResponse list_standby_problems(const StandbyCall& call) {
+  const std::string& bucket = call.parameters[0];
+  standby::Store store{call.meta};
+  PREDA_CO_TRY(const auto progress, co_await store.bucket(bucket, call.deadline()));
+  if (!progress)
+    co_return make_error(ErrorCode::NotFound,
+                         fmt::format("the standby has no bucket {:.255}", bucket));
+  api::StandbyProblemPage page;
+  append_standby_problems(page.problems, bucket, progress->failed.listed);
+  append_standby_problems(page.problems, bucket, progress->skipped.listed);
+  page.truncated = progress->failed.unlisted + progress->skipped.unlisted > 0;
+  co_return page;
+}
+
+ProblemsResponse list_standby_differences(const StandbyCall& call) {
+  const std::string& bucket = call.parameters[0];
+  const auto number = parse_integer<std::uint32_t>(call.parameters[1]);
+  if (!number) co_return make_error(ErrorCode::InvalidArgument, "the page must be a number");
+  standby::Store store{call.meta};
+  PREDA_CO_TRY(const auto stored, co_await store.differences(bucket, *number, call.deadline()));
+  api::StandbyProblemPage page;
+  if (stored.differences.empty()) co_return page;
+  append_standby_problems(page.problems, bucket, stored.differences);
+  PREDA_CO_TRY(const auto next, co_await store.differences(bucket, *number + 1, call.deadline()));
+  page.truncated = !next.differences.empty();
+  co_return page;
+}
+
+// With 503, clients would retry on other nodes and blame the cluster for a failure of the source.
+Task<Result<Response>> start_standby(const StandbyCall& call, api::StartStandby body) {
+  const standby::StartRequest wanted{
+      import_source_spec(body.source),
+      std::move(body.buckets),
+      body.all_buckets,
+      body.identities,
+      {body.limits.bytes_per_second, body.limits.requests_per_node, body.keep_deleted_seconds}};
+  const Result<void> started = co_await standby::start_standby(&call.feature, wanted);
+  if (!started && started.error().code == ErrorCode::Io)
+    co_return admin::error_response(502, started.error().detail);
+  if (!started) co_return started.error();
+  auto status = co_await get_standby(call);
+  co_return admin::to_response(std::move(status));
+}
+
+StandbyResponse change_standby(const StandbyCall& call, standby::ControlRequest wanted) {
+  PREDA_CO_CHECK(co_await standby::submit_request(&call.meta, &call.env.clock, std::move(wanted),
+                                                  call.deadline()));
+  co_return co_await get_standby(call);
+}
+
+StandbyResponse set_standby_limits(const StandbyCall& call, api::StandbyLimits body) {
+  return change_standby(call,
+                        standby::request::Settings{body.bytes_per_second, body.requests_per_node});
+}
+
+StandbyResponse set_standby_retention(const StandbyCall& call, api::StandbyRetention body) {
+  const std::uint64_t seconds = body.keep_deleted_seconds.value_or(0);
+  return change_standby(call, standby::request::Settings{.keep_deleted_seconds = seconds});
+}
+
+StandbyResponse pause_standby(const StandbyCall& call) {
+  return change_standby(call, standby::request::Pause{});
+}
+
+StandbyResponse resume_standby(const StandbyCall& call) {
+  const bool is_session = call.caller.identity != nullptr;
+  return change_standby(call, standby::request::Resume{.is_restricted = is_session});
+}
+
+StandbyResponse resync_standby(const StandbyCall& call) {
+  return change_standby(call, standby::request::Resume{.compares_listings = true});
+}
+
+StandbyResponse verify_standby(const StandbyCall& call, api::VerifyStandby body) {
+  constexpr auto kLevels = json_names(standby::VerifyLevel{});
+  const auto level = std::ranges::find(kLevels, body.level) - kLevels.begin();
+  if (level == std::ssize(kLevels))
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "\"level\" must be listing, metadata or bytes");
+  const standby::ControlRequest wanted =
+      standby::request::Verify{static_cast<standby::VerifyLevel>(level), std::move(body.buckets)};
+  co_return co_await change_standby(call, wanted);
+}
+
+StandbyResponse rewind_standby(const StandbyCall& call, api::RewindStandby body) {
+  standby::request::Rewind rewind{.accepts_incomplete = body.force};
+  PREDA_CO_TRY(rewind.to_ms, admin::parse_restore_time(body.to));
+  co_return co_await change_standby(call, rewind);
+}
+
+StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
+  standby::request::Promote promote{.accepts_incomplete = body.force};
+  if (body.to) {
+    PREDA_CO_TRY(promote.to_ms, admin::parse_restore_time(*body.to));
+  }
+  co_return co_await change_standby(call, promote);
+}
+
+StandbyResponse stop_standby(const StandbyCall& call) {
+  return change_standby(call, standby::request::Stop{});
+}
+
+}  // namespace
+
+std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
+  constexpr Audience kOperators = Audience::operators;
+  constexpr RouteOptions kGated{.feature = feature::kStandby};
+  // These connect to any address, install the source's keys, or end the protection of the copy.
+  constexpr RouteOptions kCertificate{.feature = feature::kStandby,
+                                      .body_bytes_max = std::size_t{2} << 20,
+                                      .sessions = Sessions::never};
+  static constexpr std::array kRoutes{
+      route<get_standby>(api::kGetStandby, kOperators, "predastore:GetStandby",
+                         "Show the standby, and the time up to which its copy is complete.",
+                         {.is_shared = true}),
+      route<list_standby_notes>(api::kListStandbyNotes, kOperators, "predastore:GetStandby",
+                                "List up to 1,000 settings and identities that differ from the "
+                                "source's.",
+                                kGated),
+      route<list_standby_problems>(api::kListStandbyProblems, kOperators, "predastore:GetStandby",
+                                   "List the failed and skipped versions of a bucket.", kGated),
+      route<list_standby_differences>(
+          api::kListStandbyDifferences, kOperators, "predastore:GetStandby",
+          "List the differences of the last comparison. Pages are numbered from 0.", kGated),
+      route<start_standby>(api::kStartStandby, kOperators, "predastore:StartStandby",
+                           "Make this cluster a standby. Repeating the request replaces the "
+                           "credentials, and adds buckets.",
+                           kCertificate),
+      route<set_standby_limits>(api::kSetStandbyLimits, kOperators, "predastore:SetStandbyLimits",
+                                "Limit the rate and concurrency of the standby.", kGated),
+      route<set_standby_retention>(
+          api::kSetStandbyRetention, kOperators, "predastore:StartStandby",
+          "Change how long deleted versions stay. A shorter period deletes older ones.",
+          kCertificate),
+      route<pause_standby>(api::kPauseStandby, kOperators, "predastore:ChangeStandby",
+                           "Stop applying the source's changes.", kGated),
+      route<resume_standby>(api::kResumeStandby, kOperators, "predastore:ChangeStandby",
+                            "Follow the source again. After a rewind or an automatic pause, this "
+                            "needs a certificate.",
+                            kGated),
+      route<resync_standby>(api::kResyncStandby, kOperators, "predastore:ChangeStandby",
+                            "Follow the source again, and compare all listings.", kCertificate),
+      route<verify_standby>(api::kVerifyStandby, kOperators, "predastore:VerifyStandby",
+                            "Start a comparison with the source. It replaces the previous one.",
+                            kGated),
+      route<rewind_standby>(
+          api::kRewindStandby, kOperators, "predastore:PromoteStandby",
+          "Return the copy to an earlier time. The request has ended when the state is `paused`.",
+          kCertificate),
+      route<promote_standby>(
+          api::kPromoteStandby, kOperators, "predastore:PromoteStandby",
+          "Take over from the source. The request has ended when the state is `promoted`.",
+          kCertificate),
+      route<stop_standby>(api::kStopStandby, kOperators, "predastore:PromoteStandby",
+                          "End the standby, and keep its objects. The request has ended when the "
+                          "state is `stopped`.",
+                          kCertificate),
+  };
+  return kRoutes;
+}
+
+}  // namespace predastore::features

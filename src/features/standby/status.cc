@@ -1,0 +1,199 @@
+#include "features/standby/status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "env/utc.h"
+
+namespace predastore::features {
+namespace api = admin::api;
+namespace {
+
+constexpr std::size_t kStatusProblemsMax = 100;
+constexpr std::int64_t kStandbyLagWarningMs = 600'000;
+constexpr cluster::Advice kStandbyAdvice{
+    "standby",
+    "Fix the reported error, or resume the standby. A failover loses what was not copied.",
+    "standby status"};
+
+std::optional<std::int64_t> time_if_set(std::int64_t time_ms) {
+  return time_ms == 0 ? std::nullopt : std::optional{time_ms};
+}
+
+const char* standby_state_name(const standby::Snapshot& snapshot) {
+  if (const auto& operation = snapshot.spec->operation) {
+    switch (operation->kind) {
+      case standby::OperationKind::rewind: return "rewinding";
+      case standby::OperationKind::resume: return "resuming";
+      case standby::OperationKind::promote: return "promoting";
+      case standby::OperationKind::stop: return "stopping";
+    }
+  }
+  if (!snapshot.pause_reason().empty()) return "paused";
+  return snapshot.complete_until_ms() == 0 ? "copying" : "following";
+}
+
+bool is_standby_following(const standby::Snapshot& snapshot) {
+  return snapshot.spec && !snapshot.spec->operation && snapshot.pause_reason().empty();
+}
+
+api::StandbyStatus describe_active_standby(const standby::Snapshot& snapshot) {
+  const standby::Spec& spec = *snapshot.spec;
+  api::StandbyStatus status{.state = standby_state_name(snapshot),
+                            .endpoint = spec.source.endpoint,
+                            .all_buckets = spec.buckets.empty(),
+                            .feed = snapshot.state.has_feed,
+                            .identities = spec.follows_identities,
+                            .keep_deleted_seconds = spec.keep_deleted_ms / 1000,
+                            .limits = {spec.bytes_per_second, spec.requests_per_node},
+                            .started_ms = spec.started_ms,
+                            .rewound_to_ms = time_if_set(spec.rewound_to_ms),
+                            .verify_id = spec.verify.id};
+  if (standby::complete_until(spec, snapshot.state) != 0)
+    status.earliest_rewind_ms = std::max(snapshot.horizon_ms(), snapshot.state.first_complete_ms);
+  if (spec.operation) {
+    if (spec.operation->to_ms != 0) status.rewound_to_ms = spec.operation->to_ms;
+    status.error = snapshot.is_job_running ? spec.operation->error
+                                           : "the standby's job is not running. Repeat the command";
+  } else if (is_standby_following(snapshot)) {
+    status.error = snapshot.state.error;
+    status.bytes_per_second = snapshot.state.bytes_per_second;
+  } else {
+    status.pause_reason = snapshot.pause_reason();
+  }
+  return status;
+}
+
+api::StandbyStatus describe_ended_standby(const standby::Outcome& outcome) {
+  return {.state = outcome.is_promoted ? "promoted" : "stopped",
+          .endpoint = outcome.endpoint,
+          .keep_deleted_seconds = outcome.keep_deleted_ms / 1000,
+          .started_ms = outcome.started_ms,
+          .ended_ms = outcome.ended_ms,
+          .rewound_to_ms = time_if_set(outcome.rewound_to_ms)};
+}
+
+const char* standby_phase_name(const standby::State& state, const standby::BucketProgress& bucket) {
+  if (bucket.is_deleted) return "deleted";
+  if (standby::complete_until(state, bucket) == 0) return "copying";
+  return bucket.pass ? "listing" : "following";
+}
+
+api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
+                                           const std::string& name,
+                                           const standby::BucketProgress& progress) {
+  api::StandbyBucket bucket{.bucket = name,
+                            .phase = standby_phase_name(snapshot.state, progress),
+                            .complete_until_ms = time_if_set(snapshot.complete_until_ms(progress)),
+                            .versions_copied = progress.versions_copied,
+                            .bytes_copied = progress.bytes_copied,
+                            .failed = progress.failed.count(),
+                            .skipped = progress.skipped.count()};
+  if (is_standby_following(snapshot)) bucket.error = progress.error;
+  if (const auto& pass = progress.pass; pass && pass->source_versions.value_or(0) > 0)
+    bucket.percent = std::min(100.0, 100.0 * static_cast<double>(pass->versions) /
+                                         static_cast<double>(*pass->source_versions));
+  if (const auto retained = snapshot.retained.find(name); retained != snapshot.retained.end()) {
+    bucket.retained_versions = retained->second.versions;
+    bucket.retained_bytes = retained->second.bytes;
+  }
+  return bucket;
+}
+
+api::StandbyVerification describe_verification(const standby::Store::Verifications& verifications,
+                                               const std::string& bucket, std::uint64_t id) {
+  const auto found = verifications.find(bucket);
+  if (found == verifications.end() || found->second.id != id) return {.id = id};
+  const standby::Verification& stored = found->second;
+  return {id, stored.has_ended, stored.versions, stored.differences, stored.error};
+}
+
+// Key names and the source's error texts stay out of the cluster's status, which monitors can read.
+std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
+  const std::string time = status.complete_until_ms
+                               ? "its copy is complete until " +
+                                     utc_text(WallTime{*status.complete_until_ms * 1ms}) + " UTC"
+                               : "its copy is incomplete";
+  if (status.state == "paused") return "the standby is paused, and " + time;
+  if (is_failing) return "the standby is failing, and " + time;
+  if (status.time_ms - status.complete_until_ms.value_or(status.time_ms) > kStandbyLagWarningMs)
+    return "the standby is lagging, and " + time;
+  if (status.skipped > 0)
+    return fmt::format("the standby has skipped {} of the source's versions", status.skipped);
+  return {};
+}
+
+}  // namespace
+
+api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
+                                    const standby::Store::Verifications& verifications) {
+  api::StandbyStatus status;
+  if (snapshot.spec) status = describe_active_standby(snapshot);
+  if (snapshot.outcome) status = describe_ended_standby(*snapshot.outcome);
+  status.time_ms = snapshot.now_ms;
+  status.complete_until_ms = time_if_set(snapshot.complete_until_ms());
+  for (const auto& [name, progress] : snapshot.buckets) {
+    api::StandbyBucket bucket = describe_standby_bucket(snapshot, name, progress);
+    if (snapshot.spec && standby::is_selected(snapshot.spec->verify, name, progress))
+      bucket.verification = describe_verification(verifications, name, status.verify_id);
+    status.failed += bucket.failed;
+    status.skipped += bucket.skipped;
+    status.retained_versions += bucket.retained_versions;
+    status.retained_bytes += bucket.retained_bytes;
+    status.buckets.push_back(std::move(bucket));
+    if (status.problems.size() >= kStatusProblemsMax) continue;
+    append_standby_problems(status.problems, name, progress.failed.listed);
+    append_standby_problems(status.problems, name, progress.skipped.listed);
+  }
+  status.problems.resize(std::min(status.problems.size(), kStatusProblemsMax));
+  return status;
+}
+
+void append_standby_problems(std::vector<api::StandbyProblem>& problems, const std::string& bucket,
+                             const std::vector<standby::Difference>& differences) {
+  for (const standby::Difference& each : differences)
+    problems.push_back({bucket, each.kind, each.key, each.version_id, each.detail});
+}
+
+admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot) {
+  api::StandbyStatus status = describe_standby(snapshot, {});
+  if (!snapshot.spec) status = {.retained_bytes = status.retained_bytes};
+  const auto failing = std::ranges::count_if(status.buckets, [&status](const auto& bucket) {
+    return !status.error.empty() || !bucket.error.empty() || bucket.failed > 0;
+  });
+  const std::int64_t lag_ms = std::max<std::int64_t>(
+      0, status.time_ms - status.complete_until_ms.value_or(status.started_ms));
+  admin::FeatureHealth health;
+  std::string warning = standby_warning(status, failing > 0 || !status.error.empty());
+  if (!warning.empty())
+    health.findings.push_back({{.advice = &kStandbyAdvice}, std::move(warning)});
+  admin::MetricsPage& page = health.metrics;
+  page.gauge("predastore_standby_buckets", "Buckets that follow a source.", status.buckets.size());
+  page.gauge("predastore_standby_copying_buckets", "Standby buckets without a complete first copy.",
+             std::ranges::count(status.buckets, "copying", &api::StandbyBucket::phase));
+  page.gauge("predastore_standby_failing_buckets",
+             "Standby buckets with an error or failed keys. An error of the whole standby counts "
+             "for all.",
+             failing);
+  page.gauge("predastore_standby_paused", "1 if the standby waits for `standby resume`.",
+             status.state == "paused" ? 1 : 0);
+  page.gauge(
+      "predastore_standby_lag_seconds",
+      "Age of the time up to which the copy is complete, or of the standby if there is none.",
+      static_cast<double>(lag_ms) / 1000);
+  page.gauge("predastore_standby_failed_keys", "Keys that await a retry.", status.failed);
+  page.gauge("predastore_standby_skipped_versions", "Versions of the source that cannot be copied.",
+             status.skipped);
+  page.gauge("predastore_standby_retained_bytes",
+             "Size of the retained versions that the source has deleted or replaced.",
+             status.retained_bytes);
+  page.gauge("predastore_standby_read_bytes_per_second", "Recent rate of reads from the source.",
+             status.bytes_per_second);
+  return health;
+}
+
+}  // namespace predastore::features

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/standby.h"
+#include "admin/health.h"
+#include "standby/control/snapshot.h"
+
+// Describes the standby to its operator. Nothing here contains the source's credentials.
+namespace predastore::features {
+
+admin::api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
+                                           const standby::Store::Verifications& verifications);
+void append_standby_problems(std::vector<admin::api::StandbyProblem>& problems,
+                             const std::string& bucket,
+                             const std::vector<standby::Difference>& differences);
+
+// For `status` and the metrics.
+admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot);
+
+}  // namespace predastore::features
