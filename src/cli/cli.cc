@@ -41,6 +41,7 @@
 #include "cli/json_output.h"
 #include "cli/kms/kms_commands.h"
 #include "cli/server/server_commands.h"
+#include "cli/standby/standby_commands.h"
 #include "cli/targets/target_commands.h"
 #include "cli/terminal.h"
 #include "model/bulk_transport.h"
@@ -514,6 +515,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_target_commands(root, &parsed.command);
   add_kms_commands(root, &parsed.command);
   add_import_commands(root, &parsed.command);
+  add_standby_commands(root, &parsed.command);
   add_topology_commands(root, &parsed.command);
   add_meta_commands(root, &parsed.command);
   add_drive_commands(root, &parsed.command);

@@ -1,0 +1,156 @@
+#include "cli/standby/standby_output.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+#include <utility>
+
+#include "cli/cluster/answer_fields.h"
+#include "cli/import/import_output.h"
+#include "s3wire/dates.h"
+
+namespace predastore::cli {
+namespace {
+
+constexpr std::size_t kShownStandbyProblemsMax = 20;
+
+std::string standby_age_text(const api::StandbyStatus& status, std::int64_t time_ms) {
+  const std::int64_t age_ms = std::max<std::int64_t>(0, status.time_ms - time_ms);
+  return duration_text(static_cast<double>(age_ms) / 1000) + " ago";
+}
+
+// Times are printed in the form that --to accepts.
+std::string complete_until_text(const api::StandbyStatus& status) {
+  if (!status.complete_until_ms) return "none: the copy is incomplete";
+  std::string text = fmt::format("{} ({})", s3::iso8601(*status.complete_until_ms),
+                                 standby_age_text(status, *status.complete_until_ms));
+  if (status.skipped > 0) text += ", except " + counted(status.skipped, "skipped version");
+  return text;
+}
+
+std::string keep_deleted_text(std::uint64_t seconds) {
+  for (const auto& [unit, name] : {std::pair{86'400U, 'd'}, {3600U, 'h'}, {60U, 'm'}}) {
+    if (seconds % unit == 0) return fmt::format("{}{}", seconds / unit, name);
+  }
+  return fmt::format("{}s", seconds);
+}
+
+std::string standby_summary_text(const api::StandbyStatus& status) {
+  std::string text;
+  const auto row = [&text](std::string_view name, std::string_view value) {
+    if (!value.empty()) text += fmt::format("{:<16}{}\n", name, printable(value));
+  };
+  row("state", status.state + (status.pause_reason.empty() ? "" : ": " + status.pause_reason));
+  row("source", status.endpoint);
+  row("complete until", complete_until_text(status));
+  if (status.rewound_to_ms) row("rewound to", s3::iso8601(*status.rewound_to_ms));
+  if (status.earliest_rewind_ms) row("can rewind to", s3::iso8601(*status.earliest_rewind_ms));
+  row("retained",
+      fmt::format("{}, kept for {}", versions_text(status.retained_versions, status.retained_bytes),
+                  keep_deleted_text(status.keep_deleted_seconds)));
+  if (status.ended_ms) {
+    row("ended", s3::iso8601(*status.ended_ms));
+    return text;
+  }
+  row("follows", fmt::format("{} buckets{}, {} identities", status.all_buckets ? "all" : "named",
+                             status.feed || status.buckets.empty() ? "" : " by listings",
+                             status.identities ? "with" : "without"));
+  const api::ImportList limits{
+      .limits = {status.limits.bytes_per_second, status.limits.requests_per_node}};
+  row("reads",
+      fmt::format("{}/s; {}", size_text(status.bytes_per_second), import_limits_text(limits)));
+  row("error", status.error);
+  return text;
+}
+
+std::string standby_table_text(const api::StandbyStatus& status) {
+  if (status.buckets.empty()) return {};
+  std::size_t width = std::string_view{"BUCKET"}.size();
+  for (const api::StandbyBucket& bucket : status.buckets)
+    width = std::max(width, bucket.bucket.size());
+  constexpr const char* kLine = "{:<{}}  {:<11}  {:<10}  {:>10}  {:>10}  {:>7}  {:>6}\n";
+  std::string text = "\n" + fmt::format(kLine, "BUCKET", width, "PHASE", "COMPLETE", "COPIED",
+                                        "RETAINED", "SKIPPED", "FAILED");
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    const bool has_stopped = bucket.phase == "following" && status.state != "copying";
+    std::string phase = printable(has_stopped ? status.state : bucket.phase);
+    if (bucket.percent) phase += fmt::format(" {:.0f}%", std::min(*bucket.percent, 99.0));
+    text += fmt::format(
+        kLine, printable(bucket.bucket), width, phase,
+        bucket.complete_until_ms ? standby_age_text(status, *bucket.complete_until_ms) : "-",
+        size_text(bucket.bytes_copied), size_text(bucket.retained_bytes), bucket.skipped,
+        bucket.failed);
+  }
+  return text;
+}
+
+std::string standby_remarks_text(const api::StandbyStatus& status) {
+  std::string text;
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    if (!bucket.error.empty() && bucket.error != status.error)
+      text += printable(fmt::format("error    {}: {}", bucket.bucket, bucket.error)) + "\n";
+  }
+  const std::size_t shown = std::min(status.problems.size(), kShownStandbyProblemsMax);
+  for (std::size_t index = 0; index < shown; ++index)
+    text += standby_problem_line(status.problems[index]);
+  if (shown < status.problems.size() || status.failed + status.skipped > 0)
+    text += "For the full list, run `predastore standby problems`.\n";
+  return text.empty() ? text : "\n" + text;
+}
+
+}  // namespace
+
+std::string standby_status_text(const api::StandbyStatus& status) {
+  if (status.state == "none") return "This cluster is not a standby.\n";
+  return standby_summary_text(status) + standby_table_text(status) + standby_remarks_text(status);
+}
+
+std::string standby_progress_text(const api::StandbyStatus& status) {
+  std::uint64_t versions = 0;
+  std::uint64_t bytes = 0;
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    versions += bucket.versions_copied;
+    bytes += bucket.bytes_copied;
+  }
+  std::string text = printable(status.state);
+  if (status.state == "copying" || status.state == "following")
+    text += fmt::format(": copied {}, {}/s", versions_text(versions, bytes),
+                        size_text(status.bytes_per_second));
+  const std::string failure = standby_failure_text(status);
+  return failure.empty() ? text : text + "; retrying: " + failure;
+}
+
+std::string standby_problem_line(const api::StandbyProblem& problem) {
+  if (problem.bucket.empty())
+    return printable(fmt::format("{:<8} {}: {}", problem.kind, problem.key, problem.detail)) + "\n";
+  return difference_line(
+      {problem.bucket, problem.kind, problem.key, problem.version_id, problem.detail});
+}
+
+std::string standby_failure_text(const api::StandbyStatus& status) {
+  if (!status.error.empty()) return printable(status.error);
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    if (!bucket.error.empty()) return printable("bucket " + bucket.bucket + ": " + bucket.error);
+  }
+  if (status.failed == 0) return {};
+  return counted(status.failed, "key") + " failed; see `predastore standby problems`";
+}
+
+std::string promotion_preview(const api::StandbyStatus& status,
+                              const api::PromoteStandby& request) {
+  std::string text = fmt::format(
+      "a promotion permanently stops following {}, and opens {} to writes.\n  complete until  {}\n",
+      printable(status.endpoint), counted(status.buckets.size(), "bucket"),
+      complete_until_text(status));
+  if (request.to)
+    text += fmt::format("  rewinds to      {}\n", printable(*request.to));
+  else if (status.rewound_to_ms)
+    text += fmt::format("  rewound to      {}\n", s3::iso8601(*status.rewound_to_ms));
+  return text +
+         "The source is not notified. Make sure that no client can write to it, and confirm with "
+         "--yes";
+}
+
+}  // namespace predastore::cli

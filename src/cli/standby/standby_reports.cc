@@ -1,0 +1,122 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cli/import/import_output.h"
+#include "cli/standby/standby_actions.h"
+#include "cli/standby/standby_output.h"
+
+// `standby problems` and `standby verify`.
+namespace predastore::cli {
+namespace {
+
+struct StandbyProblemTotals {
+  bool truncated = false;
+};
+BOOST_DESCRIBE_STRUCT(StandbyProblemTotals, (), (truncated))
+
+struct StandbyVerifyTotals {
+  std::uint64_t buckets = 0;
+  std::uint64_t versions = 0;
+  std::uint64_t difference_count = 0;
+  std::vector<std::string> errors{};
+  bool has_ended = true;  // not printed
+};
+BOOST_DESCRIBE_STRUCT(StandbyVerifyTotals, (), (buckets, versions, difference_count, errors))
+
+void print_standby_problems(DifferencePrinter& printer, const api::StandbyProblemPage& page) {
+  for (const api::StandbyProblem& problem : page.problems)
+    printer.add(standby_problem_line(problem), encode_json(problem));
+}
+
+StandbyVerifyTotals sum_verifications(const api::StandbyStatus& status) {
+  StandbyVerifyTotals totals;
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    if (!bucket.verification) continue;
+    ++totals.buckets;
+    totals.versions += bucket.verification->versions;
+    totals.difference_count += bucket.verification->differences;
+    totals.has_ended = totals.has_ended && bucket.verification->ended;
+    if (!bucket.verification->error.empty())
+      totals.errors.push_back(
+          fmt::format("cannot compare bucket {}: {}", bucket.bucket, bucket.verification->error));
+  }
+  return totals;
+}
+
+CommandResult<api::StandbyStatus> run_standby_verification(ImportClient& client,
+                                                           const api::VerifyStandby& request) {
+  PREDA_TRY(api::StandbyStatus status, client.call(api::kVerifyStandby, {}, request));
+  const std::uint64_t id = status.verify_id;
+  const Instant since = client.now();
+  for (ProgressLine progress; status.verify_id == id && !status.ended_ms;) {
+    const StandbyVerifyTotals totals = sum_verifications(status);
+    if (totals.has_ended) return status;
+    progress.show("compared " + counted(totals.versions, "version"), client.now());
+    client.pause_polling(since);
+    PREDA_TRY(status, client.call(api::kGetStandby));
+  }
+  return CommandError{kExitFailed,
+                      "another request has ended this comparison; see `predastore standby status`"};
+}
+
+}  // namespace
+
+CommandResult<void> standby_problems(const StandbyArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(api::StandbyProblemPage notes, client.call(api::kListStandbyNotes));
+  std::vector<std::string> buckets = arguments.buckets;
+  if (buckets.empty()) {
+    PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
+    for (const api::StandbyBucket& bucket : status.buckets) {
+      if (bucket.failed + bucket.skipped > 0) buckets.push_back(bucket.bucket);
+    }
+  } else {
+    std::erase_if(notes.problems, [&buckets](const api::StandbyProblem& note) {
+      return std::ranges::count(buckets, note.bucket) == 0;
+    });
+  }
+  DifferencePrinter printer{client.is_json(), "problems"};
+  StandbyProblemTotals totals;
+  for (const std::string& bucket : buckets) {
+    PREDA_TRY(const api::StandbyProblemPage page, client.call(api::kListStandbyProblems, {bucket}));
+    print_standby_problems(printer, page);
+    totals.truncated = totals.truncated || page.truncated;
+  }
+  print_standby_problems(printer, notes);
+  printer.close(encode_json(totals));
+  if (!client.is_json())
+    fmt::print("Listed {}.{}\n", counted(printer.count(), "problem"),
+               totals.truncated ? " To list the others, run `predastore standby verify`." : "");
+  return {};
+}
+
+CommandResult<void> standby_verify(const StandbyArguments& arguments) {
+  ImportClient client{arguments.cluster};
+  PREDA_TRY(const api::StandbyStatus status,
+            run_standby_verification(client, {arguments.buckets, arguments.verify_level}));
+  DifferencePrinter printer{client.is_json(), "differences"};
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    bool has_more = bucket.verification && bucket.verification->differences > 0;
+    for (std::uint32_t number = 0; has_more; ++number) {
+      PREDA_TRY(const api::StandbyProblemPage page,
+                client.call(api::kListStandbyDifferences, {bucket.bucket, std::to_string(number)}));
+      print_standby_problems(printer, page);
+      has_more = page.truncated;
+    }
+  }
+  const StandbyVerifyTotals totals = sum_verifications(status);
+  printer.close(encode_json(totals));
+  if (!totals.errors.empty()) return errors_of_buckets("the comparison failed", totals.errors);
+  const std::string summary =
+      fmt::format("{} in {} of {}", counted(totals.difference_count, "difference"),
+                  counted(totals.versions, "version"), counted(totals.buckets, "bucket"));
+  if (totals.difference_count > 0) return CommandError{kExitFailed, "found " + summary};
+  if (!client.is_json()) fmt::print("Found {}.\n", summary);
+  return {};
+}
+
+}  // namespace predastore::cli
