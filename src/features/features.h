@@ -38,11 +38,12 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared);
 void attach_import(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
+void attach_replication(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
   for (const auto attach : {attach_backups, attach_keys, attach_journal, attach_import,
-                            attach_notifications, attach_standby})
+                            attach_notifications, attach_standby, attach_replication})
     attach(registry, host, shared);
 }
 

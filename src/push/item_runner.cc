@@ -1,0 +1,313 @@
+#include "push/item_runner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/text.h"
+#include "base/utf8.h"
+#include "importer/copy/version_data.h"
+#include "meta/records.pb.h"
+#include "meta/replication.h"
+#include "push/messages.h"
+#include "push/replica_writer.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/tagging.h"
+
+namespace predastore::push {
+namespace {
+
+using importer::from_source;
+using Outcome = const char*;  // of messages.h
+
+constexpr int kItemAttemptsMax = 3;
+constexpr std::size_t kHistoryCandidatesMax = 100;
+
+// One item, from the HEAD of its key to the report.
+class ItemRun {
+ public:
+  ItemRun(importer::OrderScope& scope, const importer::VersionTask& task, RemoteBucket remote)
+      : scope_(scope),
+        task_(task),
+        key_(task.version.key),
+        remote_(std::move(remote)),
+        incarnation_(scope.context().incarnation),
+        labels_(incarnation_, key_) {}
+
+  Task<Result<importer::TaskResult>> run() {
+    PREDA_CO_CHECK(decode_json(scope_.context().argument, destination_));
+    PREDA_CO_CHECK(decode_json(task_.argument, item_));
+    PREDA_CO_TRY(const s3client::Gate::Permit permit, co_await remote_.service().items.enter());
+    Result<Outcome> outcome = ErrorCode::Conflict;
+    for (int i = 0; i < kItemAttemptsMax; ++i) {
+      PREDA_CO_CHECK(scope_.check_wanted());
+      outcome = co_await attempt();
+      if (outcome || outcome.error().code != ErrorCode::Conflict) break;
+    }
+    if (!outcome) outcome = fail(outcome.error());
+    if (mark_) report_.mark = to_base64(as_bytes(meta::to_message(*mark_).SerializeAsString()));
+    importer::TaskResult result{*outcome, encode_json(report_)};
+    co_return result;
+  }
+
+ private:
+  Task<Result<Outcome>> attempt() {
+    if (task_.version.is_delete_marker) return send_delete();
+    return task_.action == kRecheckAction ? recheck_object() : send_object();
+  }
+
+  Outcome fail(const Error& error) {
+    const std::optional<Error> local = importer::as_source_error(error);
+    report_.error = to_valid_utf8(
+        local ? "failed to read the object in this cluster: " + local->to_string() : error.detail);
+    return !local && error.code == ErrorCode::NoSpace ? kFull : kFailed;
+  }
+  Outcome skip(const char* reason) {
+    report_.error = reason;
+    return kSkipped;
+  }
+
+  Task<Result<Outcome>> send_object() {
+    const object::ObjectName name{scope_.context().bucket, key_, task_.version.version_id};
+    const object::ReadScope everything;
+    const auto reader = from_source(co_await scope_.local().objects.open(name, everything));
+    if (!reader && reader.error().code == ErrorCode::NotFound) co_return kObsolete;
+    if (!reader) co_return reader.error();
+    const ObjectRecord& record = (*reader)->record();
+    const ReplicaMark* const due = meta::find_due_mark(record, destination_.id, item_.sequence);
+    if (record.incarnation != incarnation_ || due == nullptr) co_return kObsolete;
+    mark_ = *due;
+    if (const char* reason = reason_to_skip(record)) co_return skip(reason);
+
+    PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
+    PREDA_CO_CHECK(check_not_itself(current));
+    if (labels_.is_replica_of(current, record)) co_return co_await complete(record, current);
+    const bool was_sent = mark_->state == ReplicaState::details_pending;
+    if (was_sent && !mark_->replica_version_id.empty()) {
+      PREDA_CO_TRY(const auto older,
+                   co_await remote_.head_version(key_, mark_->replica_version_id));
+      if (labels_.is_replica_of(older, record)) co_return co_await complete(record, older);
+    }
+    const bool may_be_hidden = current.is_delete_marker || labels_.is_newer(current, record);
+    if (!record.version_id.empty() && (was_sent || (item_.may_exist && may_be_hidden))) {
+      PREDA_CO_TRY(const auto latest, co_await find_latest());
+      if (!latest || latest->version_id != record.version_id) {
+        PREDA_CO_TRY(const RemoteObject older, co_await find_in_history(record));
+        if (older.exists) co_return co_await complete(record, older);
+        if (was_sent)
+          co_return skip("the tags or the lock changed, but the replica no longer exists");
+      }
+    }
+    if (!may_replace(current)) co_return other_data();
+    co_return co_await upload(**reader, current);
+  }
+
+  const char* reason_to_skip(const ObjectRecord& record) const {
+    if (record.encryption.mode == EncryptionMode::sse_c)
+      return "the object is encrypted with SSE-C. Copy it with a client that has its key";
+    if (record.encryption.is_encrypted() && !remote_.service().client->options().endpoint.is_https)
+      return "the object is encrypted, and is sent only over TLS. Use an s3+https target";
+    if (leaves_bucket(key_))
+      return "as a path, the key leads out of the destination bucket. Rename the object";
+    return nullptr;
+  }
+
+  Result<void> check_not_itself(const RemoteObject& current) const {
+    if (!current.awaits_replication || labels_.is_own(current) ||
+        remote_.name() != scope_.context().bucket)
+      return {};
+    return make_error(ErrorCode::InvalidArgument,
+                      "the object at the destination awaits replication itself, so the rules form "
+                      "a cycle. Use another destination");
+  }
+
+  // Without a label, an object is replaced only if the destination keeps it as a version. Some
+  // servers invent an empty object for each folder.
+  bool may_replace(const RemoteObject& current) const {
+    return !current.exists || labels_.is_own(current) || destination_.accepts_other_data ||
+           (may_be_unlabeled_replica(current) && !current.version_id.empty()) ||
+           (!task_.version.is_delete_marker && key_.ends_with('/') && current.size_bytes == 0 &&
+            current.label.empty());
+  }
+  Error other_data() const {
+    return make_error(ErrorCode::AlreadyExists,
+                      fmt::format("the destination has other data under this key. Delete it there, "
+                                  "or run `predastore replication resume {} --overwrite`",
+                                  scope_.context().bucket));
+  }
+
+  Task<Result<Outcome>> upload(object::ObjectReader& reader, const RemoteObject& current) {
+    const ObjectRecord& record = reader.record();
+    if (record.encryption.is_encrypted()) {
+      PREDA_CO_TRY(crypto::Secret key,
+                   from_source(co_await importer::unwrap_data_key(scope_, record.encryption)));
+      PREDA_CO_CHECK(from_source(reader.unlock(std::move(key))));
+    }
+    const ReplicaOptions options{labels_.label_of(record), task_.version.storage_class,
+                                 item_.kms_key_id, now_ms()};
+    Fields headers = replica_headers(record, options);
+    ReplicaWriter writer{scope_, remote_, key_, current};
+    const auto response = co_await writer.upload(reader, std::move(headers));
+    if (writer.may_arrive_late()) report_.may_arrive_late = true;
+    if (!response) co_return response.error();
+    report_.sent_bytes = record.size_bytes;
+    mark_->replica_version_id = version_id_in(*response);
+    // Servers ignore the features that they lack, and some drop the data of a "folder".
+    const bool is_plain =
+        !record.encryption.is_encrypted() && record.lock == ObjectLock{} && !key_.ends_with('/');
+    if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos)
+      co_return kSent;
+    PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
+    if (!stored.exists || stored.size_bytes != record.size_bytes ||
+        (stored.label != options.label && record.size_bytes > 0))
+      co_return skip("the destination accepted the object, but does not return it under this key");
+    PREDA_CO_CHECK(co_await protect(record, stored));
+    co_return kSent;
+  }
+
+  // For a replica whose bytes were sent earlier.
+  Task<Result<Outcome>> complete(const ObjectRecord& record, const RemoteObject& replica) {
+    mark_->replica_version_id = replica.version_id;
+    const s3::Tags tags = s3::tags_of(record);
+    PREDA_CO_TRY(const Fields present, co_await remote_.fetch_tags(key_, replica.version_id));
+    if (present != tags) {
+      const std::string document = tags.empty() ? std::string{} : s3::tagging_xml(tags);
+      PREDA_CO_CHECK(co_await set_detail(replica, "tagging", document));
+    }
+    PREDA_CO_CHECK(co_await protect(record, replica));
+    co_return kSent;
+  }
+
+  Task<Result<void>> protect(const ObjectRecord& record, const RemoteObject& replica) {
+    if (record.encryption.is_encrypted() && !replica.is_encrypted)
+      co_return make_error(ErrorCode::Unsupported,
+                           "the destination has stored the replica without encryption. Enable "
+                           "encryption there, and delete the replica");
+    const ObjectLock missing = missing_lock(record.lock, replica.lock, now_ms());
+    if (missing.retention.mode != RetentionMode::none) {
+      PREDA_CO_CHECK(
+          co_await set_detail(replica, "retention", s3::retention_xml(missing.retention)));
+    }
+    if (missing.legal_hold == LegalHold::unset) co_return Result<void>{};
+    co_return co_await set_detail(replica, "legal-hold", s3::legal_hold_xml(missing.legal_hold));
+  }
+
+  Task<Result<void>> set_detail(const RemoteObject& replica, const char* subresource,
+                                std::string document) {
+    PREDA_CO_CHECK(scope_.check_wanted());
+    s3client::Request request =
+        remote_.request(document.empty() ? "DELETE" : "PUT", key_, replica.version_id);
+    request.query[subresource];
+    request.body = Buffer::take(std::move(document));
+    PREDA_CO_CHECK(co_await remote_.call(request));
+    co_return Result<void>{};
+  }
+
+  // The ETag of a replica differs only if one side encrypts it.
+  Task<Result<RemoteObject>> find_in_history(const ObjectRecord& record) {
+    PREDA_CO_TRY(auto candidates, co_await remote_.list_versions(key_));
+    std::erase_if(candidates, [&record](const importer::SourceVersion& version) {
+      return version.is_delete_marker || version.size_bytes != record.size_bytes;
+    });
+    std::stable_partition(candidates.begin(), candidates.end(),
+                          [&record](const auto& version) { return version.etag == record.etag; });
+    candidates.resize(std::min(candidates.size(), kHistoryCandidatesMax));
+    for (const importer::SourceVersion& candidate : candidates) {
+      PREDA_CO_TRY(RemoteObject found, co_await remote_.head_version(key_, candidate.version_id));
+      found.version_id = candidate.version_id;
+      if (labels_.is_replica_of(found, record)) co_return found;
+    }
+    co_return RemoteObject{};
+  }
+
+  // The local state is read after the HEAD, so that an old order spares a newer replica.
+  Task<Result<Outcome>> send_delete() {
+    if (leaves_bucket(key_)) co_return kObsolete;
+    PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
+    if (!current.exists) {
+      if (!current.is_from_s3) {
+        PREDA_CO_CHECK(co_await remote_.ping());
+      }
+      co_return kSent;
+    }
+    PREDA_CO_CHECK(check_not_itself(current));
+    PREDA_CO_TRY(const auto latest, co_await find_latest());
+    if (latest) {
+      const bool is_replaced =
+          latest->version_id.empty() && meta::find_mark(*latest, destination_.id) != nullptr;
+      if (is_replaced || task_.action == kRecheckAction || labels_.is_replica_of(current, *latest))
+        co_return kObsolete;
+    }
+    if (!may_replace(current) && may_be_unlabeled_replica(current)) co_return other_data();
+    // The replica of another bucket stays in any case: this one may have been created again.
+    if (!may_replace(current) || (!current.label.empty() && !labels_.is_own(current)))
+      co_return kObsolete;
+    ReplicaWriter writer{scope_, remote_, key_, current};
+    const Result<void> removed = co_await writer.remove();
+    if (writer.may_arrive_late()) report_.may_arrive_late = true;
+    if (!removed) co_return removed.error();
+    co_return kSent;
+  }
+
+  Task<Result<Outcome>> recheck_object() {
+    PREDA_CO_TRY(const auto latest, co_await find_latest());
+    const ReplicaMark* const mark = latest ? meta::find_mark(*latest, destination_.id) : nullptr;
+    if (mark == nullptr || mark->state != ReplicaState::completed) co_return kObsolete;
+    PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
+    if (labels_.is_newer(current, *latest)) co_return kObsolete;  // deleted here by its id
+    co_return labels_.is_replica_of(current, *latest) ? kObsolete : kDisplaced;
+  }
+
+  // None if the key has no current object.
+  Task<Result<std::optional<ObjectRecord>>> find_latest() {
+    const object::ObjectName name{scope_.context().bucket, key_};
+    auto found = from_source(co_await scope_.local().objects.find(name, object::PartList::omitted));
+    if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
+    std::optional<ObjectRecord> record;
+    if (found && found->incarnation == incarnation_) record = *std::move(found);
+    co_return record;
+  }
+
+  std::int64_t now_ms() const {
+    return scope_.local().env.clock.wall_now().time_since_epoch().count();
+  }
+
+  importer::OrderScope& scope_;
+  const importer::VersionTask& task_;
+  const std::string& key_;
+  RemoteBucket remote_;
+  Incarnation incarnation_;
+  ReplicaLabels labels_;
+  DestinationArgument destination_;
+  ItemArgument item_;
+  std::optional<ReplicaMark> mark_;
+  ItemReport report_;
+};
+
+class ItemRunner final : public importer::TaskRunner {
+ public:
+  explicit ItemRunner(Environment env) : services_(env, kRequestIdleTimeout) {}
+
+  Task<Result<importer::TaskResult>> run(importer::OrderScope* scope,
+                                         const importer::VersionTask* task) override {
+    const importer::OrderContext& context = scope->context();
+    PREDA_CO_TRY(RemoteBucket remote, services_.open(context.source, context.source_bucket.name));
+    ItemRun item{*scope, *task, std::move(remote)};
+    co_return co_await item.run();
+  }
+  void sweep() override { services_.sweep(); }
+  void stop() override { services_.stop(); }
+
+ private:
+  ServicePool services_;
+};
+
+}  // namespace
+
+std::shared_ptr<importer::TaskRunner> make_item_runner(Environment env) {
+  return std::make_shared<ItemRunner>(env);
+}
+
+}  // namespace predastore::push

@@ -1,0 +1,160 @@
+#include "push/item_window.h"
+
+#include <utility>
+
+namespace predastore::push {
+namespace {
+
+constexpr std::size_t kOrderItemsMax = 128;
+constexpr std::uint64_t kOrderMaxBytes = std::uint64_t{64} << 20;
+
+bool is_null_delete(const WindowItem& item) {
+  return item.stored.is_delete() && item.stored.version_id() == kNullVersionId;
+}
+
+}  // namespace
+
+void ItemWindow::add_queued(meta::pb::ReplicationItem item) {
+  read_position_ = item.sequence() + 1;
+  if (!sequences_.insert(item.sequence()).second) return;
+  Key& key = keys_[item.key()];
+  const bool must_wait = key.has_failed || (item.is_behind_failure() && !key.has_all_retries);
+  WindowItem added{std::move(item)};
+  if (must_wait && !added.stored.is_obsolete())
+    return settle(key, added, meta::ItemOutcome::failed);
+  add(key, std::move(added));
+}
+
+void ItemWindow::add_failed(const meta::pb::ReplicationPage& page) {
+  Key* key = nullptr;
+  const std::string* previous = nullptr;
+  for (const meta::pb::ReplicationItem& item : page.items()) {
+    if (previous == nullptr || *previous != item.key())
+      key = has_key(item.key()) ? nullptr : &keys_[item.key()];
+    previous = &item.key();
+    if (key == nullptr) continue;
+    key->has_all_retries = true;
+    sequences_.insert(item.sequence());
+    add(*key, {item, WindowItem::Kind::retry});
+  }
+  if (key != nullptr && page.is_truncated()) key->has_all_retries = false;
+}
+
+void ItemWindow::add_recheck(const std::string& key, bool is_deleted) {
+  WindowItem item{.kind = WindowItem::Kind::recheck};
+  item.stored.set_key(key);
+  item.stored.set_is_delete(is_deleted);
+  add(keys_[key], std::move(item));
+}
+
+void ItemWindow::add(Key& key, WindowItem item) {
+  if (item.stored.is_obsolete()) return settle(key, item, meta::ItemOutcome::obsolete);
+  // A lock file can be created and deleted faster than one key is replicated.
+  if (!key.waiting.empty() && is_null_delete(key.waiting.back()) && is_null_delete(item)) {
+    settle(key, key.waiting.back(), meta::ItemOutcome::obsolete);
+    key.waiting.pop_back();
+  }
+  key.waiting.push_back(std::move(item));
+  if (key.holds == 0) make_ready(key);
+}
+
+std::vector<WindowItem> ItemWindow::take(SizeClass size) {
+  std::deque<std::string>& ready = ready_[static_cast<std::size_t>(size)];
+  std::vector<WindowItem> items;
+  for (std::uint64_t bytes = 0;
+       !ready.empty() && items.size() < kOrderItemsMax && bytes < kOrderMaxBytes;
+       ready.pop_front()) {
+    std::list<WindowItem>& waiting = keys_.at(ready.front()).waiting;
+    const std::uint64_t item_bytes = waiting.front().stored.size_bytes();
+    if (!items.empty() && item_bytes > kOrderMaxBytes) break;
+    bytes += item_bytes;
+    items.push_back(std::move(waiting.front()));
+    waiting.pop_front();
+  }
+  return items;
+}
+
+void ItemWindow::finish(const WindowItem& item, meta::pb::ReplicationResult result) {
+  if (item.kind == WindowItem::Kind::recheck) return release(item.stored.key());
+  Key& key = keys_.at(item.stored.key());
+  result.set_sequence(item.stored.sequence());
+  result.set_key(item.stored.key());
+  results_.push_back(result);
+  if (item.stored.version_id() == kNullVersionId)
+    drop_superseded(key, result.mark().data_sequence());
+  if (result.outcome() != static_cast<std::uint32_t>(meta::ItemOutcome::failed)) return;
+  key.has_failed = true;
+  for (const WindowItem& later : std::exchange(key.waiting, {})) {
+    if (later.kind == WindowItem::Kind::queued) {
+      settle(key, later, meta::ItemOutcome::failed);
+    } else {
+      sequences_.erase(later.stored.sequence());
+    }
+  }
+}
+
+// The null version of `data_sequence` has replaced the earlier ones.
+void ItemWindow::drop_superseded(Key& key, std::uint64_t data_sequence) {
+  while (!key.waiting.empty() && key.waiting.front().stored.version_id() == kNullVersionId &&
+         key.waiting.front().stored.sequence() < data_sequence) {
+    settle(key, key.waiting.front(), meta::ItemOutcome::obsolete);
+    key.waiting.pop_front();
+  }
+}
+
+void ItemWindow::settle(Key& key, const WindowItem& item, meta::ItemOutcome outcome) {
+  meta::pb::ReplicationResult& result = results_.emplace_back();
+  result.set_sequence(item.stored.sequence());
+  result.set_key(item.stored.key());
+  result.set_outcome(static_cast<std::uint32_t>(outcome));
+  if (outcome == meta::ItemOutcome::failed)
+    result.set_error("waiting for an earlier change of this key");
+  ++key.holds;
+}
+
+void ItemWindow::abandon(const std::vector<WindowItem>& items) {
+  if (items.empty()) return;
+  rewind();
+  for (const WindowItem& item : items) {
+    if (item.kind != WindowItem::Kind::recheck) sequences_.erase(item.stored.sequence());
+    release(item.stored.key());
+  }
+}
+
+void ItemWindow::rewind() {
+  read_position_ = 0;
+  for (auto& [name, key] : keys_) {
+    key.has_all_retries = false;
+    for (const WindowItem& item : std::exchange(key.waiting, {})) {
+      if (item.kind != WindowItem::Kind::recheck) sequences_.erase(item.stored.sequence());
+    }
+  }
+  for (std::deque<std::string>& ready : ready_) {
+    for (const std::string& name : std::exchange(ready, {})) release(name);
+  }
+}
+
+void ItemWindow::on_stored(std::size_t count) {
+  for (; count > 0; --count, results_.pop_front()) {
+    sequences_.erase(results_.front().sequence());
+    release(results_.front().key());
+  }
+}
+
+void ItemWindow::release(const std::string& name) {
+  Key& key = keys_.at(name);
+  if (--key.holds > 0) return;
+  if (!key.waiting.empty()) return make_ready(key);
+  keys_.erase(name);
+}
+
+void ItemWindow::make_ready(Key& key) {
+  const meta::pb::ReplicationItem& first = key.waiting.front().stored;
+  const SizeClass size = first.size_bytes() > kLargeObjectBytes && !first.is_delete()
+                             ? SizeClass::large
+                             : SizeClass::small;
+  ready_[static_cast<std::size_t>(size)].push_back(first.key());
+  key.holds = 1;
+}
+
+}  // namespace predastore::push

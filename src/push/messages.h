@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "importer/copy/order.h"
+
+// What replication adds to the orders of importer/copy/order.h, as JSON. The source of such an
+// order is the destination.
+namespace predastore::push {
+
+// Values of VersionTask::action. An item that deletes has `is_delete_marker`.
+inline constexpr const char* kSendAction = "send";
+inline constexpr const char* kRecheckAction = "recheck";  // after a request may have arrived late
+
+// OrderContext::argument.
+struct DestinationArgument {
+  std::uint32_t id = 0;
+  bool accepts_other_data = false;
+};
+BOOST_DESCRIBE_STRUCT(DestinationArgument, (), (id, accepts_other_data))
+
+// VersionTask::argument.
+struct ItemArgument {
+  std::uint64_t sequence = 0;
+  bool may_exist = false;
+  std::string kms_key_id{};
+};
+BOOST_DESCRIBE_STRUCT(ItemArgument, (), (sequence, may_exist, kms_key_id))
+
+// Values of TaskResult::outcome.
+inline constexpr const char* kSent = "sent";
+inline constexpr const char* kObsolete = "obsolete";
+inline constexpr const char* kFailed = "failed";
+inline constexpr const char* kSkipped = "skipped";
+inline constexpr const char* kFull = "full";
+inline constexpr const char* kDisplaced = "displaced";  // a recheck found an older replica, or none
+
+// TaskResult::detail.
+struct ItemReport {
+  std::string error{};
+  std::string mark{};  // a pb::ReplicaMark in base64
+  std::uint64_t sent_bytes = 0;
+  bool may_arrive_late = false;  // the outcome of a write was unknown
+};
+BOOST_DESCRIBE_STRUCT(ItemReport, (), (error, mark, sent_bytes, may_arrive_late))
+
+}  // namespace predastore::push
