@@ -13,8 +13,7 @@ class ReadForStandby(OperationTest):
     def setUp(self):
         super().setUp()
         self.root = Store.of(self.cluster, 2)
-        created = self.cluster.run("key", "create", "--standby", "--json", "--dir", self.cluster.dir)
-        key = json.loads(created.stdout)
+        key = self.cluster.query("key", "create", "--standby")
         self.store = self.root.replace(
             access_key=key["access_key_id"], secret_key=key["secret_access_key"]
         )

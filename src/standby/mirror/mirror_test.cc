@@ -1,0 +1,300 @@
+#include "standby/mirror/mirror.h"
+
+#include <gmock/gmock.h>
+
+#include "access/bucket/bucket_access.h"
+#include "access/testing/access_fixture.h"
+#include "base/reason.h"
+#include "meta/state/recovery.h"
+#include "s3/origin/answers.h"
+#include "standby/mirror/identity_plan.h"
+#include "standby/mirror/mirror_store.h"
+#include "standby/mirror/responses.h"
+
+namespace predastore::standby {
+namespace {
+
+using access::allow_policy;
+using access::Entity;
+using access::kTestAccount;
+using access::TestKey;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+constexpr const char* kMirroredTenant = "222222222222";
+
+class DirectTransport final : public OriginTransport {
+ public:
+  DirectTransport(Clock& clock, meta::Client& source, std::vector<std::string>& responses)
+      : clock_(clock), source_(source), responses_(responses) {}
+
+  Task<Result<std::string>> send(std::map<std::string, std::string> query) override {
+    PREDA_CO_TRY(std::string body,
+                 co_await s3::origin::answer(&source_, std::move(query), true, clock_.now() + 10s));
+    responses_.push_back(body);
+    co_return body;
+  }
+  void stop() override {}
+
+ private:
+  Clock& clock_;
+  meta::Client& source_;
+  std::vector<std::string>& responses_;
+};
+
+// The fixture's own cluster is the standby.
+class Mirror : public access::AccessFixture {
+ protected:
+  Mirror() {
+    run(source_meta_.open());
+    context_.bucket_rs = [] { return RsConfig{2, 1}; };
+  }
+
+  Overview overview() {
+    Overview found = run(origin_.watch_overview({})).value().value();
+    found.cluster.id = "source";  // all test clusters have one id
+    return found;
+  }
+  // Returns the round's time.
+  std::int64_t follow() {
+    advance(2s);
+    const Overview seen = overview();
+    const MirrorTimes times{seen.requested_ms, 0};
+    run(identities_.update(&origin_, &seen, times)).value();
+    for (const OriginBucket& each : seen.buckets) {
+      const BucketRecord local = run(ensure_bucket(context_, each)).value();
+      run(mirror_settings(context_, local, &origin_, each, times)).value();
+    }
+    advance(2s);
+    return seen.time_ms;
+  }
+  void create_source_bucket(std::string name, std::string owner = "root",
+                            meta::BucketDocuments documents = {}) {
+    BucketRecord record;
+    record.name = std::move(name);
+    record.owner = std::move(owner);
+    record.rs = {2, 1};
+    run(source_meta_.service().create_bucket_with(record, std::move(documents), soon())).value();
+  }
+  void change_source(access::Edit edit) {
+    run(source_.store().change(std::move(edit), soon())).value();
+  }
+  BucketRecord bucket() { return run(meta_.service().get_bucket("bucket", soon())).value(); }
+  access::BucketAccessPtr bucket_access() {
+    return run(access::load_bucket_access(meta_.service(), "bucket", soon(), nullptr)).value();
+  }
+  access::AccessStatePtr local() { return run(here_.store().latest(soon())).value(); }
+  std::vector<std::string> noted() {
+    std::vector<std::string> subjects;
+    const MirrorNotes notes = run(fetch_mirror_notes(&meta_.service(), soon())).value();
+    for (const MirrorNote& note : notes) subjects.push_back(note.subject);
+    return subjects;
+  }
+
+  meta::TestMeta source_meta_{env_};
+  access::TestAccess source_{env_, source_meta_.service()};
+  std::vector<std::string> responses_;
+  Origin origin_{clock_,
+                 std::make_unique<DirectTransport>(clock_, source_meta_.service(), responses_)};
+  MirrorContext context_{env_, meta_.service(), here_.store()};
+  IdentityMirror identities_{context_, true};
+};
+
+TEST_F(Mirror, an_idle_round_is_one_short_response_and_no_log_entry) {
+  for (int i = 0; i < 40; ++i) create_source_bucket("bucket" + std::to_string(i));
+  follow();
+  const std::size_t entries = meta_.replica().log.size() + source_meta_.replica().log.size();
+  responses_.clear();
+  const Overview seen = overview();
+  run(identities_.update(&origin_, &seen, {})).value();
+  ASSERT_EQ(seen.buckets.size(), 40u);
+  EXPECT_NE(seen.buckets.back().end.era, 0u);
+  ASSERT_EQ(responses_.size(), 1u);
+  EXPECT_LT(responses_[0].size(), 400u);
+  follow();
+  EXPECT_EQ(meta_.replica().log.size() + source_meta_.replica().log.size(), entries);
+}
+
+TEST_F(Mirror, an_overview_has_all_pages_and_watches_only_the_selection) {
+  for (int i = 1000; i < 2002; ++i) create_source_bucket("bucket" + std::to_string(i));
+  EXPECT_EQ(run(origin_.watch_overview({"bucket2001"})).value()->buckets.size(), 1u);
+  const Overview all = *run(origin_.fetch_overview({})).value();
+  ASSERT_EQ(all.buckets.size(), 1002u);
+  EXPECT_EQ(all.buckets.front().end.era, 0u);
+  EXPECT_NE(all.buckets.back().end.era, 0u);
+}
+
+TEST_F(Mirror, a_damaged_response_is_never_an_empty_source) {
+  create_source_bucket("bucket");
+  overview();
+  const std::string body = responses_.back();
+  for (std::size_t size = 0; size < body.size(); ++size)
+    EXPECT_FALSE(parse_overview_page(body.substr(0, size), "", nullptr));
+  EXPECT_FALSE(parse_overview_page(body, "bucket", nullptr));
+  overview();
+  EXPECT_FALSE(parse_overview_page(responses_.back(), "", nullptr));
+  EXPECT_FALSE(parse_identity_page("{}"));
+  EXPECT_FALSE(parse_origin_settings("{}"));
+  EXPECT_FALSE(parse_change_page(R"({"changes": [{"sequence": 2, "kind": 1, "key": "k"}]})", 1));
+}
+
+TEST_F(Mirror, a_recovery_of_the_source_changes_its_mark_and_ends_its_positions) {
+  create_source_bucket("bucket");
+  const Overview before = overview();
+  const OriginBucket& seen = before.buckets[0];
+  EXPECT_FALSE(run(origin_.fetch_changes(seen.incarnation, seen.end))->has_gap);
+  run(source_meta_.replica().propose(meta::recovery_entry(clock_.wall_now()), soon())).value();
+  EXPECT_NE(overview().cluster.recovery, before.cluster.recovery);
+  EXPECT_TRUE(run(origin_.fetch_changes(seen.incarnation, seen.end))->has_gap);
+}
+
+TEST_F(Mirror, a_cycle_and_another_first_account_are_rejected) {
+  Overview seen = *run(origin_.fetch_overview({})).value();
+  EXPECT_THAT(run(check_origin(context_, &seen)).error().detail, HasSubstr("itself"));
+  seen.cluster.chain = {"between", std::exchange(seen.cluster.id, "source")};
+  EXPECT_THAT(run(check_origin(context_, &seen)).error().detail, HasSubstr("cycle"));
+  seen.cluster.chain.clear();
+  seen.cluster.first_account = kMirroredTenant;
+  EXPECT_THAT(run(check_origin(context_, &seen)).error().detail, HasSubstr("s3.account_id"));
+}
+
+TEST_F(Mirror, identities_only_read_until_the_promotion) {
+  const TestKey admin = run(source_.add_user("admin", allow_policy("*")));
+  const TestKey session = run(source_.add_session("role", allow_policy("*"), 1h));
+  follow();
+  EXPECT_TRUE(may(admin, "s3:GetObject"));
+  for (const char* action : {"s3:CreateBucket", "iam:CreateAccessKey", "predastore:ChangeJob"})
+    EXPECT_FALSE(may(admin, action)) << action;
+  run(promote_identities(context_, 0)).value();
+  EXPECT_TRUE(may(admin, "iam:CreateAccessKey"));
+  EXPECT_FALSE(may(session, "s3:GetObject"));
+  EXPECT_THAT(noted(), ElementsAre());
+}
+
+TEST_F(Mirror, a_rewind_of_identities_can_be_repeated_in_both_directions) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const std::int64_t before_ms = follow();
+  change_source([&](access::Transaction& txn) { return access::delete_key(txn, alice.id); });
+  const TestKey intruder = run(source_.add_account(kMirroredTenant));
+  const std::int64_t after_ms = follow();
+  for (const std::int64_t to_ms : {before_ms, after_ms, after_ms - 1}) {
+    run(rewind_identities(context_, to_ms)).value();
+    EXPECT_EQ(may(alice, "s3:GetObject"), to_ms < after_ms);
+    EXPECT_EQ(may(intruder, "s3:GetObject"), to_ms == after_ms);
+  }
+}
+
+TEST_F(Mirror, a_local_identity_wins_and_cannot_depend_on_the_source) {
+  const TestKey ours = run(here_.add_user("alice", allow_policy("*")));
+  const TestKey theirs = run(source_.add_user("alice", allow_policy("*")));
+  run(source_.add_user("bob", ""));
+  follow();
+  EXPECT_TRUE(may(ours, "iam:CreateUser"));
+  EXPECT_FALSE(may(theirs, "s3:GetObject"));
+  EXPECT_THAT(noted(), ElementsAre("user/000000000000/alice", "key/" + theirs.id));
+  const Result<void> added = change([](access::Transaction& txn) -> Result<void> {
+    meta::pb::AccessKey key = access::generate_key().value();
+    key.set_account(kTestAccount);
+    key.set_user(txn.state().find("user/000000000000/bob")->entity().id());
+    PREDA_CHECK(access::create_key(txn, key));
+    return {};
+  });
+  EXPECT_THAT(added.error().detail, HasSubstr("standby's source"));
+}
+
+TEST_F(Mirror, a_record_cannot_take_an_id_or_lack_a_policy) {
+  run(here_.add_user("operator", ""));
+  const std::string account = "account/000000000000";
+  const auto is_copied = [&](const std::string& id, const std::string& policy) {
+    meta::pb::AccessRecord record;
+    Entity& user = *record.mutable_entity() = access::new_entity(Entity::USER, kTestAccount, "x");
+    user.set_id(id);
+    user.add_attached_policies(policy);
+    const NamedValues source{{account, local()->find(account)->stored.SerializeAsString()},
+                             {"user/000000000000/x", record.SerializeAsString()}};
+    return !plan_mirroring(*local(), source, {}).rows.empty();
+  };
+  const std::string policy = "ANPA_ReadOnlyAccess";
+  EXPECT_TRUE(is_copied("AIDA1", policy));
+  EXPECT_FALSE(is_copied("AIDA1", "ANPA1"));
+  EXPECT_FALSE(is_copied("", policy));
+  EXPECT_FALSE(is_copied("ANPA_AdministratorAccess", policy));
+  EXPECT_FALSE(is_copied(local()->find("user/000000000000/operator")->entity().id(), policy));
+}
+
+TEST_F(Mirror, a_stop_keeps_only_the_accounts_that_own_a_bucket) {
+  const TestKey tenant = run(source_.add_account(kMirroredTenant));
+  run(source_.add_account("333333333333"));
+  create_source_bucket("bucket", kMirroredTenant);
+  follow();
+  run(drop_identities(context_)).value();
+  EXPECT_FALSE(may(tenant, "s3:GetObject"));
+  EXPECT_FALSE(local()->find("account/222222222222")->is_mirrored());
+  EXPECT_EQ(local()->find_account("333333333333"), nullptr);
+}
+
+TEST_F(Mirror, a_former_leader_changes_nothing) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  follow();
+  context_.job = JobId{1};
+  context_.claim = 1;
+  EXPECT_EQ(reason_of(run(drop_identities(context_))), Reason::import_fenced);
+  EXPECT_EQ(reason_of(run(ensure_bucket(context_, {"bucket"}))), Reason::import_fenced);
+  EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+TEST_F(Mirror, a_large_history_is_stored_in_pieces_and_expires) {
+  MirrorStore store{context_};
+  const NamedValues large{{"name", std::string(700'000, 'x') + "end"}};
+  run(store.record("h", large, {10, 0})).value();
+  run(store.record("h", {}, {20, 0})).value();
+  EXPECT_TRUE(run(store.fetch_history("h"))->state_at(15).values == large);
+  run(store.record("h", {}, {40, 30})).value();
+  EXPECT_TRUE(run(meta_.service().list_settings(kMirrorPrefix, "", 1, soon()))->settings.empty());
+}
+
+TEST_F(Mirror, the_block_of_the_sources_account_applies_to_its_buckets) {
+  create_source_bucket("bucket", "root", {{access::kPublicAccessDocument, ""}});
+  follow();
+  EXPECT_FALSE(bucket_access()->effective_block(*local()).restricts_buckets);
+  change_source([](access::Transaction& txn) {
+    return access::set_public_access_block(txn, kTestAccount,
+                                           "<RestrictPublicBuckets>true</RestrictPublicBuckets>");
+  });
+  follow();
+  EXPECT_TRUE(bucket_access()->effective_block(*local()).restricts_buckets);
+  run(promote_identities(context_, 0)).value();
+  run(promote_settings(context_, bucket(), 0)).value();
+  EXPECT_FALSE(bucket_access()->block.restricts_buckets);
+  EXPECT_TRUE(bucket_access()->effective_block(*local()).restricts_buckets);
+}
+
+TEST_F(Mirror, invalid_settings_do_not_prevent_a_promotion) {
+  meta::BucketDocuments documents;
+  for (const char* name : {":owner", "cors", "lifecycle", "notification", "replication"})
+    documents.emplace_back(name, "<");
+  create_source_bucket("bucket", "root", documents);
+  follow();
+  run(promote_settings(context_, bucket(), 0)).value();
+  EXPECT_THAT(noted(), ElementsAre(":owner", "cors", "lifecycle", "notification", "replication"));
+}
+
+TEST_F(Mirror, a_name_that_changes_its_account_never_has_the_wrong_owner) {
+  create_source_bucket("bucket", kMirroredTenant);
+  const std::int64_t before_ms = follow();
+  run(source_meta_.service().delete_bucket("bucket", soon())).value();
+  create_source_bucket("bucket", "333333333333");
+  const std::int64_t after_ms = follow();
+  EXPECT_EQ(bucket().owner, "333333333333");
+  EXPECT_GE(run(fetch_owned_since(context_, bucket())).value(), after_ms);
+  run(seal_bucket(context_, bucket())).value();
+  EXPECT_EQ(bucket().owner, "root");
+  run(rewind_settings(context_, bucket(), before_ms)).value();
+  EXPECT_EQ(bucket().owner, kMirroredTenant);
+  run(rewind_settings(context_, bucket(), after_ms - 1)).value();
+  EXPECT_EQ(bucket().owner, "root");
+  EXPECT_THAT(noted(), ElementsAre("owner"));
+}
+
+}  // namespace
+}  // namespace predastore::standby
