@@ -29,7 +29,10 @@ Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, 
   if (restored_ms || !progress) co_return terms;
   terms.set_keep_ms(
       static_cast<std::int64_t>(std::min<std::uint64_t>(spec->keep_deleted_ms, kLatestMs)));
-  terms.set_complete_until_ms(complete_until(state, *progress));
+  // A removed object may have moved to a bucket that lags.
+  const std::int64_t cluster_ms =
+      state.complete_until_ms == 0 ? kLatestMs : state.complete_until_ms;
+  terms.set_complete_until_ms(std::min(cluster_ms, complete_until(state, *progress)));
   co_return terms;
 }
 

@@ -17,9 +17,17 @@ bool was_absent_at(const ObjectRecord& version, std::int64_t time_ms) {
   return !existed_at(version, time_ms);
 }
 
+// The first copy of an added bucket makes old markers appear late. A source's clock can be behind
+// by as much as a signature tolerates.
+bool is_later_marker(const ObjectRecord& version, std::int64_t time_ms) {
+  constexpr std::int64_t kSourceSkewMaxMs = 900'000;
+  return version.is_delete_marker && version.appeared_ms > time_ms &&
+         version.last_modified_ms > time_ms - kSourceSkewMaxMs;
+}
+
 // An earlier marker returns with the versions that it hid, or their key would be undeleted.
 bool is_object_or_earlier_marker(const ObjectRecord& version, std::int64_t time_ms) {
-  return !version.is_delete_marker || version.appeared_ms <= time_ms;
+  return !is_later_marker(version, time_ms);
 }
 
 // Versions are retained before others return, because they may have the same id.
@@ -50,7 +58,7 @@ class BucketRewind {
   Task<Result<void>> undo_deletions() {
     meta::pb::ListRetained query;
     query.set_markers_after_ms(time_ms_);
-    PREDA_CO_CHECK(co_await move_listed(query, was_absent_at));
+    PREDA_CO_CHECK(co_await move_listed(query, is_later_marker));
     query.set_removed_after_ms(time_ms_);
     co_return co_await move_listed(query, is_object_or_earlier_marker);
   }
@@ -115,8 +123,6 @@ Task<Result<void>> undo_deletions(const RewindContext* context, BucketRecord buc
     PREDA_CO_CHECK(co_await rewind_bucket(context, bucket, state.rewound_to_ms));
     if (state.rewound_to_ms != kLatestMs) co_return Result<void>{};
   }
-  // A bucket without a first copy has no time. Its markers are mostly old deletions.
-  if (after_ms <= 0) co_return Result<void>{};
   BucketRewind rewind{*context, bucket, after_ms};
   co_return co_await rewind.undo_deletions();
 }

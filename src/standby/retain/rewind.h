@@ -25,7 +25,7 @@ Task<Result<void>> rewind_bucket(const RewindContext* context, BucketRecord buck
 // nothing to another bucket.
 Task<Result<void>> end_rewind(const RewindContext* context, BucketRecord bucket);
 // For a promotion: undoes the removals and delete markers after `after_ms`, and keeps all objects.
-// A rewound bucket stays at its time. Without a time (0), nothing is undone.
+// A rewound bucket stays at its time.
 Task<Result<void>> undo_deletions(const RewindContext* context, BucketRecord bucket,
                                   std::int64_t after_ms);
 
