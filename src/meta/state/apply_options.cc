@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/reason.h"
+#include "meta/administration.h"
 #include "meta/settings.h"
 #include "meta/state/retained_rows.h"
 #include "meta/state/transaction.h"
@@ -73,7 +74,9 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
 
 Result<void> apply_set_bucket_document(Transaction& txn, pb::SetBucketDocument& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  PREDA_CHECK(check_import_epoch(txn, bucket));
+  if (command.name() != kChosenRs || txn.import_epoch != ImportEpoch{}) {
+    PREDA_CHECK(check_import_epoch(txn, bucket));
+  }
   if (command.has_expected() &&
       command.expected() != txn.state.document_changes(bucket.incarnation))
     return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
