@@ -19,15 +19,14 @@ constexpr int kSyncAttemptsMax = 4;
 
 using StoredHeaders = std::map<std::string, std::string>;
 
-std::string stored_header(const StoredHeaders& headers, const char* name) {
-  const auto found = headers.find(name);
+std::string tagging_in(const StoredHeaders& headers) {
+  const auto found = headers.find(kTaggingHeader);
   return found == headers.end() ? std::string{} : found->second;
 }
 
-// A transition at the source is not worth a second copy.
+// A transition at the source is not worth a second copy. A new ACL is, so that a rewind undoes it.
 StoredHeaders immutable_headers(StoredHeaders headers) {
-  for (const char* name : {kTaggingHeader, meta::kAclHeader, kStorageClassHeader})
-    headers.erase(name);
+  for (const char* name : {kTaggingHeader, kStorageClassHeader}) headers.erase(name);
   return headers;
 }
 
@@ -46,10 +45,9 @@ class VersionPair {
         name_{scope.context().bucket, task.version.key, task.version.version_id} {}
 
   Task<Result<TaskResult>> sync() {
-    const std::string& expected = task_.sync->expected;
-    const bool is_removal = expected == kRemoveAction;
+    const bool is_removal = task_.sync->expected == kRemoveAction;
     PREDA_CO_CHECK(check_task());
-    if (expected != kCopyAction) {
+    if (!is_first_copy()) {
       PREDA_CO_CHECK(co_await find_local());
       if (is_removal && !local_) co_return TaskResult{kDone};
     }
@@ -67,7 +65,8 @@ class VersionPair {
     if (needs_copy) {
       PREDA_CO_CHECK(co_await copy_present());
     } else if (present_ && !attribute_difference().empty()) {
-      PREDA_CO_CHECK(co_await update_attributes());
+      present_->opened.body.reset();
+      PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
     }
     if (is_gone) co_return TaskResult{kGone};
     co_return TaskResult{needs_copy ? kCopied : kDone};
@@ -94,6 +93,11 @@ class VersionPair {
   }
 
  private:
+  // It saves the local lookup.
+  bool is_first_copy() const {
+    return task_.sync->expected == kCopyAction && task_.sync->after_ms == 0;
+  }
+
   // A retry knows only the name of its version.
   Result<void> check_task() const {
     SourceVersion version = task_.version;
@@ -144,22 +148,21 @@ class VersionPair {
   std::string content_difference() const {
     if (!local_ || !is_listed_as(*local_, present_->version))
       return "the size, the ETag or the time differs";
+    // A lookup does not return the position of a delete marker, so the pass decides.
+    if (local_->is_delete_marker && task_.sync && task_.sync->expected == kCopyAction)
+      return "the order of the versions differs";
     if (!local_->position.empty() && !present_->position.empty() &&
         meta::position::to_id(local_->position) != present_->position)
       return "the order of the versions differs";
     if (local_->user_metadata != details().user_metadata ||
         immutable_headers(local_->headers) != immutable_headers(details().headers))
-      return "the metadata differs";
+      return "the metadata or the ACL differs";
     return {};
   }
   std::string attribute_difference() const {
-    if (differs_in(kTaggingHeader)) return "the tags differ";
-    if (differs_in(meta::kAclHeader)) return "the ACL differs";
+    if (tagging_in(local_->headers) != tagging_in(details().headers)) return "the tags differ";
     if (local_->lock != details().lock) return "the retention or the legal hold differs";
     return {};
-  }
-  bool differs_in(const char* header) const {
-    return stored_header(local_->headers, header) != stored_header(details().headers, header);
   }
 
   Task<Result<void>> copy_present() {
@@ -184,24 +187,11 @@ class VersionPair {
     const bool is_expected = version.etag == task_.version.etag &&
                              version.last_modified_ms == task_.version.last_modified_ms;
     if (is_expected && sync.last_ms != 0) return sync.last_ms;
+    // A new ACL, a rename or a restore of the source does not advance LastModified.
+    if (sync.last_ms == 0 && local_ && local_->last_modified_ms >= version.last_modified_ms)
+      return std::max(sync.after_ms + 1, now_ms());
     return std::max(
         {sync.after_ms + 1, sync.last_ms, std::min(version.last_modified_ms, now_ms())});
-  }
-
-  Task<Result<void>> update_attributes() {
-    present_->opened.body.reset();
-    if (differs_in(meta::kAclHeader)) {
-      meta::SetObjectAcl change{name_.bucket,
-                                name_.key,
-                                stored_header(details().headers, meta::kAclHeader),
-                                local_->etag,
-                                local_->last_modified_ms,
-                                name_.version_id};
-      PREDA_CO_CHECK(
-          co_await scope_.local().meta.set_acl(std::move(change), scope_.write_deadline()));
-    }
-    PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
-    co_return Result<void>{};
   }
 
   // None if a later row of the feed will tell the time, or a delete marker replaces the version.
@@ -219,7 +209,7 @@ class VersionPair {
 
   // The bucket retains the version.
   Task<Result<void>> remove_local() {
-    if (task_.sync->expected == kCopyAction) {
+    if (is_first_copy()) {
       PREDA_CO_CHECK(co_await find_local());
     }
     const std::optional<std::int64_t> time_ms = local_ ? removal_ms() : std::nullopt;

@@ -17,7 +17,7 @@ constexpr std::uint64_t kMultipartMinBytes = std::uint64_t{5} << 20;
 
 bool changes_only_attributes(ChangeKind kind) {
   return kind == ChangeKind::tagging_put || kind == ChangeKind::tagging_removal ||
-         kind == ChangeKind::acl || kind == ChangeKind::retention || kind == ChangeKind::legal_hold;
+         kind == ChangeKind::retention || kind == ChangeKind::legal_hold;
 }
 
 // The copy of a multipart object has another ETag.
@@ -61,6 +61,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
 
   // The source cannot date a change back into an earlier round.
   sync.last_ms = std::max(round_ms_ + 1, std::min(row.time_ms, open.round.time_ms));
+  if (kind == ChangeKind::acl) return;
   if (sync.first_ms == 0) sync.first_ms = sync.last_ms;
   const bool is_removal = kind == ChangeKind::removal || kind == ChangeKind::expiration;
   if (is_removal) {
