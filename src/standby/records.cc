@@ -21,6 +21,32 @@ std::string scope_of(const Spec& spec) {
   return to_hex(as_bytes(digest::sha256(selection)));
 }
 
+void note_delay(State& state, std::int64_t now_ms) {
+  constexpr std::size_t kDelaysMax = 32;
+  const Delay added{state.complete_until_ms, now_ms, now_ms - state.complete_until_ms};
+  if (added.from_ms == 0 || added.lag_ms < kDelayMinMs) return;
+  const auto extend = [](Delay& delay, const Delay& later) {
+    delay.until_ms = std::max(delay.until_ms, later.until_ms);
+    delay.lag_ms = std::max(delay.lag_ms, later.lag_ms);
+  };
+  std::vector<Delay>& delays = state.delays;
+  if (!delays.empty() && added.from_ms <= delays.back().until_ms)
+    return extend(delays.back(), added);
+  delays.push_back(added);
+  if (delays.size() <= kDelaysMax) return;
+  extend(delays[0], delays[1]);
+  delays.erase(delays.begin() + 1);
+}
+
+// A rewind includes all that had arrived at that time.
+std::int64_t complete_after_rewind(const State& state, std::int64_t to_ms) {
+  for (const Delay& delay : state.delays) {
+    if (delay.from_ms < to_ms && to_ms < delay.until_ms)
+      return std::max(delay.from_ms, to_ms - delay.lag_ms);
+  }
+  return to_ms;
+}
+
 bool is_selected(const VerifyRequest& request, const std::string& bucket,
                  const BucketProgress& progress) {
   if (request.id == 0) return false;

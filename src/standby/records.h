@@ -65,6 +65,15 @@ BOOST_DESCRIBE_STRUCT(Spec, (),
                        bytes_per_second, requests_per_node, pause_reason, generation,
                        needs_generation, rewound_to_ms, horizon_ms, verify, operation))
 
+// A period in which the complete time was late. Versions that lived only within it may be missing.
+struct Delay {
+  std::int64_t from_ms = 0;  // the last complete time before it
+  std::int64_t until_ms = 0;
+  std::int64_t lag_ms = 0;  // the highest
+};
+BOOST_DESCRIBE_STRUCT(Delay, (), (from_ms, until_ms, lag_ms))
+inline constexpr std::int64_t kDelayMinMs = 10'000;
+
 // The progress of the whole standby.
 struct State {
   std::uint64_t generation = 0;  // of the spec, when the next three were accepted
@@ -77,6 +86,7 @@ struct State {
   std::int64_t first_complete_ms = 0;
   std::string scope{};             // a digest of the spec's selection that these times cover
   std::int64_t idle_until_ms = 0;  // the time of all buckets with BucketProgress::is_idle
+  std::vector<Delay> delays{};     // oldest first
 
   std::int64_t updated_ms = 0;
   std::uint64_t bytes_per_second = 0;  // read from the source in the last seconds
@@ -84,8 +94,8 @@ struct State {
 };
 BOOST_DESCRIBE_STRUCT(State, (),
                       (generation, has_feed, source_cluster, source_recovery, complete_until_ms,
-                       first_complete_ms, scope, idle_until_ms, updated_ms, bytes_per_second,
-                       error))
+                       first_complete_ms, scope, idle_until_ms, delays, updated_ms,
+                       bytes_per_second, error))
 
 // A comparison of both listings that is due or running.
 struct PassProgress {
@@ -162,6 +172,11 @@ std::int64_t complete_until(const State& state, const BucketProgress& progress);
 // The same for the whole standby. 0 until the first copy of what `spec` selects is complete.
 std::int64_t complete_until(const Spec& spec, const State& state);
 std::string scope_of(const Spec& spec);
+
+// Before the complete time advances. Records the delay that has lasted until `now_ms`, if any.
+void note_delay(State& state, std::int64_t now_ms);
+// The time up to which a rewind to `to_ms` is complete, apart from a lag below kDelayMinMs.
+std::int64_t complete_after_rewind(const State& state, std::int64_t to_ms);
 
 bool is_selected(const VerifyRequest& request, const std::string& bucket,
                  const BucketProgress& progress);

@@ -19,8 +19,8 @@ constexpr std::int64_t kAttributeCheckIntervalMs = std::int64_t{24} * 3600 * 100
 }  // namespace
 
 BucketFollower::BucketFollower(FollowContext& context, std::string name,
-                               std::optional<BucketProgress> stored)
-    : bucket_{context, std::move(name)},
+                               std::optional<BucketProgress> stored, std::int64_t absent_ms)
+    : bucket_{context, std::move(name), absent_ms},
       context_(context),
       progress_(bucket_.progress),
       saved_(std::move(stored)),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,13 +14,18 @@ namespace predastore::standby {
 class BucketFollower {
  public:
   // `context` outlives this, and has the state that was read before `stored`.
-  BucketFollower(FollowContext& context, std::string name, std::optional<BucketProgress> stored);
+  BucketFollower(FollowContext& context, std::string name, std::optional<BucketProgress> stored,
+                 std::int64_t absent_ms);
 
   Task<void> run();  // until stop()
   void stop();
   void observe(Observation seen);
 
   const BucketProgress& progress() const { return bucket_.progress; }
+  // Also covers the time before the source had the bucket.
+  std::int64_t covered_ms() const {
+    return std::max(progress_.complete_until_ms, bucket_.absent_ms);
+  }
   // False until the bucket exists here as a standby.
   bool is_adopted() const { return is_adopted_; }
   // The progress, if it must be stored. The time of an idle bucket is in the state.

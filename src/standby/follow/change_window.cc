@@ -74,7 +74,9 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
     entry.content.reset();
   } else {
     entry.content = content_of(row);
-    entry.is_copy = kind == ChangeKind::copy || kind == ChangeKind::imported;
+    // The parts of an upload can be copies.
+    entry.is_copy = kind == ChangeKind::copy || kind == ChangeKind::multipart_upload ||
+                    kind == ChangeKind::imported;
   }
 }
 

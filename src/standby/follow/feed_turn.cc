@@ -96,9 +96,11 @@ Task<Result<void>> FeedTurn::read_feed() {
   co_return Result<void>{};
 }
 
-// Reads no further than the overview, whose time and settings the round gets.
+// Reads no further than an overview, whose time and settings the round gets. It keeps that target
+// until it is reached, so that holds also end within a lasting backlog.
 Task<Result<void>> FeedTurn::read_page() {
-  const Observation seen = bucket_.seen;
+  if (!target_.source || target_.source->end.sequence <= read_sequence_) target_ = bucket_.seen;
+  const Observation& seen = target_;
   const FeedPosition from{progress_.era, read_sequence_};
   PREDA_CO_TRY(ChangePage page,
                co_await context_.origin.fetch_changes(seen.source->incarnation, from));
@@ -115,7 +117,7 @@ Task<Result<void>> FeedTurn::read_page() {
     const std::int64_t last_ms = page.changes.back().time_ms;
     const auto last = std::ranges::find(page.changes, last_ms, &OriginChange::time_ms);
     if (last != page.changes.begin()) page.changes.erase(last, page.changes.end());
-    round.time_ms = std::min(seen.time_ms, std::max<std::int64_t>(last_ms, 1) - 1);
+    round.time_ms = std::min(seen.time_ms, std::max<std::int64_t>(last_ms, 1) - 1 - seen.ahead_ms);
   }
   read_sequence_ += page.changes.size();
   round.end_sequence = read_sequence_;

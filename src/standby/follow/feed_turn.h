@@ -46,6 +46,7 @@ class FeedTurn {
   ChangeWindow window_;
   TimeHold hold_;
   std::uint64_t read_sequence_;
+  Observation target_;  // whose end of the feed is being read
   bool has_gap_ = false;
   bool was_blocked_;
   bool may_have_staged_ = true;  // uploads of versions that no task will complete

@@ -40,7 +40,8 @@ importer::OrderContext FollowedBucket::order_context() const {
 }
 
 std::int64_t FollowedBucket::floor_ms() const {
-  return std::max(progress.complete_until_ms, context.state.complete_until_ms);
+  return std::max(
+      {progress.complete_until_ms, absent_ms, complete_until(context.spec, context.state)});
 }
 
 void FollowedBucket::publish(std::int64_t time_ms) {

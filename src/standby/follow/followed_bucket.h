@@ -38,12 +38,14 @@ struct Observation {
   Instant requested_at{};
   std::int64_t requested_ms = 0;
   std::int64_t time_ms = 0;
+  std::int64_t ahead_ms = 0;
   std::optional<OriginBucket> source{};  // absent if it was not listed
 };
 
 struct FollowedBucket {
   FollowContext& context;
   std::string name;
+  std::int64_t absent_ms = 0;  // the source did not have the bucket yet; 0: unknown
   BucketProgress progress{};
   Observation seen{};
   BucketRecord record{};  // with the epoch of the current turn

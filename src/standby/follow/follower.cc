@@ -178,16 +178,17 @@ void Follower::observe_buckets() {
     if (!buckets_.contains(each.name)) add_bucket(each.name, std::nullopt);
   }
   for (const auto& [name, bucket] : buckets_) {
-    Observation seen{*requested_at_, overview_.requested_ms, overview_.time_ms};
+    Observation seen{*requested_at_, overview_.requested_ms, overview_.time_ms, overview_.ahead_ms};
     const auto found = std::ranges::lower_bound(listed, name, {}, &OriginBucket::name);
     if (found != listed.end() && found->name == name) seen.source = *found;
     bucket->observe(std::move(seen));
   }
+  observed_ms_ = overview_.time_ms;
 }
 
 void Follower::add_bucket(const std::string& name, std::optional<BucketProgress> stored) {
   auto& bucket = buckets_[name] =
-      std::make_unique<BucketFollower>(context_, name, std::move(stored));
+      std::make_unique<BucketFollower>(context_, name, std::move(stored), observed_ms_);
   if (!stopping_.is_stopping()) tasks_.spawn(bucket->run());
 }
 
@@ -198,13 +199,14 @@ Task<Result<void>> Follower::save() {
   state.error = identities_error_;
   for (const auto& [name, bucket] : buckets_) {
     const BucketProgress& progress = bucket->progress();
-    times.complete_ms = std::min(times.complete_ms, progress.complete_until_ms);
+    times.complete_ms = std::min(times.complete_ms, bucket->covered_ms());
     times.settled_ms = std::max(times.settled_ms, progress.settled_ms);
     if (state.error.empty() && !bucket->is_adopted() && !progress.error.empty())
       state.error = "bucket " + name.substr(0, kShownNameMaxBytes) + ": " + progress.error;
     if (auto taken = bucket->take_changed()) changed.emplace(name, *std::move(taken));
   }
   if (const std::int64_t complete_ms = hold_.apply(times); complete_ms > state.complete_until_ms) {
+    note_delay(state, overview_.time_ms);
     state.complete_until_ms = complete_ms;
     const std::string scope = scope_of(context_.spec);
     if (std::exchange(state.scope, scope) != scope) state.first_complete_ms = complete_ms;

@@ -46,6 +46,7 @@ class Follower {
   Overview overview_;
   bool has_feed_ = false;
   std::optional<Instant> requested_at_;  // of `overview_`
+  std::int64_t observed_ms_ = 0;         // of the last overview that the buckets have seen
 
   IdentityMirror identities_;
   Instant identities_due_{};  // kNever during an update

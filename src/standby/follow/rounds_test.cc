@@ -2,6 +2,7 @@
 
 #include "meta/feed.h"
 #include "standby/follow/change_window.h"
+#include "standby/records.h"
 
 namespace predastore::standby {
 namespace {
@@ -108,6 +109,18 @@ TEST_F(StandbyRounds, the_source_cannot_date_a_change_outside_its_round) {
   EXPECT_EQ(tasks.at(0).sync->removed_ms, 1001);
   EXPECT_EQ(tasks.at(1).sync->last_ms, 1500);
   EXPECT_EQ(tasks.at(2).sync->last_ms, 2000);
+}
+
+TEST(StandbyDelays, a_rewind_into_an_outage_is_complete_only_until_its_start) {
+  State state;
+  for (std::int64_t i = 1; i <= 100; ++i) {
+    state.complete_until_ms = i * 100'000;
+    note_delay(state, state.complete_until_ms + 60'000);
+  }
+  EXPECT_EQ(state.delays.size(), 32U);
+  EXPECT_EQ(complete_after_rewind(state, 9'950'000), 9'900'000);
+  EXPECT_EQ(complete_after_rewind(state, 9'970'000), 9'970'000);
+  EXPECT_EQ(complete_after_rewind(state, 550'000), 490'000);  // among the merged ones
 }
 
 TEST(StandbyClusterHold, waits_until_all_buckets_have_reached_the_end_of_a_hold) {

@@ -95,6 +95,7 @@ Task<Result<std::optional<Overview>>> Origin::fetch_overview(std::vector<std::st
     if (pages.empty()) {
       overview.cluster = page.cluster;
       overview.time_ms = std::min(page.time_ms, overview.requested_ms);
+      overview.ahead_ms = page.time_ms - overview.time_ms;
     }
     if (page.cluster.id != overview.cluster.id ||
         page.cluster.recovery != overview.cluster.recovery)

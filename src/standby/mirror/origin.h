@@ -26,6 +26,7 @@ struct Overview {
   std::int64_t time_ms = 0;
   s3::origin::Cluster cluster{};
   std::vector<OriginBucket> buckets{};  // by name
+  std::int64_t ahead_ms = 0;            // of the source's clock, at most
 };
 
 struct OriginSettings {
