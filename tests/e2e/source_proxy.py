@@ -39,6 +39,7 @@ class Request:
         self.query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         self.headers = headers  # with names in lower case
         self.node = node  # the number of the node that sent it
+        self.body = b""
 
     @property
     def is_listing(self) -> bool:
@@ -166,12 +167,21 @@ class _Connection(socketserver.StreamRequestHandler):
         node = self.server.node_of(self.client_address[1])
         with contextlib.closing(self._upstream), contextlib.suppress(ConnectionError):
             while request := _read_request(self.rfile, node):
+                self._read_body(request)
                 self.server.requests.append(request)
                 reply = self._respond(request)
                 self._send(request, reply)
                 if reply.cut_at is not None:
                     self.connection.shutdown(socket.SHUT_RDWR)
                     return
+
+    def _read_body(self, request: Request) -> None:
+        if request.headers.pop("expect", None):
+            self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+        size = int(request.headers.get("content-length", 0))
+        request.body = self.rfile.read(size)
+        if len(request.body) < size:
+            raise ConnectionError
 
     def _respond(self, request: Request) -> Reply:
         for rule in self.server.rules:
@@ -181,7 +191,8 @@ class _Connection(socketserver.StreamRequestHandler):
 
     def _forward(self, request: Request) -> Reply:
         """If the source closes its connection, the exception closes the client's too."""
-        self._upstream.request(request.method, request.target, headers=request.headers)
+        body = request.body or None
+        self._upstream.request(request.method, request.target, body, request.headers)
         response = self._upstream.getresponse()
         return Reply(response.status, response.read(), response.getheaders())
 
