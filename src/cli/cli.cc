@@ -40,6 +40,7 @@
 #include "cli/joining/node_add.h"
 #include "cli/json_output.h"
 #include "cli/kms/kms_commands.h"
+#include "cli/replication/replication_commands.h"
 #include "cli/server/server_commands.h"
 #include "cli/standby/standby_commands.h"
 #include "cli/targets/target_commands.h"
@@ -513,6 +514,7 @@ void add_commands(CLI::App& root, Parsed& parsed) {
   add_heal_commands(root, &parsed.command);
   add_lifecycle_commands(root, &parsed.command);
   add_target_commands(root, &parsed.command);
+  add_replication_commands(root, &parsed.command);
   add_kms_commands(root, &parsed.command);
   add_import_commands(root, &parsed.command);
   add_standby_commands(root, &parsed.command);

@@ -33,7 +33,8 @@ void group_by_task(CLI::App& root) {
       std::pair{"Server commands", "server demo config version"},
       std::pair{"Monitoring commands", "health status trace debug bench"},
       std::pair{"Access commands", "key user group role policy account apply"},
-      std::pair{"Data commands", "bucket class lifecycle target watch kms import standby"},
+      std::pair{"Data commands",
+                "bucket class lifecycle target watch kms import replication standby"},
       std::pair{"Cluster commands", "cluster cert node ring meta drive"},
       std::pair{"Maintenance commands", "job rs heal fsck inspect"}};
   for (const auto& [title, names] : kGroups) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "events/rules.h"
+#include "features/replication/removal.h"
 #include "meta/client/requests.h"
 #include "telemetry/log.h"
 
@@ -52,6 +53,8 @@ class EventDiscarder {
         deadline_(call.deadline(kDiscardTimeout)) {}
 
   Task<Result<api::DiscardedEvents>> run() {
+    PREDA_CO_TRY(auto discarded, co_await remove_destinations(call_, request_));
+    if (!discarded.buckets.empty()) co_return discarded;
     PREDA_CO_TRY(std::vector<PlannedLoss> losses, co_await plan());
     if (request_.oldest && !losses.empty()) {
       std::erase_if(losses, [](const PlannedLoss& loss) { return !loss.is_failing; });
@@ -69,7 +72,6 @@ class EventDiscarder {
           fmt::format("target {} is unchanged, because this would permanently delete {}. Pass "
                       "--force to confirm",
                       target_, planned_losses_text(losses)));
-    api::DiscardedEvents discarded;
     for (PlannedLoss& loss : losses) {
       // Not Unavailable, which a client repeats on another node: that would drop a second event.
       if (const Result<void> done = co_await drop(loss); !done)

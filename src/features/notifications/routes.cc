@@ -17,8 +17,11 @@
 #include "features/notifications/discard.h"
 #include "features/notifications/health.h"
 #include "features/notifications/startup.h"
+#include "features/replication/health.h"
 #include "meta/client/requests.h"
 #include "notify/sink.h"
+#include "push/probe.h"
+#include "replication/store.h"
 
 namespace predastore::features {
 namespace {
@@ -30,12 +33,15 @@ constexpr std::size_t kSigningKeyLength = 44;  // a multiple of 4, and so valid 
 struct TargetTests {
   std::function<bool()> is_leader;
   std::list<std::unique_ptr<notify::Sink>> sinks{};  // of the running tests
+  std::size_t probe_count = 0;                       // running tests of s3 targets
 };
 using TargetCall = admin::FeatureCall<TargetTests>;
 
 api::TargetName target_name_body(const events::Target& target, std::string_view region,
                                  std::string_view account) {
   const std::string type{events::name_of(target.type)};
+  if (target.type == events::TargetType::s3)
+    return {target.name, type, replication::destination_arn(target)};
   return {target.name, type, events::target_arn(region, account, target.name),
           fmt::format("arn:minio:sqs::{}:{}", target.name, type)};
 }
@@ -86,6 +92,11 @@ Task<Result<api::TargetList>> list_targets(const TargetCall& call) {
   PREDA_CO_TRY(body.subscriptions, co_await fetch_subscriptions(call));
   for (const auto& entry : targets)
     body.targets.push_back(target_body(entry.second, call.region, *state, body.subscriptions));
+  PREDA_CO_TRY(const auto destinations, co_await fetch_destinations(&call.meta, call.deadline()));
+  for (api::TargetDetails& target : body.targets) {
+    target.buckets += static_cast<std::uint64_t>(
+        std::ranges::count(destinations, target.name, &api::ReplicationDestination::target));
+  }
   std::ranges::sort(body.subscriptions, [](const auto& a, const auto& b) {
     return std::tie(b.oldest_age_ms, a.target, a.bucket) <
            std::tie(a.oldest_age_ms, b.target, b.bucket);
@@ -137,6 +148,30 @@ notify::Message target_test_message(const Environment& env, const events::Target
   return {id, "/", events::format_message(meta::pb::Feed{}, changes, 0, target.format)};
 }
 
+Task<Result<std::optional<std::string>>> find_target_failure(const TargetCall& call,
+                                                             const events::Target& target) {
+  std::optional<std::string> failure;
+  if (target.type == events::TargetType::s3) {
+    ++call.feature.probe_count;
+    const Result<void> probed = co_await push::probe_target(call.env, target);
+    --call.feature.probe_count;
+    if (!probed) failure = ascii_error(probed.error().detail);
+    co_return failure;
+  }
+  auto& sinks = call.feature.sinks;
+  PREDA_CO_TRY(auto created, notify::make_sink(call.env, target));
+  const auto sink = sinks.insert(sinks.end(), std::move(created));
+  notify::Message message = target_test_message(call.env, target);
+  const auto receipt = co_await (*sink)->send(std::move(message));
+  (*sink)->stop();
+  sinks.erase(sink);
+  if (!receipt)
+    failure = receipt.error().detail;
+  else if (!receipt->rejection.empty())
+    failure = receipt->rejection;
+  co_return failure;
+}
+
 Task<Result<api::TargetTest>> test_target(const TargetCall& call, api::TestTarget request) {
   api::TargetTest body{.node = call.node_name, .leader = call.feature.is_leader()};
   if (request.leader_only && !body.leader)
@@ -144,19 +179,12 @@ Task<Result<api::TargetTest>> test_target(const TargetCall& call, api::TestTarge
   const std::string& name = call.parameters[0];
   PREDA_CO_TRY(const auto target, co_await events::kTarget.get(call.meta, call.deadline(), name));
   if (!target) co_return unknown_target(name);
-  auto& sinks = call.feature.sinks;
-  if (sinks.size() >= kConcurrentTestsMax)
+  if (call.feature.sinks.size() + call.feature.probe_count >= kConcurrentTestsMax)
     co_return make_error(ErrorCode::Conflict, "too many tests are running. Try again later");
-  PREDA_CO_TRY(auto created, notify::make_sink(call.env, *target));
-  const auto sink = sinks.insert(sinks.end(), std::move(created));
   const Instant start = call.env.clock.now();
-  notify::Message message = target_test_message(call.env, *target);
-  const auto receipt = co_await (*sink)->send(std::move(message));
+  PREDA_CO_TRY(body.error, co_await find_target_failure(call, *target));
   body.duration_ms = static_cast<std::uint64_t>((call.env.clock.now() - start) / 1ms);
-  (*sink)->stop();
-  sinks.erase(sink);
-  body.delivered = receipt && receipt->rejection.empty();
-  if (!body.delivered) body.error = receipt ? receipt->rejection : receipt.error().detail;
+  body.delivered = !body.error;
   co_return body;
 }
 
@@ -194,7 +222,9 @@ Task<Result<api::BucketNotifications>> get_bucket_notifications(const TargetCall
   api::BucketNotifications body;
   PREDA_CO_TRY(const auto targets, co_await events::kTarget.list(call.meta, call.deadline()));
   for (const auto& entry : targets) {
-    if (!events::allows_account(entry.second, bucket.account(*state))) continue;
+    if (entry.second.type == events::TargetType::s3 ||
+        !events::allows_account(entry.second, bucket.account(*state)))
+      continue;
     api::TargetName target = target_name_body(entry.second, call.region, bucket.account(*state));
     if (caller.identity == nullptr ||
         events::decide_target_use(*state, *caller.identity, bucket, target.arn, *caller.context)
@@ -219,11 +249,11 @@ std::span<const admin::FeatureRoute<TargetTests>> target_routes() {
   constexpr RouteOptions kGated{.feature = feature::kChangeFeed};
   static constexpr std::array kRoutes{
       route<list_targets>(api::kListTargets, Audience::operators, "predastore:ListTargets",
-                          "List the notification targets and the backlogs of all buckets.",
+                          "List the targets and the event backlogs of all buckets.",
                           {.feature = feature::kChangeFeed, .is_shared = true}),
       // A new address receives the events of other accounts.
       route<set_target>(api::kSetTarget, Audience::operators, "predastore:SetTarget",
-                        "Add or change a notification target. Unless `signing_secret` is present, "
+                        "Add or change a target. Unless `signing_secret` is present, "
                         "a new webhook gets a generated one.",
                         {.feature = feature::kChangeFeed,
                          .body_bytes_max = 1024 * 1024,

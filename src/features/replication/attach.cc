@@ -1,6 +1,7 @@
 #include "access/bucket/bucket_access.h"
 #include "access/identity/access_store.h"
 #include "features/features.h"
+#include "features/replication/routes.h"
 #include "meta/replication.pb.h"
 #include "meta/state/state_machine.h"
 #include "push/dispatcher.h"
@@ -49,6 +50,7 @@ void attach_replication(Registry& registry, const Host& host, Shared& shared) {
     list.start(dispatcher);
   });
   registry.on(Event::stopping, [&host] { host.state.on_replication_change({}); });
+  attach_replication_routes(registry, host);
 }
 
 }  // namespace predastore::features

@@ -1,0 +1,253 @@
+#include "cli/replication/replication_commands.h"
+
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "admin/api/replication.h"
+#include "base/text.h"
+#include "cli/cluster/answer_fields.h"
+#include "cli/cluster/cluster_options.h"
+#include "cli/commands.h"
+#include "cli/targets/target_output.h"
+
+namespace predastore::cli {
+
+// The result of `replication verify` for one destination.
+struct VerifiedDestination {
+  std::string target{};
+  std::string destination_bucket{};
+  std::uint64_t equal = 0;
+  std::uint64_t pending = 0;
+  std::uint64_t missing = 0;
+  std::uint64_t different = 0;
+  std::uint64_t skipped = 0;
+  std::uint64_t extra = 0;
+  std::vector<api::ReplicaDifference> differences{};
+  bool truncated = false;
+};
+BOOST_DESCRIBE_STRUCT(VerifiedDestination, (),
+                      (target, destination_bucket, equal, pending, missing, different, skipped,
+                       extra, differences, truncated))
+
+struct VerifiedReplication {
+  std::vector<VerifiedDestination> destinations{};
+};
+BOOST_DESCRIBE_STRUCT(VerifiedReplication, (), (destinations))
+
+namespace {
+
+constexpr std::size_t kJsonDifferencesMax = 100'000;  // a table is printed page by page
+
+struct ReplicationArguments : AskingArguments {
+  std::string bucket;
+  api::ChangeReplication change;
+  std::string rate;
+};
+
+void print_destination_notes(const api::ReplicationDestination& each) {
+  const auto note = [&each](const std::string& text) {
+    fmt::print("{} to {}/{}: {}\n", each.bucket, each.target, each.destination_bucket, text);
+  };
+  if (each.bucket_deleted) note("the bucket was deleted, and its last deletions are pending");
+  if (each.pause_reason) note("paused: " + *each.pause_reason);
+  if (each.last_error)
+    note(fmt::format("failing since {} UTC: {}", time_text(each.failing_since_ms.value_or(0)),
+                     *each.last_error));
+  if (each.scan)
+    note(fmt::format("scanned {} of {} versions; more may be pending", each.scan->versions_seen,
+                     each.scan->versions_total));
+  if (each.lost_deletes > 0)
+    note(
+        fmt::format("{} deletions were dropped. `predastore replication verify` lists the extra "
+                    "replicas",
+                    each.lost_deletes));
+}
+
+void print_destinations(const std::vector<api::ReplicationDestination>& destinations) {
+  if (destinations.empty()) {
+    fmt::print("no replication rules; see `predastore replication --help`\n");
+    return;
+  }
+  TargetRows rows{
+      {"BUCKET", "DESTINATION", "STATE", "PENDING", "SIZE", "LAG", "SENT", "FAILED", "SKIPPED"}};
+  for (const api::ReplicationDestination& each : destinations) {
+    rows.push_back({each.bucket, each.target + "/" + each.destination_bucket, each.state,
+                    std::to_string(each.pending), size_text(each.pending_bytes),
+                    each.lag_ms == 0 ? "-" : duration_text(static_cast<double>(each.lag_ms) / 1000),
+                    std::to_string(each.sent), std::to_string(each.failed),
+                    std::to_string(each.skipped)});
+  }
+  print_target_rows(rows);
+  for (const api::ReplicationDestination& each : destinations) print_destination_notes(each);
+}
+
+void print_replication_rate(std::uint64_t bytes_per_second) {
+  fmt::print("rate limit: {}\n",
+             bytes_per_second == 0 ? "none" : size_text(bytes_per_second) + "/s");
+}
+
+void print_replication_overview(const api::ReplicationOverview& overview) {
+  print_destinations(overview.destinations);
+  if (overview.truncated) fmt::print("Further destinations are not shown. Specify a bucket.\n");
+  if (overview.bytes_per_second != 0) print_replication_rate(overview.bytes_per_second);
+}
+
+void print_bucket_replication(const api::BucketReplication& bucket) {
+  print_destinations(bucket.destinations);
+  if (bucket.objects.empty()) return;
+  TargetRows rows{{"STATE", "DESTINATION", "KEY", "VERSION", "ERROR"}};
+  for (const api::UnreplicatedObject& each : bucket.objects) {
+    rows.push_back({each.state, each.target + "/" + each.destination_bucket, each.key,
+                    each.version_id, each.error});
+  }
+  fmt::print("\n");
+  print_target_rows(rows);
+  std::uint64_t count = 0;
+  for (const auto& each : bucket.destinations) count += each.failed + each.skipped;
+  if (count > bucket.objects.size()) fmt::print("and {} more\n", count - bucket.objects.size());
+}
+
+int replication_status(const ReplicationArguments& given) {
+  if (given.bucket.empty())
+    return call_cluster(given.cluster, api::kListReplication)
+        .print(given.cluster, print_replication_overview);
+  return call_cluster(given.cluster, api::kGetReplication, {given.bucket})
+      .print(given.cluster, print_bucket_replication);
+}
+
+void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDestination& sum) {
+  sum.equal += page.equal;
+  sum.pending += page.pending;
+  for (const api::ReplicaDifference& each : page.differences) {
+    if (each.kind == "missing")
+      ++sum.missing;
+    else if (each.kind == "skipped")
+      ++sum.skipped;
+    else if (each.kind == "extra")
+      ++sum.extra;
+    else
+      ++sum.different;
+    if (!is_json)
+      fmt::print("{:<9}  {}  {}\n", printable(each.kind), printable(each.key),
+                 printable(each.detail));
+    else if (sum.differences.size() < kJsonDifferencesMax)
+      sum.differences.push_back(each);
+    else
+      sum.truncated = true;
+  }
+}
+
+int compare_destination(const ReplicationArguments& given, VerifiedDestination& sum) {
+  api::VerifyReplication request{{sum.target, sum.destination_bucket}};
+  do {
+    const auto reply =
+        call_cluster(given.cluster, api::kVerifyReplication, {given.bucket}, request);
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    // The reply's body has escaped text, but the token and the keys must stay exact.
+    api::ReplicaComparison page;
+    PREDA_CHECK_EXIT(kExitFailed, decode_json(reply.json, page, {}));
+    add_comparison(page, given.cluster.is_json(), sum);
+    request.token = page.token;
+  } while (request.token);
+  if (!given.cluster.is_json())
+    fmt::print(
+        "{} to {}/{}: {} equal, {} pending, {} missing, {} different, {} skipped, {} extra\n",
+        given.bucket, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
+        sum.different, sum.skipped, sum.extra);
+  return kExitOk;
+}
+
+// Extra replicas are no failure: rules need not send deletions, and lifecycle rules never do.
+int replication_verify(const ReplicationArguments& given) {
+  const auto bucket = call_cluster(given.cluster, api::kGetReplication, {given.bucket});
+  if (bucket.exit_code != kExitOk) return bucket.exit_code;
+  VerifiedReplication result;
+  bool is_incomplete = false;
+  for (const api::ReplicationDestination& each : bucket.body.destinations) {
+    if (given.change.target.value_or(each.target) != each.target ||
+        given.change.destination_bucket.value_or(each.destination_bucket) !=
+            each.destination_bucket)
+      continue;
+    VerifiedDestination sum{each.target, each.destination_bucket};
+    if (const int code = compare_destination(given, sum); code != kExitOk) return code;
+    const bool is_stuck = each.failed > 0 || each.pause_reason || each.last_error;
+    if (is_stuck && sum.pending > 0)
+      fmt::print(stderr,
+                 "error: pending objects are held up; see `predastore replication status`\n");
+    if (sum.missing + sum.different + sum.skipped > 0 || (is_stuck && sum.pending > 0))
+      is_incomplete = true;
+    result.destinations.push_back(std::move(sum));
+  }
+  if (result.destinations.empty()) {
+    fmt::print(stderr,
+               "error: bucket {} has no such destination; see `predastore replication status`\n",
+               given.bucket);
+    return kExitNotFound;
+  }
+  if (given.cluster.is_json()) fmt::print("{}\n", printable_json(encode_json(result)));
+  return is_incomplete ? kExitFailed : kExitOk;
+}
+
+int replication_change(const char* verb, const ReplicationArguments& given) {
+  return call_cluster(given.cluster, api::kChangeReplication, {given.bucket, verb}, given.change)
+      .print(given.cluster, [](const auto& changed) { print_destinations(changed.destinations); });
+}
+
+int replication_limit(const ReplicationArguments& given) {
+  return call_cluster(given.cluster, api::kSetReplicationRate, {}, {parse_size(given.rate)})
+      .print(given.cluster,
+             [](const auto& rate) { print_replication_rate(rate.bytes_per_second.value_or(0)); });
+}
+
+std::string replication_rate_error(const std::string& text) {
+  return parse_size(text) ? "" : "specify a size, such as 100MiB";
+}
+
+}  // namespace
+
+void add_replication_commands(CLI::App& root, std::function<int()>* command) {
+  const auto given = make_arguments<ReplicationArguments>(command);
+  CLI::App& group =
+      *add_family(root, "replication", "Monitor and control replication to other S3 services",
+                  "Define a destination with `predastore target add`, and a bucket's rules with\n"
+                  "`aws s3api put-bucket-replication`.\n\n"
+                  "EXAMPLES\n"
+                  "    predastore replication status\n"
+                  "    predastore replication verify photos\n"
+                  "    predastore replication retry photos --key 2026/beach.jpg\n"
+                  "    predastore replication pause photos --target offsite\n"
+                  "    predastore replication resume photos\n"
+                  "    predastore replication limit --rate 50MiB");
+  const auto add_for_bucket = [&](const char* name, const char* help, auto run) {
+    CLI::App* app = add_asking_command(group, given, name, help, run);
+    app->add_option("BUCKET", given->bucket, "The source bucket")->required();
+    app->add_option("--target", given->change.target, "Select the destinations of this target");
+    app->add_option("--destination", given->change.destination_bucket,
+                    "Select the destination with this bucket name");
+    return app;
+  };
+  const auto add_change = [&](const char* verb, const char* help) {
+    return add_for_bucket(verb, help, std::bind_front(replication_change, verb));
+  };
+  add_asking_command(group, given, "status", "Show the backlog and errors of each destination",
+                     replication_status)
+      ->add_option("BUCKET", given->bucket, "Also list this bucket's failed and skipped objects");
+  add_for_bucket("verify", "Compare the current objects with their replicas", replication_verify);
+  CLI::App& retry = *add_change("retry", "Retry failed and skipped objects now");
+  retry.add_option("--key", given->change.key, "Check this key, and send it again if necessary");
+  retry.add_flag("--all", given->change.all, "Do that for every replicated key")->excludes("--key");
+  add_change("pause", "Stop sending; changes stay pending");
+  add_change("resume", "Resume sending")
+      ->add_flag("--overwrite", given->change.overwrite,
+                 "Allow replication to replace the destination's other objects from now on");
+  add_asking_command(group, given, "limit", "Limit the rate of replication", replication_limit)
+      ->add_option("--rate", given->rate,
+                   "Send at most this many bytes per second, such as 100MiB; 0 removes the limit")
+      ->required()
+      ->check(replication_rate_error);
+}
+
+}  // namespace predastore::cli

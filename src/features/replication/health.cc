@@ -1,0 +1,200 @@
+#include "features/replication/health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "meta/replication.pb.h"
+
+namespace predastore::features {
+namespace {
+
+using Described = admin::api::ReplicationDestination;
+
+constexpr std::uint64_t kReplicationLagWarningMs = std::uint64_t{15} * 60 * 1000;
+
+constexpr cluster::Advice kReplicationPausedAdvice{
+    "replication_paused", "Resolve the reason, then run `predastore replication resume BUCKET`.",
+    "replication status"};
+constexpr cluster::Advice kReplicationBehindAdvice{
+    "replication_behind",
+    "Check the destination, the network and the rate limit. Pending objects are retried.",
+    "replication status"};
+constexpr cluster::Advice kReplicationIncompleteAdvice{
+    "replication_incomplete",
+    "Resolve the listed errors, then run `predastore replication retry BUCKET`.",
+    "replication status BUCKET"};
+constexpr cluster::Advice kLostDeletesAdvice{
+    "replication_lost_deletes",
+    "Delete the extra replicas, then run `predastore replication retry BUCKET --all`.",
+    "replication verify BUCKET"};
+
+bool has_omissions(const Described& each) {
+  return each.failed + each.skipped + each.lost_deletes > 0;
+}
+
+const char* destination_state(const Described& each) {
+  if (each.pause_reason) return "paused";
+  if (each.last_error) return "failing";
+  if (has_omissions(each)) return "incomplete";
+  return each.pending > 0 || each.scan ? "copying" : "current";
+}
+
+// Each returns an empty text if the destination does not have this problem.
+std::string pause_problem(const Described& each) {
+  return each.pause_reason ? "is paused: " + *each.pause_reason : "";
+}
+
+std::string lag_problem(const Described& each) {
+  if (each.pause_reason) return {};
+  if (each.last_error) return "is failing: " + *each.last_error;
+  if (each.lag_ms < kReplicationLagWarningMs) return {};
+  return fmt::format("is {} minutes behind", each.lag_ms / 60'000);
+}
+
+std::string omission_problem(const Described& each) {
+  if (each.failed + each.skipped == 0) return {};
+  return fmt::format("is incomplete: {} failed, {} skipped", each.failed, each.skipped);
+}
+
+std::string deletion_problem(const Described& each) {
+  if (each.lost_deletes == 0) return {};
+  return fmt::format("dropped {} deletions while its queue was full", each.lost_deletes);
+}
+
+// One finding for all destinations with the problem.
+void report_destinations(admin::FeatureHealth& health, const Destinations& destinations,
+                         const cluster::Advice& advice,
+                         std::string (*problem_of)(const Described&)) {
+  const auto is_affected = [&](const Described& each) { return !problem_of(each).empty(); };
+  const auto first = std::ranges::find_if(destinations, is_affected);
+  if (first == destinations.end()) return;
+  const auto others = std::ranges::count_if(destinations, is_affected) - 1;
+  health.findings.push_back(
+      {{.advice = &advice},
+       fmt::format("replication of bucket {} to target {}{} {}", first->bucket, first->target,
+                   others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(*first))});
+}
+
+struct TargetTotals {
+  Described sum{};
+  std::uint64_t paused_count = 0;
+  std::uint64_t failing_count = 0;
+
+  void add(const Described& each) {
+    sum.lag_ms = std::max(sum.lag_ms, each.lag_ms);
+    sum.pending += each.pending;
+    sum.pending_bytes += each.pending_bytes;
+    sum.failed += each.failed;
+    sum.skipped += each.skipped;
+    sum.lost_deletes += each.lost_deletes;
+    if (each.pause_reason) ++paused_count;
+    if (each.last_error) ++failing_count;
+  }
+};
+
+void export_target_totals(admin::MetricsPage& page, const std::string& name,
+                          const TargetTotals& totals) {
+  const admin::MetricsPage::Labels labels{{"target", name}};
+  page.gauge("predastore_replication_lag_seconds", "Age of the target's oldest pending change.",
+             static_cast<double>(totals.sum.lag_ms) / 1000, labels);
+  page.gauge("predastore_replication_pending_changes", "Changes that are queued for the target.",
+             totals.sum.pending, labels);
+  page.gauge("predastore_replication_pending_bytes", "Size of the queued versions.",
+             totals.sum.pending_bytes, labels);
+  page.gauge("predastore_replication_failed_changes", "Changes that failed and are retried.",
+             totals.sum.failed, labels);
+  page.gauge("predastore_replication_skipped_versions", "Versions that cannot be replicated.",
+             totals.sum.skipped, labels);
+  page.gauge("predastore_replication_lost_deletes", "Deletions that did not fit into a queue.",
+             totals.sum.lost_deletes, labels);
+  page.gauge("predastore_replication_paused_destinations", "Destinations that are paused.",
+             totals.paused_count, labels);
+  page.gauge("predastore_replication_failing_destinations",
+             "Destinations that accept no changes at present.", totals.failing_count, labels);
+}
+
+}  // namespace
+
+std::string ascii_error(std::string text) {
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c >= 0x7f; }, '?');
+  return text;
+}
+
+Described describe_destination(const meta::pb::Replication& replication,
+                               const meta::pb::ReplicationDestination& stored,
+                               std::int64_t now_ms) {
+  Described body{.bucket = replication.bucket(),
+                 .target = stored.target(),
+                 .destination_bucket = stored.bucket(),
+                 .bucket_deleted = replication.is_bucket_deleted(),
+                 .pending = stored.queued_count(),
+                 .pending_bytes = stored.queued_bytes(),
+                 .failed = stored.failed_count(),
+                 .skipped = stored.skipped_count(),
+                 .sent = stored.sent_count(),
+                 .sent_bytes = stored.sent_bytes(),
+                 .lost_deletes = stored.lost_delete_count()};
+  if (stored.oldest_ms() != 0 && stored.oldest_ms() < now_ms)
+    body.lag_ms = static_cast<std::uint64_t>(now_ms - stored.oldest_ms());
+  if (stored.has_scan()) {
+    const std::uint64_t seen = stored.scan().versions_seen();
+    body.scan = {seen, std::max<std::uint64_t>(seen, replication.version_count())};
+  }
+  if (!stored.pause_reason().empty()) body.pause_reason = ascii_error(stored.pause_reason());
+  if (!stored.last_error().empty()) {
+    body.last_error = ascii_error(stored.last_error());
+    body.failing_since_ms = stored.failing_since_ms();
+  }
+  body.state = destination_state(body);
+  return body;
+}
+
+Task<Result<Destinations>> fetch_destinations(meta::Client* meta, Instant deadline) {
+  PREDA_CO_TRY(const auto list, co_await meta::fetch_replications(*meta, deadline));
+  const std::int64_t now_ms = meta->wall_now().time_since_epoch().count();
+  Destinations all;
+  for (const meta::pb::Replication& replication : list.replications()) {
+    for (const meta::pb::ReplicationDestination& stored : replication.destinations()) {
+      if (!stored.is_removed()) all.push_back(describe_destination(replication, stored, now_ms));
+    }
+  }
+  std::ranges::sort(all, {}, [](const Described& each) {
+    const bool is_healthy = !each.pause_reason && !each.last_error && !has_omissions(each) &&
+                            each.lag_ms < kReplicationLagWarningMs;
+    return std::pair{is_healthy, std::tie(each.bucket, each.target, each.destination_bucket)};
+  });
+  co_return all;
+}
+
+admin::FeatureHealth judge_replication(const Destinations& destinations) {
+  admin::FeatureHealth health;
+  report_destinations(health, destinations, kReplicationPausedAdvice, pause_problem);
+  report_destinations(health, destinations, kReplicationBehindAdvice, lag_problem);
+  report_destinations(health, destinations, kReplicationIncompleteAdvice, omission_problem);
+  report_destinations(health, destinations, kLostDeletesAdvice, deletion_problem);
+  std::map<std::string, TargetTotals> targets;
+  for (const Described& each : destinations) {
+    targets[each.target].add(each);
+    // A sum would fall when a destination ends. A deleted bucket's name may be in use again.
+    if (each.bucket_deleted) continue;
+    const admin::MetricsPage::Labels labels{
+        {"bucket", each.bucket}, {"target", each.target}, {"destination", each.destination_bucket}};
+    health.metrics.counter("predastore_replication_sent_changes_total",
+                           "Changes that the destination has acknowledged.", each.sent, labels);
+    health.metrics.counter("predastore_replication_sent_bytes_total",
+                           "Bytes that the destination has acknowledged.", each.sent_bytes, labels);
+  }
+  for (const auto& [name, totals] : targets) export_target_totals(health.metrics, name, totals);
+  return health;
+}
+
+Task<Result<admin::FeatureHealth>> check_replication(meta::Client* meta, Instant deadline) {
+  const auto destinations = co_await fetch_destinations(meta, deadline);
+  if (!destinations) co_return admin::FeatureHealth{};
+  co_return judge_replication(*destinations);
+}
+
+}  // namespace predastore::features

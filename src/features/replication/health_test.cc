@@ -1,0 +1,40 @@
+#include "features/replication/health.h"
+
+#include <gtest/gtest.h>
+
+#include "meta/replication.pb.h"
+
+namespace predastore::features {
+namespace {
+
+TEST(ReplicationHealth, warns_of_every_state_in_which_replicas_are_missing) {
+  meta::pb::Replication source;
+  source.set_bucket("b");
+  meta::pb::ReplicationDestination stored;
+  stored.set_target("t");
+  const auto summary = [&](std::int64_t now_ms = 0) {
+    const auto described = describe_destination(source, stored, now_ms);
+    std::string text = described.state;
+    for (const admin::Finding& finding : judge_replication({described}).findings) {
+      EXPECT_TRUE(finding.is_warning);
+      text += ";" + finding.text.substr(finding.text.find("target t ") + 8);
+    }
+    return text;
+  };
+  EXPECT_EQ(summary(), "current");
+  stored.mutable_scan();
+  stored.set_oldest_ms(1);
+  EXPECT_EQ(summary(900'000), "copying");
+  EXPECT_EQ(summary(900'001), "copying; is 15 minutes behind");
+  stored.set_lost_delete_count(2);
+  EXPECT_EQ(summary(), "incomplete; dropped 2 deletions while its queue was full");
+  stored.clear_lost_delete_count();
+  stored.set_last_error("cut \xc3");
+  EXPECT_EQ(summary(), "failing; is failing: cut ?");
+  stored.set_pause_reason("why");
+  stored.set_skipped_count(1);
+  EXPECT_EQ(summary(), "paused; is paused: why; is incomplete: 0 failed, 1 skipped");
+}
+
+}  // namespace
+}  // namespace predastore::features
