@@ -144,8 +144,8 @@ Result<void> answer_object(State& state, const pb::GetObject& query, pb::ObjectA
   VersionRows rows{state, found};
   PREDA_CHECK(query.some_parts() ? object_with_some_parts(state, query, rows, out)
                                  : all_of_object(state, query, rows, out));
-  const auto replication = replication_of(state.view(), found, query.key(), out.object());
-  out.mutable_object()->set_replication_status(static_cast<std::uint32_t>(replication.status));
+  const auto status = replication_status_of(state.view(), found, query.key(), out.object());
+  out.mutable_object()->set_replication_status(static_cast<std::uint32_t>(status));
   return {};
 }
 

@@ -61,7 +61,8 @@ class LifecycleExecutor {
   bool awaits_replication(const std::string& key, const pb::LifecycleAction& action) {
     if (!bucket_.has_replication || !action.upload_id().empty()) return false;
     const std::optional<VersionRow> row = find_unchanged(key, action.version());
-    return row && replication_of(txn_.state.view(), bucket_, key, row->object).is_awaited;
+    return row && replication_status_of(txn_.state.view(), bucket_, key, row->object) >=
+                      ReplicationStatus::pending;
   }
 
   bool execute(const std::string& key, const pb::LifecycleAction& action) {

@@ -8,6 +8,7 @@ namespace predastore::meta {
 namespace {
 
 constexpr int kStoredDestinationsMax = 4 * kDestinationsMax;  // including removed ones
+constexpr const char* kOperatorPause = "an operator paused it";
 
 bool is_same_destination(const pb::ReplicationDestination& stored,
                          const pb::ReplicationDestination& wanted) {
@@ -15,7 +16,7 @@ bool is_same_destination(const pb::ReplicationDestination& stored,
          stored.endpoint() == wanted.endpoint() && stored.bucket() == wanted.bucket();
 }
 
-std::uint32_t ensure_destination(pb::Replication& replication,
+std::uint32_t ensure_destination(StateView& view, pb::Replication& replication,
                                  const pb::ReplicationDestination& wanted) {
   for (const pb::ReplicationDestination& stored : replication.destinations()) {
     if (is_same_destination(stored, wanted)) return stored.id();
@@ -28,10 +29,12 @@ std::uint32_t ensure_destination(pb::Replication& replication,
   added.set_bucket(wanted.bucket());
   added.set_first(1);
   added.set_next(1);
+  added.set_pause_reason(
+      view.get(kCompleted, keys::replication_hold(replication.incarnation())).value_or(""));
   return added.id();
 }
 
-Result<pb::ReplicationRules> bind_rules(pb::Replication& replication,
+Result<pb::ReplicationRules> bind_rules(StateView& view, pb::Replication& replication,
                                         const pb::SetReplication& command) {
   if (command.rules_size() > static_cast<int>(kReplicationRulesMax) ||
       command.destinations_size() > static_cast<int>(kDestinationsMax))
@@ -42,7 +45,7 @@ Result<pb::ReplicationRules> bind_rules(pb::Replication& replication,
     if (rule.destination() >= static_cast<std::uint32_t>(command.destinations_size()))
       return make_error(ErrorCode::InvalidArgument, "a replication rule has no destination");
     const auto& wanted = command.destinations(static_cast<int>(rule.destination()));
-    rule.set_destination(ensure_destination(replication, wanted));
+    rule.set_destination(ensure_destination(view, replication, wanted));
   }
   if (replication.destinations_size() > kStoredDestinationsMax)
     return make_error(Reason::overloaded, "the queues of former destinations are being deleted");
@@ -158,7 +161,10 @@ Result<void> run_replication_action(Transaction& txn, const std::optional<Bucket
   scope.set_has_skipped(true);
   switch (static_cast<ReplicationAction>(command.action())) {
     case ReplicationAction::pause:
-      if (destination.pause_reason().empty()) destination.set_pause_reason("an operator paused it");
+      if (destination.pause_reason().empty()) destination.set_pause_reason(kOperatorPause);
+      if (bucket)
+        txn.state.view().put(kCompleted, keys::replication_hold(command.incarnation()),
+                             kOperatorPause);
       return {};
     case ReplicationAction::accept_other_data:
       destination.set_accepts_other_data(true);
@@ -198,7 +204,7 @@ Result<void> apply_set_replication(Transaction& txn, pb::SetReplication& command
   replication.set_incarnation(bucket.incarnation.value());
   replication.set_bucket(bucket.name);
   replication.set_owner(bucket.owner);
-  PREDA_TRY(const pb::ReplicationRules rules, bind_rules(replication, command));
+  PREDA_TRY(const pb::ReplicationRules rules, bind_rules(view, replication, command));
 
   const std::string name{kReplicationDocument};
   std::string rules_key = keys::replication_rules(replication.incarnation());
@@ -256,10 +262,16 @@ Result<void> apply_control_replication(Transaction& txn, pb::ControlReplication&
   if (!replication) return {};
   pb::ReplicationDestination* destination = find_destination(*replication, command.destination());
   if (destination == nullptr || destination->is_removed()) return {};
+  const bool was_paused = !destination->pause_reason().empty();
   ReplicationQueue queue{txn, *replication, *destination};
   PREDA_CHECK(
       run_replication_action(txn, find_source_bucket(txn.state, *replication), queue, command));
   destination->set_generation(destination->generation() + 1);
+  if (std::ranges::all_of(
+          replication->destinations(),
+          [](const auto& each) { return each.is_removed() || each.pause_reason().empty(); }) &&
+      was_paused)
+    txn.state.view().erase(kCompleted, keys::replication_hold(command.incarnation()));
   save_replication(txn, *std::move(replication));
   return {};
 }

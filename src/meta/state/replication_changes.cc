@@ -25,7 +25,6 @@ void change_queues(Transaction& txn, const BucketRecord& bucket, const auto& cha
 }
 
 std::uint64_t backlog_bytes_max(Transaction& txn, const BucketRecord& bucket) {
-  if (!bucket.has_feed) return kFeedDefaultBytes;
   return bytes_max_of(find_feed(txn.state.view(), bucket.incarnation.value()).value_or(pb::Feed{}));
 }
 
@@ -45,19 +44,24 @@ bool must_wait_for_scan(const pb::ReplicationDestination& destination, const std
   return destination.has_next_scan() || (destination.has_scan() && key >= destination.scan().key());
 }
 
-// A delete marker has no metadata that shows its origin, so it could circle between two buckets.
+// Only a scan or an operator selects a replica, so none can circle between two buckets.
+bool is_unselected_replica(const ObjectRecord& record) {
+  return record.replicas.empty() && record.user_metadata.contains(kReplicaMetadata);
+}
+
+// A delete marker has no metadata that shows its origin.
 bool may_be_replicated_deletion(const pb::Object& hidden) {
-  return hidden.is_delete_marker() ||
-         std::ranges::any_of(hidden.user_metadata(),
-                             [](const pb::Pair& pair) { return pair.key() == kReplicaMetadata; });
+  const auto record = from_message(hidden);
+  return !record || record->is_delete_marker || is_unselected_replica(*record);
 }
 
 }  // namespace
 
 void replicate_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                        ObjectRecord& record, const std::optional<VersionRow>& other) {
-  record.replicas.clear();
-  if (!bucket.has_replication) return;
+  const bool is_eligible = bucket.has_replication && !is_unselected_replica(record);
+  record.replicas.clear();  // of a renamed or restored version
+  if (!is_eligible) return;
   if (record.is_delete_marker &&
       (txn.is_lifecycle || (other && may_be_replicated_deletion(other->object))))
     return;
@@ -86,9 +90,7 @@ void replicate_details(Transaction& txn, const BucketRecord& bucket, const std::
 // No row remains from which a scan could learn of this deletion, so it has a higher limit.
 void replicate_deletion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                         const ObjectRecord& deleted) {
-  if (!bucket.has_replication || txn.is_lifecycle ||
-      deleted.user_metadata.contains(kReplicaMetadata))
-    return;
+  if (!bucket.has_replication || txn.is_lifecycle || is_unselected_replica(deleted)) return;
   const auto rules = load_replication_rules(txn.state.view(), bucket.incarnation.value());
   ObjectRecord marker;
   marker.is_delete_marker = true;
@@ -117,6 +119,7 @@ void end_replication(Transaction& txn, const BucketRecord& bucket) {
   auto replication = find_replication(txn.state.view(), bucket.incarnation.value());
   if (!replication) return;
   txn.state.view().erase(kCompleted, keys::replication_rules(replication->incarnation()));
+  txn.state.view().erase(kCompleted, keys::replication_hold(replication->incarnation()));
   replication->set_is_bucket_deleted(true);
   for (pb::ReplicationDestination& destination : *replication->mutable_destinations()) {
     destination.clear_scan();
@@ -126,12 +129,15 @@ void end_replication(Transaction& txn, const BucketRecord& bucket) {
 }
 
 void pause_replication_after_recovery(Transaction& txn) {
+  const std::string reason =
+      "the metadata was restored, so the destination may have newer objects than this cluster. "
+      "Compare both with `predastore replication verify` before you resume";
   for (pb::Replication& replication :
        replications_from(txn.state.view(), 0, std::numeric_limits<std::size_t>::max())) {
+    if (!replication.is_bucket_deleted())
+      txn.state.view().put(kCompleted, keys::replication_hold(replication.incarnation()), reason);
     for (pb::ReplicationDestination& destination : *replication.mutable_destinations()) {
-      destination.set_pause_reason(
-          "the metadata was restored, so the destination may have newer objects than this cluster. "
-          "Compare both with `predastore replication verify` before you resume");
+      destination.set_pause_reason(reason);
       destination.set_generation(destination.generation() + 1);
       destination.clear_is_checked();
     }

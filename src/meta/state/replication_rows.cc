@@ -33,20 +33,20 @@ bool awaits_scan(StateView& view, const BucketRecord& bucket,
   return rule != nullptr && rule->sends_existing();
 }
 
-VersionReplication replication_at(StateView& view, const BucketRecord& bucket,
-                                  const pb::ReplicationDestination& destination,
-                                  const std::string& key, const ObjectRecord& record) {
+ReplicationStatus status_at(StateView& view, const BucketRecord& bucket,
+                            const pb::ReplicationDestination& destination, const std::string& key,
+                            const ObjectRecord& record) {
   const ReplicaMark* mark = find_mark(record, destination.id());
   if (mark == nullptr) {
-    if (!awaits_scan(view, bucket, destination, key, record)) return {};
-    return {ReplicationStatus::pending, true};
+    if (!awaits_scan(view, bucket, destination, key, record)) return ReplicationStatus::none;
+    return ReplicationStatus::pending;
   }
-  if (mark->state == ReplicaState::completed) return {ReplicationStatus::completed, false};
-  if (mark->state == ReplicaState::skipped) return {ReplicationStatus::failed, false};
+  if (mark->state == ReplicaState::completed) return ReplicationStatus::completed;
+  if (mark->state == ReplicaState::skipped) return ReplicationStatus::failed;
   const ItemRows items{view, bucket.incarnation.value(), destination.id()};
   const bool has_failed =
       destination.failed_count() > 0 && items.find(ItemList::failed, key, mark->last_sequence);
-  return {has_failed ? ReplicationStatus::failed : ReplicationStatus::pending, true};
+  return has_failed ? ReplicationStatus::failed : ReplicationStatus::pending;
 }
 
 }  // namespace
@@ -56,6 +56,10 @@ std::string keys::replication(std::uint64_t incarnation) {
 }
 
 std::string keys::replication_rules(std::uint64_t incarnation) { return 'q' + be64(incarnation); }
+
+std::string keys::replication_hold(std::uint64_t incarnation) {
+  return replication_rules(incarnation) + 'h';
+}
 
 std::optional<pb::Replication> find_replication(StateView& view, std::uint64_t incarnation) {
   return view.get_record<pb::Replication>(kCompleted, keys::replication(incarnation));
@@ -134,7 +138,6 @@ Result<std::optional<MarkedVersion>> find_marked(State& state, const BucketRecor
 const pb::ReplicationRule* find_sending_rule(const pb::ReplicationRules& rules,
                                              std::uint32_t destination, std::string_view key,
                                              const ObjectRecord& record) {
-  if (record.user_metadata.contains(kReplicaMetadata)) return nullptr;
   for (const pb::ReplicationRule& rule : rules.rules()) {
     if (rule.destination() != destination || rule.is_disabled() ||
         !matches_filter(rule, key, record))
@@ -157,18 +160,16 @@ const pb::ReplicationRule* find_settings_rule(const pb::ReplicationRules& rules,
   return nullptr;
 }
 
-VersionReplication replication_of(StateView& view, const BucketRecord& bucket,
-                                  const std::string& key, const pb::Object& object) {
-  VersionReplication all;
+ReplicationStatus replication_status_of(StateView& view, const BucketRecord& bucket,
+                                        const std::string& key, const pb::Object& object) {
+  ReplicationStatus all = ReplicationStatus::none;
   if (!bucket.has_replication) return all;
   const auto replication = find_replication(view, bucket.incarnation.value());
   const auto record = view.kept(from_message(object));
   if (!replication || !record) return all;
   for (const pb::ReplicationDestination& destination : replication->destinations()) {
     if (destination.is_removed()) continue;
-    const VersionReplication one = replication_at(view, bucket, destination, key, *record);
-    all.status = std::max(all.status, one.status);
-    all.is_awaited = all.is_awaited || one.is_awaited;
+    all = std::max(all, status_at(view, bucket, destination, key, *record));
   }
   return all;
 }

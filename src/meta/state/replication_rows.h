@@ -17,6 +17,8 @@ namespace predastore::meta {
 namespace keys {
 std::string replication(std::uint64_t incarnation);
 std::string replication_rules(std::uint64_t incarnation);
+// The reason with which new destinations start paused, so that new rules cannot lift a pause.
+std::string replication_hold(std::uint64_t incarnation);
 }  // namespace keys
 
 std::optional<pb::Replication> find_replication(StateView& view, std::uint64_t incarnation);
@@ -62,11 +64,7 @@ const pb::ReplicationRule* find_settings_rule(const pb::ReplicationRules& rules,
                                               std::uint32_t destination, std::string_view key,
                                               const ObjectRecord& record);
 
-struct VersionReplication {
-  ReplicationStatus status = ReplicationStatus::none;
-  bool is_awaited = false;  // a destination still needs this version
-};
-VersionReplication replication_of(StateView& view, const BucketRecord& bucket,
-                                  const std::string& key, const pb::Object& object);
+ReplicationStatus replication_status_of(StateView& view, const BucketRecord& bucket,
+                                        const std::string& key, const pb::Object& object);
 
 }  // namespace predastore::meta

@@ -78,7 +78,8 @@ class ReplicationScanner {
       if (window.size() == kScanStepVersions) {
         // A dropped window is found again from the current version.
         if (windows.size() == kScanWindowsMax) windows.erase(windows.begin());
-        scan_.add_window_positions(window.back().object.position());
+        // The newest window must have room for the versions that are written meanwhile.
+        scan_.add_window_positions(window[kScanStepVersions / 2].object.position());
         return false;
       }
       window.push_back(*std::move(row));
