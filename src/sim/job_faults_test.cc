@@ -103,14 +103,26 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
     start_job("");
   }
-  void start_import() {
+  void fill_source(const std::string& local_bucket) {
     source_.emplace(scheduler_, 52, external_network_);
     for (int i = 0; i < 12; ++i) {
       const std::string key = "k" + std::to_string(i % 8);
       const std::string bytes = source_->random_bytes();
       const auto put = source_->request("PUT", "/old/" + key, bytes);
-      stored_.push_back({{"new", key, std::string{put.headers.get("x-amz-version-id")}}, bytes});
+      stored_.push_back(
+          {{local_bucket, key, std::string{put.headers.get("x-amz-version-id")}}, bytes});
     }
+  }
+  void start_standby() {
+    fill_source("old");
+    admin::api::StartStandby request = source_->standby_request();
+    request.limits.bytes_per_second = 300'000;
+    const auto started =
+        call_admin(Door{cluster_->life(gateway_)}, admin::api::kStartStandby, request);
+    ASSERT_TRUE(started) << started.error().to_string();
+  }
+  void start_import() {
+    fill_source("new");
     const Door door{cluster_->life(gateway_)};
     ASSERT_TRUE(call_admin(door, admin::api::kSetImportLimits, {.bytes_per_second = 300'000}));
     const auto started = call_admin(door, admin::api::kStartImport, ImportSource::import_request());
@@ -133,12 +145,17 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
         start_job(features::rotation_argument({"default", 2}));
         return false;
       case JobKind::bucket_import: start_import(); return false;
+      case JobKind::standby: start_standby(); return false;
     }
     return false;
   }
 
   // Checks the layouts each time, which is several times a second while a test waits.
   std::optional<JobRecord> job() {
+    // Only a promotion ends this job. It is rejected until the first copy is complete.
+    if (kind() == JobKind::standby && !is_promoted_)
+      is_promoted_ =
+          call_admin(Door{cluster_->life(gateway_)}, admin::api::kPromoteStandby).has_value();
     for (const ChunkLayout& layout : layouts())
       most_missing_ = std::max(most_missing_, layout.rs.parity_shards - spare_shards(layout));
     const std::vector<JobRecord> jobs = run(meta().jobs(soon())).value();
@@ -167,6 +184,7 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
   }
 
   std::optional<ImportSource> source_;
+  bool is_promoted_ = false;
   int most_missing_ = 0;
 };
 

@@ -46,6 +46,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   while (life.loops.size() + 1 < tunables.loop_count) life.add_loop();
   node::Config& config = options_.config;
   config.cluster_id = cluster_id();
+  config.cluster_id.bytes[1] = tunables.site;
   const auto add = [&](std::size_t i) {
     node::NodeEntry entry;
     entry.id = NodeId{i + 1};

@@ -41,6 +41,7 @@ struct Tunables {
   std::set<std::size_t> leaving_drives;    // of this machine, at this start
   Duration upgrade_wait = 24h;
   Duration checkpoint_interval = 24h;
+  std::byte site{};  // distinguishes the ids of two clusters
 
   static Tunables draw(SimRandom& random);
   std::string to_string() const;

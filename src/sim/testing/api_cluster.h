@@ -50,13 +50,15 @@ class ApiCluster {
   static constexpr const char* kSecret = "simulated-secret-access-key";
 
   ApiCluster(Scheduler& scheduler, std::uint64_t seed, std::size_t size,
-             outbound::Network* external)
+             outbound::Network* external, std::byte site = {})
       : scheduler_(scheduler),
         random_(SimRandom::derive(seed, "api")),
-        cluster_(scheduler, seed, size, {}, {}, [this, size, external](std::size_t i, Life& life) {
-          life.host.external_network = external;
-          return std::make_unique<NodeProgram>(cluster_.disk(i), life, i, size, tunables(size));
-        }) {
+        cluster_(scheduler, seed, size, {}, {},
+                 [this, size, external, site](std::size_t i, Life& life) {
+                   life.host.external_network = external;
+                   return std::make_unique<NodeProgram>(cluster_.disk(i), life, i, size,
+                                                        tunables(size, site));
+                 }) {
     telemetry::set_log_level(telemetry::LogLevel::error);
     recover();
     const Door first = door();
@@ -167,8 +169,9 @@ class ApiCluster {
   std::function<void(const Door& gateway)> before_request;
 
  private:
-  static Tunables tunables(std::size_t size) {
+  static Tunables tunables(std::size_t size, std::byte site) {
     Tunables chosen;
+    chosen.site = site;
     chosen.has_keyring = true;
     chosen.heartbeat_interval = 100ms;
     chosen.drive_count = size == 1 ? 3 : 1;

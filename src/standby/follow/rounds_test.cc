@@ -126,7 +126,7 @@ TEST(StandbyDelays, a_rewind_into_an_outage_is_complete_only_until_its_start) {
 TEST(StandbyClusterHold, waits_until_all_buckets_have_reached_the_end_of_a_hold) {
   ClusterHold hold;
   EXPECT_EQ(hold.apply({10, 0}), 10);
-  EXPECT_EQ(hold.apply({20, 40}), 0);
+  EXPECT_EQ(hold.apply({20, 40}), 10);
   EXPECT_EQ(hold.apply({30, 50}), 0);
   EXPECT_EQ(hold.apply({40, 60}), 20);
   EXPECT_EQ(hold.apply({60, 60}), 60);

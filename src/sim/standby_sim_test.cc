@@ -1,0 +1,323 @@
+// A standby of a second cluster. The history of the source is the oracle for the complete time.
+#include <algorithm>
+#include <limits>
+#include <set>
+
+#include "s3wire/dates.h"
+#include "sim/testing/import_source.h"
+
+namespace predastore::sim {
+namespace {
+
+// The source has the unversioned bucket "flat" and the versioned bucket "old".
+class StandbyPair : public ::testing::Test {
+ protected:
+  using Status = admin::api::StandbyStatus;
+  static constexpr std::int64_t kStillCurrent = std::numeric_limits<std::int64_t>::max();
+  struct KeyState {
+    std::string etag{};                     // empty: absent
+    std::int64_t ended_ms = kStillCurrent;  // at the latest
+  };
+
+  explicit StandbyPair(std::uint64_t seed = 1, std::size_t nodes = 1)
+      : scheduler_(seed),
+        random_(seed),
+        source_(scheduler_, seed, network_),
+        standby_(scheduler_, seed, nodes, &network_) {
+    EXPECT_EQ(source_.request("PUT", "/flat").status, 200U);
+  }
+
+  std::int64_t now_ms() { return source_.door()->host.clock.wall_now().time_since_epoch().count(); }
+  void record(const std::string& path, std::string etag) {
+    std::vector<KeyState>& states = history_.try_emplace(path, 1).first->second;
+    states.back().ended_ms = now_ms();
+    states.push_back({std::move(etag)});
+  }
+  std::string put(const std::string& path, std::string bytes = {}) {
+    if (bytes.empty()) bytes = std::to_string(random_.next());
+    const auto reply = source_.request("PUT", path, std::move(bytes));
+    EXPECT_EQ(reply.status, 200U) << reply.body;
+    record(path, std::string{reply.headers.get("etag")});
+    return history_[path].back().etag;
+  }
+  void erase(const std::string& path) {
+    EXPECT_EQ(source_.request("DELETE", path).status, 204U);
+    record(path, {});
+  }
+  void rename(const std::string& from, const std::string& to) {
+    const auto reply = source_.request("PUT", to + "?renameObject", {},
+                                       {{"x-amz-rename-source", from.substr(from.rfind('/'))}});
+    EXPECT_EQ(reply.status, 200U) << reply.body;
+    record(to, history_[from].back().etag);
+    record(from, {});
+  }
+
+  void start(std::uint64_t bytes_per_second = 0) {
+    admin::api::StartStandby request = source_.standby_request();
+    request.limits.bytes_per_second = bytes_per_second;
+    const auto started = call_admin(standby_.door(), admin::api::kStartStandby, request);
+    ASSERT_TRUE(started) << started.error().to_string();
+  }
+  // Also checks that the time never goes back.
+  Status status() {
+    const auto fetched = call_admin(standby_.door(), admin::api::kGetStandby);
+    if (!fetched) return {};
+    EXPECT_GE(fetched->complete_until_ms.value_or(0), complete_ms_);
+    complete_ms_ = fetched->complete_until_ms.value_or(0);
+    return *fetched;
+  }
+  void await(const std::function<bool(const Status&)>& condition, Duration time = 120s) {
+    ASSERT_TRUE(standby_.holds_within(time, [&] { return condition(status()); }))
+        << encode_json(status());
+  }
+  void catch_up() {
+    await([time_ms = now_ms()](const Status& seen) { return seen.complete_until_ms > time_ms; });
+  }
+  void expect_equal() {
+    catch_up();
+    for (const char* bucket : {"flat", "old"})
+      EXPECT_EQ(standby_.versions(bucket), source_.versions(bucket));
+  }
+  bool has_arrived(const std::string& path) { return standby_.request("HEAD", path).status == 200; }
+
+  // Every key has the state of the complete time, or a later one. Returns their ETags.
+  std::set<std::string> expect_time_is_true() {
+    std::set<std::string> etags;
+    if (!status().complete_until_ms) return etags;
+    for (const auto& [path, states] : history_) {
+      const std::string etag{standby_.request("HEAD", path).headers.get("etag")};
+      etags.insert(etag);
+      EXPECT_TRUE(std::ranges::any_of(states,
+                                      [&](const KeyState& state) {
+                                        return state.etag == etag && state.ended_ms >= complete_ms_;
+                                      }))
+          << path << " has '" << etag << "' at " << complete_ms_;
+    }
+    return etags;
+  }
+
+  Scheduler scheduler_;
+  SimRandom random_;
+  outbound::FakeNetwork network_;
+  std::vector<std::string> requests_;
+  ImportSource source_;
+  ApiCluster standby_;
+  std::map<std::string, std::vector<KeyState>> history_;  // by path
+  std::int64_t complete_ms_ = 0;
+};
+
+class SimulatedStandby : public StandbyPair, public ::testing::WithParamInterface<std::uint64_t> {
+ protected:
+  SimulatedStandby() : StandbyPair(GetParam(), 3) {}
+
+  void change_source(int count) {
+    for (int i = 0; i < count; ++i) {
+      const std::string path =
+          (random_.chance(0.7) ? "/flat/k" : "/old/k") + std::to_string(random_.below(4));
+      if (random_.chance(0.4))
+        move_object();
+      else if (random_.chance(0.3))
+        erase(path);
+      else
+        put(path, random_.chance(0.2) ? source_.random_bytes() : "");
+      standby_.pass(random_.between(Duration{0ms}, Duration{100ms}));
+    }
+  }
+  // These objects change their names, but are never deleted.
+  void move_object() {
+    const std::string path = "/flat/" + std::to_string(random_.next());
+    if (moving_.empty() || random_.chance(0.25)) {
+      const std::string etag = put(path);
+      created_ms_[etag] = now_ms();
+    } else {
+      rename(moving_, path);
+    }
+    moving_ = path;
+  }
+
+  std::string moving_;
+  std::map<std::string, std::int64_t> created_ms_;  // by ETag
+};
+
+TEST_P(SimulatedStandby, the_time_is_true_under_faults_and_a_promotion_loses_no_moved_object) {
+  change_source(20);
+  start(400'000);
+  source_.truncated_share = 0.05;
+  for (int round = 0; round < 3; ++round) {
+    change_source(20);
+    expect_time_is_true();
+    standby_.inject_fault();
+    source_.set_reachable(random_.chance(0.6));
+    change_source(15);
+    standby_.pass(random_.between(Duration{0s}, Duration{7s}));
+    source_.set_reachable(true);
+    standby_.recover();
+    expect_time_is_true();
+  }
+  expect_equal();
+
+  change_source(40);
+  source_.set_reachable(false);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPromoteStandby));
+  await([](const Status& seen) { return seen.state == "promoted"; });
+  const std::set<std::string> etags = expect_time_is_true();
+  for (const auto& [etag, time_ms] : created_ms_)
+    EXPECT_TRUE(time_ms >= complete_ms_ || etags.contains(etag)) << etag;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedStandby, ::testing::Range<std::uint64_t>(1, 7));
+
+TEST_F(StandbyPair, an_object_that_outruns_its_copy_holds_the_time_across_a_restart) {
+  start();
+  catch_up();
+  put("/flat/m0");
+  const std::int64_t created_ms = now_ms();
+  std::string path = "/flat/m0";
+  source_.admits = [&path](const std::string& target) { return !target.starts_with(path + "?"); };
+  for (int i = 1; i <= 20; ++i) {
+    standby_.pass(700ms);
+    const std::string next = "/flat/m" + std::to_string(i);
+    rename(path, next);
+    path = next;
+    if (i != 10) continue;
+    standby_.machines().kill(0, Cluster::Death::power);
+    standby_.recover();
+  }
+  EXPECT_LE(status().complete_until_ms, created_ms);
+  source_.admits = nullptr;
+  expect_equal();
+}
+
+TEST_F(StandbyPair, a_hot_key_and_temporary_files_neither_stop_the_time_nor_fail_a_verification) {
+  start();
+  catch_up();
+  for (int i = 0; i < 200; ++i) {
+    put("/flat/hot");
+    put("/flat/t" + std::to_string(i), "lock");
+    standby_.pass(30ms);
+    erase("/flat/t" + std::to_string(i));
+    if (i != 20) continue;
+    ASSERT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby, {.level = "bytes"}));
+  }
+  const Status seen = status();
+  EXPECT_GT(seen.complete_until_ms, now_ms() - 3000);
+  const auto verified = seen.buckets.at(0).verification.value();
+  EXPECT_TRUE(verified.ended && verified.versions > 0 && verified.differences == 0)
+      << encode_json(seen);
+  expect_equal();
+}
+
+TEST_F(StandbyPair, a_new_object_costs_one_get_and_an_idle_bucket_no_request) {
+  start();
+  catch_up();
+  source_.admits = [this](const std::string& target) {
+    if (target.find("overview") == std::string::npos) requests_.push_back(target);
+    return true;
+  };
+  standby_.pass(10s);
+  EXPECT_EQ(requests_, std::vector<std::string>{});
+  put("/flat/new");
+  catch_up();
+  ASSERT_EQ(requests_.size(), 2U);  // the first reads the feed
+  EXPECT_EQ(requests_[1], "/flat/new?versionId=null");
+}
+
+TEST_F(StandbyPair, changes_overtake_a_first_copy_and_a_large_object_within_the_rate_limit) {
+  for (int i = 0; i < 40; ++i) put("/flat/k" + std::to_string(i), std::string(50'000, 'k'));
+  start(100'000);
+  const std::int64_t started_ms = now_ms();
+  standby_.pass(3s);
+  put("/flat/large", std::string(500'000, 'l'));
+  standby_.pass(1s);
+  put("/flat/small");
+  EXPECT_TRUE(standby_.holds_within(3s, [this] { return has_arrived("/flat/small"); }));
+  EXPECT_FALSE(status().complete_until_ms);
+  expect_equal();
+  EXPECT_GE(now_ms() - started_ms, 25'000);
+}
+
+TEST_F(StandbyPair, versions_keep_their_order_when_versioning_changes) {
+  start();
+  for (const std::string state : {"Enabled", "Suspended", "Enabled", "Suspended"}) {
+    put("/flat/a");
+    put("/flat/b");
+    const std::string document =
+        "<VersioningConfiguration><Status>" + state + "</Status></VersioningConfiguration>";
+    ASSERT_EQ(source_.request("PUT", "/flat?versioning", document).status, 200U);
+    erase("/flat/a");
+    put("/flat/b");
+    expect_equal();
+  }
+  for (const auto& [version, entry] : source_.versions("flat")) erase("/flat/" + version);
+  expect_equal();
+}
+
+TEST_F(StandbyPair, the_objects_of_a_bucket_that_is_created_again_are_retained) {
+  put("/flat/first");
+  start();
+  catch_up();
+  source_.set_reachable(false);
+  erase("/flat/first");
+  ASSERT_EQ(source_.request("DELETE", "/flat").status, 204U);
+  ASSERT_EQ(source_.request("DELETE", "/old").status, 204U);
+  ASSERT_EQ(source_.request("PUT", "/flat").status, 200U);
+  put("/flat/second");
+  source_.set_reachable(true);
+  catch_up();
+  EXPECT_EQ(standby_.versions("flat"), source_.versions("flat"));
+  EXPECT_EQ(status().retained_versions, 1U);
+  EXPECT_EQ(status().buckets.at(1).phase, "deleted");
+}
+
+TEST_F(StandbyPair, a_rewind_undoes_a_new_acl) {
+  const std::string ownership =
+      "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></"
+      "OwnershipControls>";
+  const http::Headers md5{{"content-md5", to_base64(as_bytes(digest::md5(ownership)))}};
+  ASSERT_EQ(source_.request("PUT", "/flat?ownershipControls", ownership, md5).status, 200U);
+  ASSERT_EQ(source_.request("DELETE", "/flat?publicAccessBlock").status, 204U);
+  put("/flat/a");
+  start();
+  catch_up();
+  const admin::api::RewindStandby rewind{s3::iso8601(complete_ms_)};
+  const std::string before = standby_.request("GET", "/flat/a?acl").body;
+  ASSERT_EQ(source_.request("PUT", "/flat/a?acl", {}, {{"x-amz-acl", "public-read"}}).status, 200U);
+  catch_up();
+  EXPECT_NE(standby_.request("GET", "/flat/a?acl").body.find("AllUsers"), std::string::npos);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
+  standby_.pass(5s);
+  EXPECT_EQ(standby_.request("GET", "/flat/a?acl").body, before);
+}
+
+TEST_F(StandbyPair, new_buckets_do_not_stop_the_time) {
+  start();
+  catch_up();
+  for (int i = 0; i < 30; ++i) {
+    ASSERT_EQ(source_.request("PUT", "/new" + std::to_string(i)).status, 200U);
+    standby_.pass(200ms);
+  }
+  EXPECT_GT(status().complete_until_ms, now_ms() - 4000);
+}
+
+TEST_F(StandbyPair, a_wrong_clock_at_the_source_does_not_advance_the_time) {
+  start();
+  catch_up();
+  source_.door()->host.clock.wall_offset = 5min;
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPauseStandby));
+  for (int i = 0; i < 1010; ++i) put("/flat/a");  // more than a page
+  put("/flat/stuck");
+  const std::int64_t written_ms = status().time_ms;
+  source_.admits = [](const std::string& target) { return !target.starts_with("/flat/stuck"); };
+  standby_.pass(2s);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResumeStandby));
+  standby_.pass(5s);
+  EXPECT_TRUE(has_arrived("/flat/a"));
+  EXPECT_LE(status().complete_until_ms, written_ms);
+  source_.admits = nullptr;
+  await([&](const Status& seen) { return seen.complete_until_ms > written_ms; });
+  const Status seen = status();
+  EXPECT_LE(seen.complete_until_ms, seen.time_ms);
+}
+
+}  // namespace
+}  // namespace predastore::sim
