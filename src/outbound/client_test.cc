@@ -62,6 +62,9 @@ class OutboundClient : public ::testing::Test {
     head.headers.add("x-request", exchange.request().method + " " + target);
     if (target == "/hang") {
       if (!is_over_) co_await over_.wait();
+    } else if (target == "/drop") {
+      ++dropped_count_;
+      exchange.abort();
     } else if (target == "/reject") {
       head.status = 403;
       (void)co_await exchange.respond(head, Buffer::copy_of("denied"));
@@ -80,6 +83,7 @@ class OutboundClient : public ::testing::Test {
       BufferChain echo;
       while (!exchange.body().is_at_end()) {
         const Result<Buffer> piece = co_await exchange.body().read(kBlockBytes);
+        if (!piece) co_return;
         echo.append(piece.value());
       }
       (void)co_await exchange.respond(head, echo.flatten());
@@ -105,6 +109,7 @@ class OutboundClient : public ::testing::Test {
   bool is_over_ = false;
   std::string pattern_;
   std::size_t blocks_sent_ = 0;
+  std::size_t dropped_count_ = 0;
   std::unique_ptr<http::Server> server_ = *http::Server::listen(
       host_.environment(), {}, [this](http::Exchange& exchange) { return serve(exchange); });
   const std::string address_ = fmt::format("127.0.0.1:{}", server_->port());
@@ -121,6 +126,39 @@ TEST_F(OutboundClient, all_methods_share_one_connection_and_keep_their_path) {
     EXPECT_TRUE(response->body.text() == body.text());
   }
   EXPECT_EQ(server_->stats().accepted, 1U);
+}
+
+// Fails if it is read beyond its bytes.
+struct PiecewiseBody final : Body {
+  explicit PiecewiseBody(std::string_view bytes) : unread(bytes) {}
+  Task<Result<Buffer>> read(std::size_t max_bytes) override {
+    if (unread.empty()) co_return ErrorCode::Corruption;
+    const std::string_view piece = unread.substr(0, max_bytes).substr(0, 70'001);
+    unread.remove_prefix(piece.size());
+    co_return Buffer::copy_of(piece);
+  }
+  std::string_view unread;
+};
+
+TEST_F(OutboundClient, an_upload_is_streamed_and_fails_with_its_body) {
+  const auto upload = [this](const char* path, std::size_t size_bytes) {
+    PiecewiseBody body{pattern_};
+    return fetch({.method = "PUT", .url = origin_ + path, .upload = {&body, size_bytes}});
+  };
+  EXPECT_TRUE(upload("/", pattern_.size()).value().body.text() == pattern_);
+  EXPECT_EQ(upload("/", pattern_.size() + 1).error().code, ErrorCode::Corruption);
+  EXPECT_EQ(upload("/reject", pattern_.size()).value().status, 403U);
+}
+
+TEST_F(OutboundClient, only_a_repeatable_request_is_sent_again_on_a_new_connection) {
+  for (const bool is_repeatable : {true, false}) {
+    ASSERT_TRUE(get("/"));
+    dropped_count_ = 0;
+    const auto response =
+        fetch({.method = "DELETE", .url = origin_ + "/drop", .is_repeatable = is_repeatable});
+    EXPECT_EQ(response.error().code, ErrorCode::Io);
+    EXPECT_EQ(dropped_count_, is_repeatable ? 2U : 1U);
+  }
 }
 
 TEST_F(OutboundClient, an_unread_body_holds_back_its_server_but_no_other_request) {

@@ -58,10 +58,7 @@ Task<Result<ServiceSpec>> fetch_service(meta::SettingsService& meta,
   co_return service_of(*target, *address);
 }
 
-// Without versioning, the next version or a delete marker would destroy a completed replica.
-Task<Result<void>> check_usable(const RemoteBucket& remote, const BucketRecord& source) {
-  PREDA_CO_CHECK(co_await remote.ping());
-  if (!source.was_versioned()) co_return Result<void>{};
+Task<Result<void>> check_versioning(const RemoteBucket& remote) {
   const Result<s3client::Response> setting = co_await remote.fetch_setting("versioning");
   if (!setting && setting.error().code != ErrorCode::Unsupported) co_return setting.error();
   pugi::xml_document document;
@@ -73,6 +70,13 @@ Task<Result<void>> check_usable(const RemoteBucket& remote, const BucketRecord& 
       fmt::format("the destination bucket {} would not keep the versions of this bucket. Enable "
                   "versioning there",
                   remote.name()));
+}
+
+Task<Result<bool>> is_lost_by_restore(meta::SettingsService& meta, KeyTimes times,
+                                      Instant deadline) {
+  if (times.replica_ms <= times.local_ms) co_return false;
+  PREDA_CO_TRY(const auto restored_ms, co_await meta::settings::kRecoveredMs.get(meta, deadline));
+  co_return times.replica_ms < restored_ms.value_or(0);
 }
 
 // The texts name no key, because the other data may be another tenant's.
@@ -99,7 +103,7 @@ Task<Result<std::string>> find_objection(const RemoteBucket& remote, const Bucke
     co_return fmt::format(
         "the destination bucket has other data than replicas of this bucket. Use an empty bucket, "
         "or run `predastore replication resume {} --overwrite` to replace objects with the same "
-        "keys",
+        "keys, and to send deletions also for the replicas of other buckets",
         source.name);
   }
   co_return std::string{};

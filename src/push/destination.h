@@ -19,8 +19,16 @@ Task<Result<ServiceSpec>> fetch_service(meta::SettingsService& meta,
                                         const meta::pb::ReplicationDestination& destination,
                                         const std::string& account_id, Instant deadline);
 
-// Fails if no key could be replicated.
-Task<Result<void>> check_usable(const RemoteBucket& remote, const BucketRecord& source);
+// Without versioning, the next version or a delete marker would destroy a completed replica.
+Task<Result<void>> check_versioning(const RemoteBucket& remote);
+
+// Whether a replica is newer than the local state of its key because the metadata was restored.
+struct KeyTimes {
+  std::int64_t local_ms = 0;
+  std::int64_t replica_ms = 0;
+};
+Task<Result<bool>> is_lost_by_restore(meta::SettingsService& meta, KeyTimes times,
+                                      Instant deadline);
 
 // Looks for a cycle, and samples the objects for other data. Returns the reason to pause, or an
 // empty text.

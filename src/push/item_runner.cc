@@ -11,6 +11,7 @@
 #include "importer/copy/version_data.h"
 #include "meta/records.pb.h"
 #include "meta/replication.h"
+#include "push/destination.h"
 #include "push/messages.h"
 #include "push/replica_writer.h"
 #include "s3wire/object_lock.h"
@@ -101,7 +102,18 @@ class ItemRun {
       }
     }
     if (!may_replace(current)) co_return other_data();
-    co_return co_await upload(**reader, current);
+    // A rename keeps the time of its object.
+    const std::int64_t queued_ms = item_.may_exist ? 0 : task_.version.last_modified_ms;
+    const std::int64_t changed_ms = std::max(queued_ms, record.last_modified_ms);
+    PREDA_CO_CHECK(co_await check_expendable(current, changed_ms));
+    Result<Outcome> outcome = co_await upload(**reader, current);
+    if (outcome || outcome.error().code != ErrorCode::Corruption) co_return outcome;
+    // It must not hold back the later versions of its key.
+    PREDA_CO_TRY(const auto latest, co_await find_latest());
+    if (latest && latest->version_id == record.version_id) co_return outcome;
+    co_return skip(
+        "the version is damaged in this cluster. Run `predastore replication retry` after its "
+        "repair");
   }
 
   const char* reason_to_skip(const ObjectRecord& record) const {
@@ -128,14 +140,29 @@ class ItemRun {
   bool may_replace(const RemoteObject& current) const {
     return !current.exists || labels_.is_own(current) || destination_.accepts_other_data ||
            (may_be_unlabeled_replica(current) && !current.version_id.empty()) ||
-           (!task_.version.is_delete_marker && key_.ends_with('/') && current.size_bytes == 0 &&
-            current.label.empty());
+           (key_.ends_with('/') && current.size_bytes == 0 && current.label.empty());
   }
   Error other_data() const {
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("the destination has other data under this key. Delete it there, "
                                   "or run `predastore replication resume {} --overwrite`",
                                   scope_.context().bucket));
+  }
+
+  // An object without a version id may not survive its replacement.
+  Task<Result<void>> check_expendable(const RemoteObject& current, std::int64_t changed_ms) {
+    if (!current.exists || !current.version_id.empty()) co_return Result<void>{};
+    if (task_.action == kSendAction && task_.version.version_id != kNullVersionId)
+      co_return co_await check_versioning(remote_);
+    const KeyTimes times{changed_ms, labels_.time_ms_of(current)};
+    PREDA_CO_TRY(const bool is_lost, from_source(co_await is_lost_by_restore(
+                                         scope_.local().meta, times, scope_.deadline())));
+    if (!is_lost || destination_.accepts_other_data) co_return Result<void>{};
+    co_return make_error(
+        ErrorCode::AlreadyExists,
+        fmt::format("the replica is newer than the restored metadata, and may be the only copy. "
+                    "Copy it back, or run `predastore replication resume {} --overwrite`",
+                    scope_.context().bucket));
   }
 
   Task<Result<Outcome>> upload(object::ObjectReader& reader, const RemoteObject& current) {
@@ -160,11 +187,13 @@ class ItemRun {
     if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos)
       co_return kSent;
     PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
-    if (!stored.exists || stored.size_bytes != record.size_bytes ||
-        (stored.label != options.label && record.size_bytes > 0))
-      co_return skip("the destination accepted the object, but does not return it under this key");
-    PREDA_CO_CHECK(co_await protect(record, stored));
-    co_return kSent;
+    if (stored.exists && stored.size_bytes == record.size_bytes &&
+        (stored.label == options.label || record.size_bytes == 0))
+      co_return co_await protect(record, stored);
+    const char* const problem =
+        "the destination accepted the object, but does not return it under this key";
+    if (key_.ends_with('/')) co_return skip(problem);
+    co_return make_error(ErrorCode::Unavailable, problem);
   }
 
   // For a replica whose bytes were sent earlier.
@@ -176,22 +205,27 @@ class ItemRun {
       const std::string document = tags.empty() ? std::string{} : s3::tagging_xml(tags);
       PREDA_CO_CHECK(co_await set_detail(replica, "tagging", document));
     }
-    PREDA_CO_CHECK(co_await protect(record, replica));
-    co_return kSent;
+    co_return co_await protect(record, replica);
   }
 
-  Task<Result<void>> protect(const ObjectRecord& record, const RemoteObject& replica) {
-    if (record.encryption.is_encrypted() && !replica.is_encrypted)
-      co_return make_error(ErrorCode::Unsupported,
-                           "the destination has stored the replica without encryption. Enable "
-                           "encryption there, and delete the replica");
+  Task<Result<Outcome>> protect(const ObjectRecord& record, const RemoteObject& replica) {
+    if (record.encryption.is_encrypted() && !replica.is_encrypted) {
+      report_.error = fmt::format(
+          "the destination has stored {} without encryption. Enable encryption there, delete the "
+          "replicas of encrypted objects, and resume",
+          s3client::printable(key_));
+      co_return kUnsafe;
+    }
     const ObjectLock missing = missing_lock(record.lock, replica.lock, now_ms());
     if (missing.retention.mode != RetentionMode::none) {
       PREDA_CO_CHECK(
           co_await set_detail(replica, "retention", s3::retention_xml(missing.retention)));
     }
-    if (missing.legal_hold == LegalHold::unset) co_return Result<void>{};
-    co_return co_await set_detail(replica, "legal-hold", s3::legal_hold_xml(missing.legal_hold));
+    if (missing.legal_hold != LegalHold::unset) {
+      PREDA_CO_CHECK(
+          co_await set_detail(replica, "legal-hold", s3::legal_hold_xml(missing.legal_hold)));
+    }
+    co_return kSent;
   }
 
   Task<Result<void>> set_detail(const RemoteObject& replica, const char* subresource,
@@ -240,15 +274,30 @@ class ItemRun {
       if (is_replaced || task_.action == kRecheckAction || labels_.is_replica_of(current, *latest))
         co_return kObsolete;
     }
-    if (!may_replace(current) && may_be_unlabeled_replica(current)) co_return other_data();
-    // The replica of another bucket stays in any case: this one may have been created again.
-    if (!may_replace(current) || (!current.label.empty() && !labels_.is_own(current)))
-      co_return kObsolete;
+    if (!labels_.is_own(current)) {
+      PREDA_CO_TRY(const bool is_adopted, co_await counts_as_own(current));
+      if (!is_adopted) co_return kObsolete;
+    }
+    PREDA_CO_CHECK(co_await check_expendable(current, task_.version.last_modified_ms));
     ReplicaWriter writer{scope_, remote_, key_, current};
     const Result<void> removed = co_await writer.remove();
     if (writer.may_arrive_late()) report_.may_arrive_late = true;
     if (!removed) co_return removed.error();
     co_return kSent;
+  }
+
+  // For a deletion. After an import or a promotion, the replicas have the label of another bucket.
+  // But if this bucket was deleted, they may be those of its successor.
+  Task<Result<bool>> counts_as_own(const RemoteObject& current) {
+    const bool is_unlabeled = may_be_unlabeled_replica(current);
+    if (!is_unlabeled && (current.label.empty() || !destination_.accepts_other_data))
+      co_return false;
+    const auto bucket = from_source(
+        co_await scope_.local().meta.get_bucket(scope_.context().bucket, scope_.deadline()));
+    if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
+    if (!bucket || bucket->incarnation != incarnation_) co_return false;
+    if (!may_replace(current)) co_return other_data();
+    co_return true;
   }
 
   Task<Result<Outcome>> recheck_object() {

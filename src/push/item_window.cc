@@ -12,11 +12,15 @@ bool is_null_delete(const WindowItem& item) {
   return item.stored.is_delete() && item.stored.version_id() == kNullVersionId;
 }
 
+std::uint64_t bytes_to_send(const WindowItem& item) {
+  return item.stored.is_delete() ? 0 : item.stored.size_bytes();
+}
+
 }  // namespace
 
 void ItemWindow::add_queued(meta::pb::ReplicationItem item) {
   read_position_ = item.sequence() + 1;
-  if (!sequences_.insert(item.sequence()).second) return;
+  if (!remember(item)) return;
   Key& key = keys_[item.key()];
   const bool must_wait = key.has_failed || (item.is_behind_failure() && !key.has_all_retries);
   WindowItem added{std::move(item)};
@@ -34,7 +38,7 @@ void ItemWindow::add_failed(const meta::pb::ReplicationPage& page) {
     previous = &item.key();
     if (key == nullptr) continue;
     key->has_all_retries = true;
-    sequences_.insert(item.sequence());
+    remember(item);
     add(*key, {item, WindowItem::Kind::retry});
   }
   if (key != nullptr && page.is_truncated()) key->has_all_retries = false;
@@ -50,7 +54,7 @@ void ItemWindow::add_recheck(const std::string& key, bool is_deleted) {
 void ItemWindow::add(Key& key, WindowItem item) {
   if (item.stored.is_obsolete()) return settle(key, item, meta::ItemOutcome::obsolete);
   // A lock file can be created and deleted faster than one key is replicated.
-  if (!key.waiting.empty() && is_null_delete(key.waiting.back()) && is_null_delete(item)) {
+  if (key.waiting.size() > 1 && is_null_delete(key.waiting.back()) && is_null_delete(item)) {
     settle(key, key.waiting.back(), meta::ItemOutcome::obsolete);
     key.waiting.pop_back();
   }
@@ -65,7 +69,7 @@ std::vector<WindowItem> ItemWindow::take(SizeClass size) {
        !ready.empty() && items.size() < kOrderItemsMax && bytes < kOrderMaxBytes;
        ready.pop_front()) {
     std::list<WindowItem>& waiting = keys_.at(ready.front()).waiting;
-    const std::uint64_t item_bytes = waiting.front().stored.size_bytes();
+    const std::uint64_t item_bytes = bytes_to_send(waiting.front());
     if (!items.empty() && item_bytes > kOrderMaxBytes) break;
     bytes += item_bytes;
     items.push_back(std::move(waiting.front()));
@@ -88,7 +92,7 @@ void ItemWindow::finish(const WindowItem& item, meta::pb::ReplicationResult resu
     if (later.kind == WindowItem::Kind::queued) {
       settle(key, later, meta::ItemOutcome::failed);
     } else {
-      sequences_.erase(later.stored.sequence());
+      forget(later.stored.sequence());
     }
   }
 }
@@ -116,7 +120,7 @@ void ItemWindow::abandon(const std::vector<WindowItem>& items) {
   if (items.empty()) return;
   rewind();
   for (const WindowItem& item : items) {
-    if (item.kind != WindowItem::Kind::recheck) sequences_.erase(item.stored.sequence());
+    if (item.kind != WindowItem::Kind::recheck) forget(item.stored.sequence());
     release(item.stored.key());
   }
 }
@@ -126,19 +130,21 @@ void ItemWindow::rewind() {
   for (auto& [name, key] : keys_) {
     key.has_all_retries = false;
     for (const WindowItem& item : std::exchange(key.waiting, {})) {
-      if (item.kind != WindowItem::Kind::recheck) sequences_.erase(item.stored.sequence());
+      if (item.kind != WindowItem::Kind::recheck) forget(item.stored.sequence());
     }
   }
   for (std::deque<std::string>& ready : ready_) {
     for (const std::string& name : std::exchange(ready, {})) release(name);
   }
+  for (const std::string& name : std::exchange(moved_keys_, {})) release(name);
 }
 
 void ItemWindow::on_stored(std::size_t count) {
   for (; count > 0; --count, results_.pop_front()) {
-    sequences_.erase(results_.front().sequence());
+    forget(results_.front().sequence());
     release(results_.front().key());
   }
+  for (const std::string& name : std::exchange(moved_keys_, {})) release(name);
 }
 
 void ItemWindow::release(const std::string& name) {
@@ -149,12 +155,28 @@ void ItemWindow::release(const std::string& name) {
 }
 
 void ItemWindow::make_ready(Key& key) {
-  const meta::pb::ReplicationItem& first = key.waiting.front().stored;
-  const SizeClass size = first.size_bytes() > kLargeObjectBytes && !first.is_delete()
-                             ? SizeClass::large
-                             : SizeClass::small;
-  ready_[static_cast<std::size_t>(size)].push_back(first.key());
-  key.holds = 1;
+  const WindowItem& first = key.waiting.front();
+  ++key.holds;
+  if (may_be_move(first)) return moved_keys_.push_back(first.stored.key());
+  const SizeClass size =
+      bytes_to_send(first) > kLargeObjectBytes ? SizeClass::large : SizeClass::small;
+  ready_[static_cast<std::size_t>(size)].push_back(first.stored.key());
+}
+
+// A moved object keeps its old name at the destination until it has the new one.
+bool ItemWindow::may_be_move(const WindowItem& item) const {
+  const auto oldest = objects_.lower_bound({item.stored.size_bytes(), 0});
+  return is_null_delete(item) && oldest != objects_.end() &&
+         *oldest < std::pair{item.stored.size_bytes(), item.stored.sequence()};
+}
+
+bool ItemWindow::remember(const meta::pb::ReplicationItem& item) {
+  if (!item.is_delete()) objects_.emplace(item.size_bytes(), item.sequence());
+  return sizes_.emplace(item.sequence(), item.size_bytes()).second;
+}
+
+void ItemWindow::forget(std::uint64_t sequence) {
+  if (const auto known = sizes_.extract(sequence)) objects_.erase({known.mapped(), sequence});
 }
 
 }  // namespace predastore::push

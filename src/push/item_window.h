@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "meta/replication.h"
@@ -49,7 +50,7 @@ class ItemWindow {
   void on_stored(std::size_t count);  // the first ones of results()
 
   std::uint64_t read_position() const { return read_position_; }
-  std::size_t size() const { return sequences_.size(); }
+  std::size_t size() const { return sizes_.size(); }
   bool is_empty() const { return keys_.empty(); }
   bool has_key(const std::string& key) const { return keys_.contains(key); }
 
@@ -61,6 +62,9 @@ class ItemWindow {
     bool has_all_retries = false;  // all its failed items are here, so new ones can follow them
   };
 
+  bool remember(const meta::pb::ReplicationItem& item);  // false if it is known
+  void forget(std::uint64_t sequence);
+  bool may_be_move(const WindowItem& item) const;
   void add(Key& key, WindowItem item);
   void settle(Key& key, const WindowItem& item, meta::ItemOutcome outcome);
   void drop_superseded(Key& key, std::uint64_t data_sequence);
@@ -68,7 +72,10 @@ class ItemWindow {
   void make_ready(Key& key);
 
   std::map<std::string, Key> keys_;
-  std::set<std::uint64_t> sequences_;
+  std::map<std::uint64_t, std::uint64_t> sizes_;  // of all stored items, by sequence
+  std::set<std::pair<std::uint64_t, std::uint64_t>>
+      objects_;                                   // their size and sequence, without deletes
+  std::vector<std::string> moved_keys_;           // whose delete is ready but for an object
   std::array<std::deque<std::string>, 2> ready_;  // by SizeClass
   std::deque<meta::pb::ReplicationResult> results_;
   std::uint64_t read_position_ = 0;

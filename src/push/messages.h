@@ -9,7 +9,8 @@
 // order is the destination.
 namespace predastore::push {
 
-// Values of VersionTask::action. An item that deletes has `is_delete_marker`.
+// Values of VersionTask::action. An item that deletes has `is_delete_marker`. `last_modified_ms` is
+// the time at which it was queued.
 inline constexpr const char* kSendAction = "send";
 inline constexpr const char* kRecheckAction = "recheck";  // after a request may have arrived late
 
@@ -34,6 +35,7 @@ inline constexpr const char* kObsolete = "obsolete";
 inline constexpr const char* kFailed = "failed";
 inline constexpr const char* kSkipped = "skipped";
 inline constexpr const char* kFull = "full";
+inline constexpr const char* kUnsafe = "unsafe";        // the destination must be paused
 inline constexpr const char* kDisplaced = "displaced";  // a recheck found an older replica, or none
 
 // TaskResult::detail.

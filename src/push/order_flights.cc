@@ -15,6 +15,7 @@ importer::VersionTask task_of(const WindowItem& item) {
   return {.action = item.kind == WindowItem::Kind::recheck ? kRecheckAction : kSendAction,
           .version = {.key = stored.key(),
                       .version_id = stored.version_id(),
+                      .last_modified_ms = stored.time_ms(),
                       .storage_class = stored.storage_class(),
                       .is_delete_marker = stored.is_delete()},
           .argument = encode_json(argument)};
@@ -25,6 +26,7 @@ importer::VersionTask task_of(const WindowItem& item) {
 Task<Result<void>> Workers::refresh() {
   if (clock_.now() < next_refresh_) co_return Result<void>{};
   PREDA_CO_CHECK(co_await orders_.refresh());
+  large_slots_.set_limit(std::max<std::size_t>(1, orders_.slot_count() * 5 / 8));
   next_refresh_ = clock_.now() + kWorkersRefreshInterval;
   co_return Result<void>{};
 }
@@ -65,6 +67,8 @@ void OrderFlights::launch(SizeClass size) {
 
 Task<void> OrderFlights::fly(SizeClass size) {
   const auto slot = co_await workers_.slots_of(target_, size).enter();
+  Result<s3client::Gate::Permit> large_slot{nullptr};
+  if (size == SizeClass::large) large_slot = co_await workers_.large_slots().enter();
   awaits_slot_[static_cast<std::size_t>(size)] = false;
   if (!context_ || !window_.has_ready(size)) co_return;
   EndedOrder ended{window_.take(size)};

@@ -24,11 +24,13 @@ class Workers {
   Task<Result<void>> refresh();  // as OrderSender::refresh(), at most once a second
   importer::OrderSender& orders() { return orders_; }
   s3client::Gate& slots_of(const std::string& target, SizeClass size);
+  s3client::Gate& large_slots() { return large_slots_; }  // of all targets together
 
  private:
   Clock& clock_;
   importer::OrderSender orders_;
   std::map<std::pair<std::string, SizeClass>, s3client::Gate> slots_;
+  s3client::Gate large_slots_{clock_, 1};
   Instant next_refresh_{};
 };
 

@@ -18,6 +18,13 @@ namespace {
 constexpr std::size_t kOriginBytes = 8;
 constexpr std::size_t kLabelBytes = 2 * kOriginBytes + 1 + 2 * meta::position::kBytes;
 
+// An object that was copied back from a destination has an old label.
+Fields metadata_of(const ObjectRecord& record) {
+  Fields metadata = record.user_metadata;
+  metadata.erase(kReplicaMetadata);
+  return metadata;
+}
+
 // Counts as MinIO does, which is stricter than AWS.
 bool has_room_for_label(const Fields& metadata) {
   std::size_t size_bytes =
@@ -36,7 +43,7 @@ Fields content_headers_of(const ObjectRecord& record) {
     if (const auto found = record.headers.find(name); found != record.headers.end())
       headers.insert(*found);
   }
-  for (const auto& [name, value] : record.user_metadata)
+  for (const auto& [name, value] : metadata_of(record))
     headers.emplace(std::string{s3::kMetaPrefix} + name, s3::encode_words(value));
   return headers;
 }
@@ -61,7 +68,7 @@ ReplicaLabels::ReplicaLabels(Incarnation bucket, std::string_view key) {
 }
 
 std::string ReplicaLabels::label_of(const ObjectRecord& record) const {
-  if (!has_room_for_label(record.user_metadata)) return {};
+  if (!has_room_for_label(metadata_of(record))) return {};
   return origin_ + labeled_position(record);
 }
 
@@ -73,12 +80,18 @@ bool ReplicaLabels::is_replica_of(const RemoteObject& remote, const ObjectRecord
   if (!remote.exists || remote.size_bytes != record.size_bytes || remote.label != label_of(record))
     return false;
   return !remote.label.empty() ||
-         (remote.etag == record.etag && remote.user_metadata == record.user_metadata);
+         (remote.etag == record.etag && remote.user_metadata == metadata_of(record));
 }
 
 bool ReplicaLabels::is_newer(const RemoteObject& remote, const ObjectRecord& record) const {
   return !record.version_id.empty() && is_own(remote) &&
          remote.label > origin_ + labeled_position(record);
+}
+
+std::int64_t ReplicaLabels::time_ms_of(const RemoteObject& remote) const {
+  if (!is_own(remote)) return 0;
+  const auto position = meta::position::from_id(remote.label.substr(origin_.size()));
+  return position ? meta::position::time_ms_of(*position) : 0;
 }
 
 bool may_be_unlabeled_replica(const RemoteObject& remote) {

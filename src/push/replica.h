@@ -39,6 +39,8 @@ class ReplicaLabels {
   bool is_replica_of(const RemoteObject& remote, const ObjectRecord& record) const;
   // Whether it is the replica of a later version. Objects without versions have no order.
   bool is_newer(const RemoteObject& remote, const ObjectRecord& record) const;
+  // When the version of an own replica was written. 0 for other objects.
+  std::int64_t time_ms_of(const RemoteObject& remote) const;
 
  private:
   std::string origin_;

@@ -169,6 +169,11 @@ bool Sender::record(const WindowItem& item, const importer::TaskResult& ended) {
   ItemReport report;
   if (!decode_json(ended.detail, report)) return false;
   if (report.may_arrive_late) late_writes_.suspect(key, now());
+  if (ended.outcome == kUnsafe) {
+    pause_reason_ = fit_error(report.error);
+    cancel_orders();
+    return false;
+  }
   if (ended.outcome == kFull) begin_outage(report.error, Cause::writes);
   const bool has_failed = ended.outcome == kFailed || ended.outcome == kFull;
   if (has_failed && !is_usable_) return false;
@@ -193,6 +198,12 @@ Task<Result<void>> Sender::store() {
     for (std::size_t i = 0; i < count; ++i) *command.add_results() = window_.results()[i];
     PREDA_CO_CHECK(co_await advance(std::move(command)));
     window_.on_stored(count);
+  }
+  if (!pause_reason_.empty()) {
+    meta::pb::AdvanceReplication command;
+    command.set_pause_reason(pause_reason_);
+    PREDA_CO_CHECK(co_await advance(std::move(command)));
+    pause_reason_.clear();
   }
   for (; !displaced_keys_.empty(); displaced_keys_.erase(displaced_keys_.begin())) {
     meta::pb::ControlReplication command;
@@ -263,7 +274,10 @@ Task<Result<void>> Sender::probe() {
 // As find_objection(), which runs only once for a destination.
 Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
   PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_, stored_.bucket()));
-  PREDA_CO_CHECK(co_await check_usable(remote, source));
+  PREDA_CO_CHECK(co_await remote.ping());
+  if (source.was_versioned()) {
+    PREDA_CO_CHECK(co_await check_versioning(remote));
+  }
   if (stored_.is_checked() || stored_.accepts_other_data()) co_return std::string{};
   co_return co_await find_objection(remote, source);
 }

@@ -84,6 +84,7 @@ class Sender {
   OrderFlights flights_;
   LateWrites late_writes_;
   std::set<std::string> displaced_keys_;
+  std::string pause_reason_;  // until it is stored
   // Of the items below this one, the previous leader may have sent the failed ones and one window.
   const std::uint64_t inherited_end_;
   std::uint64_t inherited_next_ = 0;

@@ -16,6 +16,8 @@ constexpr std::size_t kParallelComparisons = 16;
 // A token is one of these, and then the marker of that side's listing in hexadecimal.
 constexpr char kLocalSide = 'l';
 constexpr char kRemoteSide = 'r';
+constexpr const char* kLaterReplica =
+    "the destination has a later object, which does not exist here";
 
 template <class T>
 Result<T> from_destination(Result<T> result) {
@@ -76,11 +78,13 @@ class PageComparison {
     PREDA_CO_TRY(const auto record, co_await find_local(key));
     const ReplicaMark* const mark =
         record ? meta::find_mark(*record, request_.destination) : nullptr;
+    if (record && mark == nullptr) ++found_.unselected;
     if (mark == nullptr) co_return Result<void>{};
-    if (mark->is_pending()) ++found_.pending;
-    if (mark->state == ReplicaState::skipped)
+    if (mark->is_pending()) co_return co_await check_pending(key, *record);
+    if (mark->state == ReplicaState::skipped) {
       found_.differences.push_back({key, "skipped", "the object cannot be copied"});
-    if (mark->state != ReplicaState::completed) co_return Result<void>{};
+      co_return Result<void>{};
+    }
 
     Result<Difference> difference = co_await compare(key, *record);
     if (!difference && difference.error().code == ErrorCode::Unavailable)
@@ -93,6 +97,25 @@ class PageComparison {
     PREDA_CO_TRY(const auto afterwards, co_await find_local(key));
     if (afterwards == record) {
       found_.differences.push_back(*std::move(difference));
+    } else {
+      ++found_.pending;
+    }
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> check_pending(const std::string& key, const ObjectRecord& record) {
+    KeyTimes times{record.last_modified_ms};
+    if (!leaves_bucket(key)) {
+      Result<RemoteObject> replica = co_await remote_.head(key);
+      if (!replica && replica.error().code == ErrorCode::Unavailable)
+        co_return from_destination(std::move(replica)).error();
+      const ReplicaLabels labels{request_.incarnation, key};
+      if (replica && !labels.is_replica_of(*replica, record))
+        times.replica_ms = labels.time_ms_of(*replica);
+    }
+    PREDA_CO_TRY(const bool is_lost, co_await is_lost_by_restore(meta_, times, deadline()));
+    if (is_lost) {
+      found_.differences.push_back({key, "different", kLaterReplica});
     } else {
       ++found_.pending;
     }
@@ -115,9 +138,10 @@ class PageComparison {
     const ReplicaLabels labels{request_.incarnation, key};
     if (replica.is_delete_marker) return "the destination has a delete marker";
     if (!replica.exists) return "the destination has no object with this key";
-    if (labels.is_newer(replica, record))
-      return "the destination has a later version, which does not exist here";
-    if (!labels.is_replica_of(replica, record)) return "the destination has another object";
+    if (!labels.is_replica_of(replica, record))
+      return labels.time_ms_of(replica) > record.last_modified_ms
+                 ? kLaterReplica
+                 : "the destination has another object";
     if (record.encryption.is_encrypted() && !replica.is_encrypted)
       return "the replica is not encrypted";
     const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();

@@ -29,6 +29,7 @@ struct Comparison {
   std::uint64_t pending = 0;
   std::vector<Difference> differences{};
   std::optional<std::string> token{};  // absent on the last page
+  std::uint64_t unselected = 0;        // by the rules, or not yet by a scan
 };
 
 // Compares one page of current objects with their replicas, and changes nothing. The last pages
