@@ -213,3 +213,30 @@ groups:
         annotations:
           summary: "The standby {{ $labels.job }} cannot copy some changes."
           runbook: guides/standby.md#troubleshooting
+
+      - alert: PredastoreReplicationLagging
+        expr: max by (job, target) (predastore_replication_lag_seconds) > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} is more than 15 minutes behind."
+          runbook: guides/replication.md#troubleshooting
+
+      - alert: PredastoreReplicationStopped
+        expr: max by (job, target) (predastore_replication_paused_destinations + predastore_replication_failing_destinations) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} is paused or failing."
+          runbook: guides/replication.md#troubleshooting
+
+      - alert: PredastoreReplicationIncomplete
+        expr: max by (job, target) (predastore_replication_failed_changes + predastore_replication_skipped_versions + predastore_replication_lost_deletes) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} omits some changes."
+          runbook: guides/replication.md#troubleshooting

@@ -400,3 +400,63 @@ tests:
             exp_annotations:
               summary: The standby predastore cannot copy some changes.
               runbook: guides/standby.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_replication_lag_seconds{job="predastore",instance="n1",target="dr"}
+        values: 901+0x60
+      - series: predastore_replication_lag_seconds{job="predastore-ok",instance="n1",target="dr"}
+        values: 900+0x60
+    alert_rule_test:
+      - {alertname: PredastoreReplicationLagging, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreReplicationLagging
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, target: dr, severity: warning}
+            exp_annotations:
+              summary: Replication of predastore to target dr is more than 15 minutes behind.
+              runbook: guides/replication.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_replication_paused_destinations{job="predastore",instance="n1",target="dr"}
+        values: 1+0x60
+      - series: predastore_replication_failing_destinations{job="predastore",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_paused_destinations{job="predastore-ok",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_failing_destinations{job="predastore-ok",instance="n1",target="dr"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreReplicationStopped, eval_time: 14m, exp_alerts: []}
+      - alertname: PredastoreReplicationStopped
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: predastore, target: dr, severity: warning}
+            exp_annotations:
+              summary: Replication of predastore to target dr is paused or failing.
+              runbook: guides/replication.md#troubleshooting
+
+  - interval: 1m
+    input_series:
+      - series: predastore_replication_failed_changes{job="predastore",instance="n1",target="dr"}
+        values: 1+0x60
+      - series: predastore_replication_skipped_versions{job="predastore",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_lost_deletes{job="predastore",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_failed_changes{job="predastore-ok",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_skipped_versions{job="predastore-ok",instance="n1",target="dr"}
+        values: 0+0x60
+      - series: predastore_replication_lost_deletes{job="predastore-ok",instance="n1",target="dr"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreReplicationIncomplete, eval_time: 14m, exp_alerts: []}
+      - alertname: PredastoreReplicationIncomplete
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: predastore, target: dr, severity: warning}
+            exp_annotations:
+              summary: Replication of predastore to target dr omits some changes.
+              runbook: guides/replication.md#troubleshooting

@@ -12,6 +12,7 @@ import urllib.request
 
 import harness
 import notification_lab
+import replication_rules
 import outcomes
 
 MONITORING = harness.ROOT / "packaging" / "monitoring"
@@ -89,6 +90,8 @@ class ExportedMetrics(harness.ClusterTest):
         receiver = cls.enterClassContext(notification_lab.Receiver())
         arn = notification_lab.add_target(cluster.query, "app", receiver.url)
         notification_lab.put_rules(cls.s3, "data", notification_lab.rule(arn))
+        cluster.query("target", "add", "dr", replication_rules.target_url(cls.s3, "copy"))
+        replication_rules.put_rules(cls.s3, "data", replication_rules.rule("dr"))
         cls.page = harness.wait_for("the optional metrics", cls.complete_page, 120)
         cls.series = [(name, dict(LABEL.findall(labels)))
                       for name, labels in re.findall(r"(?m)^(\w+)(\{.*\})? ", cls.page)]
@@ -103,7 +106,7 @@ class ExportedMetrics(harness.ClusterTest):
         with urllib.request.urlopen(url, context=context, timeout=30) as response:
             page = response.read().decode()
         optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads",
-                    "notification_pending")
+                    "notification_pending", "replication_lag")
         return all(f"predastore_{name}" in page for name in optional) and page
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
