@@ -2,12 +2,21 @@
 
 #include "access/identity/transaction.h"
 #include "access/rules/quota.h"
+#include "base/json/codec.h"
 #include "meta/client/requests.h"
 #include "meta/meta_service.h"
 #include "meta/settings.h"
+#include "meta/standby.h"
 #include "telemetry/log.h"
 
 namespace predastore::access {
+
+// A part of standby::Spec, which belongs to a higher layer.
+struct StandbyPause {
+  std::string pause_reason{};
+};
+BOOST_DESCRIBE_STRUCT(StandbyPause, (), (pause_reason))
+
 namespace {
 
 constexpr std::uint64_t kRetryDelayMaxMs = 20;
@@ -51,6 +60,19 @@ Task<Result<pb::AccessPage>> fetch_changes(meta::Client& client, std::uint64_t s
   pb::GetAccessChanges request;
   request.set_since(since);
   return client.fetch(std::move(request), deadline);
+}
+
+// A standby that follows its source would undo the change of a mirrored record in its next round.
+Task<Result<void>> check_not_followed(meta::MetaService* meta, std::string name, Instant deadline) {
+  PREDA_CO_TRY(const auto spec, co_await meta->get_setting("standby/spec", deadline));
+  PREDA_CO_TRY(const auto restored, co_await meta::kStandbyRestoredMs.get(*meta, deadline));
+  StandbyPause standby;
+  if (!spec || restored || (decode_json(*spec, standby) && !standby.pause_reason.empty()))
+    co_return Result<void>{};
+  co_return make_error(ErrorCode::InvalidArgument,
+                       name +
+                           " follows the standby's source. Make the change there, or run "
+                           "`predastore standby pause` first");
 }
 
 }  // namespace
@@ -178,12 +200,19 @@ Task<Result<void>> AccessStore::commit(const Transaction& transaction, Instant d
   const AccessState& state = transaction.state();
   pb::ChangeAccess command;
   command.set_generation(state.generation());
+  std::string mirrored_name;
   for (const Transaction::Change& each : transaction.changes()) {
+    if (each.before != nullptr && each.before->is_mirrored() &&
+        (each.after == nullptr || each.after->is_mirrored()))
+      mirrored_name = each.name;
     pb::Pair& row = *command.add_rows();
     row.set_key(each.name);
     if (each.after != nullptr) row.set_value(each.after->stored.SerializeAsString());
   }
   if (command.rows().empty()) co_return Result<void>{};
+  if (!mirrored_name.empty()) {
+    PREDA_CO_CHECK(co_await check_not_followed(&meta_, mirrored_name, deadline));
+  }
   if (command.ByteSizeLong() > kChangeMaxBytes)
     co_return make_error(ErrorCode::NoSpace,
                          "the change exceeds 4 MiB. Split it into smaller ones");

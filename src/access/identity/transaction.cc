@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/bucket/standby_access.h"
 #include "access/identity/principals.h"
 #include "base/reason.h"
 
@@ -57,6 +58,12 @@ Result<const Record*> Transaction::put(pb::AccessRecord stored) {
   const RecordPtr record = compile_record(std::move(stored));
   if (record->policy_error) return *record->policy_error;
   PREDA_CHECK(check_local_references(state_, *record));
+  // A standby would take this cluster for another service, and copy only the first account.
+  if (state_.feature_level() < feature::kStandby && record->stored.has_key() &&
+      record->document != nullptr && names_standby_action(*record->document))
+    return make_error(ErrorCode::Unsupported,
+                      "a standby key requires feature level 17. Upgrade all nodes; `predastore "
+                      "status` shows the cluster's level");
   if (checks_denials_) {
     PREDA_CHECK(check_denials(*record));
   }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -34,7 +35,9 @@ Result<const Record*> create_account(Transaction& transaction, const std::string
   PREDA_CHECK(NameRule{}.check("account name", name));
   if (get_account(state, name)) return already_exists("account", name);
   if (get_account(state, id)) return already_exists("account", id);
-  PREDA_CHECK(check_limit("accounts", std::ssize(state.list(records::kAccounts)) + 1, 1000));
+  const auto count =
+      std::ranges::count(state.list(records::kAccounts), false, &Record::is_mirrored);
+  PREDA_CHECK(check_limit("accounts", count + 1, 1000));
 
   std::array<std::byte, 32> canonical_id{};
   transaction.generator().fill(canonical_id);

@@ -207,7 +207,8 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
   if (previous != nullptr) {
     transaction.erase(*previous);
   } else {
-    const auto count = std::ssize(list_entities(state, entity.kind(), entity.account()));
+    const auto count = std::ranges::count(list_entities(state, entity.kind(), entity.account()),
+                                          false, &Record::is_mirrored);
     PREDA_CHECK(
         check_limit(fmt::format("{} records per account", kind), count + 1, rules.per_account));
     assign_new_id(transaction, entity);

@@ -1,5 +1,6 @@
 #include "access/rules/keys.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "access/rules/entities.h"
@@ -80,7 +81,8 @@ Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
   if (!key.user().empty()) {
     PREDA_CHECK(check_key_user(state, key));
   }
-  const auto count = std::ssize(keys_of(state, key.account(), key.user()));
+  const auto count =
+      std::ranges::count(keys_of(state, key.account(), key.user()), false, &Record::is_mirrored);
   PREDA_CHECK(check_limit("access keys per user", count + 1, kKeysPerUser));
   return put_key(transaction, std::move(key));
 }

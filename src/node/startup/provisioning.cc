@@ -1,10 +1,12 @@
 #include "node/startup/provisioning.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
 #include "access/access_keys.h"
+#include "access/rules/keys.h"
 #include "admin/access/apply.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
@@ -17,6 +19,7 @@
 #include "node/node.h"
 #include "node/startup/minio_setup.h"
 #include "node/startup/side_server.h"
+#include "standby/store.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -26,6 +29,20 @@ namespace {
 constexpr Duration kAnswerProbesAfter = 2s;
 constexpr Duration kProvisionTimeout = 3s;
 constexpr Duration kProvisionLogInterval = 10s;
+
+// A standby's source must not control the key that the operator has declared.
+Result<void> take_over_mirrored_key(const RootKey* root, access::Transaction& transaction) {
+  const auto stored = access::get_key(transaction.state(), root->access_key_id);
+  if (!stored || !(*stored)->is_mirrored()) return {};
+  transaction.erase(**stored);
+  meta::pb::AccessKey key;
+  key.set_id(root->access_key_id);
+  key.set_secret(root->secret_access_key);
+  key.set_account(transaction.state().first_account().id);
+  key.set_is_enabled(true);
+  PREDA_CHECK(access::create_key(transaction, std::move(key)));
+  return {};
+}
 
 // Every step is idempotent, because all nodes run it at every start. A step writes only if
 // something is missing, so that a node with a full disk still starts.
@@ -65,6 +82,8 @@ class Provisioner {
     PREDA_CO_CHECK(co_await minio_.initialize_new_cluster());
     // A missing variable must not open an existing cluster to a key that everyone knows.
     if (wanted_.minio.uses_default_key) co_return Result<void>{};
+    const access::Edit take_over = std::bind_front(take_over_mirrored_key, root);
+    PREDA_CO_CHECK(co_await node_.access().change(take_over, deadline()));
     access::AccessKey key{id, crypto::Secret{root->secret_access_key}};
     PREDA_CO_TRY(const auto stored, co_await node_.keys().secret_of(id, deadline()));
     if (stored != key.secret) {
@@ -143,11 +162,17 @@ class Provisioner {
 
   // S3 clients can cause a rejection, for example by deleting a group that the manifest refers to.
   // That must not keep a cluster with data from restarting, and neither must an unfinished upgrade.
+  // The source of a standby can also cause lasting conflicts.
   Task<Result<void>> tolerate_rejection(Error error) {
-    if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported)
+    PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(node_.meta(), deadline()));
+    const bool is_conflict = error.code == ErrorCode::Conflict ||
+                             error.code == ErrorCode::AlreadyExists ||
+                             error.code == ErrorCode::Unauthorized;
+    if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported &&
+        !(spec && is_conflict))
       co_return error;
     PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
-    if (buckets.empty()) co_return error;
+    if (buckets.empty() && !spec) co_return error;
     telemetry::log_error("failed to apply the declared buckets and users; serving without them",
                          {{"error", error.detail}});
     co_return Result<void>{};

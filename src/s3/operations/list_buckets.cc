@@ -22,6 +22,7 @@ Task<S3Result<std::vector<BucketRecord>>> visible_buckets(Call& call, BucketList
     PREDA_CO_TRY(auto page, as_s3(co_await call.buckets().bucket_page(query, deadline)));
     for (BucketRecord& bucket : page.buckets) {
       query.after = bucket.name;
+      if (permit.identity().is_mirrored && !bucket.is_standby) continue;
       if (permit.state().is_enabled() &&
           access::owning_account(permit.state(), bucket.owner) != permit.bucket_account())
         continue;

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "digest/hash.h"
 #include "meta/access_records.h"
+#include "meta/administration.h"
 #include "meta/client/requests.h"
 #include "meta/feed.h"
 #include "meta/settings.h"
@@ -124,8 +125,10 @@ class Answer {
     Settings result{.digest = listed_bucket(origin).settings_digest};
     result.values.emplace_back(kRecordValue, to_base64(as_bytes(record_value(origin.bucket()))));
     result.values.emplace_back(kAccountBlockValue, to_base64(as_bytes(origin.account_block())));
-    for (const pb::Pair& document : origin.documents())
+    for (const pb::Pair& document : origin.documents()) {
+      if (document.key() == meta::kChosenRs) continue;  // each cluster has its own scheme
       result.values.emplace_back(document.key(), to_base64(as_bytes(document.value())));
+    }
     co_return encode_json(result);
   }
 

@@ -9,8 +9,10 @@
 #include "importer/settings/translation.h"
 #include "lifecycle/rules.h"
 #include "meta/client/requests.h"
+#include "meta/replication.h"
 #include "replication/store.h"
 #include "s3wire/settings/logging.h"
+#include "s3wire/settings/settings.h"
 #include "standby/mirror/mirror_store.h"
 
 namespace predastore::standby {
@@ -154,27 +156,29 @@ Task<Result<void>> BucketInstaller::write_notifications(access::AccessStatePtr i
 }
 
 Task<Result<void>> BucketInstaller::write_logging() {
-  const std::string* stored = document(kLoggingDocument);
+  const std::string name{s3::kLoggingSetting};
+  const std::string* stored = document(name);
   if (stored == nullptr) co_return Result<void>{};
   const std::optional<s3::LogTarget> target = s3::read_log_target(*stored);
   if (!target) co_return Result<void>{};
   const auto found = co_await context_.meta.get_bucket(target->bucket, context_.deadline());
   if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
   if (!found || found->owner != state_.owner) {
-    state_.lose(kLoggingDocument,
+    state_.lose(name,
                 fmt::format("not installed: the owner has no bucket {:?} here", target->bucket));
     co_return Result<void>{};
   }
-  meta::BucketDocumentChange change{bucket_.name, kLoggingDocument, *stored, std::nullopt};
+  meta::BucketDocumentChange change{bucket_.name, name, *stored, std::nullopt};
   co_return co_await context_.meta.set_bucket_document(std::move(change), write_deadline());
 }
 
 Task<Result<void>> BucketInstaller::write_replication(std::string account) {
-  const std::string* stored = document(kReplicationDocument);
+  const std::string name{meta::kReplicationDocument};
+  const std::string* stored = document(name);
   if (stored == nullptr) co_return Result<void>{};
   Result<void> written = co_await replication::install_rules(
       context_.meta, bucket_.name, std::move(account), *stored, write_deadline());
-  co_return note_rejection(kReplicationDocument, std::move(written));
+  co_return note_rejection(name, std::move(written));
 }
 
 Task<Result<void>> BucketInstaller::store_notes() {
@@ -186,7 +190,7 @@ Task<Result<void>> BucketInstaller::store_notes() {
   co_return co_await store.put_notes("bucket/" + bucket_.name, std::move(notes));
 }
 
-Result<void> BucketInstaller::note_rejection(const char* setting, Result<void> outcome) {
+Result<void> BucketInstaller::note_rejection(const std::string& setting, Result<void> outcome) {
   if (outcome || reason_of(outcome) == Reason::import_fenced) return outcome;
   const ErrorCode code = outcome.error().code;
   if (code != ErrorCode::InvalidArgument && code != ErrorCode::Unsupported &&
@@ -196,7 +200,7 @@ Result<void> BucketInstaller::note_rejection(const char* setting, Result<void> o
   return {};
 }
 
-const std::string* BucketInstaller::document(const char* name) const {
+const std::string* BucketInstaller::document(const std::string& name) const {
   const auto found = state_.settings.documents.find(name);
   return found == state_.settings.documents.end() ? nullptr : &found->second;
 }

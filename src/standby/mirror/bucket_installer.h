@@ -32,8 +32,8 @@ class BucketInstaller {
   Task<Result<void>> write_replication(std::string account);
   Task<Result<void>> store_notes();
 
-  Result<void> note_rejection(const char* setting, Result<void> outcome);
-  const std::string* document(const char* name) const;
+  Result<void> note_rejection(const std::string& setting, Result<void> outcome);
+  const std::string* document(const std::string& name) const;
   meta::WriteDeadline write_deadline() const;
 
   const MirrorContext& context_;

@@ -11,6 +11,7 @@
 #include "base/parse.h"
 #include "lifecycle/validation.h"
 #include "meta/feed.h"
+#include "meta/replication.h"
 #include "meta/state/records.h"
 #include "s3/origin/answers.h"
 #include "s3wire/encryption/headers.h"
@@ -30,10 +31,10 @@ constexpr std::size_t kSourceValuesMax = 100;
 constexpr auto kUncheckedDocuments = std::to_array<std::string_view>(
     {access::kPolicyDocument, access::kAclDocument, access::kOwnershipDocument,
      access::kPublicAccessDocument, access::kStripSlashesDocument, "tagging",
-     meta::kNotificationDocument, kReplicationDocument, s3::origin::kRecordValue,
+     meta::kNotificationDocument, meta::kReplicationDocument, s3::origin::kRecordValue,
      s3::origin::kAccountBlockValue});
 constexpr auto kCheckedDocuments = std::to_array<std::string_view>(
-    {"cors", "website", "accelerate", "requestPayment", kLoggingDocument});
+    {"cors", "website", "accelerate", "requestPayment", s3::kLoggingSetting});
 
 bool is_valid_document(const std::string& name, const std::string& value,
                        const std::string& bucket) {

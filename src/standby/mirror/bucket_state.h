@@ -8,9 +8,6 @@
 
 namespace predastore::standby {
 
-inline constexpr const char* kLoggingDocument = "logging";
-inline constexpr const char* kReplicationDocument = "replication";
-
 // The settings of a source bucket at one time, including those that wait for the promotion.
 struct BucketState {
   importer::SourceSettings settings{};

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "s3/names.h"
 #include "standby/mirror/bucket_installer.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/store.h"
 
 namespace predastore::standby {
 namespace {
@@ -22,8 +24,16 @@ Task<Result<std::optional<BucketState>>> fetch_bucket_state(const MirrorContext*
   MirrorStore store{*context};
   PREDA_CO_TRY(const History history, co_await store.fetch_history(settings_history(*bucket)));
   if (history.entries.empty()) co_return std::optional<BucketState>{};
-  const History::State found = history.state_at(time_ms);
+  const bool is_too_early = time_ms != 0 && time_ms < history.entries.front().from_ms;
+  const History::State found = history.state_at(is_too_early ? 0 : time_ms);
   PREDA_CO_TRY(BucketState state, decode_bucket_state(found.values));
+  if (is_too_early) {
+    state.seal();
+    state.lose(
+        "owner",
+        "is the first account, and no settings apply: the bucket did not exist at this time");
+    co_return std::optional{std::move(state)};
+  }
   if (!found.is_exact) state.lose("settings", kInexactNote);
   // The next owner's versions can date from before the standby saw that owner.
   for (const History::Entry& entry : history.entries) {
@@ -71,7 +81,12 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
   PREDA_CO_TRY(const auto before, co_await fetch_bucket_state(context, &bucket, 0));
   keep_unreadable(before ? before->settings : importer::SourceSettings{}, state.settings);
   if (!before) {
-    times.requested_ms = 0;  // the first state is valid for any earlier time
+    // The first state counts from the bucket's creation. That is after the complete time, which
+    // covers the list of buckets, whatever the source claims.
+    Store progress{context->meta};
+    PREDA_CO_TRY(const State followed, co_await progress.state(context->deadline()));
+    times.requested_ms =
+        std::max(std::min(state.created_ms, times.requested_ms), followed.complete_until_ms + 1);
   } else if (before->owner == state.owner) {
     state.owned_since_ms = before->owned_since_ms;
   } else {

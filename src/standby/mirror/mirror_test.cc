@@ -5,6 +5,8 @@
 #include "access/bucket/bucket_access.h"
 #include "access/testing/access_fixture.h"
 #include "base/reason.h"
+#include "lifecycle/rules.h"
+#include "meta/administration.h"
 #include "meta/state/recovery.h"
 #include "s3/origin/answers.h"
 #include "standby/mirror/identity_plan.h"
@@ -294,6 +296,65 @@ TEST_F(Mirror, a_name_that_changes_its_account_never_has_the_wrong_owner) {
   run(rewind_settings(context_, bucket(), after_ms - 1)).value();
   EXPECT_EQ(bucket().owner, "root");
   EXPECT_THAT(noted(), ElementsAre("owner"));
+}
+
+TEST_F(Mirror, a_bucket_has_no_grants_before_its_creation) {
+  const std::int64_t before_ms = follow();
+  create_source_bucket("bucket", kMirroredTenant);
+  const std::int64_t after_ms = follow();
+  run(rewind_settings(context_, bucket(), after_ms - 1)).value();
+  EXPECT_EQ(bucket().owner, kMirroredTenant);
+  run(rewind_settings(context_, bucket(), before_ms)).value();
+  EXPECT_EQ(bucket().owner, "root");
+  EXPECT_THAT(noted(), ElementsAre("owner"));
+}
+
+TEST_F(Mirror, large_lifecycle_rules_and_a_chosen_scheme_are_no_problem) {
+  create_source_bucket("bucket", "root", {{meta::kChosenRs, "1"}});
+  lifecycle::Configuration rules;
+  for (int i = 0; i < 300; ++i) {
+    rules.rules.push_back({.id = std::to_string(i),
+                           .filter = {.prefix = std::to_string(i) + std::string(1000, 'p')},
+                           .expiration = lifecycle::Step{.days = 1}});
+  }
+  meta::LifecycleClient client{source_meta_.service()};
+  run(client.set_rules(lifecycle::rules_change("bucket", rules), soon())).value();
+  follow();
+  run(promote_settings(context_, bucket(), 0)).value();
+  EXPECT_NE(bucket().lifecycle.generation, 0u);
+  EXPECT_THAT(noted(), ElementsAre());
+}
+
+TEST_F(Mirror, the_source_cannot_use_up_a_limit) {
+  change_source([](access::Transaction& txn) {
+    for (int i = 1; i < 1000; ++i) {
+      meta::pb::AccessRecord record;
+      const std::string id = std::to_string(100'000'000'000 + i);
+      record.mutable_account()->set_id(id);
+      record.mutable_account()->set_name("n" + id);
+      record.mutable_account()->set_canonical_id("c" + id);
+      txn.put(record).value();
+    }
+    return Result<void>{};
+  });
+  follow();
+  EXPECT_TRUE(change([](access::Transaction& txn) -> Result<void> {
+    PREDA_CHECK(access::create_account(txn, "local", ""));
+    return {};
+  }));
+  EXPECT_EQ(local()->list("account/").size(), 1001u);
+}
+
+TEST_F(Mirror, a_standby_key_requires_the_feature_level) {
+  for (const FeatureLevel level : {feature::kChangeFeed, feature::kStandby}) {
+    const auto state = std::make_shared<access::AccessState>(*local());
+    state->set_version(level, 1);
+    access::Transaction txn{state, clock_.wall_now(), env_.random};
+    meta::pb::AccessKey key = access::generate_key().value();
+    key.set_account(kTestAccount);
+    key.set_policy(allow_policy("predastore:ReadForStandby"));
+    EXPECT_EQ(access::create_key(txn, key).has_value(), level == feature::kStandby);
+  }
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "access/rules/validation.h"
 #include "base/text.h"
 #include "meta/feed.h"
+#include "meta/lifecycle.h"
 #include "s3/names.h"
 #include "s3/origin/answers.h"
 
@@ -115,7 +116,9 @@ Result<OriginSettings> parse_origin_settings(std::string_view body) {
   PREDA_CHECK(decode_values(sent.values));
   OriginSettings settings{.digest = std::move(sent.digest)};
   for (auto& [name, value] : sent.values) {
-    if (value.size() > meta::kBucketDocumentMaxBytes)
+    const bool is_lifecycle = name == meta::kLifecycleDocument;
+    if (value.size() >
+        (is_lifecycle ? meta::kLifecycleDocumentMaxBytes : meta::kBucketDocumentMaxBytes))
       return invalid_response("a bucket setting is too large");
     settings.values[name] = std::move(value);
   }
