@@ -349,6 +349,8 @@ TEST_F(MetaReplication, a_rename_sends_the_new_key_and_deletes_the_old_one) {
   rename.set_key("b");
   run(meta_.submit(rename, kNever)).value();
   EXPECT_EQ(status("b"), Status::pending);
+  EXPECT_EQ(read().items(1).size_bytes(), 1u);
+  EXPECT_EQ(destination().queued_bytes(), 1u);
   drain();
   EXPECT_EQ(remote_["a"], (History{"1", "-"}));
   EXPECT_EQ(remote_["b"], History{"1"});
@@ -384,12 +386,14 @@ TEST_F(MetaReplication, an_operator_can_send_keys_again) {
 
 TEST_F(MetaReplication, a_recovery_pauses_and_a_stale_sender_cannot) {
   set_rules({rule()}).value();
+  control(ReplicationAction::accept_other_data).value();
   auto stale = addressed<pb::AdvanceReplication>();
   stale.set_generation(destination().generation());
   stale.set_pause_reason("stale");
   run(meta_.submit(pb::Recover{}, kNever)).value();
   set_rules({rule("k")}).value();
   EXPECT_THAT(destination().pause_reason(), ::testing::HasSubstr("restored"));
+  EXPECT_FALSE(destination().accepts_other_data());
   control(ReplicationAction::resume).value();
   run(meta_.submit(stale, kNever)).value();
   EXPECT_EQ(destination().pause_reason(), "");

@@ -94,6 +94,7 @@ void replicate_deletion(Transaction& txn, const BucketRecord& bucket, const std:
   const auto rules = load_replication_rules(txn.state.view(), bucket.incarnation.value());
   ObjectRecord marker;
   marker.is_delete_marker = true;
+  marker.size_bytes = deleted.size_bytes;  // lets the sender recognize a move
   change_queues(txn, bucket, [&](ReplicationQueue& queue) {
     pb::ReplicationDestination& destination = queue.destination();
     if (find_sending_rule(rules, destination.id(), key, marker) == nullptr) return false;
@@ -140,6 +141,7 @@ void pause_replication_after_recovery(Transaction& txn) {
       destination.set_pause_reason(reason);
       destination.set_generation(destination.generation() + 1);
       destination.clear_is_checked();
+      destination.clear_accepts_other_data();
     }
     save_replication(txn, std::move(replication));
   }

@@ -12,6 +12,10 @@ std::uint64_t row_bytes_of(const pb::ReplicationItem& item) {
   return kFixedBytes + item.key().size() + item.version_id().size();
 }
 
+std::uint64_t data_bytes_of(const pb::ReplicationItem& item) {
+  return item.is_delete() ? 0 : item.size_bytes();
+}
+
 void widen_scope(pb::ScanScope& scope, const pb::ScanScope& added) {
   const std::int64_t earlier_ms = scope.deferred_since_ms();
   scope.MergeFrom(added);
@@ -85,7 +89,7 @@ void ReplicationQueue::put(ItemList list, pb::ReplicationItem item) {
   if (list == ItemList::queued) {
     if (destination_.queued_count() == 0) destination_.set_first(item.sequence());
     destination_.set_queued_count(destination_.queued_count() + 1);
-    destination_.set_queued_bytes(destination_.queued_bytes() + item.size_bytes());
+    destination_.set_queued_bytes(destination_.queued_bytes() + data_bytes_of(item));
     destination_.set_row_bytes(destination_.row_bytes() + row_bytes_of(item));
   } else if (list == ItemList::failed) {
     destination_.set_failed_count(destination_.failed_count() + 1);
@@ -99,7 +103,7 @@ void ReplicationQueue::put(ItemList list, pb::ReplicationItem item) {
 void ReplicationQueue::erase(ItemList list, const pb::ReplicationItem& item) {
   if (list == ItemList::queued) {
     destination_.set_queued_count(destination_.queued_count() - 1);
-    destination_.set_queued_bytes(destination_.queued_bytes() - item.size_bytes());
+    destination_.set_queued_bytes(destination_.queued_bytes() - data_bytes_of(item));
     destination_.set_row_bytes(destination_.row_bytes() - row_bytes_of(item));
   } else if (list == ItemList::failed) {
     destination_.set_failed_count(destination_.failed_count() - 1);
