@@ -1,0 +1,242 @@
+#!/usr/bin/env python3
+"""A standby whose source fails, and the failures that other stores have had in replication."""
+
+import base64
+import hashlib
+import unittest
+
+import harness
+from containers import HAS_MICROMAMBA
+from harness import KIB, MIB, wait_for
+from import_dataset import data
+from import_support import assert_same_bucket
+from minio_server import MinioServer
+from source_proxy import Gate, SourceProxy, cut, error_reply, flip_last_bit, respond, rewrite
+from standby_lab import TIMEOUT, SiteTest, Standby, now_ms
+from test_import_faults import FirstAttempts, without_keys
+
+TAGS = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
+LEGAL_HOLD = b"<LegalHold><Status>ON</Status></LegalHold>"
+DENIED = error_reply(403, "AccessDenied")
+
+
+class ProxiedStandby(SiteTest):
+    @classmethod
+    def follow(cls, key, *options):
+        site = cls.shared_site(tls=False)
+        cls.copy = site.store()
+        cls.proxy = SourceProxy(key, site)
+        cls.addClassCleanup(cls.proxy.close)
+        cls.standby = Standby(site, cls.proxy.store)
+        cls.standby.run("start", *options)
+
+    def create(self, bucket, *keys, **options):
+        self.source.create_bucket(bucket, **options)
+        versions = [self.source.put(bucket, key, data(len(key), 20 * KIB)) for key in keys]
+        self.standby.catch_up()
+        return versions
+
+    def keys(self, bucket):
+        return [version.key for version in self.copy.versions(bucket)]
+
+    def assert_follows(self, bucket):
+        self.standby.catch_up()
+        assert_same_bucket(self.source, self.copy, bucket)
+
+    def assert_recovers(self, bucket):
+        now = now_ms()
+        self.standby.wait("it recovers", lambda status: status["complete_until_ms"] > now)
+        assert_same_bucket(self.source, self.copy, bucket)
+
+
+class WithFeed(ProxiedStandby):
+    @classmethod
+    def setUpClass(cls):
+        cls.origin = cls.shared_site(tls=False)
+        cls.source = cls.origin.store()
+        cls.follow(cls.origin.create_key("--standby"), "--no-identities")
+
+    def test_failed_keys_hold_the_time_and_are_retried_while_others_continue(self):
+        self.create("failing")
+        with self.proxy.applying(
+            rewrite(lambda request: request.key == "damaged", flip_last_bit),
+            respond(lambda request: request.key.startswith("denied"), DENIED),
+        ):
+            self.source.put("failing", "damaged", b"data")
+            written = now_ms()
+            self.standby.wait("it fails", lambda status: "ETag" in str(status["problems"]))
+            for number in range(110):  # more than the list of retries holds
+                self.source.put("failing", f"denied{number}", b"data")
+            self.source.put("failing", "good", b"data")
+            wait_for("the good key arrives", lambda: self.keys("failing") == ["good"], TIMEOUT)
+            status = self.standby.wait("all fail", lambda status: status["failed"] >= 111)
+            self.assertLessEqual(status["complete_until_ms"], written)
+        self.assert_recovers("failing")
+
+    def test_truncated_responses_add_no_versions_and_omit_no_parts(self):
+        self.create("truncated", versioning="Enabled")
+        first = FirstAttempts(lambda request: request.is_download or "sequence" in request.query)
+        with self.proxy.applying(cut(first)):
+            self.source.put("truncated", "plain", data(1, 300 * KIB))
+            self.source.delete("truncated", "plain")
+            self.source.put_parts("truncated", "parts", {1: data(1, 5 * MIB), 2: b"end"})
+            self.assert_follows("truncated")
+        self.assertGreaterEqual(len(first.targets), 4)
+        self.assertEqual(self.standby.bucket("truncated")["retained_versions"], 0)
+
+    def test_deleting_an_old_version_keeps_the_current_one(self):
+        old, current = self.create("history", "key", "key", versioning="Enabled")
+        self.source.delete("history", "key", old)
+        self.assert_follows("history")
+        self.assertEqual(self.copy.call("GET", "history", "key").version_id, current)
+
+    def test_changes_during_an_outage_and_restarts_arrive_without_a_listing(self):
+        self.create("outage", "deleted", "replaced")
+        with self.proxy.applying(respond(lambda _: True, DENIED)):
+            self.standby.wait("it reports the outage", lambda status: status["error"])
+            self.proxy.requests.clear()
+            self.source.delete("outage", "deleted")
+            for number in range(3):  # The source frees inline data immediately.
+                self.source.put("outage", "replaced", bytes(number))
+            for site in (self.origin, self.standby.site):
+                site.kill(1)
+                site.start(1)
+        self.assert_recovers("outage")
+        self.assertFalse([each.target for each in self.proxy.requests if each.is_listing])
+
+    def test_a_delete_during_the_first_copy_is_not_lost(self):
+        gate = Gate(lambda request: request.key == "doomed")
+
+        def delay_response(request, forward):
+            reply = forward()
+            gate(request, forward)
+            return reply
+
+        self.standby.run("pause")
+        self.source.create_bucket("resync")
+        self.source.put("resync", "doomed", b"data")
+        self.addCleanup(gate.open)
+        with self.proxy.applying(delay_response):
+            self.standby.run("resume")
+            gate.wait()
+            self.source.delete("resync", "doomed")
+            self.source.put("resync", "later", b"data")
+            wait_for("the feed overtakes the pass", lambda: self.keys("resync"), TIMEOUT)
+            gate.open()
+        self.assert_follows("resync")
+
+    def test_a_frozen_standby_does_not_block_the_deletion_of_a_bucket(self):
+        self.create("frozen", "copied")
+        self.standby.site.pause(1)
+        try:
+            self.source.put("frozen", "pending", b"data")
+            for key in ("copied", "pending"):
+                self.source.delete("frozen", key)
+            self.source.call("DELETE", "frozen")
+        finally:
+            self.standby.site.resume(1)
+        wait_for("it notices", lambda: self.standby.bucket("frozen")["phase"] == "deleted", TIMEOUT)
+        self.assertEqual(self.standby.bucket("frozen")["retained_versions"], 1)
+
+    def test_verify_finds_what_a_gap_hides_and_a_comparison_repairs_it(self):
+        deleted, *_ = self.create("gap", "deleted", "held", "tagged", "x" * 1000, has_lock=True)
+        self.origin.query("bucket", "set", "gap", "--backlog-limit", "64KiB")
+        self.standby.run("pause")
+        self.source.delete("gap", "deleted", deleted)
+        self.source.put("gap", "new", b"data")
+        self.source.call("PUT", "gap", "held", query={"legal-hold": ""}, body=LEGAL_HOLD)
+        self.source.call("PUT", "gap", "tagged", query={"tagging": ""}, body=TAGS)
+        for _ in range(80):
+            self.source.call("DELETE", "gap", "x" * 1000, query={"tagging": ""})
+        before = self.copy.versions("gap")
+        found = self.standby.query("verify", "gap", code=1)["differences"]
+        self.assertCountEqual([each["key"] for each in found], ["deleted", "held", "new", "tagged"])
+        self.assertEqual(self.copy.versions("gap"), before)
+        self.proxy.requests.clear()
+        self.standby.run("resume")
+        self.assert_follows("gap")
+        self.assertEqual({each.bucket for each in self.proxy.requests if each.is_listing}, {"gap"})
+
+        self.source.call("PUT", "gap", "new", query={"tagging": ""}, body=TAGS)
+        self.source.call("PUT", "gap", "new", query={"legal-hold": ""}, body=LEGAL_HOLD)
+        self.assert_follows("gap")
+        self.standby.run("verify", "gap")
+        damage = rewrite(lambda r: r.is_download and r.key == "new", flip_last_bit)
+        with self.proxy.applying(damage):
+            printed = self.standby.run("verify", "gap", "--level=bytes", code=1).stdout
+        self.assertIn("byte 3", printed)
+
+    def test_a_full_standby_keeps_what_it_retains_and_does_not_hold_up_another(self):
+        self.create("full", "retained")
+        small = Standby(self.site(tls=False, drive_capacity="128MiB"), self.proxy.store)
+        small.run("start", "full", "--no-identities", "--wait")
+        self.source.delete("full", "retained")
+        small.catch_up()
+        self.source.put("full", "large", data(1, MIB) * 130)
+        written = now_ms()
+        status = small.wait("it is full", lambda status: "no free space" in str(status))
+        self.assertLessEqual(status["complete_until_ms"], written)
+        self.assertEqual(status["retained_versions"], 1)
+        self.assertEqual(small.site.store().versions("full"), [])
+        self.standby.catch_up()
+        self.assertEqual(self.keys("full"), ["large"])
+        self.source.delete("full", "large")
+        small.wait("it continues", lambda status: status["complete_until_ms"] > written)
+
+
+class Encrypted(SiteTest):
+    def test_an_object_with_a_customer_key_is_listed_and_does_not_hold_the_time(self):
+        origin = self.site()
+        source, key = origin.store(), bytes(32)
+        prefix = "x-amz-server-side-encryption-customer-"
+        headers = {
+            prefix + "algorithm": "AES256",
+            prefix + "key": base64.b64encode(key).decode(),
+            prefix + "key-md5": base64.b64encode(hashlib.md5(key).digest()).decode(),
+        }
+        source.create_bucket("secret")
+        source.put("secret", "listed", b"data", headers)
+        standby = Standby(self.site(), origin.create_key("--standby"))
+        standby.run("start", "--wait")
+        source.put("secret", "fed", b"data", headers)
+        standby.catch_up()
+        skipped = [each for each in standby.status()["problems"] if "SSE-C" in each["detail"]]
+        self.assertCountEqual([each["key"] for each in skipped], ["listed", "fed"])
+        source.delete("secret", "listed")
+        standby.catch_up()
+        self.assertEqual(standby.status()["skipped"], 1)
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "MinIO is installed with micromamba")
+class FromMinio(ProxiedStandby):
+    @classmethod
+    def setUpClass(cls):
+        minio = MinioServer()
+        cls.addClassCleanup(minio.close)
+        cls.source = minio.store
+        cls.follow(cls.source)
+
+    def test_listings_are_followed_and_only_denied_versions_are_removed(self):
+        self.source.create_bucket("flat")
+        for key in ("deleted", "hidden", "replaced"):
+            self.source.put("flat", key, b"old")
+        old, _ = self.create("versions", "key", "key", versioning="Enabled")
+        self.assertFalse(self.standby.status()["feed"])
+        with self.proxy.applying(rewrite(lambda r: r.is_listing, without_keys(b"hidden"))):
+            self.source.delete("flat", "deleted")
+            self.source.put("flat", "replaced", b"new")
+            self.source.delete("versions", "key", old)
+            self.source.delete("versions", "key")
+            self.source.put_parts("versions", "parts", {1: data(1, 5 * MIB), 2: b"end"})
+            self.assert_follows("flat")
+        assert_same_bucket(self.source, self.copy, "versions")
+        self.assertEqual(self.standby.status()["retained_versions"], 3)
+        self.standby.run("verify", "--level=bytes")
+
+        self.source.call("DELETE", "flat", headers={"x-minio-force-delete": "true"})
+        self.standby.wait("its versions are retained", lambda s: s["retained_versions"] == 5)
+        self.assertEqual(self.keys("flat"), [])
+
+
+if __name__ == "__main__":
+    harness.main()
