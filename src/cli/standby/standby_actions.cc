@@ -174,20 +174,24 @@ CommandResult<void> standby_promote(const StandbyArguments& arguments) {
 
 CommandResult<void> standby_stop(const StandbyArguments& arguments) {
   ImportClient client{arguments.cluster};
-  if (!arguments.is_confirmed) {
-    PREDA_TRY(const api::StandbyStatus status, fetch_active_standby(client));
+  PREDA_TRY(const api::StandbyStatus status,
+            arguments.is_confirmed ? client.call(api::kGetStandby) : fetch_active_standby(client));
+  const char* effect =
+      status.state == "promoting"
+          ? "The promotion has started, so the source's users and keys may keep their permissions."
+          : "A stop removes the copied users, keys, bucket policies and bucket ACLs.";
+  if (!arguments.is_confirmed)
     return CommandError{
         kExitUsage,
-        fmt::format("this permanently stops following {}, and removes the copied users and keys. A "
-                    "new standby must copy everything again. For a failover, use `predastore "
-                    "standby promote`. Otherwise confirm with --yes",
-                    printable(status.endpoint))};
-  }
+        fmt::format(
+            "this permanently stops following {}; a new standby must copy everything again.\n{}\n"
+            "For a failover, use `predastore standby promote`. Otherwise confirm with --yes",
+            printable(status.endpoint), effect)};
   PREDA_TRY(const api::StandbyStatus before, client.call(api::kStopStandby));
   PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "stopping"));
-  return report_operation(client, after, after.state == "stopped",
-                          "The buckets keep what was copied, and accept writes. The source's "
-                          "lifecycle rules,\ndefault retention and quota were not applied.");
+  return report_operation(
+      client, after, after.state == "stopped",
+      fmt::format("The buckets keep their objects, and accept writes.\n{}", effect));
 }
 
 }  // namespace predastore::cli

@@ -3,14 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "access/bucket/bucket_access.h"
 #include "importer/import_store.h"
 #include "standby/control/snapshot.h"
 #include "standby/follow/follow.h"
+#include "standby/mirror/mirror_store.h"
 #include "standby/retain/rewind.h"
 #include "telemetry/log.h"
 
@@ -18,6 +21,9 @@ namespace predastore::standby {
 namespace {
 
 constexpr Duration kOperationRetryDelay = 3s;
+constexpr std::array kSourceAccessDocuments{access::kPolicyDocument, access::kAclDocument,
+                                            access::kOwnershipDocument,
+                                            access::kPublicAccessDocument};
 
 // One attempt at the pending operation. Every step can be repeated, and the spec changes last, so a
 // new leader simply starts again. A request that replaces the operation ends this job's claim.
@@ -42,6 +48,8 @@ class OperationRun {
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::promote));
     } else {
       PREDA_CO_CHECK(co_await drop_identities(context_));
+      PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::revoke_access));
+      PREDA_CO_CHECK(co_await control_.wait(kAccessCacheAge));
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::open));
     }
     co_return co_await store_outcome();
@@ -124,6 +132,16 @@ class OperationRun {
     PREDA_CO_CHECK(co_await undo_deletions(&rewinder_, *bucket, after_ms));
     PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
     co_return co_await open(bucket);
+  }
+
+  // Without a promotion, the source must not decide who can write to the open bucket.
+  Task<Result<void>> revoke_access(BucketRecord* bucket) {
+    for (const char* name : kSourceAccessDocuments) {
+      const meta::BucketDocumentChange removal{bucket->name, name, std::nullopt, std::nullopt};
+      const meta::WriteDeadline deadline = importer::import_deadline(*bucket, context_.deadline());
+      PREDA_CO_CHECK(co_await context_.meta.set_bucket_document(removal, deadline));
+    }
+    co_return Result<void>{};
   }
 
   Task<Result<void>> open(BucketRecord* bucket) {
