@@ -51,9 +51,10 @@ struct Spec {
   std::uint64_t bytes_per_second = 0;  // 0: no limit
   std::uint32_t requests_per_node = 16;
   std::string pause_reason{};  // empty unless the standby is paused
-  // A new generation accepts the source as it is now, and compares all listings and settings.
+  // A new generation compares all listings and settings.
   std::uint64_t generation = 1;
-  bool needs_generation = false;  // to end this pause
+  std::uint64_t accepting_generation = 1;  // the last one that accepts the source as it is
+  bool needs_generation = false;           // to end this pause
   std::int64_t rewound_to_ms = 0;
   std::int64_t horizon_ms = 0;  // earlier history may have expired under a shorter keep_deleted_ms
   VerifyRequest verify{};
@@ -63,7 +64,8 @@ struct Spec {
 BOOST_DESCRIBE_STRUCT(Spec, (),
                       (source, buckets, follows_identities, started_ms, keep_deleted_ms,
                        bytes_per_second, requests_per_node, pause_reason, generation,
-                       needs_generation, rewound_to_ms, horizon_ms, verify, operation))
+                       accepting_generation, needs_generation, rewound_to_ms, horizon_ms, verify,
+                       operation))
 
 // A period in which the complete time was late. Versions that lived only within it may be missing.
 struct Delay {

@@ -54,7 +54,7 @@ api::StandbyStatus describe_active_standby(const standby::Snapshot& snapshot) {
                             .rewound_to_ms = time_if_set(spec.rewound_to_ms),
                             .verify_id = spec.verify.id};
   if (standby::complete_until(spec, snapshot.state) != 0)
-    status.earliest_rewind_ms = std::max(snapshot.horizon_ms(), snapshot.state.first_complete_ms);
+    status.earliest_rewind_ms = snapshot.earliest_rewind_ms();
   if (spec.operation) {
     if (spec.operation->to_ms != 0) status.rewound_to_ms = spec.operation->to_ms;
     status.error = snapshot.is_job_running ? spec.operation->error

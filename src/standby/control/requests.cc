@@ -34,23 +34,34 @@ bool is_rewound(const Spec& spec) {
   return spec.rewound_to_ms != 0 || (spec.operation && !is_ending(spec));
 }
 
+// Empty if a rewind to this time misses nothing. A source without a feed always lags.
+std::string describe_incomplete_time(const Snapshot& snapshot, std::int64_t to_ms) {
+  const std::int64_t complete_ms = complete_until(*snapshot.spec, snapshot.state);
+  if (complete_ms == 0) return "the first copy is incomplete";
+  if (to_ms > complete_ms) return "the copy is complete only until " + s3::iso8601(complete_ms);
+  if (const std::int64_t earliest = snapshot.earliest_rewind_ms(); to_ms < earliest)
+    return "the standby has no complete history before " + s3::iso8601(earliest);
+  for (const Delay& delay : snapshot.state.delays) {
+    if (snapshot.state.has_feed && delay.from_ms < to_ms && to_ms < delay.until_ms)
+      return fmt::format(
+          "the standby lagged after {} and before {}, and may lack versions that were replaced in "
+          "that period",
+          s3::iso8601(delay.from_ms), s3::iso8601(delay.until_ms));
+  }
+  return {};
+}
+
 Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& rewind) {
   if (rewind.to_ms > snapshot.now_ms)
     return request_conflict("the time is in the future; it is now " + s3::iso8601(snapshot.now_ms));
-  const std::int64_t earliest = std::max(snapshot.horizon_ms(), snapshot.state.first_complete_ms);
-  if (rewind.to_ms < (rewind.accepts_incomplete ? snapshot.horizon_ms() : earliest))
+  if (rewind.to_ms < snapshot.horizon_ms())
     return request_conflict(
         fmt::format("the standby has no complete history before {}. Choose a later time",
-                    s3::iso8601(earliest)));
-  const std::int64_t complete_ms = complete_until(*snapshot.spec, snapshot.state);
-  if (rewind.to_ms <= complete_ms || rewind.accepts_incomplete) return {};
-  if (complete_ms == 0)
-    return request_conflict(
-        "the first copy is incomplete. Wait for it, or accept missing objects with --force");
-  return request_conflict(
-      fmt::format("the copy is complete only until {}. Choose that time or an earlier one, or "
-                  "accept missing changes with --force",
-                  s3::iso8601(complete_ms)));
+                    s3::iso8601(snapshot.earliest_rewind_ms())));
+  const std::string problem = describe_incomplete_time(snapshot, rewind.to_ms);
+  if (problem.empty() || rewind.accepts_incomplete) return {};
+  return request_conflict(problem +
+                          ". Choose another time, or accept missing changes with --force");
 }
 
 Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Pause /*pause*/) {
@@ -61,12 +72,13 @@ Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Pause 
 
 Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Resume& resume) {
   if (is_ending(spec)) return require_no_operation(spec);
-  const bool accepts_source = spec.needs_generation || snapshot.is_restored;
-  if (resume.is_restricted && (accepts_source || is_rewound(spec)))
+  const bool was_automatic = spec.needs_generation || snapshot.is_restored;
+  if (resume.is_restricted && (was_automatic || is_rewound(spec)))
     return request_conflict(
         "resuming would replace data that may exist only here. Check the source, and run "
         "`predastore standby resume`");
-  if (accepts_source || resume.compares_listings) ++spec.generation;
+  if (was_automatic || resume.compares_listings) ++spec.generation;
+  if (spec.needs_generation) spec.accepting_generation = spec.generation;
   if (is_rewound(spec)) spec.operation = Operation{OperationKind::resume};
   spec.needs_generation = false;
   spec.pause_reason.clear();

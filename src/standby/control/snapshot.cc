@@ -14,7 +14,8 @@ std::int64_t limit_by_rewind(const Snapshot& snapshot, std::int64_t time_ms,
     rewound_ms = snapshot.spec->rewound_to_ms;
   }
   if (rewound_ms == 0) return time_ms;
-  return rewound_ms < first_complete_ms ? 0 : std::min(time_ms, rewound_ms);
+  if (rewound_ms < first_complete_ms) return 0;
+  return std::min(time_ms, complete_after_rewind(snapshot.state, rewound_ms));
 }
 
 }  // namespace
@@ -29,13 +30,17 @@ std::int64_t Snapshot::complete_until_ms(const BucketProgress& bucket) const {
 }
 
 std::int64_t Snapshot::horizon_ms() const {
-  const auto keep_ms = static_cast<std::int64_t>(spec->keep_deleted_ms);
-  std::int64_t horizon =
-      std::max({spec->started_ms, spec->horizon_ms, state.complete_until_ms - keep_ms});
+  std::int64_t horizon = spec->started_ms;
   for (const auto& [name, summary] : retained) {
     if (summary.expires_ms == 0) horizon = std::max(horizon, summary.horizon_ms);
   }
   return horizon;
+}
+
+std::int64_t Snapshot::earliest_rewind_ms() const {
+  const auto keep_ms = static_cast<std::int64_t>(spec->keep_deleted_ms);
+  return std::max(
+      {horizon_ms(), state.first_complete_ms, spec->horizon_ms, state.complete_until_ms - keep_ms});
 }
 
 // All buckets share one time, because an object can move between them.

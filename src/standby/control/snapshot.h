@@ -39,8 +39,10 @@ struct Snapshot {
   // Of what clients can read now, which is earlier after a rewind.
   std::int64_t complete_until_ms() const;
   std::int64_t complete_until_ms(const BucketProgress& bucket) const;
-  // Versions or settings that an earlier time needs may have expired. Needs a spec.
+  // Versions that an earlier time needs have expired. Needs a spec.
   std::int64_t horizon_ms() const;
+  // Also requires a complete copy, and the history of settings and identities. Needs a spec.
+  std::int64_t earliest_rewind_ms() const;
   // A promotion undoes later deletions. Needs a spec.
   std::int64_t undo_after_ms() const;
   // Empty unless the standby waits for `standby resume`.
