@@ -66,7 +66,10 @@ class DeclaredBucket {
     if (!account_.empty() && access::owning_account(state, stored_.bucket.owner) != account_)
       return make_error(ErrorCode::InvalidArgument,
                         "bucket " + name_ + " belongs to another account");
-    return about_entry("bucket", name_, plan_bucket_access(state, stored_, settings_));
+    Result<Writes> writes = plan_bucket_access(state, stored_, settings_);
+    if (writes && !writes->empty() && stored_.bucket.is_standby)
+      writes = make_error(ErrorCode::Conflict, "it is a standby. Make the change at the source");
+    return about_entry("bucket", name_, std::move(writes));
   }
 
   // Every write is conditional. After a concurrent change, the plan is computed again.

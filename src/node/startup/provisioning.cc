@@ -162,15 +162,11 @@ class Provisioner {
 
   // S3 clients can cause a rejection, for example by deleting a group that the manifest refers to.
   // That must not keep a cluster with data from restarting, and neither must an unfinished upgrade.
-  // The source of a standby can also cause lasting conflicts.
+  // Nor must the source of a standby, even before the first bucket arrives.
   Task<Result<void>> tolerate_rejection(Error error) {
-    PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(node_.meta(), deadline()));
-    const bool is_conflict = error.code == ErrorCode::Conflict ||
-                             error.code == ErrorCode::AlreadyExists ||
-                             error.code == ErrorCode::Unauthorized;
-    if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported &&
-        !(spec && is_conflict))
+    if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported)
       co_return error;
+    PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(node_.meta(), deadline()));
     PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
     if (buckets.empty() && !spec) co_return error;
     telemetry::log_error("failed to apply the declared buckets and users; serving without them",
