@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""A standby keeps what its source destroys, maintains it like other data, and gives it back."""
+
+import os
+import shutil
+
+import harness
+from harness import KIB, MIB, wait_for
+from standby_lab import TIMEOUT, Site, SiteTest, Standby, iso
+
+ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
+
+
+class Retention(SiteTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        site = cls.shared_site()
+        cls.source = site.store()
+        cls.key = site.create_key("--standby")
+
+    def follow(self, site: Site, bucket: str) -> Standby:
+        standby = Standby(site, self.key)
+        standby.run("start", bucket, "--no-identities")
+        return standby
+
+    def contents(self, site: Site, bucket: str) -> dict[str, bytes]:
+        store = site.store()
+        return {
+            each.key: store.call("GET", bucket, each.key).body for each in store.versions(bucket)
+        }
+
+    def deleted(self, standby: Standby, *words: str) -> list[str]:
+        return [each["key"] for each in standby.query("deleted", *words)["versions"]]
+
+    def replace_drives(self, site: Site, number: int, chunks: int) -> None:
+        site.kill(number)
+        for drive in (site.dir / f"n{number}/data/drives").iterdir():
+            shutil.rmtree(drive)
+            drive.mkdir()
+        site.start(number)
+
+        def is_repaired() -> bool:
+            status = site.query("heal", "status")
+            repaired = sum(node["chunks_repaired"] for node in status["nodes"])
+            return status["state"] == "idle" and repaired >= chunks
+
+        site.wait_healthy()
+        wait_for("the retained chunks are repaired", is_repaired, TIMEOUT)
+
+    def test_retained_versions_survive_upkeep_and_node_failures(self) -> None:
+        objects = {"empty": b"", "inline": os.urandom(KIB), "chunk": os.urandom(300 * KIB)}
+        self.source.create_bucket("upkeep")
+        for key, body in objects.items():
+            self.source.put("upkeep", key, body, ENCRYPTED)
+        parts = {1: os.urandom(5 * MIB), 2: os.urandom(300 * KIB)}
+        self.source.put_parts("upkeep", "parts", parts)
+        objects["parts"] = b"".join(parts.values())
+        site = self.site(nodes=3)
+        standby = self.follow(site, "upkeep")
+        before = standby.catch_up()
+        for key in objects:
+            self.source.put("upkeep", key, b"ransom")
+        standby.catch_up()
+        self.assertEqual(self.deleted(standby, "upkeep"), sorted(objects))
+
+        self.replace_drives(site, 3, chunks=3)
+        site.query("bucket", "set", "upkeep", "--rs", "1+1")
+        site.run("rs", "migrate", "upkeep", "--watch", "--dir", site.dir, timeout=TIMEOUT)
+        site.run("kms", "rotate", "default", "--watch", "--dir", site.dir, timeout=TIMEOUT)
+        site.kill(2)
+        standby.wait("a leader is elected", bool)
+        standby.run("promote", "--to", iso(before), "--yes")
+        self.assertTrue(self.contents(site, "upkeep") == objects)
+        for key in ("chunk", "parts"):
+            chunks = site.query("bucket", "placement", "upkeep", key)["chunks"]
+            self.assertEqual({chunk["rs"] for chunk in chunks}, {"1+1"})
+
+    def test_an_operator_restores_and_purges_after_a_promotion(self) -> None:
+        odd = "gone \x1b[31m\u202eä"
+        self.source.create_bucket("files")
+        for key in (odd, "changed", "spare"):
+            self.source.put("files", key, b"first")
+        site = self.site()
+        store = site.store()
+        standby = self.follow(site, "files")
+        before = standby.catch_up()
+        self.source.delete("files", odd)
+        self.source.delete("files", "spare")
+        self.source.put("files", "changed", b"second")
+        standby.catch_up()
+        self.assertEqual(self.contents(site, "files"), {"changed": b"second"})
+        for key, query in (("changed", {}), ("", {}), ("", {"policy": ""}), ("", {"tagging": ""})):
+            self.assertIn(b"is a standby", store.request("DELETE", "files", key, query=query).body)
+        self.assertEqual(self.deleted(standby, "files", "--prefix", "go"), [odd])
+        self.assertEqual(self.deleted(standby, "files", "--key", ""), [])
+        self.assertNotIn("\x1b", standby.run("deleted", "files").stdout)
+        self.assertIn("standby rewind", standby.run("restore", "files", code=1).stderr)
+        self.assertEqual(standby.query("purge", "files", "--yes")["remaining_versions"], 3)
+
+        standby.run("promote", "--yes")
+        site.back_up_metadata()
+        site.restore_metadata()
+        self.assertIn("time zone", standby.run("restore", "files", "--at", "x", code=None).stderr)
+        unknown = standby.run("restore", "files", "--key", odd, "--id", 99, code=1)
+        self.assertIn("no such retained version", unknown.stderr)
+        self.assertEqual(standby.query("restore", "files", "--key", odd)["restored"], 1)
+        changed = ("restore", "files", "--key", "changed")
+        self.assertEqual(standby.query(*changed, code=1)["existing"], 1)
+        standby.run(*changed, "--at", iso(before), "--into", "old/")
+        expected = {odd: b"first", "changed": b"second", "old/changed": b"first"}
+        self.assertEqual(self.contents(site, "files"), expected)
+
+        for key in expected:
+            store.delete("files", key)
+        self.assertIn(b"standby purge", store.request("DELETE", "files").body)
+        self.assertIn("--yes", standby.run("purge", "files", code=2).stderr)
+        self.assertEqual(standby.query("purge", "files", "--yes")["versions"], 1)
+        store.call("DELETE", "files")
+
+    def test_a_shorter_period_expires_versions_and_limits_the_rewind(self) -> None:
+        self.source.create_bucket("short")
+        self.source.put("short", "key", b"first")
+        standby = self.follow(self.site(), "short")
+        before = standby.catch_up()
+        self.source.put("short", "key", b"second")
+        standby.catch_up()
+        self.assertEqual(self.deleted(standby, "short"), ["key"])
+        standby.run("set", "--keep-deleted", "1s", "--yes")
+        standby.wait("the version expires", lambda status: status["retained_versions"] == 0)
+        self.assertNotEqual(standby.run("rewind", "--to", iso(before), code=None).returncode, 0)
+        self.assertEqual(self.contents(standby.site, "short"), {"key": b"second"})
+
+
+if __name__ == "__main__":
+    harness.main()
