@@ -3,6 +3,7 @@
 
 import base64
 import hashlib
+import threading
 import unittest
 
 import harness
@@ -83,6 +84,30 @@ class WithFeed(ProxiedStandby):
             self.assert_follows("truncated")
         self.assertGreaterEqual(len(first.targets), 4)
         self.assertEqual(self.standby.bucket("truncated")["retained_versions"], 0)
+
+    def test_a_multipart_object_that_is_replaced_after_each_read_does_not_stop_the_time(self):
+        self.create("hot")
+        turn = threading.Lock()
+
+        def upload():
+            self.source.put_parts("hot", "key", {1: bytes(5 * MIB), 2: b"%d" % now_ms()})
+
+        def replace(request, forward):
+            if not request.is_download:
+                return None
+            with turn:
+                reply = forward()
+                if reply.status < 300:
+                    upload()
+                return reply
+
+        with self.proxy.applying(replace):
+            upload()
+            written = now_ms()
+            status = self.standby.wait(
+                "it is copied", lambda s: s["failed"] or s["complete_until_ms"] > written
+            )
+            self.assertEqual((status["failed"], self.keys("hot")), (0, ["key"]))
 
     def test_deleting_an_old_version_keeps_the_current_one(self):
         old, current = self.create("history", "key", "key", versioning="Enabled")

@@ -20,17 +20,37 @@ constexpr std::size_t kStagedLanesMax = 4;  // parts of one version that are cop
 constexpr std::uint64_t kDividedPartBytes = std::uint64_t{1} << 30;
 constexpr std::uint32_t kStagedPageParts = 1000;
 
+// The next bytes of a longer body, which outlives this.
+class PartOfBody final : public SourceBody {
+ public:
+  PartOfBody(SourceBody& whole, std::uint64_t size_bytes)
+      : whole_(whole), remaining_bytes_(size_bytes) {}
+
+  Task<Result<Buffer>> read(std::size_t max_bytes) override {
+    if (remaining_bytes_ == 0) co_return Buffer{};
+    const std::size_t wanted = std::min<std::uint64_t>(max_bytes, remaining_bytes_);
+    PREDA_CO_TRY(Buffer piece, co_await whole_.read(wanted));
+    remaining_bytes_ -= piece.size();
+    co_return piece;
+  }
+
+ private:
+  SourceBody& whole_;
+  std::uint64_t remaining_bytes_;
+};
+
 class StagedCopy {
  public:
   StagedCopy(OrderScope& scope, const VersionTask& task)
       : scope_(scope), context_(scope.context()), task_(task) {}
 
-  Task<Result<void>> run() {
+  Task<Result<void>> run(bool is_streamed) {
     PREDA_CO_CHECK(co_await read_layout());
     PREDA_CO_CHECK(co_await open_upload());
     const Environment& env = scope_.local().env;
     TaskGroup lanes{env.executor, env.clock};
-    for (std::size_t i = 0; i < std::min(kStagedLanesMax, parts_.size()); ++i)
+    if (is_streamed) lanes.spawn(stream_parts());
+    for (std::size_t i = 0; !is_streamed && i < std::min(kStagedLanesMax, parts_.size()); ++i)
       lanes.spawn(run_lane());
     const Result<void> copied = co_await lanes.join();
     if (!copied && is_replaced_at_source(copied.error())) co_await discard();
@@ -140,6 +160,22 @@ class StagedCopy {
       PREDA_CO_TRY(range, from_source(co_await scope_.source().open_range(context_.source_bucket,
                                                                           task_.version, part)));
     }
+    co_return co_await store_part(part, std::move(range));
+  }
+
+  Task<Result<void>> stream_parts() {
+    const SourcePart all{PartNumber{}, 0, task_.version.size_bytes};
+    PREDA_CO_TRY(const SemaphoreHold slot, co_await scope_.admit(all.size_bytes));
+    PREDA_CO_TRY(const auto whole, from_source(co_await scope_.source().open_range(
+                                       context_.source_bucket, task_.version, all)));
+    for (const SourcePart& part : parts_) {
+      std::unique_ptr<SourceBody> range = std::make_unique<PartOfBody>(*whole, part.size_bytes);
+      PREDA_CO_CHECK(co_await store_part(part, std::move(range)));
+    }
+    co_return Result<void>{};
+  }
+
+  Task<Result<void>> store_part(SourcePart part, std::unique_ptr<SourceBody> range) {
     CopiedBody body{scope_, std::move(range), part.size_bytes, wanted_.algorithm};
     digest::Md5 md5;
     if (hashes_parts()) body.feed_to(&md5);
@@ -210,7 +246,12 @@ class StagedCopy {
 
 Task<Result<void>> copy_in_parts(OrderScope& scope, const VersionTask& task) {
   StagedCopy copy{scope, task};
-  co_return co_await copy.run();
+  co_return co_await copy.run(false);
+}
+
+Task<Result<void>> stream_in_parts(OrderScope& scope, const VersionTask& task) {
+  StagedCopy copy{scope, task};
+  co_return co_await copy.run(true);
 }
 
 std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_t count) {

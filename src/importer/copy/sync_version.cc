@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "importer/copy/staged_copy.h"
 #include "importer/copy/version_tasks.h"
 #include "importer/job/listings.h"
 #include "meta/state/position.h"
@@ -44,7 +45,7 @@ class VersionPair {
         task_(task),
         name_{scope.context().bucket, task.version.key, task.version.version_id} {}
 
-  Task<Result<TaskResult>> sync() {
+  Task<Result<TaskResult>> sync(bool is_contended) {
     const bool is_removal = task_.sync->expected == kRemoveAction;
     PREDA_CO_CHECK(check_task());
     if (!is_first_copy()) {
@@ -63,7 +64,7 @@ class VersionPair {
     }
     const bool needs_copy = present_ && !content_difference().empty();
     if (needs_copy) {
-      PREDA_CO_CHECK(co_await copy_present());
+      PREDA_CO_CHECK(co_await copy_present(is_contended));
     } else if (present_ && !attribute_difference().empty()) {
       present_->opened.body.reset();
       PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
@@ -165,7 +166,7 @@ class VersionPair {
     return {};
   }
 
-  Task<Result<void>> copy_present() {
+  Task<Result<void>> copy_present(bool is_contended) {
     PREDA_CO_CHECK(from_source(check_importable(present_->version)));
     VersionTask copy = task_;
     copy.version = present_->version;
@@ -176,6 +177,8 @@ class VersionPair {
       std::exchange(opened, nullptr)->body.reset();
       slot_.release();
     }
+    if (is_contended && is_copied_in_parts(copy.version))
+      co_return co_await stream_in_parts(scope_, copy);
     PREDA_CO_CHECK(co_await copy_version(scope_, copy, opened));
     co_return Result<void>{};
   }
@@ -251,7 +254,7 @@ class VersionPair {
 Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
   for (int attempt = 0; attempt < kSyncAttemptsMax; ++attempt) {
     VersionPair pair{scope, task};
-    Result<TaskResult> result = co_await pair.sync();
+    Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result || !is_replaced_at_source(result.error())) co_return result;
   }
   co_return TaskResult{kFailed,
