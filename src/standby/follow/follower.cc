@@ -127,7 +127,12 @@ Task<Result<void>> Follower::fetch_overview() {
   std::ranges::sort(names);
   overview_ = {.requested_ms = now_ms, .time_ms = now_ms};
   for (std::string& name : names) overview_.buckets.push_back({std::move(name)});
-  identities_ms_ = now_ms;
+  if (context_.spec.follows_identities)
+    identities_error_ =
+        "the source does not offer its identities. Check its URL, or repeat `predastore standby "
+        "start` with --no-identities";
+  else
+    identities_ms_ = now_ms;
   co_return Result<void>{};
 }
 
@@ -135,7 +140,8 @@ Task<Result<void>> Follower::fetch_overview() {
 std::string Follower::accept_source() {
   State& state = context_.state;
   const s3::origin::Cluster& cluster = overview_.cluster;
-  if (std::exchange(state.generation, context_.spec.generation) != context_.spec.generation) {
+  if (std::exchange(state.generation, context_.spec.generation) <
+      context_.spec.accepting_generation) {
     state.has_feed = has_feed_;
     state.source_cluster = cluster.id;
     state.source_recovery = cluster.recovery;
