@@ -9,6 +9,8 @@
 #include "meta/client/requests.h"
 #include "meta/feed.h"
 #include "meta/lifecycle.h"
+#include "meta/state/replication_rows.h"
+#include "meta/testing/meta_fixture.h"
 #include "meta/testing/versions_fixture.h"
 
 namespace predastore::meta {
@@ -280,6 +282,22 @@ TEST_F(MetaReplication, a_full_queue_defers_versions_and_keeps_deletions) {
   EXPECT_EQ(destination().oldest_ms(), 0);
 }
 
+TEST_F(MetaReplication, at_the_limits_failures_stay_queued_and_lost_deletions_are_counted) {
+  set_rules({rule()}).value();
+  write("k");
+  pb::Replication full = run(fetch_replications(meta_, kNever))->replications(0);
+  full.mutable_destinations(0)->set_row_bytes(kFeedDefaultBytes);
+  full.mutable_destinations(0)->set_failed_count(kFailedItemsMax);
+  kv::Batch batch;
+  batch.put(kCompleted, keys::replication(incarnation_), encode_record(full));
+  meta_.machine().store().write(batch).value();
+  send_one(ItemOutcome::failed);
+  erase("k");
+  EXPECT_FALSE(get("k"));
+  EXPECT_EQ(destination().queued_count(), 1u);
+  EXPECT_EQ(destination().lost_delete_count(), 1u);
+}
+
 TEST_F(MetaReplication, versions_arrive_once_and_in_order_despite_overflows) {
   set_versioning(Versioning::enabled).value();
   for (const auto& [key, history] : churn(true)) EXPECT_EQ(remote_[key], history) << key[0];
@@ -440,6 +458,14 @@ TEST_F(MetaReplication, rules_and_suspended_versioning_exclude_each_other) {
   set_rules({}).value();
   set_versioning(Versioning::suspended).value();
   EXPECT_EQ(reason_of(set_rules({rule()})), Reason::bucket_state);
+}
+
+TEST_F(MetaTest, replication_needs_its_feature_level) {
+  TestMetaOptions options;
+  options.feature_level = feature::kChangeFeed;
+  start(options);
+  EXPECT_EQ(code_of(run(service().submit(pb::SetReplication{}, soon()))), ErrorCode::Unsupported);
+  EXPECT_EQ(run(fetch_replications(service(), soon()))->replications_size(), 0);
 }
 
 }  // namespace
