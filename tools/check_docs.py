@@ -89,6 +89,7 @@ class Repository:
         cli = "\n".join(text for name, text in self.text.items() if name.startswith("src/cli/") and "_test" not in name)
         self.command_words = set(re.findall(r'"([a-z][a-z0-9-]*)"', cli))
         self.options = set(re.findall(r'"(--[a-z0-9-]+)"', cli)) | {"--help", "--version"}
+        self.options |= {f"--{name}-file" for name in re.findall(r'"([a-z-]+)", &api::TargetSettings', cli)}
         self.keys = self.find_keys()
 
     def find_targets(self):

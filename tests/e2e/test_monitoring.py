@@ -12,8 +12,8 @@ import urllib.request
 
 import harness
 import notification_lab
-import replication_rules
 import outcomes
+import replication_rules
 
 MONITORING = harness.ROOT / "packaging" / "monitoring"
 DOCS = harness.ROOT / "docs"

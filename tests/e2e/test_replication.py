@@ -114,6 +114,7 @@ class Replication(OneServerTest):
         self.cli("replication", "retry", "data")
         self.wait_until(state="current")
         self.assertEqual(self.replicas(), ["bad\u202e", "foreign", "good"])
+        self.assertIn("1 unselected", self.cli("replication", "verify", "data").stdout)
 
     def test_a_rule_needs_its_target_and_access_to_all_selected_objects(self) -> None:
         configure = statement("Allow", ["s3:PutReplicationConfiguration", "predastore:UseTarget"])

@@ -104,11 +104,12 @@ BOOST_DESCRIBE_STRUCT(ReplicaDifference, (), (key, kind, detail))
 // One page of a comparison of current objects.
 struct ReplicaComparison {
   std::uint64_t equal = 0;
-  std::uint64_t pending = 0;  // Not compared, because they await replication.
+  std::uint64_t pending = 0;     // Not compared, because they await replication.
+  std::uint64_t unselected = 0;  // Not compared, because no rule or scan has selected them.
   std::vector<ReplicaDifference> differences{};
   std::optional<std::string> token{};  // Absent on the last page.
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (equal, pending, differences, token))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (equal, pending, unselected, differences, token))
 
 struct ReplicationRate {
   std::optional<std::uint64_t> bytes_per_second{};  // Required. Of the cluster. 0: no limit.

@@ -25,12 +25,13 @@ struct VerifiedDestination {
   std::uint64_t different = 0;
   std::uint64_t skipped = 0;
   std::uint64_t extra = 0;
+  std::uint64_t unselected = 0;
   std::vector<api::ReplicaDifference> differences{};
   bool truncated = false;
 };
 BOOST_DESCRIBE_STRUCT(VerifiedDestination, (),
                       (target, destination_bucket, equal, pending, missing, different, skipped,
-                       extra, differences, truncated))
+                       extra, unselected, differences, truncated))
 
 struct VerifiedReplication {
   std::vector<VerifiedDestination> destinations{};
@@ -121,6 +122,7 @@ int replication_status(const ReplicationArguments& given) {
 void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDestination& sum) {
   sum.equal += page.equal;
   sum.pending += page.pending;
+  sum.unselected += page.unselected;
   for (const api::ReplicaDifference& each : page.differences) {
     if (each.kind == "missing")
       ++sum.missing;
@@ -154,9 +156,10 @@ int compare_destination(const ReplicationArguments& given, VerifiedDestination& 
   } while (request.token);
   if (!given.cluster.is_json())
     fmt::print(
-        "{} to {}/{}: {} equal, {} pending, {} missing, {} different, {} skipped, {} extra\n",
+        "{} to {}/{}: {} equal, {} pending, {} missing, {} different, {} skipped, {} extra, {} "
+        "unselected\n",
         given.bucket, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
-        sum.different, sum.skipped, sum.extra);
+        sum.different, sum.skipped, sum.extra, sum.unselected);
   return kExitOk;
 }
 

@@ -260,7 +260,7 @@ Task<Result<api::ReplicaComparison>> verify_replication(const ReplicationCall& c
   const auto found = co_await push::verify_page(call.env, &call.feature.meta, std::move(page));
   --call.feature.comparison_count;
   if (!found) co_return found.error();
-  api::ReplicaComparison body{found->equal, found->pending, {}, found->token};
+  api::ReplicaComparison body{found->equal, found->pending, found->unselected, {}, found->token};
   for (const push::Difference& each : found->differences)
     body.differences.push_back({each.key, each.kind, ascii_error(each.detail)});
   co_return body;
