@@ -111,7 +111,7 @@ Task<Result<void>> BucketFollower::prepare_feed() {
     if (progress_.complete_until_ms != 0)
       telemetry::log_info("started to compare the listings of a standby bucket",
                           {{"bucket", bucket_.name}});
-    progress_.pass = {.started_ms = context_.now_ms(), .checks_versions = true};
+    progress_.pass = PassProgress{.started_ms = context_.now_ms(), .checks_versions = true};
     progress_.era = source.end.era;
     progress_.sequence = source.end.sequence;
   }
@@ -166,7 +166,8 @@ Task<Result<void>> BucketFollower::prepare_listing() {
   if (is_new) progress_.round_ms = 0;
   if (is_new || !progress_.pass) {
     const bool is_check_due = started_ms - progress_.checked_ms > kAttributeCheckIntervalMs;
-    progress_.pass = {.started_ms = started_ms, .checks_versions = is_new || is_check_due};
+    progress_.pass =
+        PassProgress{.started_ms = started_ms, .checks_versions = is_new || is_check_due};
   }
   const MirrorTimes times = context_.mirror_times(started_ms);
   PREDA_CO_TRY(bucket_.source, co_await mirror_foreign_settings(context_.mirror, bucket_.record,

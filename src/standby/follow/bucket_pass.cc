@@ -97,9 +97,9 @@ Task<void> BucketPass::count_source() {
 }
 
 bool BucketPass::begin(importer::VersionTask& task) {
-  task.sync = {.expected = std::exchange(task.action, importer::kSyncAction),
-               .after_ms = bucket_.floor_ms(),
-               .removed_ms = 0};
+  task.sync = importer::SyncRequest{.expected = std::exchange(task.action, importer::kSyncAction),
+                                    .after_ms = bucket_.floor_ms(),
+                                    .removed_ms = 0};
   return window_.claim(task.version);
 }
 

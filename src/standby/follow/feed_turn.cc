@@ -73,7 +73,7 @@ void FeedTurn::start_due_work() {
   }
   if (pass_due_ == kNever) return;
   if (!progress_.pass && failed.unlisted > 0 && (failed.listed.empty() || pass_due_ <= now))
-    progress_.pass = {.started_ms = context_.now_ms(), .checks_versions = true};
+    progress_.pass = PassProgress{.started_ms = context_.now_ms(), .checks_versions = true};
   if (!progress_.pass) return;
   was_blocked_ = true;
   pass_due_ = kNever;
@@ -167,7 +167,7 @@ Task<void> FeedTurn::retry_failed() {
   if (!node) co_return;
   for (const Difference& failed : progress_.failed.listed) {
     importer::VersionTask task{importer::kSyncAction, {failed.key, failed.version_id}};
-    task.sync = {
+    task.sync = importer::SyncRequest{
         .expected = importer::kCheckAction, .after_ms = bucket_.floor_ms(), .removed_ms = 0};
     if (window_.claim(task.version)) order.tasks.push_back(std::move(task));
   }
