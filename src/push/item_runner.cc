@@ -91,7 +91,8 @@ class ItemRun {
                    co_await remote_.head_version(key_, mark_->replica_version_id));
       if (labels_.is_replica_of(older, record)) co_return co_await complete(record, older);
     }
-    const bool may_be_hidden = current.is_delete_marker || labels_.is_newer(current, record);
+    // SeaweedFS does not report a delete marker.
+    const bool may_be_hidden = !current.exists || labels_.is_newer(current, record);
     if (!record.version_id.empty() && (was_sent || (item_.may_exist && may_be_hidden))) {
       PREDA_CO_TRY(const auto latest, co_await find_latest());
       if (!latest || latest->version_id != record.version_id) {
@@ -135,12 +136,11 @@ class ItemRun {
                       "a cycle. Use another destination");
   }
 
-  // Without a label, an object is replaced only if the destination keeps it as a version. Some
-  // servers invent an empty object for each folder.
+  // Without a label, an object is replaced only if the destination keeps it as a version.
   bool may_replace(const RemoteObject& current) const {
     return !current.exists || labels_.is_own(current) || destination_.accepts_other_data ||
            (may_be_unlabeled_replica(current) && !current.version_id.empty()) ||
-           (key_.ends_with('/') && current.size_bytes == 0 && current.label.empty());
+           is_bare_folder(key_, current);
   }
   Error other_data() const {
     return make_error(ErrorCode::AlreadyExists,
@@ -188,7 +188,7 @@ class ItemRun {
       co_return kSent;
     PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
     if (stored.exists && stored.size_bytes == record.size_bytes &&
-        (stored.label == options.label || record.size_bytes == 0))
+        (stored.label == options.label || is_bare_folder(key_, stored)))
       co_return co_await protect(record, stored);
     const char* const problem =
         "the destination accepted the object, but does not return it under this key";
@@ -209,6 +209,7 @@ class ItemRun {
   }
 
   Task<Result<Outcome>> protect(const ObjectRecord& record, const RemoteObject& replica) {
+    if (is_bare_folder(key_, replica)) co_return kSent;
     if (record.encryption.is_encrypted() && !replica.is_encrypted) {
       report_.error = fmt::format(
           "the destination has stored {} without encryption. Enable encryption there, delete the "

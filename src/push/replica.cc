@@ -98,6 +98,10 @@ bool may_be_unlabeled_replica(const RemoteObject& remote) {
   return remote.label.empty() && !has_room_for_label(remote.user_metadata);
 }
 
+bool is_bare_folder(std::string_view key, const RemoteObject& remote) {
+  return key.ends_with('/') && remote.exists && remote.size_bytes == 0 && remote.label.empty();
+}
+
 Fields replica_headers(const ObjectRecord& record, const ReplicaOptions& options) {
   Fields headers = content_headers_of(record);
   headers.emplace("content-type", "binary/octet-stream");  // as a record without one is served

@@ -49,6 +49,9 @@ class ReplicaLabels {
 // Whether the object could be a replica whose metadata had no room for the label.
 bool may_be_unlabeled_replica(const RemoteObject& remote);
 
+// SeaweedFS reports every folder as an empty object, and stores no metadata with it.
+bool is_bare_folder(std::string_view key, const RemoteObject& remote);
+
 struct ReplicaOptions {
   std::string label{};
   std::string storage_class{};  // empty: that of the version

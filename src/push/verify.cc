@@ -127,7 +127,7 @@ class PageComparison {
     PREDA_CO_TRY(const RemoteObject replica, co_await remote_.head(key));
     Difference difference{key, replica.exists ? "different" : "missing",
                           describe_difference(key, record, replica)};
-    if (!difference.detail.empty()) co_return difference;
+    if (!difference.detail.empty() || is_bare_folder(key, replica)) co_return difference;
     PREDA_CO_TRY(const Fields tags, co_await remote_.fetch_tags(key, replica.version_id));
     if (tags != s3::tags_of(record)) difference.detail = "the tags differ";
     co_return difference;
@@ -138,6 +138,7 @@ class PageComparison {
     const ReplicaLabels labels{request_.incarnation, key};
     if (replica.is_delete_marker) return "the destination has a delete marker";
     if (!replica.exists) return "the destination has no object with this key";
+    if (record.size_bytes == 0 && is_bare_folder(key, replica)) return "";
     if (!labels.is_replica_of(replica, record))
       return labels.time_ms_of(replica) > record.last_modified_ms
                  ? kLaterReplica
