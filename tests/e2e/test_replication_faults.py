@@ -1,0 +1,299 @@
+#!/usr/bin/env python3
+"""Replication through a proxy that fails, and the failures that users of other stores reported."""
+
+import os
+import unittest
+from collections.abc import Callable
+from typing import Any
+
+import harness
+from harness import MIB, Pattern, wait_for
+from replication_pair import TIMEOUT, Pair, histories
+from source_proxy import (
+    Forward,
+    Gate,
+    Reply,
+    Request,
+    SourceProxy,
+    cut,
+    error_reply,
+    flip_last_bit,
+    respond,
+)
+from standby_lab import SiteTest
+
+PARTS = {1: Pattern(1, 5 * MIB + 3).bytes(), 4: b"end"}
+
+
+def puts(key: str = "") -> Callable[[Request], bool]:
+    return lambda request: request.method == "PUT" and key in ("", request.key)
+
+
+class Faults(SiteTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.source = cls.shared_site(nodes=3, tls=False, threads=2)
+        cls.destination = cls.shared_site(tls=False)
+
+    def setUp(self) -> None:
+        self.proxy = SourceProxy(self.destination.store(), self.source)
+        self.addCleanup(self.proxy.close)
+
+    def pair(self, name: str, **options: Any) -> Pair:
+        return Pair(self.source, self.destination.store(), name, **options)
+
+    def started(self, name: str, **options: Any) -> Pair:
+        pair = self.pair(name, **options)
+        pair.start(self.proxy.store)
+        return pair
+
+    def outage(self) -> Any:
+        return self.proxy.applying(respond(lambda _: True, Reply(404, b"no backend")))
+
+    def test_a_failed_key_is_retried_in_order_and_holds_back_no_other(self) -> None:
+        pair = self.started("retried", versioning="Enabled")
+        with self.proxy.applying(respond(puts("bad"), error_reply(500, "InternalError"))):
+            for key, body in (("bad", b"1"), ("bad", b"2"), ("good", b"3")):
+                pair.put(key, body)
+            pair.wait("InternalError", failed=2, sent=1, pending=0)
+            self.assertEqual(pair.status_of("bad"), "FAILED")
+            self.assertEqual(pair.status_of("good"), "COMPLETED")
+        pair.assert_equal()
+
+    def test_the_deletion_of_a_version_is_never_sent(self) -> None:
+        pair = self.started("versions", versioning="Enabled")
+        old = pair.put("key", b"old")
+        pair.put("key", b"new")
+        pair.assert_equal()
+        pair.delete("key", old)
+        pair.put("later")
+        pair.wait(state="current")
+        self.assertEqual(pair.replica("key"), b"new")
+        self.assertNotIn("DELETE", [request.method for request in self.proxy.requests])
+
+    def test_lost_responses_and_new_rules_add_no_versions_or_markers(self) -> None:
+        def lose_response(request: Request, forward: Forward) -> None:
+            is_completion = request.method == "POST" and "uploadId" in request.query
+            if is_completion or (request.method in ("PUT", "DELETE") and not request.query):
+                forward()
+                raise ConnectionError
+
+        def is_conditional(request: Request) -> bool:
+            return bool({"if-match", "if-none-match"} & request.headers.keys())
+
+        pair = self.started("repeats", versioning="Enabled")
+        no_conditions = respond(is_conditional, error_reply(501, "NotImplemented"))
+        with self.proxy.applying(no_conditions, lose_response):
+            for body in (b"same", b"same", b""):
+                pair.put("key", body)
+            pair.delete("key")
+            pair.local.put_parts(pair.name, "key", PARTS)
+            pair.assert_equal()
+        pair.local.call("DELETE", pair.name, query={"replication": ""})
+        pair.start(self.proxy.store)
+        pair.assert_equal()
+
+    def test_nothing_partial_or_damaged_becomes_visible(self) -> None:
+        def damage(request: Request, _: Forward) -> None:
+            if request.method == "PUT" and request.key == "damaged":
+                request.body = flip_last_bit(request.body)
+
+        pair = self.started("partial")
+        denial = error_reply(403, "AccessDenied")
+        no_last_part = respond(lambda request: request.query.get("partNumber") == "2", denial)
+        with self.proxy.applying(damage, no_last_part):
+            pair.put("damaged")
+            pair.local.put_parts(pair.name, "parts", PARTS)
+            pair.wait("BadDigest", failed=2)
+            self.assertEqual(pair.remote.versions(pair.copy), [])
+        pair.assert_equal()
+        self.assertEqual(pair.replica("parts"), b"".join(PARTS.values()))
+        uploads = pair.remote.call("GET", pair.copy, query={"uploads": ""})
+        self.assertNotIn(b"<Upload>", uploads.body)
+
+    @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "needs 15 GiB")
+    def test_an_object_above_5_gib_keeps_its_parts(self) -> None:
+        pair = self.pair("huge")
+        pair.start()
+        part = Pattern(2, 900 * MIB).bytes()
+        pair.local.put_parts(pair.name, "key", dict.fromkeys(range(1, 7), part))
+        wait_for("the copy", lambda: pair.status_of("key") == "COMPLETED", 1800)
+        pair.assert_equal()
+        for pid in self.source.pids().values():
+            self.assertLess(harness.resident_bytes(pid)[1], len(part))
+
+    def test_changes_outlast_an_outage_and_the_loss_of_the_leader(self) -> None:
+        pair = self.started("outage")
+        pair.put("deleted")
+        pair.assert_equal()
+        with self.outage():
+            pair.delete("deleted")
+            pair.put("new", Pattern(3, 3 * MIB).bytes())
+            pair.wait("HTTP 404", state="failing", pending=2, failed=0, sent=1)
+            self.assertEqual(pair.status_of("new"), "PENDING")
+            name = wait_for("a leader", lambda: self.source.status()[1].get("leader"), TIMEOUT)
+            leader = int(name[1:])
+            self.source.kill(leader)
+            self.addCleanup(self.source.start, leader)
+            pair.local = self.source.store(leader % 3 + 1)
+        pair.assert_equal()
+
+    def test_a_frozen_first_copy_blocks_neither_deletes_nor_other_targets(self) -> None:
+        pair, other = self.pair("frozen"), self.pair("unaffected")
+        for number in range(40):
+            pair.put(f"k{number}")
+        gate = Gate(puts())
+        with self.proxy.applying(gate):
+            pair.start(self.proxy.store)
+            held = gate.wait().key
+            pair.delete(held)
+            other.start()
+            other.put("key")
+            other.assert_equal()
+        pair.assert_equal()
+        self.assertIsNone(pair.replica(held))
+
+    def test_a_bucket_with_pending_work_can_be_deleted(self) -> None:
+        pair = self.started("deleted")
+        pair.put("key")
+        pair.assert_equal()
+        with self.outage():
+            pair.delete("key")
+            pair.local.call("DELETE", pair.name)
+            self.assertEqual(pair.replica("key"), b"data")
+        wait_for("the deletion arrives", lambda: pair.replica("key") is None, TIMEOUT)
+
+    def test_a_changed_target_does_not_inherit_the_progress(self) -> None:
+        pair = self.started("moved")
+        pair.put("first")
+        pair.assert_equal()
+        pair.copy = "moved-elsewhere"
+        pair.remote.create_bucket(pair.copy)
+        with self.assertRaisesRegex(AssertionError, "cannot change"):
+            pair.set_target(pair.remote)
+        pair.target = "elsewhere"
+        pair.start()
+        pair.put("second")
+        pair.assert_equal()
+        self.assertEqual(list(histories(pair.remote, "moved-copy")), ["first"])
+
+    def test_replaced_data_and_a_full_queue_end_in_the_present_state(self) -> None:
+        pair = self.started("present")
+        pair.run("bucket", "set", pair.name, "--backlog-limit", "64KiB")
+        pair.run("replication", "pause", pair.name)
+        for body in (b"replaced", b"present"):
+            pair.put("key", body)
+        pair.put("gone")
+        pair.delete("gone")
+        for number in range(140):
+            pair.put(f"{number:01000}")
+        pair.run("replication", "resume", pair.name)
+        pair.assert_equal()
+        bodies = [request.body for request in self.proxy.requests if puts("key")(request)]
+        self.assertEqual(bodies, [b"present"])
+
+    def test_each_problem_of_the_destination_has_a_clear_error(self) -> None:
+        pair = self.pair("errors")
+        pair.put("key", bytes(2 * MIB))
+        closed = f"http://127.0.0.1:{harness.free_s3_port(1)}"
+        pair.start(pair.remote.replace(endpoint=closed))
+        pair.wait("cannot connect", state="failing")
+        pair.target = "proxied"
+        pair.start(self.proxy.store.replace(secret_key="wrong-secret-key"))
+        pair.wait("Check the target's keys", state="failing")
+        self.assertNotEqual(pair.run("target", "test", pair.target, check=False).returncode, 0)
+        pair.local.set_versioning(pair.name, "Enabled")
+        with self.proxy.applying(cut(lambda request: request.is_listing)):
+            pair.set_target(self.proxy.store)
+            pair.wait(" bytes ", state="failing")
+        pair.run("replication", "retry", pair.name)
+        pair.wait("Enable versioning there", state="failing")
+        self.destination.query("bucket", "set", pair.copy, "--quota", "1MiB")
+        pair.target = "direct"
+        pair.start()
+        pair.remote.set_versioning(pair.copy, "Enabled")
+        pair.wait("The destination is full", state="failing", pending=1, failed=0)
+        self.destination.query("bucket", "set", pair.copy, "--quota", "1GiB")
+        pair.assert_equal()
+
+    def test_other_data_is_neither_replaced_nor_deleted_without_consent(self) -> None:
+        pair = self.started("foreign")
+        pair.put("own")
+        pair.assert_equal()
+        for key in ("replaced", "deleted"):
+            pair.remote.put(pair.copy, key, b"theirs")
+            pair.put(key)
+        pair.delete("deleted")
+        pair.wait("other data", failed=1, pending=0)
+        self.assertEqual({pair.replica("replaced"), pair.replica("deleted")}, {b"theirs"})
+        self.assertEqual(pair.differences(), {})
+        pair.run("replication", "resume", pair.name, "--overwrite")
+        pair.wait(state="current")
+        self.assertEqual(pair.replica("replaced"), b"data")
+
+        pair.run("replication", "pause", pair.name)
+        pair.remote.put(pair.copy, "adopted", b"", {"x-amz-meta-predastore-source": "former"})
+        for key in ("adopted", "deleted"):
+            pair.put(key)
+            pair.delete(key)
+        pair.run("replication", "resume", pair.name)
+        pair.wait(state="current")
+        self.assertEqual((pair.replica("adopted"), pair.replica("deleted")), (None, b"theirs"))
+
+    def test_a_cycle_is_paused_and_a_bucket_never_overwrites_itself(self) -> None:
+        forth = self.started("forth")
+        back = Pair(self.destination, forth.local, "back")
+        back.copy = forth.name
+        back.start()
+        back.wait("cycle", state="paused")
+
+        pair = Pair(self.source, forth.local, "itself", versioning="Enabled")
+        pair.copy = pair.name
+        pair.start()
+        pair.wait("cycle", state="paused")
+        pair.run("replication", "resume", pair.name, "--overwrite")
+        pair.put("key")
+        pair.wait("cycle", failed=1)
+        self.assertEqual(len(pair.local.versions(pair.name)), 1)
+
+    def test_a_damaged_version_is_reported_and_does_not_hold_back_its_successor(self) -> None:
+        site = self.site(tls=False)
+        pair = Pair(site, self.destination.store(), "unreadable", versioning="Enabled")
+        pair.put("key", Pattern(4, 4 * MIB).bytes())
+        shards = max(site.dir.rglob("*.shard"), key=lambda path: path.stat().st_size)
+        with shards.open("r+b") as file:
+            file.seek(3 * MIB)
+            file.write(bytes(100_000))
+        pair.start()
+        pair.wait("failed to read the object in this cluster", failed=1)
+        self.assertIsNone(pair.replica("key"))
+        pair.put("key", b"intact")
+        pair.wait("is damaged", skipped=1, sent=1, failed=0)
+        self.assertEqual(pair.replica("key"), b"intact")
+
+    def test_a_metadata_restore_pauses_and_deletes_nothing(self) -> None:
+        site = self.site(tls=False)
+        pair = Pair(site, self.destination.store(), "restored")
+        pair.start()
+        pair.run("replication", "pause", pair.name)
+        for key in ("changed", "added"):
+            pair.put(key, b"old")
+        pair.delete("added")
+        site.back_up_metadata()
+        pair.run("replication", "resume", pair.name)
+        for key in ("changed", "added"):
+            pair.put(key, b"only copy")
+        pair.assert_equal()
+        site.restore_metadata()
+        pair.wait(state="paused")
+        self.assertEqual(pair.differences(), {"changed": "different", "added": "extra"})
+        pair.run("replication", "resume", pair.name)
+        pair.put("later")
+        pair.wait("only copy", failed=2, pending=0)
+        self.assertEqual({pair.replica("changed"), pair.replica("added")}, {b"only copy"})
+        pair.run("replication", "resume", pair.name, "--overwrite")
+        pair.assert_equal()
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""Replication to a real MinIO and a real SeaweedFS."""
+
+import base64
+import hashlib
+import unittest
+from typing import Any
+
+import harness
+import minio_server
+import peer_servers
+from containers import HAS_MICROMAMBA
+from harness import MIB, Pattern
+from replication_pair import Pair
+from s3_store import Store
+from standby_lab import Site, SiteTest
+
+SSE = "x-amz-server-side-encryption"
+PARTS = {1: Pattern(1, 5 * MIB + 1).bytes(), 3: Pattern(2, MIB).bytes()}
+HEADERS = {
+    "content-type": "text/plain",
+    "cache-control": "max-age=60",
+    "content-disposition": 'attachment; filename="a b.txt"',
+    "x-amz-meta-colour": "dark blue",
+}
+TAGS = b"<Tagging><TagSet><Tag><Key>stage</Key><Value>later</Value></Tag></TagSet></Tagging>"
+
+
+class Cases:
+    class AnyPeer(SiteTest):
+        source: Site
+        remote: Store
+
+        def pair(self, name: str, **options: Any) -> Pair:
+            return Pair(self.source, self.remote, name, **options)
+
+        def test_existing_and_new_objects_keep_bytes_headers_tags_and_parts(self) -> None:
+            pair = self.pair("objects")
+            bodies = {"empty": b"", "a b/ü+%&=?#.txt": b"1", "large": Pattern(3, 17 * MIB).bytes()}
+            for key, body in bodies.items():
+                pair.put(key, body, HEADERS | {"x-amz-tagging": "stage=first%20one"})
+            pair.start()
+            pair.run("target", "test", pair.name)
+            pair.local.put_parts(pair.name, "parts", PARTS, HEADERS)
+            pair.put("crowded", b"no room for a label", {"x-amz-meta-long": "x" * 2000})
+            pair.assert_equal()
+            for key, body in (bodies | {"parts": b"".join(PARTS.values())}).items():
+                replica = self.remote.call("GET", pair.copy, key)
+                self.assertTrue(replica.body == body, key)
+                self.assertLessEqual(HEADERS.items(), replica.headers.items())
+                self.assertEqual(pair.status_of(key), "COMPLETED")
+
+            pair.put("empty", b"replaced")
+            pair.delete("large")
+            pair.local.call("PUT", pair.name, "parts", query={"tagging": ""}, body=TAGS)
+            pair.assert_equal()
+            self.remote.call("DELETE", pair.copy, "parts", query={"tagging": ""})
+            self.remote.delete(pair.copy, "empty")
+            self.assertEqual(pair.differences(), {"parts": "different", "empty": "missing"})
+            pair.run("replication", "retry", pair.name, "--all")
+            pair.assert_equal()
+
+        def test_versions_keep_their_order_and_are_not_repeated(self) -> None:
+            pair = self.pair("versions", versioning="Enabled")
+            first = pair.put("key", b"1")
+            pair.start()
+            pair.put("key", b"2")
+            pair.delete("key")
+            pair.assert_equal()
+            query = {"tagging": "", "versionId": first}
+            pair.local.call("PUT", pair.name, "key", query=query, body=TAGS)
+            pair.assert_equal()
+            objects = [each for each in self.remote.versions(pair.copy) if each.size]
+            query["versionId"] = objects[-1].version_id
+            self.assertIn(b"later", self.remote.call("GET", pair.copy, "key", query=query).body)
+            pair.local.call("DELETE", pair.name, query={"replication": ""})
+            pair.start()
+            pair.assert_equal()
+            pair.put("key", b"3")
+            pair.wait(state="current")
+            self.assertEqual(pair.replica("key"), b"3")
+
+        def test_locks_are_copied_and_extended(self) -> None:
+            pair = self.pair("locked", has_lock=True)
+            pair.start()
+            until, hold = "x-amz-object-lock-retain-until-date", "x-amz-object-lock-legal-hold"
+            mode = {"x-amz-object-lock-mode": "COMPLIANCE"}
+            pair.put("key", b"data", mode | {until: "2090-01-01T00:00:00Z", hold: "ON"})
+            pair.assert_equal()
+            self.assertEqual(self.remote.call("HEAD", pair.copy, "key").headers[hold], "ON")
+            for subresource, document in {
+                "legal-hold": b"<LegalHold><Status>OFF</Status></LegalHold>",
+                "retention": b"<Retention><Mode>COMPLIANCE</Mode>"
+                b"<RetainUntilDate>2091-01-01T00:00:00Z</RetainUntilDate></Retention>",
+            }.items():
+                pair.local.call("PUT", pair.name, "key", query={subresource: ""}, body=document)
+            pair.assert_equal()
+            headers = self.remote.call("HEAD", pair.copy, "key").headers
+            self.assertEqual((headers[until][:4], headers[hold]), ("2091", "OFF"))
+
+        def test_a_key_that_the_peer_cannot_store_is_never_completed(self) -> None:
+            pair = self.pair("paths")
+            pair.start()
+            keys = ("a/b", "a//b", "folder/", "c", "c/d", "x/../y", "../outside/key")
+            for key in keys:
+                pair.put(key, key.encode())
+                pair.wait(pending=0)
+            pair.put("empty/", b"")
+            pair.wait("leads out", pending=0)
+            completed = [key for key in keys if pair.status_of(key) == "COMPLETED"]
+            self.assertIn("a/b", completed)
+            self.assertEqual(pair.status_of("empty/"), "COMPLETED")
+            for key in completed:
+                self.assertEqual(pair.replica(key), key.encode())
+            differences = pair.differences()
+            differences.pop("c", None)  # SeaweedFS answers its HEAD with 404 once c/d exists.
+            self.assertEqual(set(differences.values()), {"skipped"})
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
+class Minio(Cases.AnyPeer):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.source = cls.shared_site()
+        server = minio_server.MinioServer(has_tls=True)
+        cls.addClassCleanup(server.close)
+        cls.remote = server.store
+
+    def test_encrypted_objects_are_encrypted_again_and_sse_c_is_listed(self) -> None:
+        pair = self.pair("encrypted")
+        pair.start()
+        key = bytes(range(32))
+        customer = {
+            f"{SSE}-customer-algorithm": "AES256",
+            f"{SSE}-customer-key": base64.b64encode(key).decode(),
+            f"{SSE}-customer-key-md5": base64.b64encode(hashlib.md5(key).digest()).decode(),
+        }
+        pair.put("customer", b"secret", customer)
+        pair.put("AES256", b"".join(PARTS.values()), {SSE: "AES256"})
+        pair.local.put_parts(pair.name, "aws:kms", PARTS, {SSE: "aws:kms"})
+        pair.wait("SSE-C", sent=2, skipped=1)
+        for algorithm in ("AES256", "aws:kms"):
+            replica = self.remote.call("GET", pair.copy, algorithm)
+            self.assertEqual(replica.headers[SSE], algorithm)
+            self.assertTrue(replica.body == b"".join(PARTS.values()))
+        self.assertEqual(pair.differences(), {"customer": "skipped"})
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
+class SeaweedFs(Cases.AnyPeer):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.source = cls.shared_site()
+        cls.remote = cls.enterClassContext(peer_servers.SeaweedFs()).store
+
+
+if __name__ == "__main__":
+    if HAS_MICROMAMBA:
+        minio_server.install()
+        peer_servers.install()
+    harness.main()
