@@ -1,7 +1,24 @@
+import { formatPercent } from "../lib/format";
 import type { Tone } from "./Badge";
 
-/** `percent` is undefined while the total is unknown. */
-export function Progress({ label, percent, tone = "info" }: { label: string; percent?: number; tone?: Tone }) {
+interface Props {
+  label: string;
+  /** Undefined while the total is unknown. */
+  percent?: number;
+  tone?: Tone;
+}
+
+/** A bar, followed by its figure. */
+export function PercentProgress(props: Props) {
+  return (
+    <div class="percent-progress">
+      <Progress {...props} />
+      <span class="hint nowrap">{props.percent === undefined ? "Counting" : formatPercent(props.percent)}</span>
+    </div>
+  );
+}
+
+export function Progress({ label, percent, tone = "info" }: Props) {
   const value = percent === undefined ? undefined : Math.min(100, Math.max(0, percent || 0));
   return (
     <div

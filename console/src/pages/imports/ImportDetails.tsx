@@ -1,6 +1,18 @@
 import { useState } from "preact/hooks";
 import { api, type Schema } from "../../api/client";
-import { Badge, Button, Card, type Column, Command, Facts, LoadedTable, Message, Name, Notice } from "../../components";
+import {
+  Badge,
+  Button,
+  Card,
+  type Column,
+  Command,
+  Facts,
+  LoadedTable,
+  Message,
+  Notice,
+  Pager,
+  VersionName,
+} from "../../components";
 import { capitalize, formatBytes, formatCount, formatTime, plural } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href } from "../../lib/router";
@@ -14,19 +26,7 @@ const COLUMNS: Column<Difference>[] = [
     header: "Kind",
     cell: ({ kind }) => <Badge tone={kind === "failed" ? "danger" : "warning"}>{capitalize(kind)}</Badge>,
   },
-  {
-    header: "Key or setting",
-    cell: ({ key, version_id: version }) => (
-      <>
-        <Name value={key} />
-        {version && version !== "null" && (
-          <p class="hint">
-            Version <Name value={version} />
-          </p>
-        )}
-      </>
-    ),
-  },
+  { header: "Key or setting", cell: (row) => <VersionName of={row} /> },
   { header: "Reason", cell: ({ detail }) => <Message text={detail} /> },
 ];
 
@@ -57,7 +57,7 @@ export function ImportDetails({ list, item }: ImportProps) {
         </Notice>
       )}
       <Summary list={list} item={item} />
-      <div class="import-differences stack">
+      <div class="problem-lists stack">
         {item.active && skipped + failed > 0 && <Problems bucket={item.bucket} total={skipped + failed} />}
         {item.difference_count > 0 && <Differences key={item.finish_id} item={item} />}
       </div>
@@ -139,26 +139,11 @@ function Differences({ item }: { item: BucketImport }) {
         .then((body) => body.differences),
     [bucket, page, item.difference_count],
   );
-  const pager = pages > 1 && (
-    <>
-      <Button small icon="chevronLeft" label="Previous page" disabled={page === 0} onClick={() => setPage(page - 1)} />
-      <span class="hint">
-        Page {formatCount(page + 1)} of {formatCount(pages)}
-      </span>
-      <Button
-        small
-        icon="chevronRight"
-        label="Next page"
-        disabled={page === pages - 1}
-        onClick={() => setPage(page + 1)}
-      />
-    </>
-  );
   return (
     <Card
       title="Differences"
       description={`The last comparison found ${plural(item.difference_count, "difference")}.`}
-      actions={pager}
+      actions={pages > 1 && <Pager {...{ page, pages }} onChange={setPage} />}
       flush
     >
       <LoadedTable

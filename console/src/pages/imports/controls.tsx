@@ -1,14 +1,11 @@
-import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { can } from "../../api/session";
-import { Button, Notice, toastError } from "../../components";
+import { Button, LimitsButton, Notice, toastError } from "../../components";
 import { useAction } from "../../lib/hooks";
-import { LimitsDialog } from "./LimitsDialog";
 import type { ImportList } from "./progress";
 
 /** One job works on all buckets, so these buttons affect every import. */
 export function JobButtons({ list, onChange }: { list: ImportList; onChange: () => void }) {
-  const [isEditing, setEditing] = useState(false);
   const isRunning = list.state === "running";
   const toggle = useAction(() =>
     api.post("/v1/imports/{verb}", { path: { verb: isRunning ? "pause" : "resume" } }).then(onChange, toastError),
@@ -16,16 +13,19 @@ export function JobButtons({ list, onChange }: { list: ImportList; onChange: () 
   return (
     <>
       {can("predastore:SetImportLimits") && (
-        <Button icon="settings" onClick={() => setEditing(true)}>
-          Limits
-        </Button>
+        <LimitsButton
+          title="Import limits"
+          hint="The limit applies to all imports together."
+          limits={list.limits}
+          command={["predastore", "import", "limit", "--rate"]}
+          onSave={(body) => api.put("/v1/imports/limits", { body }).then(onChange)}
+        />
       )}
       {can("predastore:ChangeImports") && list.state !== "idle" && (
         <Button icon={isRunning ? "pause" : "play"} busy={toggle.busy} onClick={toggle.run}>
           {isRunning ? "Pause imports" : "Resume imports"}
         </Button>
       )}
-      {isEditing && <LimitsDialog limits={list.limits} onChange={onChange} onClose={() => setEditing(false)} />}
     </>
   );
 }

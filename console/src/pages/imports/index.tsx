@@ -1,4 +1,3 @@
-import "./imports.css";
 import { api } from "../../api/client";
 import {
   Badge,

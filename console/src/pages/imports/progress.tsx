@@ -1,6 +1,6 @@
 import type { Schema } from "../../api/client";
-import { Badge, type IconName, Name, Progress, type Tone } from "../../components";
-import { formatDuration, formatPercent, formatRate } from "../../lib/format";
+import { Badge, type IconName, Name, PercentProgress, type Tone } from "../../components";
+import { formatDuration, formatRate } from "../../lib/format";
 
 export type ImportList = Schema<"ImportList">;
 export type BucketImport = Schema<"BucketImport">;
@@ -37,12 +37,7 @@ export function PassProgress({ list, item }: ImportProps) {
   // Catch-up passes repeat every few seconds, and a bar that restarted with each would look like lost progress.
   const percent = item.phase === "catching-up" ? 100 : item.percent;
   const isStalled = list.state !== "running" || item.error !== "" || problemCounts(item).failed > 0;
-  return (
-    <div class="import-progress">
-      <Progress label={`Import of ${item.bucket}`} percent={percent} tone={isStalled ? "warning" : "info"} />
-      <span class="hint nowrap">{percent === undefined ? "Counting" : formatPercent(percent)}</span>
-    </div>
-  );
+  return <PercentProgress label={`Import of ${item.bucket}`} percent={percent} tone={isStalled ? "warning" : "info"} />;
 }
 
 export function rateOf({ list, item }: ImportProps): string {
