@@ -1548,6 +1548,81 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/PolicyValidation" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/replication:
+    get:
+      operationId: listReplication
+      summary: "Show the replication destinations of all buckets"
+      x-audience: operators
+      x-action: predastore:ListReplication
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ReplicationOverview" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/replication/buckets/{bucket}:
+    get:
+      operationId: browse3
+      summary: "Show the destinations of a bucket and the objects that were not replicated"
+      description: "A session needs predastore:ListReplication, or sees less with s3:GetReplicationConfiguration."
+      x-audience: operators
+      x-action: predastore:Browse
+      x-sessions: handler
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketReplication" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/replication/buckets/{bucket}/{verb}:
+    post:
+      operationId: changeReplication
+      summary: "Pause, resume or retry the replication of a bucket"
+      x-audience: operators
+      x-action: predastore:ChangeReplication
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [pause, resume, retry] } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ChangeReplication" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ChangedReplication" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/replication/rate:
+    put:
+      operationId: setReplicationRate
+      summary: "Limit the rate of replication"
+      x-audience: operators
+      x-action: predastore:SetReplicationRate
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ReplicationRate" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ReplicationRate" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/replication/verify/{bucket}:
+    post:
+      operationId: verifyReplication
+      summary: "Compare one page of a bucket's objects with their replicas"
+      x-audience: operators
+      x-action: predastore:VerifyReplication
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/VerifyReplication" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ReplicaComparison" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/ring:
     get:
       operationId: showRing
@@ -1596,6 +1671,256 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RingState" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/standby:
+    get:
+      operationId: getStandby
+      summary: "Show the standby, and the time up to which its copy is complete"
+      x-audience: operators
+      x-action: predastore:GetStandby
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      operationId: startStandby
+      summary: "Make this cluster a standby"
+      description: "Repeating the request replaces the credentials, and adds buckets."
+      x-audience: operators
+      x-action: predastore:StartStandby
+      x-sessions: never
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StartStandby" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/buckets/{bucket}/deleted:
+    post:
+      operationId: getStandby5
+      summary: "List a page of the retained versions of a bucket"
+      x-audience: operators
+      x-action: predastore:GetStandby
+      x-sessions: never
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SelectRetained" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RetainedVersions" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/buckets/{bucket}/differences/{page}:
+    get:
+      operationId: getStandby4
+      summary: "List the differences of the last comparison"
+      description: "Pages are numbered from 0."
+      x-audience: operators
+      x-action: predastore:GetStandby
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+        - { name: page, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyProblemPage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/buckets/{bucket}/problems:
+    get:
+      operationId: getStandby3
+      summary: "List the failed and skipped versions of a bucket"
+      x-audience: operators
+      x-action: predastore:GetStandby
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyProblemPage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/buckets/{bucket}/purge:
+    post:
+      operationId: promoteStandby5
+      summary: "Permanently delete a page of retained versions"
+      description: "Versions with a compliance retention stay, and so do those that a running standby still keeps."
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PurgeRetained" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/PurgedVersions" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/buckets/{bucket}/restore:
+    post:
+      operationId: promoteStandby4
+      summary: "Restore a page of retained versions after the standby has ended"
+      description: "The newest selected version of each key becomes a new object, unless the key has one."
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 17
+      parameters:
+        - { name: bucket, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RestoreRetained" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/RestoredObjects" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/keep-deleted:
+    put:
+      operationId: startStandby2
+      summary: "Change how long deleted versions stay"
+      description: "A shorter period deletes older ones."
+      x-audience: operators
+      x-action: predastore:StartStandby
+      x-sessions: never
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StandbyRetention" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/limits:
+    put:
+      operationId: setStandbyLimits
+      summary: "Limit the rate and concurrency of the standby"
+      x-audience: operators
+      x-action: predastore:SetStandbyLimits
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StandbyLimits" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/notes:
+    get:
+      operationId: getStandby2
+      summary: "List up to 1,000 settings and identities that differ from the source's"
+      x-audience: operators
+      x-action: predastore:GetStandby
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyProblemPage" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/pause:
+    post:
+      operationId: changeStandby
+      summary: "Stop applying the source's changes"
+      x-audience: operators
+      x-action: predastore:ChangeStandby
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/promote:
+    post:
+      operationId: promoteStandby2
+      summary: "Take over from the source"
+      description: "The request has ended when the state is `promoted`."
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PromoteStandby" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/resume:
+    post:
+      operationId: changeStandby2
+      summary: "Follow the source again"
+      description: "After a rewind or an automatic pause, this needs a certificate."
+      x-audience: operators
+      x-action: predastore:ChangeStandby
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/resync:
+    post:
+      operationId: changeStandby3
+      summary: "Follow the source again, and compare all listings"
+      x-audience: operators
+      x-action: predastore:ChangeStandby
+      x-sessions: never
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/rewind:
+    post:
+      operationId: promoteStandby
+      summary: "Return the copy to an earlier time"
+      description: "The request has ended when the state is `paused`."
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/RewindStandby" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/stop:
+    post:
+      operationId: promoteStandby3
+      summary: "End the standby, and keep its objects"
+      description: "The request has ended when the state is `stopped`."
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 17
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/verify:
+    post:
+      operationId: verifyStandby
+      summary: "Start a comparison with the source"
+      description: "It replaces the previous one."
+      x-audience: operators
+      x-action: predastore:VerifyStandby
+      x-feature-level: 17
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/VerifyStandby" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/status:
     get:
       operationId: getStatus
@@ -1611,7 +1936,7 @@ paths:
   /v1/targets:
     get:
       operationId: listTargets
-      summary: "List the notification targets and the backlogs of all buckets"
+      summary: "List the targets and the event backlogs of all buckets"
       x-audience: operators
       x-action: predastore:ListTargets
       x-feature-level: 16
@@ -1623,7 +1948,7 @@ paths:
   /v1/targets/{name}:
     put:
       operationId: setTarget
-      summary: "Add or change a notification target"
+      summary: "Add or change a target"
       description: "Unless `signing_secret` is present, a new webhook gets a generated one."
       x-audience: operators
       x-action: predastore:SetTarget
@@ -1820,7 +2145,7 @@ components:
         last: { $ref: "#/components/schemas/LastBackup" }
     BrowsableBucket:
       type: object
-      required: [name, created_ms, can_list, prefixes, versioning, is_importing]
+      required: [name, created_ms, can_list, prefixes, versioning, is_importing, is_standby]
       properties:
         name: { type: string }
         created_ms: { type: integer }
@@ -1834,6 +2159,7 @@ components:
         noncurrent_versions: { type: integer, minimum: 0, description: "Without delete markers." }
         noncurrent_bytes: { type: integer, minimum: 0 }
         delete_markers: { type: integer, minimum: 0 }
+        is_standby: { type: boolean, description: "The bucket is read-only until the standby is promoted." }
     BrowsableBuckets:
       type: object
       required: [buckets]
@@ -1930,6 +2256,14 @@ components:
       properties:
         targets: { type: array, items: { $ref: "#/components/schemas/TargetName" }, description: "Those that the caller may use in the bucket's rules." }
         subscriptions: { type: array, items: { $ref: "#/components/schemas/Subscription" } }
+    BucketReplication:
+      type: object
+      required: [time_ms, usable_arns, destinations, objects]
+      properties:
+        time_ms: { type: integer, description: "Since 1970." }
+        usable_arns: { type: array, items: { type: string }, description: "The destinations that the caller may use in rules. A final `*` stands for any characters." }
+        destinations: { type: array, items: { $ref: "#/components/schemas/ReplicationDestination" } }
+        objects: { type: array, items: { $ref: "#/components/schemas/UnreplicatedObject" }, description: "At most 1,000 of each state and destination." }
     BucketSettings:
       type: object
       description: "A field that is present replaces the stored value."
@@ -1958,6 +2292,20 @@ components:
         lose_data: { type: boolean, description: "Remove a dead node even if chunks become unreadable." }
         dead: { type: boolean, description: "For remove and replace: the node has failed permanently." }
         with: { type: string, description: "For replace: the new node." }
+    ChangeReplication:
+      type: object
+      additionalProperties: false
+      properties:
+        target: { type: string, description: "Default: all." }
+        destination_bucket: { type: string, description: "Default: all." }
+        overwrite: { type: boolean, description: "For resume: accepts a destination that has other data." }
+        key: { type: string, description: "For retry: queues the current version of this key." }
+        all: { type: boolean, description: "For retry: also queues all replicated keys again." }
+    ChangedReplication:
+      type: object
+      required: [destinations]
+      properties:
+        destinations: { type: array, items: { $ref: "#/components/schemas/ReplicationDestination" } }
     ChunkPlacement:
       type: object
       required: [index, part, offset, size_bytes, rs, shards_to_spare, shards]
@@ -2911,6 +3259,25 @@ components:
         command: { type: string, description: "For a shell. Words in upper case are placeholders." }
         node: { type: string, description: "The name of the affected node." }
         drive: { type: string, description: "The path of the affected drive." }
+    PromoteStandby:
+      type: object
+      additionalProperties: false
+      properties:
+        to: { type: string, description: "Rewind to this time first. ISO 8601 with a time zone." }
+        force: { type: boolean, description: "Accept an incomplete copy." }
+    PurgeRetained:
+      type: object
+      additionalProperties: false
+      properties:
+        next_token: { type: string, description: "Of the previous response." }
+    PurgedVersions:
+      type: object
+      required: [versions, bytes, remaining_versions]
+      properties:
+        versions: { type: integer, minimum: 0 }
+        bytes: { type: integer, minimum: 0 }
+        remaining_versions: { type: integer, minimum: 0 }
+        next_token: { type: string, description: "Absent on the last page." }
     PutNode:
       type: object
       required: [id, name, cluster]
@@ -2961,6 +3328,66 @@ components:
       additionalProperties: false
       properties:
         force: { type: boolean, description: "Also removes its rules and discards its pending events." }
+    ReplicaComparison:
+      type: object
+      description: "One page of a comparison of current objects."
+      required: [equal, pending, unselected, differences]
+      properties:
+        equal: { type: integer, minimum: 0 }
+        pending: { type: integer, minimum: 0, description: "Not compared, because they await replication." }
+        unselected: { type: integer, minimum: 0, description: "Not compared, because no rule or scan has selected them." }
+        differences: { type: array, items: { $ref: "#/components/schemas/ReplicaDifference" } }
+        token: { type: string, description: "Absent on the last page." }
+    ReplicaDifference:
+      type: object
+      required: [key, kind, detail]
+      properties:
+        key: { type: string }
+        kind: { type: string, enum: ["missing", "different", "extra", "skipped"] }
+        detail: { type: string }
+    ReplicationDestination:
+      type: object
+      description: "The replication of one bucket to one bucket of a target."
+      required: [bucket, target, destination_bucket, state, bucket_deleted, pending, pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes]
+      properties:
+        bucket: { type: string }
+        target: { type: string }
+        destination_bucket: { type: string }
+        state: { type: string, enum: ["current", "copying", "incomplete", "failing", "paused"] }
+        bucket_deleted: { type: boolean }
+        pending: { type: integer, minimum: 0, description: "Queued changes. A scan may find more." }
+        pending_bytes: { type: integer, minimum: 0 }
+        lag_ms: { type: integer, minimum: 0, description: "The age of the oldest pending change." }
+        failed: { type: integer, minimum: 0, description: "Changes that are retried separately." }
+        skipped: { type: integer, minimum: 0, description: "Versions that cannot be copied." }
+        sent: { type: integer, minimum: 0 }
+        sent_bytes: { type: integer, minimum: 0 }
+        lost_deletes: { type: integer, minimum: 0, description: "Of objects without versions, while the queue was full." }
+        scan: { $ref: "#/components/schemas/ReplicationScan" }
+        pause_reason: { type: string }
+        last_error: { type: string, description: "Absent while the destination works." }
+        failing_since_ms: { type: integer, description: "Since 1970." }
+    ReplicationOverview:
+      type: object
+      required: [time_ms, bytes_per_second, destinations, truncated]
+      properties:
+        time_ms: { type: integer, description: "Since 1970." }
+        bytes_per_second: { type: integer, minimum: 0, description: "The rate limit. 0: none." }
+        destinations: { type: array, items: { $ref: "#/components/schemas/ReplicationDestination" }, description: "At most 1,000, those with problems first." }
+        truncated: { type: boolean }
+    ReplicationRate:
+      type: object
+      additionalProperties: false
+      required: [bytes_per_second]
+      properties:
+        bytes_per_second: { type: integer, minimum: 0, description: "Of the cluster. 0: no limit." }
+    ReplicationScan:
+      type: object
+      description: "A walk over a bucket that queues existing objects, or changes that did not fit into the queue."
+      required: [versions_seen, versions_total]
+      properties:
+        versions_seen: { type: integer, minimum: 0 }
+        versions_total: { type: integer, minimum: 0, description: "In the bucket now." }
     RestoreBucket:
       type: object
       additionalProperties: false
@@ -2975,6 +3402,44 @@ components:
         changes: { type: array, items: { $ref: "#/components/schemas/KeyChange" }, description: "Sorted by key. A page can be empty." }
         keys: { type: integer, minimum: 0, description: "Keys scanned, including those that need no change." }
         copied_bytes: { type: integer, minimum: 0, description: "Of these changes, without parity." }
+        next_token: { type: string, description: "Absent on the last page." }
+    RestoreRetained:
+      type: object
+      additionalProperties: false
+      properties:
+        select: { $ref: "#/components/schemas/SelectRetained" }
+        id: { type: integer, minimum: 0, description: "This version of the selected key, instead of the newest." }
+        into: { type: string, description: "A prefix for the keys of the restored objects." }
+        force: { type: boolean, description: "Restore even if the bucket has had another owner." }
+    RestoredObjects:
+      type: object
+      required: [restored, existing, failed]
+      properties:
+        restored: { type: integer, minimum: 0 }
+        existing: { type: integer, minimum: 0, description: "Keys that were skipped because they have an object." }
+        failed: { type: array, items: { $ref: "#/components/schemas/UnrestoredKey" } }
+        next_token: { type: string, description: "Absent on the last page." }
+    RetainedVersion:
+      type: object
+      description: "A version that the source of a standby has deleted or replaced, or that a rewind has hidden."
+      required: [id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms, has_legal_hold]
+      properties:
+        id: { type: integer, minimum: 0 }
+        key: { type: string }
+        version_id: { type: string }
+        is_delete_marker: { type: boolean }
+        size_bytes: { type: integer, minimum: 0 }
+        etag: { type: string }
+        appeared_ms: { type: integer }
+        removed_ms: { type: integer, description: "Absent if the source has not removed it." }
+        retain_until_ms: { type: integer, description: "Of its Object Lock." }
+        has_legal_hold: { type: boolean }
+    RetainedVersions:
+      type: object
+      required: [versions]
+      properties:
+        versions: { type: array, items: { $ref: "#/components/schemas/RetainedVersion" } }
+        expires_ms: { type: integer, description: "Of all unlocked versions, once the standby has ended." }
         next_token: { type: string, description: "Absent on the last page." }
     RetireMasterKey:
       type: object
@@ -2996,6 +3461,13 @@ components:
       required: [revoked]
       properties:
         revoked: { type: array, items: { $ref: "#/components/schemas/RevokedCertificate" }, description: "Sorted by serial number." }
+    RewindStandby:
+      type: object
+      additionalProperties: false
+      required: [to]
+      properties:
+        to: { type: string, description: "ISO 8601 with a time zone." }
+        force: { type: boolean, description: "Accept a time for which the copy is incomplete." }
     Ring:
       type: object
       required: [epoch, algorithm, vnodes, slots]
@@ -3032,6 +3504,14 @@ components:
         provider: { type: string, enum: ["keyring", "vault"], description: "By default, the provider does not change." }
         vault_key: { type: string, description: "An existing transit key." }
         resume: { type: boolean, description: "Only rewrap the bucket keys, without a new version." }
+    SelectRetained:
+      type: object
+      additionalProperties: false
+      properties:
+        prefix: { type: string }
+        key: { type: string, description: "Instead of a prefix." }
+        at: { type: string, description: "Only versions that existed at this time. ISO 8601 with a time zone." }
+        next_token: { type: string, description: "Of the previous response." }
     Session:
       type: object
       required: [providers, roles]
@@ -3118,8 +3598,8 @@ components:
         url: { type: string, description: "A new target needs it. Its scheme selects the type." }
         format: { type: string, enum: ["aws", "minio"] }
         accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
-        user: { type: string }
-        password: { type: string }
+        user: { type: string, description: "For s3, the access key." }
+        password: { type: string, description: "For s3, the secret key." }
         token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
         signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
         ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
@@ -3187,6 +3667,87 @@ components:
         slots: { type: array, items: { $ref: "#/components/schemas/Slot" } }
         version: { type: integer, minimum: 0, description: "Unique among all staged rings." }
         sum: { type: string, description: "A checksum of the change." }
+    StandbyBucket:
+      type: object
+      required: [bucket, phase, versions_copied, bytes_copied, failed, skipped, retained_versions, retained_bytes, error]
+      properties:
+        bucket: { type: string }
+        phase: { type: string, enum: ["copying", "following", "listing", "deleted"], description: "A bucket is `listing` while it compares listings, and `deleted` if the source no longer has it." }
+        complete_until_ms: { type: integer, description: "Absent until the first copy is complete." }
+        percent: { type: number, description: "Of the current pass over the listing." }
+        versions_copied: { type: integer, minimum: 0 }
+        bytes_copied: { type: integer, minimum: 0 }
+        failed: { type: integer, minimum: 0, description: "Keys that await a retry. They hold `complete_until_ms`." }
+        skipped: { type: integer, minimum: 0, description: "Versions that cannot be copied. They do not hold it." }
+        retained_versions: { type: integer, minimum: 0, description: "Deleted or replaced at the source, and kept here." }
+        retained_bytes: { type: integer, minimum: 0 }
+        error: { type: string, description: "Why the bucket cannot continue. It is retried." }
+        verification: { $ref: "#/components/schemas/StandbyVerification" }
+    StandbyLimits:
+      type: object
+      description: "A request changes only the fields that it contains."
+      properties:
+        bytes_per_second: { type: integer, minimum: 0, description: "0 is unlimited." }
+        requests_per_node: { type: integer, minimum: 0, description: "Concurrent requests, from 1 to 256." }
+    StandbyProblem:
+      type: object
+      description: "Something that is not here as it is at the source."
+      required: [bucket, kind, key, version_id, detail]
+      properties:
+        bucket: { type: string, description: "Empty for an identity." }
+        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "identity"] }
+        key: { type: string, description: "The object key, or the name of the setting or identity." }
+        version_id: { type: string }
+        detail: { type: string }
+    StandbyProblemPage:
+      type: object
+      required: [problems, truncated]
+      properties:
+        problems: { type: array, items: { $ref: "#/components/schemas/StandbyProblem" } }
+        truncated: { type: boolean, description: "Further problems exist." }
+    StandbyRetention:
+      type: object
+      additionalProperties: false
+      required: [keep_deleted_seconds]
+      properties:
+        keep_deleted_seconds: { type: integer, minimum: 0 }
+    StandbyStatus:
+      type: object
+      required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems]
+      properties:
+        state: { type: string, enum: ["none", "copying", "following", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped"] }
+        time_ms: { type: integer, description: "The clock of the responding node." }
+        endpoint: { type: string }
+        all_buckets: { type: boolean, description: "It also follows the source's new buckets." }
+        feed: { type: boolean, description: "It reads the source's change feed. Otherwise it compares listings." }
+        identities: { type: boolean, description: "It follows accounts, users, keys, roles and policies." }
+        keep_deleted_seconds: { type: integer, minimum: 0 }
+        limits: { $ref: "#/components/schemas/StandbyLimits" }
+        started_ms: { type: integer }
+        ended_ms: { type: integer }
+        complete_until_ms: { type: integer, description: "Every key that is not skipped has the source's state of this time, or a later one. Absent while the first copy is incomplete, and while a rewind is being made or undone." }
+        earliest_rewind_ms: { type: integer }
+        rewound_to_ms: { type: integer }
+        pause_reason: { type: string }
+        error: { type: string, description: "Why it cannot continue. It is retried." }
+        bytes_per_second: { type: integer, minimum: 0, description: "Read from the source in the last seconds." }
+        failed: { type: integer, minimum: 0, description: "The sum of all buckets, as are the next three." }
+        skipped: { type: integer, minimum: 0 }
+        retained_versions: { type: integer, minimum: 0 }
+        retained_bytes: { type: integer, minimum: 0 }
+        verify_id: { type: integer, minimum: 0, description: "Of the last request for a comparison." }
+        buckets: { type: array, items: { $ref: "#/components/schemas/StandbyBucket" } }
+        problems: { type: array, items: { $ref: "#/components/schemas/StandbyProblem" }, description: "At most 200." }
+    StandbyVerification:
+      type: object
+      description: "The last comparison of a bucket with its source."
+      required: [id, ended, versions, differences, error]
+      properties:
+        id: { type: integer, minimum: 0, description: "The `verify_id` of the request." }
+        ended: { type: boolean }
+        versions: { type: integer, minimum: 0, description: "Compared so far." }
+        differences: { type: integer, minimum: 0 }
+        error: { type: string, description: "Why it could not compare both sides." }
     StartJob:
       type: object
       required: [kind]
@@ -3201,6 +3762,18 @@ components:
         provider: { type: string }
         redirect_uri: { type: string, description: "The URL of the page." }
         role: { type: string }
+    StartStandby:
+      type: object
+      description: "If the standby exists, absent options keep their values."
+      additionalProperties: false
+      required: [source]
+      properties:
+        source: { $ref: "#/components/schemas/ImportSource" }
+        buckets: { type: array, items: { type: string }, description: "Added to the selection. A new standby without any follows all." }
+        all_buckets: { type: boolean, description: "Follow all buckets, including future ones." }
+        identities: { type: boolean, description: "By default, if the source is a Predastore cluster." }
+        keep_deleted_seconds: { type: integer, minimum: 0, description: "By default 30 days." }
+        limits: { $ref: "#/components/schemas/StandbyLimits" }
     Status:
       type: object
       required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node, conversion_pending, misplaced_chunks]
@@ -3256,16 +3829,16 @@ components:
       required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery, created]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
-        arn: { type: string }
-        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
+        minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
         address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
         format: { type: string, enum: ["aws", "minio"] }
         accounts: { type: array, items: { type: string }, description: "Names, or `*`." }
         credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
         batch: { type: integer, minimum: 0 }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
-        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions." }
+        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions or replication destinations." }
         delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
         created: { type: boolean }
         signing_secret: { type: string, description: "Only if this request has generated it." }
@@ -3293,16 +3866,16 @@ components:
       required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
-        arn: { type: string }
-        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
+        minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
         address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
         format: { type: string, enum: ["aws", "minio"] }
         accounts: { type: array, items: { type: string }, description: "Names, or `*`." }
         credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
         batch: { type: integer, minimum: 0 }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
-        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions." }
+        buckets: { type: integer, minimum: 0, description: "The number of its subscriptions or replication destinations." }
         delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
     TargetList:
       type: object
@@ -3316,9 +3889,9 @@ components:
       required: [name, type, arn, minio_arn]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp"] }
-        arn: { type: string }
-        minio_arn: { type: string, description: "The form that `mc event add` expects." }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
+        minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
     TargetSettings:
       type: object
       description: "A field that is present replaces the stored value, and an empty string removes it."
@@ -3327,8 +3900,8 @@ components:
         url: { type: string, description: "A new target needs it. Its scheme selects the type." }
         format: { type: string, enum: ["aws", "minio"] }
         accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
-        user: { type: string }
-        password: { type: string }
+        user: { type: string, description: "For s3, the access key." }
+        password: { type: string, description: "For s3, the secret key." }
         token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
         signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
         ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
@@ -3422,6 +3995,22 @@ components:
         duration_us: { type: integer, minimum: 0 }
         received_bytes: { type: integer, minimum: 0 }
         sent_bytes: { type: integer, minimum: 0 }
+    UnreplicatedObject:
+      type: object
+      required: [target, destination_bucket, key, version_id, state, error]
+      properties:
+        target: { type: string }
+        destination_bucket: { type: string }
+        key: { type: string }
+        version_id: { type: string }
+        state: { type: string, enum: ["failed", "skipped"] }
+        error: { type: string }
+    UnrestoredKey:
+      type: object
+      required: [key, reason]
+      properties:
+        key: { type: string }
+        reason: { type: string }
     Upgrade:
       type: object
       required: [waits_for, held]
@@ -3454,3 +4043,17 @@ components:
         groups: { type: array, items: { type: string } }
         requests_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
         bytes_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
+    VerifyReplication:
+      type: object
+      description: "Must select one destination."
+      additionalProperties: false
+      properties:
+        target: { type: string, description: "Default: all." }
+        destination_bucket: { type: string, description: "Default: all." }
+        token: { type: string, description: "From the previous page." }
+    VerifyStandby:
+      type: object
+      additionalProperties: false
+      properties:
+        buckets: { type: array, items: { type: string }, description: "Empty for all." }
+        level: { type: string, enum: ["listing", "metadata", "bytes"] }
