@@ -31,9 +31,11 @@ std::vector<std::string> allowed_actions(std::span<const admin::Route> routes,
                                          const access::AccessState& state) {
   std::set<std::string> allowed;
   std::set<std::string> denied;  // several routes can share an action
-  for (const admin::Route& route : routes)
+  for (const admin::Route& route : routes) {
+    if (route.options.sessions == admin::Sessions::never) continue;
     (admin::authorize_session(route, {}, "", caller, state) ? allowed : denied)
         .emplace(route.action);
+  }
   for (const std::string& action : denied) allowed.erase(action);
   for (const iam::Action& action : iam::actions()) {
     if (!action.is_sts() && is_iam_action_allowed(caller, action))
