@@ -38,6 +38,8 @@ PAGES = {
     "Cluster": "1 of 1 node up",
     "Jobs": "No active jobs",
     "Imports": "No imports",
+    "Standby": "This cluster is not a standby",
+    "Replication": "No bucket is replicated",
     "Notifications": "No targets",
     "Live requests": "Waiting for requests",
     "Encryption": "Master key default",

@@ -13,7 +13,9 @@ import { ImportsPage } from "../pages/imports";
 import { JobsPage } from "../pages/jobs";
 import { NotificationsPage } from "../pages/notifications";
 import { OverviewPage } from "../pages/overview";
+import { ReplicationPage } from "../pages/replication";
 import { RequestsPage } from "../pages/requests";
+import { StandbyPage } from "../pages/standby";
 
 export interface Section {
   /** The first segment of the route. The page reads the rest with `useRoute`. */
@@ -46,6 +48,14 @@ export const SECTIONS: Section[] = [
       icon: "download",
       Page: ImportsPage,
       isOffered: needs("predastore:ListImports"),
+    },
+    { id: "standby", label: "Standby", icon: "history", Page: StandbyPage, isOffered: needs("predastore:GetStandby") },
+    {
+      id: "replication",
+      label: "Replication",
+      icon: "copy",
+      Page: ReplicationPage,
+      isOffered: needs("predastore:ListReplication"),
     },
     {
       id: "notifications",

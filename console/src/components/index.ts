@@ -8,6 +8,7 @@ export { Icon, type IconName } from "./Icon";
 export { LimitsButton } from "./LimitsButton";
 export { Message } from "./Message";
 export { Name, NameLink, visibleName } from "./Name";
+export { OutdatedNotice } from "./OutdatedNotice";
 export { Card, Facts, Page } from "./Page";
 export { Pager } from "./Pager";
 export { formatPolicy, PolicyEditor } from "./PolicyEditor";

@@ -25,6 +25,8 @@ export interface ObjectInfo {
   hasLegalHold: boolean;
   /** When a lifecycle rule expires the object. */
   expiresMs?: number;
+  /** The value of the S3 header, such as `PENDING`. */
+  replication?: string;
   metadata: [name: string, value: string][];
 }
 
@@ -86,6 +88,7 @@ export async function headObject(id: ObjectId, signal?: AbortSignal): Promise<Ob
     retention: mode ? { mode, untilMs: Date.parse(get("x-amz-object-lock-retain-until-date") ?? "") } : undefined,
     hasLegalHold: get("x-amz-object-lock-legal-hold") === "ON",
     expiresMs: expiry ? Date.parse(expiry) : undefined,
+    replication: get("x-amz-replication-status"),
     metadata: [...headers]
       .filter(([name]) => name.startsWith(METADATA_PREFIX))
       .map(([name, value]) => [name.slice(METADATA_PREFIX.length), decodeWords(value)]),

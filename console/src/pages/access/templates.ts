@@ -22,6 +22,8 @@ export const TEMPLATES = [
       "predastore:ListJobs",
       "predastore:ListImports",
       "predastore:GetImport",
+      "predastore:GetStandby",
+      "predastore:ListReplication",
     ],
     Resource: "*",
   }),

@@ -37,6 +37,7 @@ function BucketName({ bucket }: { bucket: Bucket }) {
         {link("")}
         {bucket.is_public && <PublicBadge />}
         {bucket.is_importing && <Badge tone="info">Importing</Badge>}
+        {bucket.is_standby && <Badge tone="info">Standby</Badge>}
       </div>
       {prefixes.map(link)}
     </div>

@@ -3,7 +3,7 @@ import { api } from "../../api/client";
 import { Button, Card, Empty, Loaded, Page, Tabs } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
-import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
+import { BucketReplication } from "../replication/BucketReplication";
 import { BucketPolicy, PublicAccess } from "./Access";
 import { Cors } from "./Cors";
 import { DeleteBucketDialog } from "./DeleteBucketDialog";
@@ -13,6 +13,7 @@ import { Lifecycle } from "./Lifecycle";
 import { Notifications } from "./Notifications";
 import { Protection } from "./Protection";
 import { PublicBadge } from "./PublicBadge";
+import { readOnlyCause, ReadOnlyNotice, withoutBlockedActions } from "./ReadOnlyNotice";
 import type { SettingProps } from "./SettingForm";
 import { Storage } from "./Storage";
 import { type Can, CANNOT, usePermissions } from "./usePermissions";
@@ -32,6 +33,7 @@ const TABS = [
   { id: "policy", label: "Policy", actions: ["s3:GetBucketPolicy"], Content: BucketPolicy },
   { id: "cors", label: "CORS", actions: ["s3:GetBucketCORS"], Content: Cors },
   { id: "notifications", label: "Notifications", actions: ["s3:GetBucketNotification"], Content: Notifications },
+  { id: "replication", label: "Replication", actions: ["s3:GetReplicationConfiguration"], Content: BucketReplication },
 ];
 
 export function hasSettings(can: Can): boolean {
@@ -42,8 +44,8 @@ export function SettingsPage({ bucket }: { bucket: string }) {
   const permissions = usePermissions(bucket);
   const browse = useLoad((signal) => api.get("/v1/browse", { signal }), []);
   const summary = browse.data?.buckets.find(({ name }) => name === bucket);
-  const isImporting = summary?.is_importing ?? false;
-  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
+  const readOnly = readOnlyCause(summary);
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, readOnly);
   const [dialog, setDialog] = useState<"delete" | "empty">();
   const [emptied, setEmptied] = useState(0);
   const parents = [
@@ -70,7 +72,7 @@ export function SettingsPage({ bucket }: { bucket: string }) {
       badges={summary?.is_public && <PublicBadge />}
       actions={actions}
     >
-      {isImporting && <ReadOnlyNotice />}
+      {readOnly && <ReadOnlyNotice cause={readOnly} />}
       <Loaded resource={permissions}>
         {() => <SettingTabs key={emptied} bucket={bucket} can={can} onAccessChange={browse.reload} />}
       </Loaded>

@@ -34,6 +34,7 @@ const KINDS = new Map([
   ["conversion", "Conversion after an outage"],
   ["key-rotation", "Key rotation"],
   ["import", "Import"],
+  ["standby", "Standby"],
 ]);
 
 const titleOf = (job: Job): string => `${KINDS.get(job.kind) ?? job.kind} #${job.id}`;
@@ -54,9 +55,13 @@ export function JobsPage() {
           const finished = data.jobs.filter((job) => !isActive(job)).reverse();
           return (
             <>
-              {active.map((job) => (
-                <ActiveJob key={job.id} job={job} onChange={jobs.reload} />
-              ))}
+              {active.map((job) =>
+                job.kind === "standby" ? (
+                  <StandbyJob key={job.id} job={job} />
+                ) : (
+                  <ActiveJob key={job.id} job={job} onChange={jobs.reload} />
+                ),
+              )}
               {active.length === 0 && (
                 <Card flush>
                   <Empty icon="jobs" title="No active jobs">
@@ -71,6 +76,18 @@ export function JobsPage() {
         }}
       </Loaded>
     </Page>
+  );
+}
+
+/** This job has no end to progress towards, and is controlled through the standby. */
+function StandbyJob({ job }: { job: Job }) {
+  return (
+    <Card title={titleOf(job)}>
+      <p>
+        This cluster is a standby.{" "}
+        {can("predastore:GetStandby") && <a href={href(["standby"])}>Show the state of the copy</a>}
+      </p>
+    </Card>
   );
 }
 

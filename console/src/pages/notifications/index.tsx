@@ -1,30 +1,23 @@
 import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
-import {
-  Button,
-  Card,
-  type Column,
-  Command,
-  Empty,
-  ErrorNotice,
-  Loaded,
-  Name,
-  NameLink,
-  Page,
-  Table,
-  toast,
-  toastError,
-} from "../../components";
+import { Card, type Column, Command, Empty, ErrorNotice, Loaded, Name, NameLink, Page, Table } from "../../components";
 import { formatCount } from "../../lib/format";
-import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
+import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import { DELIVERY_COLUMNS, type Subscription, SUBSCRIPTION_COLUMNS } from "./delivery";
+import { TARGET_COLUMN, TEST_COLUMN } from "./targets";
 
 type TargetList = Schema<"TargetList">;
 type TargetRow = TargetList["targets"][number] & Schema<"DeliveryState">;
 
+/** S3 targets receive no events, and are on the Replication page. */
+async function fetchEventTargets(signal: AbortSignal): Promise<TargetList> {
+  const list = await api.get("/v1/targets", { signal });
+  return { ...list, targets: list.targets.filter(({ type }) => type !== "s3") };
+}
+
 export function NotificationsPage() {
-  const targets = useLoad((signal) => api.get("/v1/targets", { signal }), [], { pollMs: POLL_MS });
+  const targets = useLoad(fetchEventTargets, [], { pollMs: POLL_MS });
   return (
     <Page title="Notifications" description="The webhooks and message brokers that receive the events of buckets.">
       <ErrorNotice error={targets.data && targets.error} />
@@ -54,42 +47,13 @@ function NoTargets() {
 }
 
 function Targets({ list }: { list: TargetList }) {
-  const columns: Column<TargetRow>[] = [
-    {
-      header: "Target",
-      cell: ({ name, address }) => (
-        <>
-          <Name value={name} />
-          <p class="hint">
-            <Name value={address} />
-          </p>
-        </>
-      ),
-    },
-    ...DELIVERY_COLUMNS,
-  ];
-  if (can("predastore:TestTarget"))
-    columns.push({ header: "Actions", kind: "actions", cell: ({ name }) => <TestButton name={name} /> });
+  const columns: Column<TargetRow>[] = [TARGET_COLUMN, ...DELIVERY_COLUMNS];
+  if (can("predastore:TestTarget")) columns.push(TEST_COLUMN);
   const rows = list.targets.map((target) => ({ ...target, ...target.delivery }));
   return (
     <Card flush title="Targets">
       <Table label="Targets" {...{ columns, rows }} rowKey={({ name }) => name} />
     </Card>
-  );
-}
-
-async function sendTestEvent(name: string): Promise<void> {
-  const result = await api.post("/v1/targets/{name}/test", { path: { name }, body: { leader_only: false } });
-  if (!result.delivered) throw new Error(`The test of ${name} from node ${result.node} failed: ${result.error ?? ""}`);
-  toast(`Target ${name} accepted a test event from node ${result.node}`);
-}
-
-function TestButton({ name }: { name: string }) {
-  const test = useAction(() => sendTestEvent(name).catch(toastError));
-  return (
-    <Button small label={`Test ${name}`} busy={test.busy} onClick={test.run}>
-      Test
-    </Button>
   );
 }
 

@@ -22,7 +22,7 @@ import { CreateKeyDialog } from "../access/CreateKeyDialog";
 import { PublicBadge } from "../buckets/PublicBadge";
 import { hasSettings } from "../buckets/SettingsPage";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
-import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
+import { type ReadOnlyCause, ReadOnlyNotice, withoutBlockedActions } from "../buckets/ReadOnlyNotice";
 import { downloadEntries, downloadPrefix } from "./download";
 import { ActionDialog, type EntryAction, canDelete, menuItems } from "./entryActions";
 import { type Location, baseName, folderOf, listingHref, parentsOf } from "./location";
@@ -37,14 +37,14 @@ interface Props {
   position: Position;
   mayHaveVersions: boolean;
   isPublic: boolean;
-  isImporting: boolean;
+  readOnly?: ReadOnlyCause;
 }
 
-export function FolderPage({ location, listing, position, mayHaveVersions, isPublic, isImporting }: Props) {
+export function FolderPage({ location, listing, position, mayHaveVersions, isPublic, readOnly }: Props) {
   const { bucket } = location;
   const folder = folderOf(location.prefix);
   const permissions = usePermissions(bucket, folder);
-  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, readOnly);
   const { entries, loadMore, error } = listing;
   const { selected, selection, select } = useSelection(entries, folder);
   const [action, setAction] = useState<EntryAction>();
@@ -67,7 +67,7 @@ export function FolderPage({ location, listing, position, mayHaveVersions, isPub
       badges={isPublic && <PublicBadge />}
       actions={<FolderActions location={location} can={can} />}
     >
-      {isImporting && <ReadOnlyNotice />}
+      {readOnly && <ReadOnlyNotice cause={readOnly} />}
       {!error && <ErrorNotice error={permissions.error} />}
       <DropArea bucket={bucket} folder={folder} isEnabled={canUpload}>
         <Card flush>

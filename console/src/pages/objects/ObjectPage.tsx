@@ -22,7 +22,7 @@ import { type ObjectId, type ObjectInfo, headObject, publicUrl } from "../../s3/
 import { DELETE_MARKER, hasStatus } from "../../s3/request";
 import { PublicBadge } from "../buckets/PublicBadge";
 import { type Can, CANNOT, usePermissions } from "../buckets/usePermissions";
-import { ReadOnlyNotice, withoutBlockedActions } from "../imports/ReadOnlyNotice";
+import { type ReadOnlyCause, ReadOnlyNotice, withoutBlockedActions } from "../buckets/ReadOnlyNotice";
 import { DeleteDialog, canDeleteVersions } from "./DeleteDialog";
 import { downloadObject } from "./download";
 import { type Location, baseName, listingHref, objectHref, parentsOf } from "./location";
@@ -37,17 +37,17 @@ interface Props {
   location: Location;
   mayHaveVersions: boolean;
   isPublic: boolean;
-  isImporting: boolean;
+  readOnly?: ReadOnlyCause;
   tab: string | null;
   /** Called after a change that the listing shows. */
   onChange: () => void;
 }
 
 export function ObjectPage(props: Props) {
-  const { id, location, isImporting, tab } = props;
+  const { id, location, readOnly, tab } = props;
   const { bucket, key, versionId } = id;
   const permissions = usePermissions(bucket, key);
-  const can = withoutBlockedActions(permissions.data ?? CANNOT, isImporting);
+  const can = withoutBlockedActions(permissions.data ?? CANNOT, readOnly);
   const [changes, setChanges] = useState(0);
   const head = useLoad(canOnObject(can, id, "s3:GetObject") ? (signal) => headObject(id, signal) : null, [id, changes]);
   const onVersionsChange = (): void => {
@@ -71,7 +71,7 @@ export function ObjectPage(props: Props) {
         </>
       }
     >
-      {isImporting && <ReadOnlyNotice />}
+      {readOnly && <ReadOnlyNotice cause={readOnly} />}
       {versionId && (
         <Notice>
           <p>
@@ -209,6 +209,7 @@ function Details({ id, info, isPublic }: { id: ObjectId; info: ObjectInfo; isPub
               `${capitalize(retention.mode.toLowerCase())}, until ${formatTime(retention.untilMs)}`,
             ],
             info.hasLegalHold && ["Legal hold", "On"],
+            info.replication !== undefined && ["Replication", capitalize(info.replication.toLowerCase())],
             info.expiresMs !== undefined && ["Expires by lifecycle rule", formatTime(info.expiresMs)],
           ]}
         />

@@ -4,6 +4,7 @@ import { type Schema, api } from "../../api/client";
 import { useDebounced, useLoad } from "../../lib/hooks";
 import { useRoute } from "../../lib/router";
 import { type Cursor, type Page, listPage } from "../../s3/listing";
+import { readOnlyCause } from "../buckets/ReadOnlyNotice";
 import { FolderPage } from "./FolderPage";
 import { type Location, folderOf } from "./location";
 import { ObjectPage } from "./ObjectPage";
@@ -82,7 +83,7 @@ export function Objects({ bucket }: { bucket: string }) {
   // A bucket of another account is not in the summary, and may be versioned.
   const mayHaveVersions = summary?.versioning !== "off";
   const isPublic = summary?.is_public ?? false;
-  const common = { location, mayHaveVersions, isPublic, isImporting: summary?.is_importing ?? false };
+  const common = { location, mayHaveVersions, isPublic, readOnly: readOnlyCause(summary) };
   if (key === undefined) return <FolderPage {...common} {...{ listing, position }} />;
   const id = { bucket, key, versionId: query.get("version") ?? undefined };
   return <ObjectPage key={key} {...common} id={id} tab={query.get("tab")} onChange={listing.reload} />;
