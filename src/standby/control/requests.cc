@@ -200,6 +200,9 @@ Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, Control
     co_return co_await meta::put_standby_documents(meta, with, deadline);
   if (std::holds_alternative<request::Resume>(wanted) && snapshot.is_restored)
     with.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
+  // A client that repeats its request must not keep restarting the operation.
+  PREDA_CO_TRY(const Spec decided, decide_request(snapshot, wanted));
+  if (decided == *snapshot.spec && snapshot.is_job_running) co_return Result<void>{};
   const Store::SpecChange change = [&snapshot, &wanted](std::optional<Spec>& spec) -> Result<void> {
     snapshot.spec = spec;
     PREDA_TRY(spec, decide_request(snapshot, wanted));
