@@ -1,0 +1,121 @@
+#include "standby/control/requests.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace predastore::standby {
+namespace {
+
+using testing::HasSubstr;
+
+// Started at 1 s, and complete from 2 s to 8 s.
+class StandbyRequests : public testing::Test {
+ protected:
+  StandbyRequests() {
+    snapshot_.now_ms = 9000;
+    snapshot_.spec = Spec{.started_ms = 1000, .keep_deleted_ms = 60'000};
+    snapshot_.state = {
+        .complete_until_ms = 8000, .first_complete_ms = 2000, .scope = scope_of(spec())};
+  }
+
+  Spec& spec() { return *snapshot_.spec; }
+  // Returns the error, or an empty text after it has changed the spec.
+  std::string submit(const ControlRequest& wanted) {
+    const Result<Spec> decided = decide_request(snapshot_, wanted);
+    if (!decided) return decided.error().detail;
+    spec() = *decided;
+    return {};
+  }
+
+  Snapshot snapshot_;
+};
+
+TEST_F(StandbyRequests, a_rewind_needs_a_time_with_a_complete_history) {
+  EXPECT_THAT(submit(request::Rewind{1999}), HasSubstr("no complete history"));
+  EXPECT_THAT(submit(request::Promote{0}), HasSubstr("no complete history"));
+  EXPECT_THAT(submit(request::Rewind{8001}), HasSubstr("--force"));
+  EXPECT_THAT(submit(request::Rewind{9001, true}), HasSubstr("future"));
+  EXPECT_EQ(submit(request::Rewind{8001, true}), "");
+  EXPECT_EQ(submit(request::Rewind{2000}), "");
+  snapshot_.retained["b"].horizon_ms = 5000;
+  EXPECT_THAT(submit(request::Rewind{4999, true}), HasSubstr("no complete history"));
+}
+
+TEST_F(StandbyRequests, a_longer_period_does_not_bring_expired_history_back) {
+  ASSERT_EQ(submit(request::Settings{.keep_deleted_seconds = 3}), "");
+  EXPECT_EQ(snapshot_.earliest_rewind_ms(), 5000);
+  ASSERT_EQ(submit(request::Settings{.keep_deleted_seconds = 60}), "");
+  EXPECT_THAT(submit(request::Rewind{4999}), HasSubstr("--force"));
+  EXPECT_EQ(submit(request::Rewind{4999, true}), "");  // no version has expired yet
+}
+
+TEST_F(StandbyRequests, a_time_within_an_outage_is_not_reported_as_complete) {
+  snapshot_.state.has_feed = true;
+  snapshot_.state.delays = {{3000, 7000, 4000}};
+  spec().rewound_to_ms = 5000;
+  EXPECT_EQ(snapshot_.complete_until_ms(), 3000);
+  EXPECT_THAT(submit(request::Rewind{6000}), HasSubstr("lagged"));
+  EXPECT_EQ(submit(request::Rewind{3000}), "");
+}
+
+TEST_F(StandbyRequests, a_rewind_limits_the_complete_time) {
+  ASSERT_EQ(submit(request::Rewind{4000}), "");
+  EXPECT_EQ(snapshot_.complete_until_ms(), 0);
+  spec().operation.reset();
+  spec().rewound_to_ms = 4000;
+  EXPECT_EQ(snapshot_.complete_until_ms(), 4000);
+  spec().rewound_to_ms = 8500;
+  EXPECT_EQ(snapshot_.complete_until_ms(), 8000);
+  spec().rewound_to_ms = 1500;
+  EXPECT_EQ(snapshot_.complete_until_ms(), 0);
+}
+
+TEST_F(StandbyRequests, a_partial_rewind_is_never_opened_to_clients) {
+  spec().rewound_to_ms = 4000;
+  ASSERT_EQ(submit(request::Rewind{3000}), "");
+  EXPECT_THAT(submit(request::Promote{}), HasSubstr("in progress"));
+  EXPECT_THAT(submit(request::Stop{}), HasSubstr("in progress"));
+  ASSERT_EQ(submit(request::Promote{4000}), "");
+  EXPECT_EQ(spec().operation->to_ms, 4000);
+  ASSERT_EQ(submit(request::Resume{}), "");
+  EXPECT_EQ(spec().operation->kind, OperationKind::resume);
+}
+
+TEST_F(StandbyRequests, a_promotion_does_not_repeat_a_finished_rewind) {
+  spec().rewound_to_ms = 4000;
+  ASSERT_EQ(submit(request::Promote{4000}), "");
+  EXPECT_EQ(spec().operation->to_ms, 0);
+  EXPECT_EQ(submit(request::Promote{4000}), "");
+}
+
+TEST_F(StandbyRequests, only_a_stop_replaces_a_promotion_and_only_if_that_fails) {
+  ASSERT_EQ(submit(request::Promote{}), "");
+  EXPECT_THAT(submit(request::Stop{}), HasSubstr("in progress"));
+  spec().operation->error = "failed";
+  EXPECT_THAT(submit(request::Resume{}), HasSubstr("in progress"));
+  EXPECT_THAT(submit(request::Promote{4000}), HasSubstr("in progress"));
+  EXPECT_EQ(submit(request::Stop{}), "");
+}
+
+TEST_F(StandbyRequests, a_console_session_cannot_accept_a_restored_source) {
+  const request::Resume from_console{.is_restricted = true};
+  ASSERT_EQ(submit(request::Pause{}), "");
+  ASSERT_EQ(submit(from_console), "");
+  EXPECT_EQ(spec().generation, 1U);
+  spec().needs_generation = true;
+  EXPECT_THAT(submit(from_console), HasSubstr("standby resume"));
+  ASSERT_EQ(submit(request::Resume{}), "");
+  EXPECT_EQ(spec().generation, 2U);
+}
+
+TEST_F(StandbyRequests, a_forced_promotion_keeps_the_deletions_that_all_buckets_have_passed) {
+  snapshot_.state = {};
+  snapshot_.buckets["copying"];
+  EXPECT_EQ(snapshot_.undo_after_ms(), 1000);
+  snapshot_.buckets["a"].complete_until_ms = 7000;
+  snapshot_.buckets["b"].complete_until_ms = 6000;
+  EXPECT_EQ(snapshot_.undo_after_ms(), 6000);
+}
+
+}  // namespace
+}  // namespace predastore::standby

@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""The standby commands, their bad input, and the runbooks of docs/guides/standby.md."""
+
+import base64
+import hashlib
+import re
+import ssl
+import urllib.request
+
+import harness
+from console_client import Browser, fetch
+from import_support import assert_same_bucket
+from one_server import policy, statement
+from s3_store import Store
+from standby_lab import Site, SiteTest, Standby, iso, now_ms
+
+LIFECYCLE = (
+    "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"
+    "<Expiration><Days>90</Days></Expiration></Rule></LifecycleConfiguration>"
+)
+OPEN_POLICY = policy(statement("Allow", "s3:*", "arn:aws:s3:::data/*", Principal="*"))
+SSE_C = {
+    "x-amz-server-side-encryption-customer-algorithm": "AES256",
+    "x-amz-server-side-encryption-customer-key": base64.b64encode(b"k" * 32).decode(),
+    "x-amz-server-side-encryption-customer-key-md5": base64.b64encode(
+        hashlib.md5(b"k" * 32).digest()
+    ).decode(),
+}
+
+
+def contents(store: Store, bucket: str = "data") -> dict[str, bytes]:
+    return {each.key: store.call("GET", bucket, each.key).body for each in store.versions(bucket)}
+
+
+def admin_request(site: Site, path: str, body: bytes | None = None) -> str:
+    tls = ssl.create_default_context(cafile=site.ca_dir / "ca.pem")
+    tls.load_cert_chain(site.ca_dir / "operator.pem", site.ca_dir / "operator.key")
+    url = f"https://127.0.0.1:{site.s3_port - harness.ADMIN_BELOW}/{path}"
+    with urllib.request.urlopen(url, body, context=tls, timeout=30) as response:
+        return response.read().decode()
+
+
+def metric(site: Site, name: str) -> float:
+    page = admin_request(site, "metrics")
+    return float(re.search(rf"(?m)^predastore_standby_{name} (.+)", page)[1])
+
+
+class Commands(SiteTest):
+    def setUp(self) -> None:
+        self.first, self.second = self.site(), self.site()
+        self.source, self.copy = self.first.store(), self.second.store()
+        self.key = self.first.create_key("--standby")
+        self.standby = Standby(self.second, self.key)
+        self.source.create_bucket("data")
+        self.source.put("data", "a", b"1")
+
+    def rejects(
+        self, text: str, *words: object, code: int = 1, source: Store | None = None
+    ) -> None:
+        standby = Standby(self.second, source or self.key)
+        self.assertRegex(standby.run(*words, code=code).stderr, text)
+
+    def wait_paused(self) -> str:
+        return self.standby.wait("a pause", lambda s: s["state"] == "paused")["pause_reason"]
+
+    def anonymous(self, method: str, path: str) -> int:
+        tls = ssl.create_default_context(cafile=self.copy.ca_file)
+        return fetch(f"{self.copy.endpoint}/{path}", method, tls=tls).status
+
+    def lifecycle_status(self) -> int:
+        return self.copy.request("GET", "data", query={"lifecycle": ""}).status
+
+    def test_bad_input_gives_a_clear_error_and_changes_nothing(self) -> None:
+        for words in (["pause"], ["verify"], ["promote"], ["promote", "--yes"], ["stop", "--yes"]):
+            self.rejects("not a standby", *words)
+        plain = self.site(tls=False)
+        plain_key = plain.create_key("--standby")
+        for text, source in (
+            ("secret key", self.key.replace(secret_key="w" * 40)),
+            ("key create --standby", self.source),
+            ("--source-ca", self.key.replace(ca_file="")),
+            ("of this cluster", self.copy),
+            ("only over TLS", plain_key),
+        ):
+            self.rejects(text, "start", source=source)
+        self.rejects("has no bucket missing", "start", "missing")
+        self.rejects("not a valid bucket name", "start", "data/prefix", code=2)
+        self.rejects("positive duration", "start", "--keep-deleted", "0d", code=2)
+        self.rejects("3650d", "start", "--keep-deleted", "9999d", code=2)
+        self.copy.create_bucket("data")
+        self.copy.put("data", "mine", b"local")
+        self.rejects("local bucket data already holds objects", "start")
+        self.assertEqual(self.standby.status()["state"], "none")
+        self.assertEqual(contents(self.copy), {"mine": b"local"})
+
+        self.copy.delete("data", "mine")
+        self.standby.run("start", "--wait")
+        self.rejects("already a standby of", "start", source=plain_key)
+        plain.stop()
+        self.rejects(re.escape(plain.endpoint()), "start", source=plain_key)
+        self.rejects("already follows all", "start", "data")
+        self.rejects("standby set", "start", "--keep-deleted", "1d")
+        self.rejects("--yes", "set", "--keep-deleted", "1d", code=2)
+        self.rejects("time zone", "rewind", "--to", "2026-01-31T12:00:00", code=2)
+        self.rejects("no complete history", "promote", "--yes", "--to", iso(0))
+        self.rejects("future", "rewind", "--to", iso(now_ms() + 3_600_000))
+        self.rejects("no bucket missing", "verify", "missing", code=4)
+        cycle = Standby(self.first, self.second.create_key("--standby"))
+        self.assertIn("cycle", cycle.run("start", code=1).stderr)
+        self.assertEqual(self.standby.status()["state"], "following")
+
+    def check_console_session(self) -> None:
+        browser = Browser(
+            f"https://127.0.0.1:{self.second.s3_port - harness.CONSOLE_BELOW}/",
+            tls=ssl.create_default_context(cafile=self.second.s3_ca),
+        ).sign_in(self.copy.access_key, self.copy.secret_key)
+        self.assertEqual(browser.request("GET", "v1/standby").status, 200)
+        for verb in ("promote", "rewind", "stop", "resync"):
+            self.assertEqual(browser.request("POST", f"v1/standby/{verb}", {}).status, 403, verb)
+        for path in ("v1/standby", "v1/standby/keep-deleted"):
+            self.assertEqual(browser.request("PUT", path, {}).status, 403, path)
+
+    def test_an_operator_extends_pauses_verifies_and_stops_a_standby(self) -> None:
+        self.source.configure("data", "lifecycle", LIFECYCLE)
+        self.source.call("DELETE", "data", query={"publicAccessBlock": ""})
+        self.source.configure("data", "policy", OPEN_POLICY)
+        self.source.create_bucket("later")
+        self.source.put("later", "\x1b[2Jhidden", b"x", SSE_C)
+        self.standby.run("start", "data", "--no-identities", "--keep-deleted", "7d", "--wait")
+        self.assertEqual(self.copy.buckets(), ["data"])
+        self.assertIn(b"standby", self.copy.request("PUT", "data", "b", body=b"x").body)
+        self.assertIn("0 differences in 1 v", self.standby.run("verify", "--level=bytes").stdout)
+        self.check_console_session()
+
+        self.standby.run("set", "--rate", "50MiB", "--requests", 4)
+        self.standby.source = self.first.create_key("--standby")
+        self.first.run("key", "disable", self.key.access_key, "--dir", self.first.dir)
+        status = self.standby.query("start", "--all-buckets", "--identities", "--wait")
+        self.assertEqual(status["limits"], {"bytes_per_second": 50 << 20, "requests_per_node": 4})
+        self.assertEqual((status["keep_deleted_seconds"], status["skipped"]), (7 * 86400, 1))
+        self.assertEqual(contents(self.second.with_key_of(self.source)), {"a": b"1"})
+        self.assertIn("except 1 skipped version", self.standby.run("status").stdout)
+        self.assertRegex(self.standby.run("problems").stdout, r"later/\\x1b\[2Jhidden: .*SSE-C")
+        (difference,) = self.standby.query("verify", code=1)["differences"]
+        self.assertEqual((difference["bucket"], difference["kind"]), ("later", "skipped"))
+
+        paused = self.standby.query("pause")
+        self.source.put("data", "b", b"2")
+        self.rejects("cannot catch up", "status", "--wait")
+        self.assertIn("the standby is paused", str(self.second.status()[1]["problems"]))
+        self.assertEqual(metric(self.second, "paused"), 1)
+        self.assertEqual(self.standby.status()["complete_until_ms"], paused["complete_until_ms"])
+        job = self.second.jobs("standby")[-1]["id"]
+        self.second.run("job", "cancel", job, "--dir", self.second.dir)
+        self.standby.run("resume", "--compare")
+        self.standby.catch_up()
+
+        self.rejects("--yes", "stop", code=2)
+        self.assertEqual(self.anonymous("GET", "data/a"), 200)
+        harness.wait_for(
+            "the stop ends although it is repeated",
+            lambda: '"stopped"' in admin_request(self.second, "v1/standby/stop", b""),
+            60,
+        )
+        self.assertEqual(self.standby.query("stop", "--yes")["state"], "stopped")
+        self.assertEqual(self.anonymous("DELETE", "data/a"), 403)
+        assert_same_bucket(self.source, self.copy, "data")
+        self.assertEqual(self.lifecycle_status(), 404)
+        self.copy.put("data", "c", b"3")
+        self.assertEqual(self.second.with_key_of(self.source).request("GET", "data").status, 403)
+        self.assertEqual(metric(self.second, "lag_seconds"), 0)
+
+    def test_a_rewind_undoes_an_attack_and_the_old_site_takes_over_again(self) -> None:
+        self.source.configure("data", "lifecycle", LIFECYCLE)
+        self.source.put("data", "b", b"2")
+        good = self.standby.query("start", "--wait")["complete_until_ms"]
+        self.source.put("data", "a", b"ransom")
+        self.source.delete("data", "b")
+        self.standby.catch_up()
+        self.assertEqual(self.standby.query("rewind", "--to", iso(good))["complete_until_ms"], good)
+        self.assertEqual(contents(self.copy), {"a": b"1", "b": b"2"})
+        self.rejects("is rewound", "stop", "--yes")
+        self.standby.run("resume")
+        self.assertEqual(contents(self.copy), {"a": b"ransom"})
+        self.assertEqual(self.lifecycle_status(), 404)
+
+        self.first.stop()
+        self.rejects("complete until", "promote", code=2)
+        for _ in range(2):
+            self.standby.run("promote", "--to", iso(good), "--yes")
+        self.assertEqual(self.lifecycle_status(), 200)
+        self.second.with_key_of(self.source).put("data", "c", b"3")
+
+        rebuilt = self.site()
+        back = Standby(rebuilt, self.second.create_key("--standby"))
+        back.run("start", "--wait")
+        back.run("promote", "--yes")
+        found = contents(rebuilt.with_key_of(self.source))
+        self.assertEqual(found, {"a": b"1", "b": b"2", "c": b"3"})
+
+    def test_a_metadata_restore_on_either_side_pauses_the_standby(self) -> None:
+        self.standby.run("start", "--wait")
+        self.first.back_up_metadata()
+        self.second.back_up_metadata()
+        backed_up = now_ms()
+        self.source.put("data", "b", b"2")
+        self.standby.catch_up()
+
+        self.second.restore_metadata()
+        self.assertIn("this cluster was restored", self.wait_paused())
+        self.assertLess(self.standby.status()["complete_until_ms"], backed_up)
+        self.standby.run("resume")
+        self.standby.catch_up()
+        assert_same_bucket(self.source, self.copy, "data")
+
+        self.standby.run("pause")
+        self.first.restore_metadata()
+        self.standby.run("resume", "--compare", code=None)  # does not accept an unseen restore
+        self.assertIn("restored", self.wait_paused())
+        self.assertEqual(self.standby.query("start")["state"], "paused")
+        self.assertEqual(contents(self.copy), {"a": b"1", "b": b"2"})
+        self.standby.run("resume")
+        self.standby.catch_up()
+        self.assertEqual(contents(self.copy), {"a": b"1"})
+        self.assertEqual(self.standby.status()["retained_versions"], 1)
+
+    def test_an_incomplete_copy_is_promoted_only_by_force_and_despite_a_crash(self) -> None:
+        self.source.put("data", "large", bytes(8 << 20))
+        self.standby.run("start", "--rate", "8KiB")
+        status = self.standby.wait("the bucket exists", lambda s: s["buckets"])
+        self.assertNotIn("complete_until_ms", status)
+        self.rejects("--force", "promote", "--yes")
+        admin_request(self.second, "v1/standby/promote", b'{"force":true}')
+        self.second.kill(1)
+        self.second.start(1)
+        status = self.standby.wait("the promotion ends", lambda s: s["state"] == "promoted")
+        self.assertNotIn("complete_until_ms", status)
+        self.assertNotIn("large", contents(self.copy))
+        self.copy.put("data", "large", b"new")
+
+
+if __name__ == "__main__":
+    harness.main()
