@@ -272,6 +272,7 @@ class Minio(Store):
 
     def __init__(self, site: Site, nodes: int = NODES, is_https: bool = False) -> None:
         super().__init__(site, "MinIO", nodes, is_https)
+        self.mc = site.peer_programs / "mc"
         # MinIO rejects a cluster with several addresses of one machine.
         addresses = [f"{self.hosts[0]}:{9000 + node}" for node in range(nodes)]
         self.endpoints = [f"{self.scheme}://{address}" for address in addresses]
