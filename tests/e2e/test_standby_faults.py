@@ -232,7 +232,7 @@ class Encrypted(SiteTest):
         self.assertEqual(standby.status()["skipped"], 1)
 
 
-@unittest.skipUnless(HAS_MICROMAMBA, "MinIO is installed with micromamba")
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
 class FromMinio(ProxiedStandby):
     @classmethod
     def setUpClass(cls):
