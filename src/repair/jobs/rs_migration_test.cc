@@ -2,8 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
+#include <utility>
+
 #include "digest/hash.h"
+#include "meta/standby.h"
+#include "meta/state/position.h"
+#include "model/degraded_writes.h"
 #include "model/object_id.h"
+#include "repair/jobs/conversion.h"
 #include "repair/jobs/migrated_id.h"
 #include "repair/maintenance/relinker.h"
 #include "repair/testing/job_fixture.h"
@@ -11,14 +18,58 @@
 namespace predastore::repair::job_testing {
 namespace {
 
-class RsMigrationTest : public JobTest {};
+class RsMigrationTest : public JobTest {
+ protected:
+  BucketRecord bucket() { return run(meta().get_bucket("b", soon())).value(); }
+  void begin_standby() {
+    const BucketRecord standby = run(meta::begin_standby(&meta(), bucket(), soon())).value();
+    as_follower_.incarnation = standby.incarnation;
+    as_follower_.import_epoch = standby.import_epoch;
+  }
+  // Writes the shards of a null version of "k". Its time is also the seed of its bytes.
+  meta::PutObject source_version(std::uint32_t time_ms, RsConfig rs = {2, 1}) {
+    auto context = run(meta().write_context("b", soon())).value();
+    context.bucket.rs = rs;
+    meta::PutObject command;
+    command.bucket = "b";
+    command.key = "k";
+    command.write_epoch = context.write_epoch;
+    command.record.incarnation = context.bucket.incarnation;
+    command.record.version_id = "null";
+    command.record.position = meta::position::make(time_ms);
+    command.record.etag = std::to_string(time_ms);
+    command.record.last_modified_ms = time_ms;
+    command.record.appeared_ms = time_ms;
+    command.record.size_bytes = 5000;
+    command.record.parts = {put_part(context, "k", 0, bytes_of(5000, time_ms), &command.layouts)};
+    return command;
+  }
+  Task<Result<void>> follow(meta::PutObject command) {
+    const auto stored = co_await meta().import_version(std::move(command), as_follower_);
+    if (!stored) co_return stored.error();
+    co_return Result<void>{};
+  }
+  void expect_first_version_retained(RsConfig rs) {
+    const auto found = run(meta().get_listed("b", "k", "", RetainedId{1}, 5000, soon())).value();
+    ASSERT_EQ(found.layouts.at(0).rs, rs);
+    EXPECT_TRUE(joined(run(chunks_.read(found.layouts[0], 0, 5000, soon())).value()) ==
+                bytes_of(5000, 1));
+  }
+
+  meta::WriteDeadline as_follower_{kNever};
+};
 
 // Produces what a restore finds: migrated shards of which the metadata knows nothing.
 class RelinkTest : public RsMigrationTest, public OwnShards {
  protected:
   Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                         std::size_t count_max) override {
-    return cluster_.node(self_).store->inventory(after, count_max);
+    if (count_max == 1 && during_scan_) {
+      const auto change = std::exchange(during_scan_, nullptr);
+      const Result<void> changed = co_await change();
+      EXPECT_TRUE(changed) << changed.error().to_string();
+    }
+    co_return co_await cluster_.node(self_).store->inventory(after, count_max);
   }
   bool is_whole() const override { return true; }
   Task<Result<void>> remove(std::vector<shard::ShardRemoval>, Instant) override {
@@ -60,8 +111,28 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
     }
     return relinked;
   }
+  // Leaves only shards in RS(3,2), and continues on a node that holds one.
+  void migrate_after_backup(const std::vector<ChunkLayout>& layouts) {
+    self_ = static_cast<std::uint32_t>(rewrite(layouts, {3, 2}).front().places[0].node.value());
+    erase(layouts);
+  }
+  // Runs a pass on one node. Returns whether the Adopter would accept it as the last one.
+  bool is_pass_final() {
+    const StopSignal stop{cluster_.env().clock};
+    Relinker relinker{cluster_.env(), NodeId{self_}, meta(), *this, cluster_, stop};
+    const RelinkResult result = run(relinker.run()).value();
+    return result.failed_objects == 0 && result.undecided_parts == 0;
+  }
+  void rename_during_scan(const std::string& from, const std::string& to) {
+    meta::RenameObject command;
+    command.bucket = "b";
+    command.source = from;
+    command.key = to;
+    during_scan_ = [this, command] { return meta().rename_object(command, soon()); };
+  }
 
   std::uint32_t self_ = 1;
+  std::function<Task<Result<void>>()> during_scan_;  // runs after the first record was read
 };
 
 TEST_F(RsMigrationTest, after_a_full_node_a_copy_starts_only_if_the_whole_part_fits) {
@@ -174,6 +245,80 @@ TEST_F(RelinkTest, a_noncurrent_version_is_relinked) {
   delete_key("k");
   EXPECT_EQ(relink_on_all_nodes(), 1U);
   expect_bytes("k", bytes_of(5000, 1), id);
+}
+
+TEST_F(RelinkTest, a_retained_version_is_relinked) {
+  begin_standby();
+  ASSERT_TRUE(run(follow(source_version(1))));
+  migrate_after_backup(find("k").layouts);
+  ASSERT_TRUE(run(follow(source_version(2))));
+  EXPECT_TRUE(is_pass_final());
+  expect_first_version_retained({3, 2});
+}
+
+TEST_F(RelinkTest, a_version_that_becomes_retained_during_the_scan_requires_another_pass) {
+  begin_standby();
+  ASSERT_TRUE(run(follow(source_version(1))));
+  migrate_after_backup(find("k").layouts);
+  during_scan_ = [this, successor = source_version(2)] { return follow(successor); };
+  EXPECT_FALSE(is_pass_final());
+  EXPECT_TRUE(is_pass_final());
+  expect_first_version_retained({3, 2});
+  expect_bytes("k", bytes_of(5000, 2));
+}
+
+TEST_F(RelinkTest, an_object_that_is_renamed_during_the_scan_requires_another_pass) {
+  put("c", {5000}, 2);
+  put("k", {kChunkBytes + 7}, 1);
+  migrate_after_backup(find("k").layouts);
+  rename_during_scan("k", "b");  // before its record is read
+  EXPECT_FALSE(is_pass_final());
+  rename_during_scan("b", "a");  // after its record was read
+  EXPECT_FALSE(is_pass_final());
+  EXPECT_TRUE(is_pass_final());
+  expect_bytes("a", bytes_of(kChunkBytes + 7, 1));
+}
+
+TEST_F(RelinkTest, intact_deleted_and_lost_objects_do_not_require_another_pass) {
+  put("intact", {5000}, 1);
+  rewrite(find("intact").layouts, {4, 2});
+  put("lost", {kChunkBytes + 7}, 2);
+  rewrite({find("lost").layouts.front()}, {4, 2});
+  erase(find("lost").layouts);
+  put("replaced", {5000}, 3);
+  migrate_after_backup(find("replaced").layouts);
+  rename_during_scan("intact", "replaced");
+  EXPECT_TRUE(is_pass_final());
+  expect_bytes("replaced", bytes_of(5000, 1));
+}
+
+TEST_F(RelinkTest, a_part_of_an_incomplete_upload_is_relinked) {
+  const auto context = run(meta().write_context("b", soon())).value();
+  meta::UploadRecord upload;
+  meta::PutPart command;
+  command.bucket = upload.bucket = "b";
+  command.key = upload.key = "k";
+  command.incarnation = upload.incarnation = context.bucket.incarnation;
+  command.upload_id = run(meta().create_upload(upload, soon())).value().upload_id;
+  command.write_epoch = context.write_epoch;
+  command.part = put_part(context, "k", 1, bytes_of(5000, 1), &command.layouts);
+  ASSERT_TRUE(run(meta().put_part(command, soon())));
+  migrate_after_backup(command.layouts);
+  EXPECT_TRUE(is_pass_final());
+  const auto page = run(meta().list_parts("b", "k", command.upload_id, 0, 1, soon())).value();
+  EXPECT_EQ(migrated_scheme(page.parts.at(0).part.object_id), (RsConfig{3, 2}));
+}
+
+TEST_F(RsMigrationTest, a_retained_version_is_converted) {
+  begin_standby();
+  ASSERT_TRUE(run(follow(source_version(1, narrowed(bucket().rs).value()))));
+  ASSERT_TRUE(run(follow(source_version(2))));
+  ConversionJob conversion{cluster_.env(), PartMoverOptions{}, meta(), chunks_};
+  jobs::JobControl control = claimed();
+  ASSERT_TRUE(run(conversion.run(&control)));
+  EXPECT_EQ(run(meta().cluster_state(soon())).value().conversion_pending, 0U);
+  remove_garbage();
+  expect_first_version_retained({2, 1});
 }
 
 TEST_F(RsMigrationTest, all_versions_are_migrated_across_pages_of_delete_markers) {

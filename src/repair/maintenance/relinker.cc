@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/buffer.h"
 #include "chunk/chunk_service.h"
 #include "chunk/shard_drives.h"
 #include "model/rs_scheme.h"
@@ -18,7 +19,8 @@ namespace {
 
 constexpr Duration kRelinkCallTimeout = 10s;
 constexpr Duration kUnresponsiveAfter = 1s;
-constexpr std::uint32_t kRelinkPageVersions = 1000;
+constexpr std::uint32_t kRelinkPageEntries = 1000;
+constexpr std::uint32_t kPartLayoutsPage = 16;
 // An earlier restore raises generations by 65,536, which is too far to follow in single steps.
 constexpr std::uint32_t kGenerationStepsMax = 1000;
 
@@ -72,7 +74,34 @@ Task<Result<RelinkResult>> Relinker::run() {
     const Result<void> done = co_await relink_bucket(bucket.name);
     if (!done && done.error().code != ErrorCode::NotFound) co_return done.error();
   }
+  if (result_.failed_objects > 0) co_return result_;
+  result_.undecided_parts = 0;  // the check counts them again
+  const Result<void> checked = co_await check_no_part_remains();
+  if (checked) co_return result_;
+  if (checked.error().code == ErrorCode::Cancelled) co_return checked.error();
+  ++result_.failed_objects;
+  telemetry::log_warn("failed to relink a migrated object; retrying later",
+                      {{"error", checked.error().to_string()}});
   co_return result_;
+}
+
+// Only a part that can still be relinked fails the check, so other changes cause no further pass.
+Task<Result<void>> Relinker::check_no_part_remains() {
+  std::string after;
+  std::optional<ObjectId> previous;
+  for (;;) {
+    PREDA_CO_TRY(const auto page,
+                 co_await meta_.layouts_after(after, kRelinkPageEntries, call_deadline()));
+    if (page.empty()) co_return Result<void>{};
+    for (const ChunkLayout& layout : page) {
+      if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
+      if (std::exchange(previous, layout.object_id) == layout.object_id) continue;
+      PREDA_CO_TRY(const auto replacement, co_await find_replacement(layout.object_id));
+      if (!replacement.empty())
+        co_return make_error(ErrorCode::Conflict, "the object moved or changed during the scan");
+    }
+    after = chunk_key(page.back().object_id, page.back().chunk_index);
+  }
 }
 
 // Avoids reading every object record in the usual case, without a migration since the backup.
@@ -96,20 +125,56 @@ Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
   co_return make_error(ErrorCode::Cancelled, "the node is stopping");
 }
 
+// Uploads come first: one that completes meanwhile is then found among the versions.
 Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
-  for (VersionScan scan{meta_, bucket, {}, kRelinkPageVersions}; !scan.is_done();) {
+  PREDA_CO_CHECK(co_await relink_uploads(bucket));
+  for (VersionScan scan{meta_, bucket, {}, kRelinkPageEntries}; !scan.is_done();) {
     PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
     for (const meta::ListedVersion& object : page) {
       if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
       const Result<void> done = co_await relink_object(owner_of(bucket, object));
-      if (done || done.error().code == ErrorCode::NotFound) continue;
-      if (++result_.failed_objects > 1) continue;
-      telemetry::log_warn(
-          "failed to relink a migrated object; retrying later",
-          {{"bucket", bucket}, {"key", object.key}, {"error", done.error().to_string()}});
+      note_outcome(bucket, object.key, done);
     }
   }
   co_return Result<void>{};
+}
+
+void Relinker::note_outcome(const std::string& bucket, const std::string& key,
+                            const Result<void>& done) {
+  if (done || done.error().code == ErrorCode::NotFound) return;
+  if (++result_.failed_objects > 1) return;
+  telemetry::log_warn("failed to relink a migrated object; retrying later",
+                      {{"bucket", bucket}, {"key", key}, {"error", done.error().to_string()}});
+}
+
+Task<Result<void>> Relinker::relink_uploads(std::string bucket) {
+  meta::ListUploadsQuery query;
+  query.bucket = bucket;
+  query.max_entries = kRelinkPageEntries;
+  for (;;) {
+    PREDA_CO_TRY(const auto page, co_await meta_.list_uploads(query, call_deadline()));
+    for (const meta::UploadRecord& upload : page.uploads) {
+      if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
+      const Result<void> done = co_await relink_upload(owner_of(upload));
+      note_outcome(bucket, upload.key, done);
+    }
+    if (!page.is_truncated) co_return Result<void>{};
+    query.key_marker = page.next_key_marker;
+    query.upload_id_marker = page.next_upload_id_marker;
+  }
+}
+
+Task<Result<void>> Relinker::relink_upload(meta::MoveParts owner) {
+  for (std::uint32_t after = 0;;) {
+    PREDA_CO_TRY(const auto page,
+                 co_await meta_.list_parts(owner.bucket, owner.key, owner.upload_id, after,
+                                           kRelinkPageEntries, call_deadline()));
+    for (const meta::PartRecord& record : page.parts) {
+      PREDA_CO_CHECK(co_await relink_part(owner, record.part));
+    }
+    if (!page.is_truncated || page.parts.empty()) co_return Result<void>{};
+    after = page.parts.back().part.part_number.value();
+  }
 }
 
 Task<Result<void>> Relinker::relink_object(meta::MoveParts owner) {
@@ -117,28 +182,46 @@ Task<Result<void>> Relinker::relink_object(meta::MoveParts owner) {
                co_await meta_.get_listed(owner.bucket, owner.key, owner.version_id,
                                          owner.retained_id, 0, call_deadline()));
   for (const ObjectPart& part : object.record.parts) {
-    if (part.is_inline() || part.size_bytes == 0) continue;
-    const Result<void> done = co_await relink_part(owner, part);
-    // Conflict: another node or a client has replaced the part.
-    if (!done && done.error().code != ErrorCode::Conflict) co_return done;
+    PREDA_CO_CHECK(co_await relink_part(owner, part));
   }
   co_return Result<void>{};
 }
 
 Task<Result<void>> Relinker::relink_part(meta::MoveParts owner, ObjectPart part) {
-  PREDA_CO_TRY(const std::vector<ObjectId> relatives, co_await local_relatives(part.object_id));
-  if (relatives.empty()) co_return Result<void>{};
+  if (part.is_inline() || part.size_bytes == 0) co_return Result<void>{};
+  PREDA_CO_TRY(owner.layouts, co_await find_replacement(part.object_id));
+  if (owner.layouts.empty()) co_return Result<void>{};
+  owner.moves.push_back({part.object_id, owner.layouts.front().object_id, 0});
+  const Result<void> done = co_await commit(std::move(owner));
+  // Conflict: another node or a client has replaced the part.
+  if (!done && done.error().code != ErrorCode::Conflict) co_return done;
+  co_return Result<void>{};
+}
+
+// Incomplete only if the id has been released.
+Task<Result<std::vector<ChunkLayout>>> Relinker::fetch_layouts(ObjectId id) {
   std::vector<ChunkLayout> layouts;
-  bool is_intact = true;
-  ChunkIndex index{std::uint32_t{part.part_number.value()} << 16};
-  for (std::uint64_t number = 0; number < part.chunk_count(); ++number) {
-    PREDA_CO_TRY(ChunkLayout layout,
-                 co_await meta_.get_layout(part.object_id, index, call_deadline()));
-    if (is_intact) is_intact = co_await is_readable(layout);
-    layouts.push_back(std::move(layout));
-    index = next(index);
+  std::string after{as_text(id.span())};
+  for (;;) {
+    PREDA_CO_TRY(auto page, co_await meta_.layouts_after(after, kPartLayoutsPage, call_deadline()));
+    if (page.empty()) co_return layouts;
+    for (ChunkLayout& layout : page) {
+      if (layout.object_id != id) co_return layouts;
+      layouts.push_back(std::move(layout));
+    }
+    after = chunk_key(id, layouts.back().chunk_index);
   }
-  Result<void> outcome;
+}
+
+Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_id) {
+  Result<std::vector<ChunkLayout>> outcome = std::vector<ChunkLayout>{};
+  PREDA_CO_TRY(const std::vector<ObjectId> relatives, co_await local_relatives(part_id));
+  if (relatives.empty()) co_return outcome;
+  PREDA_CO_TRY(const std::vector<ChunkLayout> layouts, co_await fetch_layouts(part_id));
+  bool is_intact = true;
+  for (const ChunkLayout& layout : layouts) {
+    if (is_intact) is_intact = co_await is_readable(layout);
+  }
   if (is_intact) co_return outcome;
   for (const ObjectId& id : relatives) {
     const RsConfig rs = *migrated_scheme(id);
@@ -148,15 +231,14 @@ Task<Result<void>> Relinker::relink_part(meta::MoveParts owner, ObjectPart part)
                                ". Add the nodes and drives that were added after the backup");
       continue;
     }
-    meta::MoveParts command = owner;
+    std::vector<ChunkLayout> replacement;
     for (const ChunkLayout& layout : layouts) {
       ChunkLayout found = co_await find_layout(layout, id);
       if (present_shards(found) < rs.data_shards) break;
-      command.layouts.push_back(std::move(found));
+      replacement.push_back(std::move(found));
     }
-    if (command.layouts.size() < layouts.size()) continue;  // an interrupted migration attempt
-    command.moves.push_back({part.object_id, id, 0});
-    co_return co_await commit(std::move(command));
+    if (replacement.size() < layouts.size()) continue;  // an interrupted migration attempt
+    co_return replacement;
   }
   if (has_lookup_failed_) ++result_.undecided_parts;
   co_return outcome;

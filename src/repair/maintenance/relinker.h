@@ -29,6 +29,9 @@ struct RelinkResult {
 // write quorum. A migration commits shards only after it has verified the chunk's checksum, and the
 // new layout keeps that checksum. Each node handles the parts of which it holds a shard; if several
 // try at the same time, one wins. On one loop.
+//
+// The scan of the records misses one that moves meanwhile: by a rename, or between live and
+// retained rows. Layouts do not move, so they decide whether another pass is required.
 class Relinker {
  public:
   // All references outlive this. The pass ends with Cancelled once `stop` is signalled.
@@ -46,8 +49,16 @@ class Relinker {
 
   Task<Result<bool>> has_orphaned_migrated_shard();
   Task<Result<void>> relink_bucket(std::string bucket);
+  Task<Result<void>> relink_uploads(std::string bucket);
+  Task<Result<void>> relink_upload(meta::MoveParts owner);
   Task<Result<void>> relink_object(meta::MoveParts owner);
   Task<Result<void>> relink_part(meta::MoveParts owner, ObjectPart part);
+  void note_outcome(const std::string& bucket, const std::string& key, const Result<void>& done);
+  Task<Result<void>> check_no_part_remains();
+  // The layouts to which the part must be switched. Empty if it is readable or released, or has no
+  // complete relative with a shard on this node.
+  Task<Result<std::vector<ChunkLayout>>> find_replacement(ObjectId part_id);
+  Task<Result<std::vector<ChunkLayout>>> fetch_layouts(ObjectId id);
   Task<Result<std::vector<ObjectId>>> local_relatives(ObjectId id);
   Task<bool> is_readable(ChunkLayout layout);
   // The layout of the stored shards of `id`, with the highest generation among them.
