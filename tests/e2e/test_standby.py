@@ -103,6 +103,7 @@ class Commands(SiteTest):
         self.rejects("--yes", "set", "--keep-deleted", "1d", code=2)
         self.rejects("time zone", "rewind", "--to", "2026-01-31T12:00:00", code=2)
         self.rejects("no complete history", "promote", "--yes", "--to", iso(0))
+        self.rejects("ISO 8601", "promote", "--to", "", "--yes", code=2)
         self.rejects("future", "rewind", "--to", iso(now_ms() + 3_600_000))
         self.rejects("no bucket missing", "verify", "missing", code=4)
         cycle = Standby(self.first, self.second.create_key("--standby"))

@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <memory>
+#include <string>
 
 #include "cli/cluster/cluster_options.h"
 #include "cli/import/import_commands.h"
@@ -102,8 +103,10 @@ class StandbyCommandTree {
 
   CLI::Option* add_time_option(CLI::App& app) {
     app.add_flag("--force", parsed_->promotion.force, "Accept an incomplete copy");
-    return app.add_option("--to", parsed_->promotion.to,
-                          "Return to the source's state at this time: ISO 8601 with a time zone");
+    // An empty value must be an error, and not a promotion without a rewind.
+    return app.add_option_function<std::string>(
+        "--to", [parsed = parsed_](const std::string& time) { parsed->promotion.to = time; },
+        "Return to the source's state at this time: ISO 8601 with a time zone");
   }
 
   void add_wait_flag(CLI::App& app) {
