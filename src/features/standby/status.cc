@@ -140,6 +140,10 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
     api::StandbyBucket bucket = describe_standby_bucket(snapshot, name, progress);
     if (snapshot.spec && standby::is_selected(snapshot.spec->verify, name, progress))
       bucket.verification = describe_verification(verifications, name, status.verify_id);
+    if (bucket.verification && !bucket.verification->ended && !snapshot.is_job_running) {
+      bucket.verification->ended = true;
+      bucket.verification->error = "the standby's job is not running; see `predastore job ls`";
+    }
     status.failed += bucket.failed;
     status.skipped += bucket.skipped;
     status.retained_versions += bucket.retained_versions;

@@ -42,6 +42,8 @@ TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
   EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("failing"));
   snapshot.is_job_running = false;
   EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("paused"));
+  snapshot.spec->verify.id = 1;
+  EXPECT_NE(describe_standby(snapshot, {}).buckets.at(0).verification.value().error, "");
 }
 
 }  // namespace

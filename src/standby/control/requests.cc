@@ -40,7 +40,8 @@ std::string describe_incomplete_time(const Snapshot& snapshot, std::int64_t to_m
   if (complete_ms == 0) return "the first copy is incomplete";
   if (to_ms > complete_ms) return "the copy is complete only until " + s3::iso8601(complete_ms);
   if (const std::int64_t earliest = snapshot.earliest_rewind_ms(); to_ms < earliest)
-    return "the standby has no complete history before " + s3::iso8601(earliest);
+    return "the standby has no complete history before " + s3::iso8601(earliest) +
+           ", and may install later keys and policies";
   for (const Delay& delay : snapshot.state.delays) {
     if (snapshot.state.has_feed && delay.from_ms < to_ms && to_ms < delay.until_ms)
       return fmt::format(
@@ -60,8 +61,7 @@ Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& 
                     s3::iso8601(snapshot.earliest_rewind_ms())));
   const std::string problem = describe_incomplete_time(snapshot, rewind.to_ms);
   if (problem.empty() || rewind.accepts_incomplete) return {};
-  return request_conflict(problem +
-                          ". Choose another time, or accept missing changes with --force");
+  return request_conflict(problem + ". Choose another time, or accept that with --force");
 }
 
 Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Pause /*pause*/) {
@@ -123,6 +123,12 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Veri
                         fmt::format("the standby has no bucket {:.255}", bucket));
   }
   spec.verify = {spec.verify.id + 1, verify.level, verify.buckets};
+  for (const auto& [name, progress] : snapshot.buckets) {
+    if (progress.generation == 0 && !progress.is_deleted &&
+        is_selected(spec.verify, name, progress))
+      return request_conflict(fmt::format(
+          "the copy of bucket {} has not started. Wait for it, or name other buckets", name));
+  }
   return {};
 }
 

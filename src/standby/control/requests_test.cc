@@ -97,6 +97,13 @@ TEST_F(StandbyRequests, only_a_stop_replaces_a_promotion_and_only_if_that_fails)
   EXPECT_EQ(submit(request::Stop{}), "");
 }
 
+TEST_F(StandbyRequests, a_comparison_does_not_wait_for_a_bucket_without_progress) {
+  snapshot_.buckets["new"];
+  snapshot_.buckets["old"].generation = 1;
+  EXPECT_THAT(submit(request::Verify{}), HasSubstr("bucket new has not started"));
+  EXPECT_EQ(submit(request::Verify{.buckets = {"old"}}), "");
+}
+
 TEST_F(StandbyRequests, a_console_session_cannot_accept_a_restored_source) {
   const request::Resume from_console{.is_restricted = true};
   ASSERT_EQ(submit(request::Pause{}), "");

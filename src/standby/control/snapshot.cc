@@ -86,8 +86,10 @@ Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Ins
                co_await meta::fetch_retained_summaries(meta, all_buckets, deadline));
   for (const meta::RetainedSummary& summary : summaries) {
     snapshot.retained[summary.bucket] = summary;
-    // A new bucket has no progress yet.
-    if (summary.expires_ms == 0) snapshot.buckets.try_emplace(summary.bucket);
+    // A new bucket has no progress yet, and is not part of a running comparison.
+    if (summary.expires_ms == 0 && snapshot.spec)
+      snapshot.buckets.try_emplace(summary.bucket,
+                                   BucketProgress{.verify_id = snapshot.spec->verify.id});
   }
   co_return snapshot;
 }
