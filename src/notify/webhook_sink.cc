@@ -94,7 +94,7 @@ class WebhookSink final : public Sink {
     PREDA_CO_TRY(const outbound::Response response, co_await client_->send(std::move(request)));
     // The status decides. Reading the body only keeps the connection usable.
     (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
-    co_return outcome_of(response.status);
+    co_return outcome_of(response);
   }
   std::size_t window() const override { return kWebhookConnections; }
   void stop() override { client_->stop(); }
@@ -117,12 +117,17 @@ class WebhookSink final : public Sink {
     return request;
   }
 
-  Result<Receipt> outcome_of(unsigned status) const {
+  Result<Receipt> outcome_of(const outbound::Response& response) const {
+    const unsigned status = response.status;
     if (status / 100 == 2) return Receipt{};
     std::string text = fmt::format("the webhook returned HTTP {}", status);
     if (status == 413 || std::ranges::count(settings_.skip_statuses, status) != 0)
       return Receipt{std::move(text)};
-    return make_error(ErrorCode::Unavailable, text.append(advice_for_status(status)));
+    text.append(advice_for_status(status));
+    if (!response.headers.get("x-amz-request-id").empty())
+      text.append(
+          "; this looks like an S3 service, so start the URL with s3+https:// or s3+http://");
+    return make_error(ErrorCode::Unavailable, std::move(text));
   }
 
   Clock& clock_;

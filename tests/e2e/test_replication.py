@@ -47,7 +47,7 @@ class Replication(OneServerTest):
 
     def test_pause_verify_and_retry(self) -> None:
         self.assertIn("no replication rules", self.cli("replication", "status").stdout)
-        self.assert_fails("no such destination", "replication", "verify", "data")
+        self.assert_fails("no replication rules", "replication", "verify", "data")
         self.put("existing")
         put_rules(self.s3, "data", rule("dr", ExistingObjectReplication=ENABLED))
         self.wait_until(state="current", sent=1)
@@ -58,7 +58,7 @@ class Replication(OneServerTest):
         self.put("new")
         self.assertEqual(self.query("replication", "status")["bytes_per_second"], 1 << 20)
         self.assertIn("replication of bucket data to target dr is paused", self.problems())
-        self.assert_fails("1 equal, 1 pending", "replication", "verify", "data")
+        self.assert_fails("1 equal, 1 pending or failed", "replication", "verify", "data")
         self.assertEqual((self.status_of("new"), self.replicas()), ("PENDING", ["existing"]))
         self.cli("replication", "resume", "data")
         self.wait_until(state="current", sent=2)

@@ -156,7 +156,8 @@ int compare_destination(const ReplicationArguments& given, VerifiedDestination& 
   } while (request.token);
   if (!given.cluster.is_json())
     fmt::print(
-        "{} to {}/{}: {} equal, {} pending, {} missing, {} different, {} skipped, {} extra, {} "
+        "{} to {}/{}: {} equal, {} pending or failed, {} missing, {} different, {} skipped, {} "
+        "extra, {} "
         "unselected\n",
         given.bucket, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
         sum.different, sum.skipped, sum.extra, sum.unselected);
@@ -185,9 +186,9 @@ int replication_verify(const ReplicationArguments& given) {
     result.destinations.push_back(std::move(sum));
   }
   if (result.destinations.empty()) {
-    fmt::print(stderr,
-               "error: bucket {} has no such destination; see `predastore replication status`\n",
-               given.bucket);
+    fmt::print(stderr, "error: bucket {} has no {}; see `predastore replication status`\n",
+               given.bucket,
+               bucket.body.destinations.empty() ? "replication rules" : "such destination");
     return kExitNotFound;
   }
   if (given.cluster.is_json()) fmt::print("{}\n", printable_json(encode_json(result)));
@@ -197,6 +198,15 @@ int replication_verify(const ReplicationArguments& given) {
 int replication_change(const char* verb, const ReplicationArguments& given) {
   return call_cluster(given.cluster, api::kChangeReplication, {given.bucket, verb}, given.change)
       .print(given.cluster, [](const auto& changed) { print_destinations(changed.destinations); });
+}
+
+int replication_resume(const ReplicationArguments& given) {
+  const int code = replication_change("resume", given);
+  if (code == kExitOk && !given.change.overwrite && !given.cluster.is_json())
+    fmt::print(
+        "A destination that was paused for other data or a cycle pauses again, unless you "
+        "remove the cause or add --overwrite.\n");
+  return code;
 }
 
 int replication_limit(const ReplicationArguments& given) {
@@ -243,7 +253,7 @@ void add_replication_commands(CLI::App& root, std::function<int()>* command) {
   retry.add_option("--key", given->change.key, "Check this key, and send it again if necessary");
   retry.add_flag("--all", given->change.all, "Do that for every replicated key")->excludes("--key");
   add_change("pause", "Stop sending; changes stay pending");
-  add_change("resume", "Resume sending")
+  add_for_bucket("resume", "Resume sending", replication_resume)
       ->add_flag("--overwrite", given->change.overwrite,
                  "Allow replication to replace the destination's other objects from now on");
   add_asking_command(group, given, "limit", "Limit the rate of replication", replication_limit)

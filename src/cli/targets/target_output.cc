@@ -78,8 +78,7 @@ void print_targets(const admin::api::TargetList& list) {
 
 void print_target_test(const admin::api::TargetTest& test) {
   if (test.delivered)
-    fmt::print("the target acknowledged a test message from node {} in {} ms\n", test.node,
-               test.duration_ms);
+    fmt::print("the target passed the test from node {} in {} ms\n", test.node, test.duration_ms);
   else
     fmt::print(stderr, "error: failed to deliver a test message from node {}: {}\n", test.node,
                test.error.value_or(""));
