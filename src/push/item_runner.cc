@@ -84,6 +84,8 @@ class ItemRun {
 
     PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
     PREDA_CO_CHECK(check_not_itself(current));
+    PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
+    if (is_misnamed) co_return co_await skip_misnamed(current);
     if (labels_.is_replica_of(current, record)) co_return co_await complete(record, current);
     const bool was_sent = mark_->state == ReplicaState::details_pending;
     if (was_sent && !mark_->replica_version_id.empty()) {
@@ -125,6 +127,24 @@ class ItemRun {
     if (leaves_bucket(key_))
       return "as a path, the key leads out of the destination bucket. Rename the object";
     return nullptr;
+  }
+
+  // Some servers treat /a as a.
+  Task<Result<bool>> has_other_name(const RemoteObject& found) {
+    if (!found.exists || !key_.starts_with('/')) co_return false;
+    const std::string trimmed = key_.substr(key_.find_first_not_of('/'));
+    PREDA_CO_TRY(const RemoteObject other, co_await remote_.head(trimmed));
+    co_return other.exists&& other.label == found.label&& other.etag ==
+        found.etag&& other.version_id == found.version_id;
+  }
+
+  // A replica of this key must not occupy the other name.
+  Task<Result<Outcome>> skip_misnamed(const RemoteObject& found) {
+    if (labels_.is_own(found)) {
+      ReplicaWriter writer{scope_, remote_, key_, found};
+      PREDA_CO_CHECK(co_await writer.remove());
+    }
+    co_return skip("the destination drops the leading slash of the key. Rename the object");
   }
 
   Result<void> check_not_itself(const RemoteObject& current) const {
@@ -182,11 +202,13 @@ class ItemRun {
     report_.sent_bytes = record.size_bytes;
     mark_->replica_version_id = version_id_in(*response);
     // Servers ignore the features that they lack, and some drop the data of a "folder".
-    const bool is_plain =
-        !record.encryption.is_encrypted() && record.lock == ObjectLock{} && !key_.ends_with('/');
+    const bool is_plain = !record.encryption.is_encrypted() && record.lock == ObjectLock{} &&
+                          !key_.ends_with('/') && !key_.starts_with('/');
     if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos)
       co_return kSent;
     PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
+    PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(stored));
+    if (is_misnamed) co_return co_await skip_misnamed(stored);
     if (stored.exists && stored.size_bytes == record.size_bytes &&
         (stored.label == options.label || is_bare_folder(key_, stored)))
       co_return co_await protect(record, stored);
@@ -260,7 +282,13 @@ class ItemRun {
   // The local state is read after the HEAD, so that an old order spares a newer replica.
   Task<Result<Outcome>> send_delete() {
     if (leaves_bucket(key_)) co_return kObsolete;
-    PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
+    const Result<RemoteObject> found = co_await remote_.head(key_);
+    if (!found && found.error().code == ErrorCode::InvalidArgument) {
+      PREDA_CO_TRY(const bool is_rejected, co_await remote_.rejects_key(key_));
+      if (is_rejected) co_return kObsolete;
+    }
+    if (!found) co_return found.error();
+    const RemoteObject& current = *found;
     if (!current.exists) {
       if (!current.is_from_s3) {
         PREDA_CO_CHECK(co_await remote_.ping());
@@ -276,10 +304,16 @@ class ItemRun {
         co_return kObsolete;
     }
     if (!labels_.is_own(current)) {
+      PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
+      if (is_misnamed) co_return kObsolete;
       PREDA_CO_TRY(const bool is_adopted, co_await counts_as_own(current));
       if (!is_adopted) co_return kObsolete;
     }
     PREDA_CO_CHECK(co_await check_expendable(current, task_.version.last_modified_ms));
+    if (item_.may_be_last_name && current.version_id.empty())
+      co_return make_error(ErrorCode::Unavailable,
+                           "the deletion waits for failed or pending objects, because one of them "
+                           "may be this object under a new name");
     ReplicaWriter writer{scope_, remote_, key_, current};
     const Result<void> removed = co_await writer.remove();
     if (writer.may_arrive_late()) report_.may_arrive_late = true;

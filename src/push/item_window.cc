@@ -1,5 +1,6 @@
 #include "push/item_window.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace predastore::push {
@@ -36,12 +37,14 @@ void ItemWindow::add_failed(const meta::pb::ReplicationPage& page) {
     if (previous == nullptr || *previous != item.key())
       key = has_key(item.key()) ? nullptr : &keys_[item.key()];
     previous = &item.key();
+    if (!item.is_delete()) failed_objects_.emplace(item.size_bytes(), item.sequence());
     if (key == nullptr) continue;
     key->has_all_retries = true;
     remember(item);
     add(*key, {item, WindowItem::Kind::retry});
   }
   if (key != nullptr && page.is_truncated()) key->has_all_retries = false;
+  if (!page.is_truncated()) knows_failed_ = true;
 }
 
 void ItemWindow::add_recheck(const std::string& key, bool is_deleted) {
@@ -73,6 +76,7 @@ std::vector<WindowItem> ItemWindow::take(SizeClass size) {
     if (!items.empty() && item_bytes > kOrderMaxBytes) break;
     bytes += item_bytes;
     items.push_back(std::move(waiting.front()));
+    items.back().may_be_last_name = may_be_last_name(items.back());
     waiting.pop_front();
   }
   return items;
@@ -141,6 +145,7 @@ void ItemWindow::rewind() {
 
 void ItemWindow::on_stored(std::size_t count) {
   for (; count > 0; --count, results_.pop_front()) {
+    track_uncopied(results_.front());
     forget(results_.front().sequence());
     release(results_.front().key());
   }
@@ -168,6 +173,53 @@ bool ItemWindow::may_be_move(const WindowItem& item) const {
   const auto oldest = objects_.lower_bound({item.stored.size_bytes(), 0});
   return is_null_delete(item) && oldest != objects_.end() &&
          *oldest < std::pair{item.stored.size_bytes(), item.stored.sequence()};
+}
+
+// These waits can be long, so they take place in the failed list, where they stop no other key.
+bool ItemWindow::may_be_last_name(const WindowItem& item) const {
+  if (!is_null_delete(item) || (item.kind == WindowItem::Kind::queued && !can_hold_more_))
+    return false;
+  const std::uint64_t size = item.stored.size_bytes();
+  if (has_deferred_ || !knows_failed_ || vanished_sizes_.contains(size)) return true;
+  const auto failed = failed_objects_.lower_bound({size, 0});
+  if (failed != failed_objects_.end() && failed->first == size) return true;
+  std::uint64_t horizon = std::max(common_horizon_, item.stored.sequence());
+  if (horizons_.contains(size)) horizon = std::max(horizon, horizons_.at(size));
+  if (std::max(read_position_, queue_start_) < horizon) return true;
+  const auto oldest = objects_.lower_bound({size, 0});
+  return oldest != objects_.end() && *oldest < std::pair{size, horizon};
+}
+
+void ItemWindow::track_uncopied(const meta::pb::ReplicationResult& result) {
+  const auto known = sizes_.find(result.sequence());
+  if (known == sizes_.end()) return;
+  const std::pair<std::uint64_t, std::uint64_t> object{known->second, known->first};
+  if (!objects_.contains(object)) return;
+  const auto outcome = static_cast<meta::ItemOutcome>(result.outcome());
+  failed_objects_.erase(object);
+  if (outcome == meta::ItemOutcome::failed) failed_objects_.insert(object);
+  if (outcome == meta::ItemOutcome::obsolete) vanished_sizes_.insert(object.first);
+}
+
+void ItemWindow::observe(const meta::pb::ReplicationDestination& destination) {
+  if (has_deferred_) common_horizon_ = destination.next();
+  has_deferred_ = destination.scan().scope().deferred_since_ms() != 0 ||
+                  destination.next_scan().deferred_since_ms() != 0;
+  // A full failed list would stop the objects that the deletions wait for.
+  can_hold_more_ = destination.failed_count() < meta::kFailedItemsMax / 2;
+  if (destination.failed_count() == 0) {
+    failed_objects_.clear();
+    knows_failed_ = true;
+  }
+  for (const std::uint64_t size : std::exchange(vanished_sizes_, {})) {
+    sizes_by_horizon_.erase({std::exchange(horizons_[size], destination.next()), size});
+    sizes_by_horizon_.emplace(destination.next(), size);
+  }
+  queue_start_ = destination.queued_count() == 0 ? destination.next() : destination.first();
+  while (!sizes_by_horizon_.empty() && sizes_by_horizon_.begin()->first <= queue_start_) {
+    horizons_.erase(sizes_by_horizon_.begin()->second);
+    sizes_by_horizon_.erase(sizes_by_horizon_.begin());
+  }
 }
 
 bool ItemWindow::remember(const meta::pb::ReplicationItem& item) {

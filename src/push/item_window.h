@@ -23,6 +23,7 @@ struct WindowItem {
   enum class Kind : std::uint8_t { queued, retry, recheck };  // a recheck is not stored
   meta::pb::ReplicationItem stored{};
   Kind kind = Kind::queued;
+  bool may_be_last_name = false;  // a deletion that must fail if it would destroy a replica
 };
 
 // The items of one destination between their read and the storage of their results. It releases
@@ -35,6 +36,7 @@ class ItemWindow {
   // A page of failed items that starts with the first one of a key. Ignores the keys that it has.
   void add_failed(const meta::pb::ReplicationPage& page);
   void add_recheck(const std::string& key, bool is_deleted);  // only for a key that it lacks
+  void observe(const meta::pb::ReplicationDestination& destination);  // after each read
 
   bool has_ready(SizeClass size) const { return !ready_[static_cast<std::size_t>(size)].empty(); }
   // The items of one order. Each goes to finish() or abandon().
@@ -65,6 +67,8 @@ class ItemWindow {
   bool remember(const meta::pb::ReplicationItem& item);  // false if it is known
   void forget(std::uint64_t sequence);
   bool may_be_move(const WindowItem& item) const;
+  bool may_be_last_name(const WindowItem& item) const;
+  void track_uncopied(const meta::pb::ReplicationResult& result);
   void add(Key& key, WindowItem item);
   void settle(Key& key, const WindowItem& item, meta::ItemOutcome outcome);
   void drop_superseded(Key& key, std::uint64_t data_sequence);
@@ -79,6 +83,17 @@ class ItemWindow {
   std::array<std::deque<std::string>, 2> ready_;  // by SizeClass
   std::deque<meta::pb::ReplicationResult> results_;
   std::uint64_t read_position_ = 0;
+
+  // Where else the new name of a moved object can be. A horizon is a sequence that it is below.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> failed_objects_;  // as objects_
+  std::set<std::uint64_t> vanished_sizes_;                            // since the last read
+  std::map<std::uint64_t, std::uint64_t> horizons_;                   // by size
+  std::set<std::pair<std::uint64_t, std::uint64_t>> sizes_by_horizon_;
+  std::uint64_t common_horizon_ = 0;  // for what was deferred, or seen by another leader
+  std::uint64_t queue_start_ = 0;
+  bool knows_failed_ = false;
+  bool has_deferred_ = true;  // until the first read
+  bool can_hold_more_ = true;
 };
 
 }  // namespace predastore::push

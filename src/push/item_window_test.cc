@@ -126,6 +126,31 @@ TEST_F(ReplicationWindow, the_old_name_of_a_moved_object_is_deleted_last) {
   EXPECT_EQ(take(), Sequences{2});
 }
 
+TEST_F(ReplicationWindow, a_deletion_is_held_unless_the_new_name_has_arrived) {
+  for (const auto outcome : {ItemOutcome::sent, ItemOutcome::failed, ItemOutcome::obsolete}) {
+    for (const bool has_deferred : {false, true}) {
+      window_ = ItemWindow{};
+      meta::pb::ReplicationDestination destination;
+      window_.observe(destination);
+      for (auto each : {item(1, "new"), item(2, "old"), item(3, "newer")}) {
+        each.set_version_id("null");
+        each.set_is_delete(each.key() == "old");
+        window_.add_queued(each);
+      }
+      take();
+      finish(1, outcome);
+      store();
+      destination.set_next(4);
+      destination.set_queued_count(2);
+      destination.set_failed_count(outcome == ItemOutcome::failed ? 1 : 0);
+      if (has_deferred) destination.mutable_next_scan()->set_deferred_since_ms(1);
+      window_.observe(destination);
+      ASSERT_EQ(take(), Sequences{2});
+      EXPECT_EQ(taken_.at(2).may_be_last_name, has_deferred || outcome != ItemOutcome::sent);
+    }
+  }
+}
+
 TEST_F(ReplicationWindow, a_large_object_does_not_share_an_order_with_small_ones) {
   auto large = item(1, "a");
   large.set_size_bytes(kLargeObjectBytes + 1);

@@ -26,8 +26,9 @@ struct ItemArgument {
   std::uint64_t sequence = 0;
   bool may_exist = false;
   std::string kms_key_id{};
+  bool may_be_last_name = false;
 };
-BOOST_DESCRIBE_STRUCT(ItemArgument, (), (sequence, may_exist, kms_key_id))
+BOOST_DESCRIBE_STRUCT(ItemArgument, (), (sequence, may_exist, kms_key_id, may_be_last_name))
 
 // Values of TaskResult::outcome.
 inline constexpr const char* kSent = "sent";

@@ -11,7 +11,8 @@ constexpr Duration kWorkersRefreshInterval = 1s;
 
 importer::VersionTask task_of(const WindowItem& item) {
   const meta::pb::ReplicationItem& stored = item.stored;
-  const ItemArgument argument{stored.sequence(), stored.may_exist(), stored.kms_key_id()};
+  const ItemArgument argument{stored.sequence(), stored.may_exist(), stored.kms_key_id(),
+                              item.may_be_last_name};
   return {.action = item.kind == WindowItem::Kind::recheck ? kRecheckAction : kSendAction,
           .version = {.key = stored.key(),
                       .version_id = stored.version_id(),

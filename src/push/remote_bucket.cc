@@ -121,6 +121,15 @@ Task<Result<RemoteObject>> RemoteBucket::head_version(std::string key,
   co_return object_in(response);
 }
 
+Task<Result<bool>> RemoteBucket::rejects_key(std::string key) const {
+  s3client::Request sent = request("GET", key);
+  sent.headers.emplace("range", "bytes=0-0");
+  PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
+  const std::string& code = response.error.code;
+  co_return code == "KeyTooLongError" || code == "XMinioInvalidObjectName" ||
+      code == "XMinioInvalidResourceName";
+}
+
 Task<Result<Fields>> RemoteBucket::fetch_tags(std::string key, std::string version_id) const {
   s3client::Request sent = request("GET", key, version_id);
   sent.query["tagging"];

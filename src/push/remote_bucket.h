@@ -49,6 +49,8 @@ class RemoteBucket {
     return head_version(std::move(key), {});
   }
   Task<Result<RemoteObject>> head_version(std::string key, std::string version_id) const;
+  // Whether the service says that no object can have this key. A HEAD has no error code.
+  Task<Result<bool>> rejects_key(std::string key) const;
   Task<Result<Fields>> fetch_tags(std::string key, std::string version_id) const;
   Task<Result<s3client::Response>> fetch_setting(const char* subresource) const;
   // Uses the token and the prefix of `after`.

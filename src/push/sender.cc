@@ -354,6 +354,9 @@ Task<Result<void>> Sender::read_queue() {
       inherited_next_ = item.sequence() + 1;
       late_writes_.suspect(item.key(), now());
     }
+    // Without versions, a change can make the failed ones of its key obsolete.
+    if (item.is_behind_failure() && item.version_id() == kNullVersionId)
+      next_retry_ = std::min(next_retry_, now() + retry_backoff_.first);
     window_.add_queued(std::move(item));
     if (page.is_truncated()) is_woken_ = true;
   }
@@ -374,6 +377,7 @@ Task<Result<meta::pb::ReplicationPage>> Sender::read(meta::pb::ReadReplication q
   if (!page.items().empty()) flights_.hold();
   const bool was_changed = page.destination().generation() != stored_.generation();
   stored_ = page.destination();
+  window_.observe(stored_);
   if (!is_active()) cancel_orders();
   if (was_changed || !is_active()) {
     window_.rewind();

@@ -60,6 +60,18 @@ class Faults(SiteTest):
             self.assertEqual(pair.status_of("good"), "COMPLETED")
         pair.assert_equal()
 
+    def test_a_moved_object_keeps_its_old_name_while_the_new_one_fails(self) -> None:
+        pair = self.started("moved")
+        pair.put("old")
+        pair.assert_equal()
+        with self.proxy.applying(respond(puts("new"), error_reply(500, "InternalError"))):
+            pair.put("new")
+            pair.delete("old")
+            pair.put("other")
+            pair.wait("the deletion waits", failed=2, sent=2, pending=0)
+            self.assertEqual(pair.replica("old"), b"data")
+        pair.assert_equal()
+
     def test_the_deletion_of_a_version_is_never_sent(self) -> None:
         pair = self.started("versions", versioning="Enabled")
         old = pair.put("key", b"old")

@@ -126,6 +126,19 @@ class Minio(Cases.AnyPeer):
         cls.addClassCleanup(server.close)
         cls.remote = server.store
 
+    def test_rejected_and_renamed_keys_leave_nothing_behind(self) -> None:
+        pair = self.pair("names")
+        pair.start()
+        keys = ("x//y", "q/./r", "k" * 300, "/lead")
+        for key in keys:
+            pair.put(key)
+        pair.wait("leading slash", failed=3, skipped=1, pending=0)
+        self.assertEqual((pair.status_of("/lead"), pair.replica("lead")), ("FAILED", None))
+        pair.put("lead", b"real")
+        for key in keys:
+            pair.delete(key)
+        pair.assert_equal()
+
     def test_encrypted_objects_are_encrypted_again_and_sse_c_is_listed(self) -> None:
         pair = self.pair("encrypted")
         pair.start()
