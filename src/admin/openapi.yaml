@@ -2874,6 +2874,8 @@ components:
         user: { type: string, description: "Absent for a key of the root user." }
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
+        standby: { type: boolean, description: "True for a standby key, which reads all secrets." }
+        copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
     KeyChange:
       type: object
       required: [key, action, copied_bytes]
@@ -2900,6 +2902,8 @@ components:
         user: { type: string, description: "Absent for a key of the root user." }
         expires_ms: { type: integer }
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
+        standby: { type: boolean, description: "True for a standby key, which reads all secrets." }
+        copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     KeyringExport:
       type: object
@@ -3265,6 +3269,7 @@ components:
       properties:
         to: { type: string, description: "Rewind to this time first. ISO 8601 with a time zone." }
         force: { type: boolean, description: "Accept an incomplete copy." }
+        dry_run: { type: boolean, description: "Only check the request." }
     PurgeRetained:
       type: object
       additionalProperties: false

@@ -104,6 +104,7 @@ class Commands(SiteTest):
         self.rejects("time zone", "rewind", "--to", "2026-01-31T12:00:00", code=2)
         self.rejects("no complete history", "promote", "--yes", "--to", iso(0))
         self.rejects("ISO 8601", "promote", "--to", "", "--yes", code=2)
+        self.rejects("no complete history", "promote", "--to", "2020-01-31 12:00:00 UTC")
         self.rejects("future", "rewind", "--to", iso(now_ms() + 3_600_000))
         self.rejects("no bucket missing", "verify", "missing", code=4)
         cycle = Standby(self.first, self.second.create_key("--standby"))
@@ -147,7 +148,7 @@ class Commands(SiteTest):
 
         paused = self.standby.query("pause")
         self.source.put("data", "b", b"2")
-        self.rejects("cannot catch up", "status", "--wait")
+        self.rejects("the standby is paused. Run", "status", "--wait")
         self.assertIn("the standby is paused", str(self.second.status()[1]["problems"]))
         self.assertEqual(metric(self.second, "paused"), 1)
         self.assertEqual(self.standby.status()["complete_until_ms"], paused["complete_until_ms"])

@@ -16,10 +16,12 @@ struct Key {
   std::optional<std::string> user{};  // Absent for a key of the root user.
   std::optional<std::int64_t> expires_ms{};
   std::optional<bool> has_policy{};  // Whether a key policy limits the owner's permissions.
+  std::optional<bool> standby{};     // True for a standby key, which reads all secrets.
+  std::optional<bool> copied{};      // True for a key of the standby's source, until the promotion.
 };
 BOOST_DESCRIBE_STRUCT(Key, (),
                       (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
-                       user, expires_ms, has_policy))
+                       user, expires_ms, has_policy, standby, copied))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.

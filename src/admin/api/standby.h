@@ -132,8 +132,9 @@ BOOST_DESCRIBE_STRUCT(RewindStandby, (), (to, force))
 struct PromoteStandby {
   std::optional<std::string> to{};  // Rewind to this time first. ISO 8601 with a time zone.
   bool force = false;               // Accept an incomplete copy.
+  bool dry_run = false;             // Only check the request.
 };
-BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force))
+BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run))
 
 inline constexpr Endpoint<Empty, StandbyStatus> kGetStandby{"GET", "/v1/standby"};
 inline constexpr Endpoint<StartStandby, StandbyStatus> kStartStandby{"PUT", "/v1/standby"};

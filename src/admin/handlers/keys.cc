@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/bucket/standby_access.h"
 #include "access/rules/accounts.h"
 #include "access/rules/keys.h"
 #include "admin/access/requests.h"
@@ -34,6 +35,11 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   if (const auto* user = state.find_by_id(key.user())) body.user = user->entity().name();
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
   body.has_policy = !key.policy().empty();
+  if (key.is_mirrored()) body.copied = true;
+  if (!key.policy().empty() && key.user().empty() && key.account() == state.first_account().id) {
+    const auto policy = access::compile_policy(key.policy());
+    if (policy && access::names_standby_action(**policy)) body.standby = true;
+  }
   return body;
 }
 

@@ -20,7 +20,8 @@ void print_keys(const api::KeyList& list) {
     if (expires_ms != 0 && expires_ms <= now_ms) state = "expired";
     std::string owner = key.user.value_or(key.account ? "(root)" : "-");
     if (key.account && key.account != api::kFirstAccount) owner.insert(0, *key.account + "/");
-    if (key.has_policy == true) owner += " (limited)";
+    if (key.has_policy == true) owner += key.standby == true ? " (standby)" : " (limited)";
+    if (key.copied == true) owner += " (copied)";
     fmt::print(kLine, key.access_key_id, state, time_text(key.created_ms),
                time_text(key.secret_changed_ms), time_text(expires_ms), owner, key.description);
   }

@@ -64,6 +64,10 @@ CommandResult<void> wait_until_complete(ImportClient& client, const api::Standby
   PREDA_TRY(const auto after, poll_standby(client, before, is_done, standby_failure_text));
   PREDA_CHECK(print_standby(client, after));
   if (is_complete(after)) return {};
+  if (after.state == "paused" || after.state == "rewinding")
+    return CommandError{
+        kExitFailed,
+        "the copy cannot catch up, because the standby is paused. Run `predastore standby resume`"};
   return CommandError{kExitFailed, "the copy cannot catch up, because it does not follow a source"};
 }
 
@@ -163,7 +167,9 @@ CommandResult<void> standby_rewind(const StandbyArguments& arguments) {
 CommandResult<void> standby_promote(const StandbyArguments& arguments) {
   ImportClient client{arguments.cluster};
   if (!arguments.is_confirmed) {
-    PREDA_TRY(const api::StandbyStatus status, fetch_active_standby(client));
+    api::PromoteStandby check = arguments.promotion;
+    check.dry_run = true;
+    PREDA_TRY(const api::StandbyStatus status, client.call(api::kPromoteStandby, {}, check));
     return CommandError{kExitUsage, promotion_preview(status, arguments.promotion)};
   }
   PREDA_TRY(const auto before, client.call(api::kPromoteStandby, {}, arguments.promotion));

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "admin/handlers/restore.h"
@@ -129,18 +131,33 @@ StandbyResponse verify_standby(const StandbyCall& call, api::VerifyStandby body)
   co_return co_await change_standby(call, wanted);
 }
 
+// Also accepts the form that tables and warnings print: 2026-01-31 12:00:00 UTC.
+Result<std::int64_t> parse_rewind_time(std::string text) {
+  constexpr std::string_view kZone = " UTC";
+  if (text.ends_with(kZone)) {
+    text.resize(text.size() - kZone.size());
+    std::ranges::replace(text, ' ', 'T');
+    text += 'Z';
+  }
+  return admin::parse_restore_time(text);
+}
+
 StandbyResponse rewind_standby(const StandbyCall& call, api::RewindStandby body) {
   standby::request::Rewind rewind{.accepts_incomplete = body.force};
-  PREDA_CO_TRY(rewind.to_ms, admin::parse_restore_time(body.to));
+  PREDA_CO_TRY(rewind.to_ms, parse_rewind_time(body.to));
   co_return co_await change_standby(call, rewind);
 }
 
 StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
   standby::request::Promote promote{.accepts_incomplete = body.force};
   if (body.to) {
-    PREDA_CO_TRY(promote.to_ms, admin::parse_restore_time(*body.to));
+    PREDA_CO_TRY(promote.to_ms, parse_rewind_time(*body.to));
   }
-  co_return co_await change_standby(call, promote);
+  if (!body.dry_run) co_return co_await change_standby(call, promote);
+  PREDA_CO_TRY(const standby::Snapshot snapshot,
+               co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
+  PREDA_CO_CHECK(standby::decide_request(snapshot, promote));
+  co_return co_await get_standby(call);
 }
 
 StandbyResponse stop_standby(const StandbyCall& call) {

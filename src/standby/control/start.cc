@@ -18,6 +18,7 @@ constexpr std::uint64_t kDefaultKeepDeletedMs = std::uint64_t{30} * 86'400'000;
 // The metadata stores 64 KiB. The rest is reserved for later requests.
 constexpr std::size_t kStartedSpecMaxBytes = 48 * 1024;
 constexpr std::size_t kProbedBucketsMax = 20;
+constexpr std::size_t kBlockingBucketsMax = 50;  // in one error
 constexpr importer::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout = 4s};
 
 struct ProbedSource {
@@ -152,6 +153,8 @@ Task<Result<void>> check_local_buckets(importer::ControlContext local,
                                        const std::set<std::string>* added,
                                        const Snapshot* snapshot) {
   PREDA_CO_TRY(const auto buckets, co_await local.meta.list_buckets(local.deadline()));
+  std::string problems;
+  std::size_t count = 0;
   for (const BucketRecord& bucket : buckets) {
     if (bucket.is_standby || !added->contains(bucket.name)) continue;
     PREDA_CO_TRY(std::string contents, co_await importer::describe_contents(local, bucket));
@@ -159,13 +162,15 @@ Task<Result<void>> check_local_buckets(importer::ControlContext local,
     const auto retained = snapshot->retained.find(bucket.name);
     if (contents.empty() && retained != snapshot->retained.end() && retained->second.versions > 0)
       contents = "has retained versions (see `predastore standby purge`)";
-    if (!contents.empty())
-      co_return start_conflict(
-          fmt::format("local bucket {} {}, and a standby needs an empty bucket. Empty it, or name "
-                      "only the other buckets",
-                      bucket.name, contents));
+    if (!contents.empty() && ++count <= kBlockingBucketsMax)
+      problems += fmt::format("{}local bucket {} {}", count > 1 ? "; " : "", bucket.name, contents);
   }
-  co_return Result<void>{};
+  if (count == 0) co_return Result<void>{};
+  if (count > kBlockingBucketsMax)
+    problems += fmt::format("; and {} more", count - kBlockingBucketsMax);
+  co_return start_conflict(problems +
+                           ". A standby needs empty buckets: remove their objects, uploads and "
+                           "lifecycle rules, or name only the other buckets");
 }
 
 }  // namespace
