@@ -209,6 +209,7 @@ class StandbyAccess(SiteTest):
         s3.put_bucket_lifecycle_configuration(Bucket="data", LifecycleConfiguration=rules)
         application = self.source.create_key("--read-write", "data")
         site, standby = self.follow("data")
+        earlier_ms = standby.catch_up()
         good_ms = standby.catch_up()
 
         intruder = site.with_key_of(self.source.create_key("--root"))
@@ -223,10 +224,13 @@ class StandbyAccess(SiteTest):
 
         standby.run("rewind", "--to", iso(good_ms))
         site.query("key", "disable", self.root.access_key)
-        promoted = standby.run("promote", "--yes")
+        listed = site.run("key", "ls", "--dir", site.dir).stdout
+        self.assertRegex(listed, rf"{self.key.access_key} .*\(standby\) \(copied\)")
+        self.assertNotRegex(listed, rf"{site.store().access_key} .*\(copied\)")
+        promoted = standby.run("promote", "--to", iso(earlier_ms), "--yes")
         self.assertIn("tags are not rewound", promoted.stdout + promoted.stderr)
         site.with_key_of(application).put("data", "new", b"x")
-        for store in intruder, site.with_key_of(self.root):
+        for store in intruder, site.with_key_of(self.root), site.with_key_of(self.key):
             self.assertEqual(store.request("GET", "").code, "InvalidAccessKeyId")
         installed = site.store().boto3().get_bucket_lifecycle_configuration(Bucket="data")
         self.assertEqual(installed["Rules"], [by_prefix, by_tag | {"Status": "Disabled"}])

@@ -13,7 +13,10 @@ namespace {
 Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
   const auto snapshot = co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline);
   if (!snapshot) co_return FeatureHealth{};
-  co_return judge_standby(*snapshot);
+  if (!snapshot->spec) co_return judge_standby(*snapshot);
+  const auto notes = co_await standby::fetch_mirror_notes(&host->meta, deadline);
+  if (!notes) co_return judge_standby(*snapshot);
+  co_return judge_standby(*snapshot, *notes);
 }
 
 }  // namespace

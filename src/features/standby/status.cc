@@ -19,6 +19,9 @@ constexpr cluster::Advice kStandbyAdvice{
     "standby",
     "Fix the reported error, or resume the standby. A failover loses what was not copied.",
     "standby status"};
+constexpr cluster::Advice kStandbyIdentityAdvice{
+    "standby", "Remove the local identities that have the name or key id of one at the source.",
+    "standby problems"};
 
 std::optional<std::int64_t> time_if_set(std::int64_t time_ms) {
   return time_ms == 0 ? std::nullopt : std::optional{time_ms};
@@ -77,9 +80,13 @@ api::StandbyStatus describe_ended_standby(const standby::Outcome& outcome) {
           .rewound_to_ms = time_if_set(outcome.rewound_to_ms)};
 }
 
-const char* standby_phase_name(const standby::State& state, const standby::BucketProgress& bucket) {
-  if (bucket.is_deleted) return "deleted";
-  if (standby::complete_until(state, bucket) == 0) return "copying";
+// A rewind can bring the objects of a deleted bucket back.
+const char* standby_phase_name(const standby::Snapshot& snapshot,
+                               const standby::BucketProgress& bucket) {
+  const bool is_rewound = (snapshot.spec && snapshot.spec->rewound_to_ms != 0) ||
+                          (snapshot.outcome && snapshot.outcome->rewound_to_ms != 0);
+  if (bucket.is_deleted) return is_rewound ? "following" : "deleted";
+  if (standby::complete_until(snapshot.state, bucket) == 0) return "copying";
   return bucket.pass ? "listing" : "following";
 }
 
@@ -87,7 +94,7 @@ api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
                                            const std::string& name,
                                            const standby::BucketProgress& progress) {
   api::StandbyBucket bucket{.bucket = name,
-                            .phase = standby_phase_name(snapshot.state, progress),
+                            .phase = standby_phase_name(snapshot, progress),
                             .complete_until_ms = time_if_set(snapshot.complete_until_ms(progress)),
                             .versions_copied = progress.versions_copied,
                             .bytes_copied = progress.bytes_copied,
@@ -163,7 +170,8 @@ void append_standby_problems(std::vector<api::StandbyProblem>& problems, const s
     problems.push_back({bucket, each.kind, each.key, each.version_id, each.detail});
 }
 
-admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot) {
+admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
+                                   const standby::MirrorNotes& notes) {
   api::StandbyStatus status = describe_standby(snapshot, {});
   if (!snapshot.spec) status = {.retained_bytes = status.retained_bytes};
   const auto failing = std::ranges::count_if(status.buckets, [&status](const auto& bucket) {
@@ -175,6 +183,11 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot) {
   std::string warning = standby_warning(status, failing > 0 || !status.error.empty());
   if (!warning.empty())
     health.findings.push_back({{.advice = &kStandbyAdvice}, std::move(warning)});
+  if (std::ranges::count(notes, std::string{standby::kNotFollowedNote},
+                         &standby::MirrorNote::detail) > 0)
+    health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
+                               "the standby does not follow identities that also exist locally, so "
+                               "their revocation at the source has no effect here"});
   admin::MetricsPage& page = health.metrics;
   page.gauge("predastore_standby_buckets", "Buckets that follow a source.", status.buckets.size());
   page.gauge("predastore_standby_copying_buckets", "Standby buckets without a complete first copy.",

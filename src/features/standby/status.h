@@ -6,6 +6,7 @@
 #include "admin/api/standby.h"
 #include "admin/health.h"
 #include "standby/control/snapshot.h"
+#include "standby/mirror/mirror.h"
 
 // Describes the standby to its operator. Nothing here contains the source's credentials.
 namespace predastore::features {
@@ -17,6 +18,7 @@ void append_standby_problems(std::vector<admin::api::StandbyProblem>& problems,
                              const std::vector<standby::Difference>& differences);
 
 // For `status` and the metrics.
-admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot);
+admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
+                                   const standby::MirrorNotes& notes = {});
 
 }  // namespace predastore::features

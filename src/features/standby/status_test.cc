@@ -36,6 +36,20 @@ TEST(StandbyHealth, an_extended_selection_has_no_time_until_it_is_copied) {
   EXPECT_EQ(standby_lag_metric(snapshot), 4);
 }
 
+TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
+  const standby::MirrorNotes notes{{"", "key/A", standby::kNotFollowedNote}};
+  EXPECT_THAT(judge_standby(standby_with_lag(0), notes).findings.at(0).text,
+              testing::HasSubstr("revocation"));
+}
+
+TEST(StandbyHealth, a_rewound_bucket_is_not_shown_as_deleted) {
+  standby::Snapshot snapshot = standby_with_lag(0);
+  snapshot.buckets["b"].is_deleted = true;
+  EXPECT_EQ(describe_standby(snapshot, {}).buckets.at(0).phase, "deleted");
+  snapshot.spec->rewound_to_ms = 3000;
+  EXPECT_EQ(describe_standby(snapshot, {}).buckets.at(0).phase, "following");
+}
+
 TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
   standby::Snapshot snapshot = standby_with_lag(0);
   snapshot.buckets["b"].failed.unlisted = 1;

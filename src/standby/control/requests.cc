@@ -140,7 +140,7 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Rewi
   return {};
 }
 
-// Rewinding to the same time again would enable the keys that the operator has disabled since.
+// Rewinding to the same time again would undo the operator's changes to identities.
 Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Promote& promote) {
   const bool keeps_time =
       !promote.to_ms || (spec.rewound_to_ms != 0 && promote.to_ms == spec.rewound_to_ms &&

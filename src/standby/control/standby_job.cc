@@ -101,7 +101,8 @@ class OperationRun {
 
   Task<Result<void>> rewind() {
     PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::move_versions));
-    PREDA_CO_CHECK(co_await rewind_identities(context_, operation().to_ms));
+    PREDA_CO_CHECK(
+        co_await rewind_identities(context_, snapshot_.spec->rewound_to_ms, operation().to_ms));
     const Store::SpecChange change = [this](std::optional<Spec>& spec) -> Result<void> {
       if (!spec) return make_error(ErrorCode::Conflict, "the standby has ended");
       spec->rewound_to_ms = operation().to_ms;

@@ -17,6 +17,7 @@ namespace predastore::standby {
 namespace {
 
 constexpr const char* kAccountHistories = "account/";
+constexpr const char* kDisabledKeysHistory = "disabled_keys";
 constexpr std::size_t kAccountHistoriesMax = 10'000;  // with deleted accounts; 1,000 can exist
 constexpr std::size_t kAccessBatchBytes = std::size_t{1} << 20;
 constexpr int kAccessAttemptsMax = 20;
@@ -91,6 +92,22 @@ Task<Result<void>> adopt_identities(const MirrorContext* context, const NamedVal
   PREDA_CO_CHECK(co_await install_identities(context, &planner, true));
   co_await sleep_for(context->env.clock, kAccessCacheAge);
   co_return Result<void>{};
+}
+
+// The names are stored, because a rewind can remove a key that a later one brings back.
+Task<Result<NamedValues>> record_disabled_keys(const MirrorContext* context,
+                                               const NamedValues* installed, bool is_resuming) {
+  MirrorStore store{*context};
+  PREDA_CO_TRY(const History history, co_await store.fetch_history(kDisabledKeysHistory));
+  PREDA_CO_TRY(const auto local, co_await context->identities.latest(context->deadline()));
+  const NamedValues known = history.state_at(0).values;
+  NamedValues disabled;
+  if (!is_resuming) disabled = find_disabled_keys(*local, *installed, known);
+  if (disabled != known) {
+    const MirrorTimes times{context->now_ms(), context->now_ms()};
+    PREDA_CO_CHECK(co_await store.record(kDisabledKeysHistory, disabled, times));
+  }
+  co_return disabled;
 }
 
 // Applications name these keys in their requests. No key material leaves the source.
@@ -209,17 +226,23 @@ Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
   co_return Result<void>{};
 }
 
-Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t to_ms) {
+Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms,
+                                     std::int64_t to_ms) {
   MirrorStore store{context};
   PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
   NamedValues records;
+  NamedValues installed;
   MirrorNotes notes;
   for (const std::string& name : names) {
     PREDA_CO_TRY(const History history, co_await store.fetch_history(name));
     History::State state = history.state_at(to_ms);
     if (!state.is_exact) notes.push_back({"", name, kInexactNote});
     records.merge(state.values);
+    installed.merge(history.state_at(from_ms).values);
   }
+  PREDA_CO_TRY(const auto disabled,
+               co_await record_disabled_keys(&context, &installed, to_ms == 0));
+  disable_keys(disabled, records, notes);
   PREDA_CO_CHECK(co_await mirror_identities(&context, &records, std::move(notes), true));
   co_await sleep_for(context.env.clock, kAccessCacheAge);
   co_return Result<void>{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "access/bucket/standby_access.h"
 #include "access/identity/record.h"
 #include "access/rules/validation.h"
 #include "base/utf8.h"
@@ -120,8 +121,7 @@ class MirroringPlanner {
     if (record.has_entity() &&
         encode_access_record(record, false) == existing.stored.SerializeAsString())
       entities_[record.entity().id()] = &existing.entity();
-    note(existing.name,
-         "not followed: this cluster has its own. Remove that one to get the source's");
+    note(existing.name, kNotFollowedNote);
   }
 
   bool accept_account(const std::string& name, AccessRecord& record) {
@@ -237,8 +237,37 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
         source_record(source, first_name).account().public_access_block());
   write(first);
 
-  for (const access::Record* record : mirrored_by_rank(local)) write(record->stored);
+  for (const access::Record* record : mirrored_by_rank(local)) {
+    AccessRecord adopted = record->stored;
+    if (adopted.has_key() && adopted.key().user().empty() &&
+        adopted.key().account() == local.first_account().id && record->document != nullptr &&
+        access::names_standby_action(*record->document))
+      adopted.mutable_key()->set_is_enabled(false);
+    write(adopted);
+  }
   return plan;
+}
+
+NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
+                               NamedValues known) {
+  for (const access::Record* record : local.list(access_records::kKeys)) {
+    if (!record->is_mirrored() || record->key().is_enabled())
+      known.erase(record->name);
+    else if (source_record(installed, record->name).key().is_enabled())
+      known.emplace(record->name, "1");
+  }
+  return known;
+}
+
+void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes) {
+  for (const auto& [name, unused] : names) {
+    AccessRecord record = source_record(source, name);
+    if (!record.key().is_enabled()) continue;
+    record.mutable_key()->set_is_enabled(false);
+    source[name] = record.SerializeAsString();
+    notes.push_back(
+        {"", name, "stays disabled, as before the rewind. To use it, run `predastore key enable`"});
+  }
 }
 
 std::map<std::string, NamedValues> group_by_account(const NamedValues& source,

@@ -24,8 +24,15 @@ struct IdentityPlan {
 IdentityPlan plan_mirroring(const access::AccessState& local, const NamedValues& source,
                             const std::set<std::string>& bucket_owners);
 // Makes the mirrored records local. Also adopts the options that `source` has turned on, and its
-// first account's public access block unless there is one here.
+// first account's public access block unless there is one here. Disables the source's standby keys.
 IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& source);
+
+// Updates `known`, the names of the mirrored keys that the operator has disabled. `installed` is
+// the state of the source that `local` was made from.
+NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
+                               NamedValues known);
+// Adds a note for each key that was enabled in `source`.
+void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes);
 
 // By account id. Records without a valid account count as the first account's.
 std::map<std::string, NamedValues> group_by_account(const NamedValues& source,

@@ -44,6 +44,8 @@ struct MirrorNote {
 };
 BOOST_DESCRIBE_STRUCT(MirrorNote, (), (bucket, subject, detail))
 using MirrorNotes = std::vector<MirrorNote>;
+inline constexpr const char* kNotFollowedNote =
+    "not followed: this cluster has its own. Remove that one to get the source's";
 
 struct MirrorTimes {
   std::int64_t requested_ms = 0;  // of the round's overview
@@ -100,7 +102,10 @@ Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord
 Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket);
 // A `to_ms` of 0 selects the latest state.
 Task<Result<void>> rewind_settings(MirrorContext context, BucketRecord bucket, std::int64_t to_ms);
-Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t to_ms);
+// `from_ms` selects the state that is installed now. Keys that the operator has disabled stay so,
+// unless `to_ms` is 0.
+Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms,
+                                     std::int64_t to_ms);
 
 // Turns the mirrored identities into local ones, including changes that the operator has made.
 Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms);

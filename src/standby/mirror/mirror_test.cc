@@ -179,11 +179,30 @@ TEST_F(Mirror, a_rewind_of_identities_can_be_repeated_in_both_directions) {
   change_source([&](access::Transaction& txn) { return access::delete_key(txn, alice.id); });
   const TestKey intruder = run(source_.add_account(kMirroredTenant));
   const std::int64_t after_ms = follow();
+  std::int64_t from_ms = 0;
   for (const std::int64_t to_ms : {before_ms, after_ms, after_ms - 1}) {
-    run(rewind_identities(context_, to_ms)).value();
+    run(rewind_identities(context_, std::exchange(from_ms, to_ms), to_ms)).value();
     EXPECT_EQ(may(alice, "s3:GetObject"), to_ms < after_ms);
     EXPECT_EQ(may(intruder, "s3:GetObject"), to_ms == after_ms);
   }
+}
+
+TEST_F(Mirror, a_key_that_the_operator_disables_stays_so_until_the_standby_resumes) {
+  const std::int64_t before_ms = follow();
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const std::int64_t after_ms = follow();
+  change([&](access::Transaction& txn) -> Result<void> {
+    meta::pb::AccessRecord record = txn.state().find("key/" + alice.id)->stored;
+    record.mutable_key()->set_is_enabled(false);
+    PREDA_CHECK(txn.put(record));
+    return {};
+  }).value();
+  run(rewind_identities(context_, 0, before_ms)).value();
+  run(rewind_identities(context_, before_ms, after_ms)).value();
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  EXPECT_THAT(noted(), ElementsAre("key/" + alice.id));
+  run(rewind_identities(context_, after_ms, 0)).value();
+  EXPECT_TRUE(may(alice, "s3:GetObject"));
 }
 
 TEST_F(Mirror, a_local_identity_wins_and_cannot_depend_on_the_source) {
