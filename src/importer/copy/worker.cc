@@ -31,7 +31,7 @@ Worker::Worker(const LocalStore& home, std::string_view name)
     : PeriodicTask(home.env.clock, {.name = name, .interval = 30s}),
       home_clock_(home.env.clock),
       meta_(home.meta),
-      serves_imports_(home.runner == nullptr),
+      serves_imports_(name == "import-worker"),
       call_ended_(home.env.clock) {
   loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
 }
