@@ -78,6 +78,22 @@ class StandbyPair : public ::testing::Test {
     for (const char* bucket : {"flat", "old"})
       EXPECT_EQ(standby_.versions(bucket), source_.versions(bucket));
   }
+  // Returns the number of differences.
+  std::uint64_t await_verification() {
+    await([](const Status& seen) {
+      return std::ranges::all_of(seen.buckets, [&](const auto& each) {
+        return each.verification && each.verification->id == seen.verify_id &&
+               each.verification->ended;
+      });
+    });
+    std::uint64_t count = 0;
+    for (const auto& each : status().buckets) count += each.verification.value().differences;
+    return count;
+  }
+  std::uint64_t verify() {
+    EXPECT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby, {.level = "bytes"}));
+    return await_verification();
+  }
   bool has_arrived(const std::string& path) { return standby_.request("HEAD", path).status == 200; }
 
   // Every key has the state of the complete time, or a later one. Returns their ETags.
@@ -205,6 +221,65 @@ TEST_F(StandbyPair, a_hot_key_and_temporary_files_neither_stop_the_time_nor_fail
   EXPECT_TRUE(verified.ended && verified.versions > 0 && verified.differences == 0)
       << encode_json(seen);
   expect_equal();
+}
+
+TEST_F(StandbyPair, a_verification_reports_a_hot_key_that_is_not_copied) {
+  start();
+  catch_up();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPauseStandby));
+  put("/flat/hot");
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby));
+  source_.admits = [this](const std::string& target) {
+    if (target.starts_with("/flat/hot")) requests_.push_back(target);
+    return requests_.size() < 2;  // the second look waits for the overwrite
+  };
+  for (int i = 0; i < 500 && requests_.size() < 2; ++i) standby_.pass(20ms);
+  put("/flat/hot");
+  source_.admits = nullptr;
+  EXPECT_EQ(await_verification(), 1U);
+}
+
+TEST_F(StandbyPair, a_verification_includes_a_bucket_whose_progress_is_stored_late) {
+  start();
+  catch_up();
+  ASSERT_EQ(source_.request("PUT", "/late").status, 200U);
+  for (int i = 0; i < 1000 && !has_arrived("/late"); ++i) standby_.pass(2ms);
+  source_.admits = [](const std::string& target) {
+    return target.find("overview") == std::string::npos;
+  };
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby));
+  standby_.pass(1500ms);
+  source_.admits = nullptr;
+  catch_up();
+  EXPECT_EQ(await_verification(), 0U);
+}
+
+TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
+  const std::string bytes(200'000, 'd');
+  put("/flat/lost", bytes);
+  put("/old/lost", bytes);
+  put("/old/lost", bytes);
+  put("/flat/inline");
+  start();
+  catch_up();
+  const admin::api::RewindStandby rewind{s3::iso8601(complete_ms_)};
+  standby_.machines().kill(0, Cluster::Death::process);
+  SimDisk& disk = standby_.machines().disk(0);
+  for (const std::string& path : disk.file_paths()) {
+    if (path.find("/shards/") == std::string::npos) continue;
+    for (std::uint64_t at = 20'000; at < 1'000'000 && disk.flip_bit(path, at);) at += 20'000;
+  }
+  standby_.recover();
+  ASSERT_EQ(verify(), 3U);
+  for (int i = 0; i < 2; ++i) {  // the second one finds them intact
+    ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResyncStandby));
+    expect_equal();
+    EXPECT_EQ(status().retained_versions, 3U);
+  }
+  EXPECT_EQ(verify(), 0U);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
+  standby_.pass(5s);
+  EXPECT_TRUE(standby_.request("GET", "/flat/lost").body == bytes);
 }
 
 TEST_F(StandbyPair, a_new_object_costs_one_get_and_an_idle_bucket_no_request) {

@@ -166,8 +166,10 @@ struct Verification {
   std::uint64_t differences = 0;
   std::uint32_t pages = 0;  // of importer::DifferencePage, numbered from 0
   std::string error{};
+  std::uint64_t generation = 0;  // of the spec; a later one repairs the damage that was found
 };
-BOOST_DESCRIBE_STRUCT(Verification, (), (id, has_ended, versions, differences, pages, error))
+BOOST_DESCRIBE_STRUCT(Verification, (),
+                      (id, has_ended, versions, differences, pages, error, generation))
 
 // The time up to which a bucket is complete. `state` must have been read before `progress`.
 std::int64_t complete_until(const State& state, const BucketProgress& progress);

@@ -88,6 +88,11 @@ Task<Result<Store::Verifications>> Store::verifications(Instant deadline) {
   return fetch_records<Verification>(&meta_, kVerificationDocuments, deadline);
 }
 
+Task<Result<std::optional<Verification>>> Store::verification(const std::string& bucket,
+                                                              Instant deadline) {
+  return fetch_record<Verification>(&meta_, kVerificationDocuments.key(bucket), deadline);
+}
+
 Task<Result<importer::DifferencePage>> Store::differences(std::string bucket, std::uint32_t page,
                                                           Instant deadline) {
   const std::string name = kDifferenceDocuments.key(meta::difference_page_id(bucket, page));

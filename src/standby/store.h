@@ -38,6 +38,8 @@ class Store {
   Task<Result<Buckets>> buckets(Instant deadline);
   Task<Result<std::optional<BucketProgress>>> bucket(std::string name, Instant deadline);
   Task<Result<Verifications>> verifications(Instant deadline);
+  Task<Result<std::optional<Verification>>> verification(const std::string& bucket,
+                                                         Instant deadline);
   // Empty beyond the last page.
   Task<Result<importer::DifferencePage>> differences(std::string bucket, std::uint32_t page,
                                                      Instant deadline);

@@ -3,6 +3,7 @@
 
 import base64
 import hashlib
+import re
 import threading
 import unittest
 
@@ -19,6 +20,10 @@ from test_import_faults import FirstAttempts, without_keys
 TAGS = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
 LEGAL_HOLD = b"<LegalHold><Status>ON</Status></LegalHold>"
 DENIED = error_reply(403, "AccessDenied")
+
+
+def as_before_an_overwrite(listing):
+    return re.sub(rb"<LastModified>\d{4}", b"<LastModified>2020", listing)
 
 
 class ProxiedStandby(SiteTest):
@@ -189,6 +194,8 @@ class WithFeed(ProxiedStandby):
         damage = rewrite(lambda r: r.is_download and r.key == "new", flip_last_bit)
         with self.proxy.applying(damage):
             printed = self.standby.run("verify", "gap", "--level=bytes", code=1).stdout
+            self.standby.run("resume", "--compare")  # must keep the intact copy
+            self.assert_follows("gap")
         self.assertIn("byte 3", printed)
 
     def test_a_full_standby_keeps_what_it_retains_and_does_not_hold_up_another(self):
@@ -257,6 +264,10 @@ class FromMinio(ProxiedStandby):
         assert_same_bucket(self.source, self.copy, "versions")
         self.assertEqual(self.standby.status()["retained_versions"], 3)
         self.standby.run("verify", "--level=bytes")
+        self.standby.run("pause")
+        with self.proxy.applying(rewrite(lambda r: r.is_listing, as_before_an_overwrite)):
+            self.standby.run("verify", "flat")
+        self.standby.run("resume")
 
         self.source.call("DELETE", "flat", headers={"x-minio-force-delete": "true"})
         self.standby.wait("its versions are retained", lambda s: s["retained_versions"] == 5)

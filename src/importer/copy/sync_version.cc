@@ -8,6 +8,7 @@
 
 #include "base/reason.h"
 #include "importer/copy/staged_copy.h"
+#include "importer/copy/version_data.h"
 #include "importer/copy/version_tasks.h"
 #include "importer/job/listings.h"
 #include "meta/state/position.h"
@@ -37,6 +38,12 @@ bool is_listed_as(const ObjectRecord& local, const SourceVersion& version) {
          local.last_modified_ms == version.last_modified_ms;
 }
 
+bool is_unreadable_here(const Error& error) {
+  return !as_source_error(error) &&
+         (error.code == ErrorCode::Corruption || error.code == ErrorCode::Io ||
+          error.code == ErrorCode::Unavailable || error.code == ErrorCode::NotFound);
+}
+
 // One version on both sides.
 class VersionPair {
  public:
@@ -51,6 +58,9 @@ class VersionPair {
     if (!is_first_copy()) {
       PREDA_CO_CHECK(co_await find_local());
       if (is_removal && !local_) co_return TaskResult{kDone};
+    }
+    if (task_.sync->expected == kVerifyAction && local_ && local_->size_bytes > 0) {
+      PREDA_CO_CHECK(co_await retain_if_damaged());
     }
     // Only a GET tells why it has failed.
     const bool is_here = local_ && is_listed_as(*local_, task_.version);
@@ -81,6 +91,7 @@ class VersionPair {
     if (!present_ && !local_) co_return TaskResult{kDone};
     if (!present_) co_return finding(kChanged, "is here, but not at the source");
     if (!local_) co_return finding(kChanged, "is at the source, but not here");
+    accept_later_copy();
     std::string detail = content_difference();
     if (detail.empty()) detail = attribute_difference();
     if (detail.empty() && reads_bytes && local_->size_bytes > 0) {
@@ -145,6 +156,39 @@ class VersionPair {
 
   const VersionDetails& details() const { return present_->opened.details; }
 
+  // Other sources give the time of a null version in whole seconds, or in a listing that can
+  // precede an overwrite with the same data.
+  void accept_later_copy() {
+    if (scope_.context().source_bucket.is_origin || name_.version_id != kNullVersionId) return;
+    std::int64_t& time_ms = present_->version.last_modified_ms;
+    if (local_->last_modified_ms / 1000 < time_ms / 1000) return;
+    time_ms = local_->last_modified_ms;
+    if (time_ms != task_.version.last_modified_ms) present_->position.clear();
+  }
+
+  // Makes room for a new copy. Until that arrives, the complete time stays before the removal, so
+  // the old one does not expire, and a promotion revives it.
+  Task<Result<void>> retain_if_damaged() {
+    PREDA_CO_CHECK(co_await fetch_present(true));
+    bool is_damaged = false;
+    if (present_ && content_difference().empty()) {
+      const auto offset = co_await compare_bytes(scope_, name_, *present_->opened.body);
+      if (offset) {
+        // A copy that has matched its ETag and passes its checksums is right, and the source wrong.
+        is_damaged =
+            offset->has_value() && !md5_to_verify(scope_.context(), present_->version, details());
+      } else {
+        if (!is_unreadable_here(offset.error())) co_return offset.error();
+        is_damaged = true;
+        lost_ = local_;
+      }
+    }
+    present_.reset();
+    slot_.release();
+    if (!is_damaged) co_return Result<void>{};
+    co_return co_await remove_local();
+  }
+
   // What only a new copy can change. Empty if there is no difference.
   std::string content_difference() const {
     if (!local_ || !is_listed_as(*local_, present_->version))
@@ -155,10 +199,12 @@ class VersionPair {
     if (!local_->position.empty() && !present_->position.empty() &&
         meta::position::to_id(local_->position) != present_->position)
       return "the order of the versions differs";
-    if (local_->user_metadata != details().user_metadata ||
-        immutable_headers(local_->headers) != immutable_headers(details().headers))
-      return "the metadata or the ACL differs";
+    if (!has_metadata_of(*local_)) return "the metadata or the ACL differs";
     return {};
+  }
+  bool has_metadata_of(const ObjectRecord& record) const {
+    return record.user_metadata == details().user_metadata &&
+           immutable_headers(record.headers) == immutable_headers(details().headers);
   }
   std::string attribute_difference() const {
     if (tagging_in(local_->headers) != tagging_in(details().headers)) return "the tags differ";
@@ -185,6 +231,8 @@ class VersionPair {
 
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
   std::int64_t appearance_ms() const {
+    if (lost_ && is_listed_as(*lost_, present_->version) && has_metadata_of(*lost_))
+      return lost_->appeared_ms;
     const SyncRequest& sync = *task_.sync;
     const SourceVersion& version = present_->version;
     const bool is_expected = version.etag == task_.version.etag &&
@@ -246,6 +294,7 @@ class VersionPair {
   const object::ObjectName name_;
   SemaphoreHold slot_;
   std::optional<ObjectRecord> local_;
+  std::optional<ObjectRecord> lost_;  // unreadable; its new copy also replaces it in a rewind
   std::optional<PresentVersion> present_;
 };
 

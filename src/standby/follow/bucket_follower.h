@@ -27,6 +27,7 @@ class BucketFollower {
     return std::max(progress_.complete_until_ms, bucket_.absent_ms);
   }
   // False until the bucket exists here as a standby.
+  bool is_saved() const { return saved_.has_value(); }
   bool is_adopted() const { return is_adopted_; }
   // The progress, if it must be stored. The time of an idle bucket is in the state.
   std::optional<BucketProgress> take_changed();

@@ -1,15 +1,22 @@
 #include "standby/follow/bucket_pass.h"
 
+#include <string>
 #include <utility>
 
 #include "base/text.h"
+#include "importer/job/listings.h"
 #include "model/limits.h"
+#include "standby/store.h"
 
 namespace predastore::standby {
 namespace {
 
 constexpr Duration kPassCollectInterval = 1s;
 constexpr int kCountAfterCollections = 5;  // a shorter pass is not worth a second listing
+
+std::uint64_t suspect_digest(const std::string& key, const std::string& version_id) {
+  return importer::fingerprint_of(version_id + "/" + key);
+}
 
 }  // namespace
 
@@ -22,6 +29,7 @@ BucketPass::BucketPass(FollowedBucket& bucket, importer::Source& source, ChangeW
 
 Task<Result<PassProgress>> BucketPass::run() {
   PREDA_CO_TRY(const SemaphoreHold turn, co_await wait_for_turn());
+  PREDA_CO_CHECK(co_await load_suspects());
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
   open();
   TaskGroup tasks{env_.executor, env_.clock};
@@ -52,6 +60,24 @@ Task<Result<SemaphoreHold>> BucketPass::wait_for_turn() {
     if (admitted) co_return SemaphoreHold{passes, 1};
   }
   co_return make_error(ErrorCode::Cancelled);
+}
+
+// Only the operator starts a generation, so a verification alone changes nothing.
+Task<Result<void>> BucketPass::load_suspects() {
+  if (!progress().checks_versions) co_return Result<void>{};
+  const MirrorContext& mirror = bucket_.context.mirror;
+  Store store{mirror.meta};
+  PREDA_CO_TRY(const auto last, co_await store.verification(bucket_.name, mirror.deadline()));
+  if (!last || last->generation >= bucket_.context.spec.generation) co_return Result<void>{};
+  for (std::uint32_t number = 0; number < last->pages && !is_cancelled_; ++number) {
+    PREDA_CO_TRY(const auto page,
+                 co_await store.differences(bucket_.name, number, mirror.deadline()));
+    for (const Difference& each : page.differences) {
+      if (each.kind == importer::kContent || each.kind == importer::kFailed)
+        suspects_.insert(suspect_digest(each.key, each.version_id));
+    }
+  }
+  co_return Result<void>{};
 }
 
 void BucketPass::open() {
@@ -97,6 +123,9 @@ Task<void> BucketPass::count_source() {
 }
 
 bool BucketPass::begin(importer::VersionTask& task) {
+  if (task.action == importer::kCheckAction &&
+      suspects_.contains(suspect_digest(task.version.key, task.version.version_id)))
+    task.action = importer::kVerifyAction;
   task.sync = importer::SyncRequest{.expected = std::exchange(task.action, importer::kSyncAction),
                                     .after_ms = bucket_.floor_ms(),
                                     .removed_ms = 0};

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "importer/job/pass.h"
 #include "standby/follow/followed_bucket.h"
@@ -24,6 +26,7 @@ class BucketPass final : private importer::PassDelegate {
   void end(const importer::VersionTask& task, const importer::TaskResult& result) override;
 
   Task<Result<SemaphoreHold>> wait_for_turn();
+  Task<Result<void>> load_suspects();
   void open();
   Task<void> walk();
   Task<void> count_source();
@@ -36,6 +39,7 @@ class BucketPass final : private importer::PassDelegate {
   importer::Source& source_;
   ChangeWindow& window_;
   const importer::Marks no_marks_{};
+  std::set<std::uint64_t> suspects_;  // digests of the versions whose data is compared too
   std::unique_ptr<importer::Pass> pass_;
   std::optional<Result<void>> walked_;
   Signal walk_ended_;

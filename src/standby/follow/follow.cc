@@ -50,6 +50,7 @@ class Supervisor {
   Result<void> steer_follower(const Spec& spec, bool is_paused) {
     if (follower_ != nullptr) {
       follower_->set_verifying(verifier_ != nullptr);
+      if (follower_->take_has_added()) verified_id_ = 0;
       follower_->report(control_.progress());
       if (is_paused || !follower_->can_continue(spec)) follower_->stop();
     } else if (!is_paused && mirror_.env.clock.now() >= restart_at_) {
@@ -64,7 +65,8 @@ class Supervisor {
       if (!verifier_->can_continue(spec)) verifier_->stop();
     } else if (spec.verify.id != verified_id_) {
       verifier_ = std::make_unique<Verifier>(mirror_, store_, sender_, spec);
-      tasks_.spawn(run_verifier(spec.verify.id));
+      verified_id_ = spec.verify.id;
+      tasks_.spawn(run_verifier());
     }
   }
 
@@ -78,6 +80,7 @@ class Supervisor {
     // If this fails, so does the job's next step.
     (void)co_await record_end(std::move(error));
     follower_.reset();
+    verified_id_ = 0;
   }
 
   // The follower's own state can be ahead of the stored progress of its buckets.
@@ -93,9 +96,9 @@ class Supervisor {
     co_return co_await store_.save(unchanged, std::move(state), deadline);
   }
 
-  Task<void> run_verifier(std::uint64_t id) {
+  Task<void> run_verifier() {
     const Result<void> ended = co_await verifier_->run();
-    if (ended) verified_id_ = id;
+    if (!ended) verified_id_ = 0;
     verifier_.reset();
   }
 
@@ -106,7 +109,7 @@ class Supervisor {
   std::unique_ptr<Follower> follower_;
   Instant restart_at_{};
   std::unique_ptr<Verifier> verifier_;
-  std::uint64_t verified_id_ = 0;
+  std::uint64_t verified_id_ = 0;  // reset if the last verifier may have missed a bucket
   TaskGroup tasks_;
 };
 

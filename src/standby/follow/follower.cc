@@ -129,8 +129,8 @@ Task<Result<void>> Follower::fetch_overview() {
   for (std::string& name : names) overview_.buckets.push_back({std::move(name)});
   if (context_.spec.follows_identities)
     identities_error_ =
-        "the source does not offer its identities. Check its URL, or repeat `predastore standby "
-        "start` with --no-identities";
+        "the source does not offer its identities. Correct its URL with `predastore standby "
+        "start`, or promote or stop the standby";
   else
     identities_ms_ = now_ms;
   co_return Result<void>{};
@@ -201,6 +201,7 @@ void Follower::add_bucket(const std::string& name, std::optional<BucketProgress>
 Task<Result<void>> Follower::save() {
   State& state = context_.state;
   Store::Buckets changed;
+  bool adds_bucket = false;
   ClusterHold::Times times{.complete_ms = identities_ms_};
   state.error = identities_error_;
   for (const auto& [name, bucket] : buckets_) {
@@ -209,6 +210,7 @@ Task<Result<void>> Follower::save() {
     times.settled_ms = std::max(times.settled_ms, progress.settled_ms);
     if (state.error.empty() && !bucket->is_adopted() && !progress.error.empty())
       state.error = "bucket " + name.substr(0, kShownNameMaxBytes) + ": " + progress.error;
+    if (bucket->is_adopted() && !bucket->is_saved()) adds_bucket = true;
     if (auto taken = bucket->take_changed()) changed.emplace(name, *std::move(taken));
   }
   if (const std::int64_t complete_ms = hold_.apply(times); complete_ms > state.complete_until_ms) {
@@ -227,7 +229,9 @@ Task<Result<void>> Follower::save() {
   } else if (changed.empty()) {
     co_return Result<void>{};
   }
-  co_return co_await store_.save(std::move(changed), state, context_.mirror.deadline());
+  PREDA_CO_CHECK(co_await store_.save(std::move(changed), state, context_.mirror.deadline()));
+  if (adds_bucket) has_added_ = true;
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::standby

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "standby/follow/bucket_follower.h"
 #include "standby/store.h"
@@ -28,6 +29,8 @@ class Follower {
   bool can_continue(const Spec& spec) const;
   void report(JobProgress& job) const;
   void set_verifying(bool is_verifying) { context_.is_verifying = is_verifying; }
+  // Whether it has stored the first progress of a bucket since the last call.
+  bool take_has_added() { return std::exchange(has_added_, false); }
 
  private:
   Task<Result<void>> poll();
@@ -54,6 +57,7 @@ class Follower {
   std::string identities_error_;
 
   std::map<std::string, std::unique_ptr<BucketFollower>> buckets_;
+  bool has_added_ = false;
   ClusterHold hold_;
   Instant rated_at_;
   StopSignal stopping_;

@@ -22,8 +22,14 @@ bool is_difference(const importer::TaskResult& result) {
 
 // A version whose state has changed in between is being written. A failure has no fingerprint.
 bool persists(const importer::TaskResult& first, const importer::TaskResult& second) {
-  return is_difference(second) && (first.fingerprint == second.fingerprint ||
-                                   first.fingerprint == 0 || second.fingerprint == 0);
+  return first.fingerprint == second.fingerprint || first.fingerprint == 0 ||
+         second.fingerprint == 0;
+}
+
+bool may_include(const ProblemList& list, const importer::SourceVersion& version) {
+  return list.unlisted > 0 || std::ranges::any_of(list.listed, [&version](const Difference& each) {
+           return each.key == version.key && each.version_id == version.version_id;
+         });
 }
 
 }  // namespace
@@ -46,7 +52,7 @@ Task<Result<void>> Verifier::run() {
     context_ = {.bucket = entry.first,
                 .source = spec_.source,
                 .verifies_bytes = spec_.verify.level == VerifyLevel::bytes};
-    verification_ = {.id = spec_.verify.id};
+    verification_ = {.id = spec_.verify.id, .generation = spec_.generation};
     suspects_.clear();
     PREDA_CO_CHECK(co_await save(false));
     const Result<void> compared = co_await compare_bucket();
@@ -119,7 +125,7 @@ Task<Result<void>> Verifier::settle_suspects() {
     }
   }
   if (open.empty()) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await wait_for_follower());
+  PREDA_CO_TRY(const auto failed, co_await wait_for_follower());
   for (std::size_t first = 0; first < open.size(); first += kRecheckBatchTasks) {
     importer::Order order{context_};
     for (std::size_t i = first; i < std::min(open.size(), first + kRecheckBatchTasks); ++i)
@@ -129,15 +135,17 @@ Task<Result<void>> Verifier::settle_suspects() {
     if (!status.abort_reason.empty()) co_return status.abort_error();
     for (std::size_t i = 0; i < order.tasks.size(); ++i) {
       const Suspect again{order.tasks[i], status.results[i]};
-      if (!persists(open[first + i]->result, again.result)) continue;
+      if (!is_difference(again.result)) continue;
+      const bool is_followed = failed && !may_include(*failed, again.task.version);
+      if (is_followed && !persists(open[first + i]->result, again.result)) continue;
       PREDA_CO_CHECK(co_await report(again));
     }
   }
   co_return Result<void>{};
 }
 
-// If the follower cannot catch up, what it has not copied is a difference.
-Task<Result<void>> Verifier::wait_for_follower() {
+// Returns the versions that the follower has failed to copy, or nothing if it has not caught up.
+Task<Result<std::optional<ProblemList>>> Verifier::wait_for_follower() {
   Clock& clock = mirror_.env.clock;
   const std::int64_t wanted_ms = clock.wall_now().time_since_epoch().count();
   for (const Instant until = clock.now() + kCatchUpTimeout; clock.now() < until;) {
@@ -149,11 +157,12 @@ Task<Result<void>> Verifier::wait_for_follower() {
     PREDA_CO_TRY(const auto bucket, co_await store_.bucket(context_.bucket, deadline));
     if (!spec || !spec->pause_reason.empty() || restored || !bucket || !bucket->error.empty())
       break;
-    if (std::max(bucket->round_ms, complete_until(state, *bucket)) > wanted_ms) break;
+    if (std::max(bucket->round_ms, complete_until(state, *bucket)) > wanted_ms)
+      co_return std::optional{bucket->failed};
     const bool continues = co_await stopping_.sleep_for(kCatchUpPollInterval);
     if (!continues) break;
   }
-  co_return Result<void>{};
+  co_return std::optional<ProblemList>{};
 }
 
 Task<Result<void>> Verifier::report(const Suspect& suspect) {

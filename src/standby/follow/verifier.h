@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,7 @@
 namespace predastore::standby {
 
 // Serves one request of `standby verify`. Its orders have no import epoch, so they can change
-// nothing. It reports a difference only if it is still the same after the follower has caught up.
+// nothing. It omits the differences of versions that are being written and copied.
 // Used on the leader's home loop.
 class Verifier final : private importer::PassDelegate {
  public:
@@ -38,7 +39,7 @@ class Verifier final : private importer::PassDelegate {
 
   Task<Result<void>> compare_bucket();
   Task<Result<void>> settle_suspects();
-  Task<Result<void>> wait_for_follower();
+  Task<Result<std::optional<ProblemList>>> wait_for_follower();
   Task<Result<void>> report(const Suspect& suspect);
   Task<Result<void>> save(bool closes_page);
   void collect();
