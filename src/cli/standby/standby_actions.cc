@@ -54,6 +54,8 @@ CommandResult<api::StandbyStatus> poll_standby(ImportClient& client, api::Standb
 }
 
 CommandResult<void> wait_until_complete(ImportClient& client, const api::StandbyStatus& before) {
+  // Also ends the idle pause between a standby's listings. A failure only prolongs the wait.
+  if (!before.feed) (void)client.call(api::kChangeImports, {"wake"});
   const auto is_complete = [&before](const api::StandbyStatus& status) {
     return status.complete_until_ms.value_or(0) >= before.time_ms;
   };

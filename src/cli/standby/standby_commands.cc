@@ -43,7 +43,8 @@ class StandbyCommandTree {
     add("problems", "List the objects, settings and identities that were not copied",
         standby_problems)
         ->add_option("BUCKET", parsed_->buckets, "Buckets (default: all)");
-    CLI::App* app = add("verify", "Compare the copy with the source", standby_verify);
+    CLI::App* app =
+        add("verify", "Let the copy catch up, and compare it with the source", standby_verify);
     app->add_option("BUCKET", parsed_->buckets, "Buckets (default: all)");
     app->add_option("--level", parsed_->verify_level,
                     "Compare the listings; also headers, tags and locks; or also the data")

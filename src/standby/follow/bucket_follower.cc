@@ -52,6 +52,12 @@ void BucketFollower::stop() {
   changed_.notify_all();
 }
 
+void BucketFollower::wake() {
+  idle_backoff_.reset();
+  idle_until_ = {};
+  if (progress_.is_deleted) due_ = {};
+}
+
 void BucketFollower::observe(Observation seen) {
   bucket_.seen = std::move(seen);
   is_observed_ = true;

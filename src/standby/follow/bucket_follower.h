@@ -19,6 +19,7 @@ class BucketFollower {
 
   Task<void> run();  // until stop()
   void stop();
+  void wake();  // ends the back-off between idle listings
   void observe(Observation seen);
 
   const BucketProgress& progress() const { return bucket_.progress; }

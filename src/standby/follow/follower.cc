@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::standby {
@@ -90,6 +91,8 @@ Task<Result<void>> Follower::poll() {
     if (!reason.empty()) co_return co_await pause(std::move(reason));
     if (has_feed_) {
       PREDA_CO_CHECK(co_await check_origin(mirror, &overview_));
+    } else {
+      PREDA_CO_CHECK(co_await follow_wake_ups());
     }
     if (stopping_.is_stopping()) break;
     if (has_feed_ && identities_due_ <= begin) {
@@ -133,6 +136,16 @@ Task<Result<void>> Follower::fetch_overview() {
         "start`, or promote or stop the standby";
   else
     identities_ms_ = now_ms;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Follower::follow_wake_ups() {
+  const MirrorContext& mirror = context_.mirror;
+  PREDA_CO_TRY(const auto wake_up,
+               co_await meta::settings::kImportWakeUp.get(mirror.meta, mirror.deadline()));
+  if (std::exchange(wake_up_, wake_up) != wake_up) {
+    for (const auto& [name, bucket] : buckets_) bucket->wake();
+  }
   co_return Result<void>{};
 }
 

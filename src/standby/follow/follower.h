@@ -35,6 +35,7 @@ class Follower {
  private:
   Task<Result<void>> poll();
   Task<Result<void>> fetch_overview();
+  Task<Result<void>> follow_wake_ups();
   std::string accept_source();
   Task<Result<void>> pause(std::string reason);
   Task<void> update_identities(Overview overview);
@@ -57,6 +58,7 @@ class Follower {
   std::string identities_error_;
 
   std::map<std::string, std::unique_ptr<BucketFollower>> buckets_;
+  std::optional<std::uint64_t> wake_up_;  // as last read
   bool has_added_ = false;
   ClusterHold hold_;
   Instant rated_at_;
