@@ -63,7 +63,9 @@ Result<std::shared_ptr<Source>> LoopWorker::source_for(const SourceSpec& spec, b
         open.is_urgent == is_urgent)
       return open.source;
   }
-  PREDA_TRY(auto source, make_source(store_.env, spec, {.connections_max = limits_.requests_max}));
+  SourceOptions options{.connections_max = limits_.requests_max};
+  if (is_urgent) options.connections_max *= WorkerLimits::kSmallPerRequest;
+  PREDA_TRY(auto source, make_source(store_.env, spec, options));
   sources_.push_back({spec, limits_.requests_max, is_urgent, std::move(source)});
   return sources_.back().source;
 }

@@ -23,7 +23,7 @@ inline constexpr const char* kVerifyAction = "verify";  // compares, and changes
 
 // What a standby knows about the changes of a version. A time of 0 is unknown.
 struct SyncRequest {
-  std::string expected{};     // the action that is probably needed: copy, check or remove
+  std::string expected{};     // the probable action: copy, check, verify or remove
   std::int64_t after_ms = 0;  // no change is dated at or before this time
   std::int64_t first_ms = 0;  // of the first and the last write or removal
   std::int64_t last_ms = 0;

@@ -9,6 +9,7 @@ namespace predastore::importer {
 namespace {
 
 constexpr Duration kOrderCallTimeout = 30s;
+constexpr std::uint64_t kSmallTransferBytes = 64U << 10;
 constexpr std::uint64_t kLargeTransferBytes = 4U << 20;
 constexpr std::uint64_t kLargeTransferWeight = 2;
 constexpr std::uint64_t kPacedReadMinBytes = 1024;
@@ -35,8 +36,10 @@ meta::WriteDeadline OrderScope::write_deadline() const {
 Task<Result<SemaphoreHold>> OrderScope::admit(std::uint64_t size_bytes) {
   PREDA_CO_CHECK(check_wanted());
   const std::uint64_t weight = size_bytes >= kLargeTransferBytes ? kLargeTransferWeight : 1;
-  const std::uint64_t count =
+  std::uint64_t count =
       std::min(WorkerLimits::kShares, weight * (WorkerLimits::kShares / limits_.requests_max));
+  if (context_.is_urgent && size_bytes <= kSmallTransferBytes)
+    count /= WorkerLimits::kSmallPerRequest;
   Semaphore& shares = context_.is_urgent ? limits_.urgent_shares : limits_.shares;
   PREDA_CO_CHECK(co_await shares.acquire(count, kNever));
   SemaphoreHold hold{shares, count};

@@ -17,6 +17,9 @@ inline constexpr Duration kOrderLease = 15s;
 // The limits that the orders of one loop share.
 struct WorkerLimits {
   static constexpr std::uint64_t kShares = 1U << 16;
+  // The small transfers of urgent orders that count as one request. Latency limits their rate,
+  // which must match that of all the source's writers.
+  static constexpr std::uint32_t kSmallPerRequest = 4;
   struct NodeShares {
     std::shared_ptr<SharedCount> normal = std::make_shared<SharedCount>(kShares);
     std::shared_ptr<SharedCount> urgent = std::make_shared<SharedCount>(kShares);
