@@ -134,13 +134,15 @@ class ItemRun {
     if (!found.exists || !key_.starts_with('/')) co_return false;
     const std::string trimmed = key_.substr(key_.find_first_not_of('/'));
     PREDA_CO_TRY(const RemoteObject other, co_await remote_.head(trimmed));
-    co_return other.exists&& other.label == found.label&& other.etag ==
-        found.etag&& other.version_id == found.version_id;
+    const bool is_same = other.exists && other.label == found.label && other.etag == found.etag &&
+                         other.version_id == found.version_id;
+    co_return is_same;
   }
 
-  // A replica of this key must not occupy the other name.
+  // A replica of this key must not block the other name. With --overwrite it does not, and the
+  // deletion could hit the replica of that name.
   Task<Result<Outcome>> skip_misnamed(const RemoteObject& found) {
-    if (labels_.is_own(found)) {
+    if (labels_.is_own(found) && !destination_.accepts_other_data) {
       ReplicaWriter writer{scope_, remote_, key_, found};
       PREDA_CO_CHECK(co_await writer.remove());
     }
@@ -310,10 +312,13 @@ class ItemRun {
       if (!is_adopted) co_return kObsolete;
     }
     PREDA_CO_CHECK(co_await check_expendable(current, task_.version.last_modified_ms));
-    if (item_.may_be_last_name && current.version_id.empty())
-      co_return make_error(ErrorCode::Unavailable,
-                           "the deletion waits for failed or pending objects, because one of them "
-                           "may be this object under a new name");
+    if (item_.may_be_last_name && current.version_id.empty()) {
+      const Result<void> versioned = co_await check_versioning(remote_);
+      if (!versioned)
+        co_return make_error(ErrorCode::Unavailable,
+                             "the deletion waits for failed or pending objects, because one of "
+                             "them may be this object under a new name");
+    }
     ReplicaWriter writer{scope_, remote_, key_, current};
     const Result<void> removed = co_await writer.remove();
     if (writer.may_arrive_late()) report_.may_arrive_late = true;
