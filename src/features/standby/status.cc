@@ -83,9 +83,10 @@ api::StandbyStatus describe_ended_standby(const standby::Outcome& outcome) {
 // A rewind can bring the objects of a deleted bucket back.
 const char* standby_phase_name(const standby::Snapshot& snapshot,
                                const standby::BucketProgress& bucket) {
-  const bool is_rewound = (snapshot.spec && snapshot.spec->rewound_to_ms != 0) ||
-                          (snapshot.outcome && snapshot.outcome->rewound_to_ms != 0);
-  if (bucket.is_deleted) return is_rewound ? "following" : "deleted";
+  std::int64_t rewound_ms = snapshot.outcome ? snapshot.outcome->rewound_to_ms : 0;
+  if (snapshot.spec) rewound_ms = snapshot.spec->rewound_to_ms;
+  if (bucket.is_deleted)
+    return rewound_ms != 0 && rewound_ms < bucket.settled_ms ? "following" : "deleted";
   if (standby::complete_until(snapshot.state, bucket) == 0) return "copying";
   return bucket.pass ? "listing" : "following";
 }

@@ -45,9 +45,12 @@ TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
 TEST(StandbyHealth, a_rewound_bucket_is_not_shown_as_deleted) {
   standby::Snapshot snapshot = standby_with_lag(0);
   snapshot.buckets["b"].is_deleted = true;
+  snapshot.buckets["b"].settled_ms = 4000;
   EXPECT_EQ(describe_standby(snapshot, {}).buckets.at(0).phase, "deleted");
   snapshot.spec->rewound_to_ms = 3000;
   EXPECT_EQ(describe_standby(snapshot, {}).buckets.at(0).phase, "following");
+  snapshot.spec->rewound_to_ms = 4000;
+  EXPECT_EQ(describe_standby(snapshot, {}).buckets.at(0).phase, "deleted");
 }
 
 TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
