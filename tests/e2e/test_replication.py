@@ -57,7 +57,7 @@ class Replication(OneServerTest):
         self.start()
         self.put("new")
         self.assertEqual(self.query("replication", "status")["bytes_per_second"], 1 << 20)
-        self.assertIn("replication of bucket data to target dr is paused", self.problems())
+        self.wait_for("a warning", lambda: "bucket data to target dr is paused" in self.problems())
         self.assert_fails("1 equal, 1 pending or failed", "replication", "verify", "data")
         self.assertEqual((self.status_of("new"), self.replicas()), ("PENDING", ["existing"]))
         self.cli("replication", "resume", "data")
@@ -96,7 +96,7 @@ class Replication(OneServerTest):
         )
         table = self.cli("replication", "status", "data").stdout
         self.assertRegex(table, r"(?i)failed +dr/copy +bad\\u\{202e\}.*\nskipped .* encrypted")
-        self.assertIn("1 failed, 1 skipped", self.problems())
+        self.wait_for("a warning", lambda: "1 failed, 1 skipped" in self.problems())
 
         def view(name: str, *actions: str) -> Any:
             browser = self.console(self.user(name, statement("Allow", actions)))

@@ -61,7 +61,7 @@ class Faults(SiteTest):
         pair.assert_equal()
 
     def test_a_moved_object_keeps_its_old_name_while_the_new_one_fails(self) -> None:
-        pair = self.started("moved")
+        pair = self.started("renamed")
         pair.put("old")
         pair.assert_equal()
         with self.proxy.applying(respond(puts("new"), error_reply(500, "InternalError"))):

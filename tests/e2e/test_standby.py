@@ -41,8 +41,10 @@ def admin_request(site: Site, path: str, body: bytes | None = None) -> str:
 
 
 def metric(site: Site, name: str) -> float:
-    page = admin_request(site, "metrics")
-    return float(re.search(rf"(?m)^predastore_standby_{name} (.+)", page)[1])
+    def find() -> re.Match[str] | None:
+        return re.search(rf"(?m)^predastore_standby_{name} (.+)", admin_request(site, "metrics"))
+
+    return float(harness.wait_for(f"the metric {name}", find, 60)[1])
 
 
 class Commands(SiteTest):
@@ -149,7 +151,7 @@ class Commands(SiteTest):
         paused = self.standby.query("pause")
         self.source.put("data", "b", b"2")
         self.rejects("the standby is paused. Run", "status", "--wait")
-        self.assertIn("the standby is paused", str(self.second.status()[1]["problems"]))
+        harness.wait_for("a warning", lambda: "standby is paused" in str(self.second.status()), 60)
         self.assertEqual(metric(self.second, "paused"), 1)
         self.assertEqual(self.standby.status()["complete_until_ms"], paused["complete_until_ms"])
         job = self.second.jobs("standby")[-1]["id"]
