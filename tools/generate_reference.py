@@ -140,7 +140,7 @@ def metric_entries(source: str) -> Entries:
 def all_metric_entries() -> Entries:
     for path in sorted((ROOT / "src").rglob("*.cc")):
         source = path.read_text(encoding="utf-8")
-        has_metrics = "prometheus::" in source or ".metrics." in source
+        has_metrics = re.search(r"prometheus::|\.(gauge|counter)\(", source)
         if has_metrics and not path.stem.endswith(("_test", "_bench", "_fuzz")):
             yield from metric_entries(source)
 
