@@ -135,6 +135,7 @@ TEST_P(SafeTime, does_not_count_an_outage_twice) {
   pass(3s);
   make_leader(1);
   kill(2);
+  pass(30s);  // until the last reading of its clock has expired
   set_clock(0, GetParam());
   make_leader(0);
   expect_safe_time(false, 15s);

@@ -239,7 +239,7 @@ TEST_F(StandbyPair, a_verification_reports_a_hot_key_that_is_not_copied) {
   EXPECT_EQ(await_verification(), 1U);
 }
 
-TEST_F(StandbyPair, a_verification_includes_a_bucket_whose_progress_is_stored_late) {
+TEST_F(StandbyPair, a_verification_is_refused_until_the_copy_of_a_new_bucket_starts) {
   start();
   catch_up();
   ASSERT_EQ(source_.request("PUT", "/late").status, 200U);
@@ -247,10 +247,13 @@ TEST_F(StandbyPair, a_verification_includes_a_bucket_whose_progress_is_stored_la
   source_.admits = [](const std::string& target) {
     return target.find("overview") == std::string::npos;
   };
-  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby));
-  standby_.pass(1500ms);
+  const auto early = call_admin(standby_.door(), admin::api::kVerifyStandby);
+  ASSERT_FALSE(early);
+  EXPECT_NE(early.error().detail.find("late has not started"), std::string::npos)
+      << early.error().detail;
   source_.admits = nullptr;
   catch_up();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby));
   EXPECT_EQ(await_verification(), 0U);
 }
 
