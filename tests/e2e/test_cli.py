@@ -210,7 +210,8 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(openapi.check_routes(client, document), [])
         # test_import_commands.py checks the routes that need an import.
         document["paths"] = {path: methods for path, methods in document["paths"].items() if "{bucket}/import" not in path}
-        self.assertEqual(openapi.check_answers(client, document, {"account": "root", "name": "described", "bucket": "described", "node": "n1"}), [])
+        del document["paths"]["/v1/standby/buckets/{bucket}/problems"]  # test_standby.py checks it
+        self.assertEqual(openapi.check_answers(client, document, {"account": "root", "name": "described", "bucket": "described", "node": "n1", "page": "0"}), [])
 
     def test_a_round_trip_through_every_node(self):
         self.assertIn("check passed", self.cluster.demo("check").stdout)

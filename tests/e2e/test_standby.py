@@ -8,6 +8,7 @@ import ssl
 import urllib.request
 
 import harness
+import openapi
 from console_client import Browser, fetch
 from import_support import assert_same_bucket
 from one_server import policy, statement
@@ -32,11 +33,16 @@ def contents(store: Store, bucket: str = "data") -> dict[str, bytes]:
     return {each.key: store.call("GET", bucket, each.key).body for each in store.versions(bucket)}
 
 
-def admin_request(site: Site, path: str, body: bytes | None = None) -> str:
+def admin_client(site: Site) -> openapi.Client:
     tls = ssl.create_default_context(cafile=site.ca_dir / "ca.pem")
     tls.load_cert_chain(site.ca_dir / "operator.pem", site.ca_dir / "operator.key")
-    url = f"https://127.0.0.1:{site.s3_port - harness.ADMIN_BELOW}/{path}"
-    with urllib.request.urlopen(url, body, context=tls, timeout=30) as response:
+    return openapi.Client(site.s3_port - harness.ADMIN_BELOW, tls)
+
+
+def admin_request(site: Site, path: str, body: bytes | None = None) -> str:
+    client = admin_client(site)
+    url = f"{client.base}/{path}"
+    with urllib.request.urlopen(url, body, context=client.context, timeout=30) as response:
         return response.read().decode()
 
 
@@ -147,6 +153,10 @@ class Commands(SiteTest):
         self.assertRegex(self.standby.run("problems").stdout, r"later/\\x1b\[2Jhidden: .*SSE-C")
         (difference,) = self.standby.query("verify", code=1)["differences"]
         self.assertEqual((difference["bucket"], difference["kind"]), ("later", "skipped"))
+        api = openapi.load()
+        api["paths"] = {path: each for path, each in api["paths"].items() if "/standby" in path}
+        names = {"bucket": "later", "page": "0"}
+        self.assertEqual(openapi.check_answers(admin_client(self.second), api, names), [])
 
         paused = self.standby.query("pause")
         self.source.put("data", "b", b"2")
