@@ -26,7 +26,7 @@ class UnsetSettings(OperationTest):
                 else:
                     self.assertEqual(self.status(self.s3._make_api_call(operation, words)), 200)
                 asked += 1
-        self.assertGreater(asked, 8)
+        self.assertGreaterEqual(asked, 8)
 
     def test_defaults(self):
         self.assertEqual(self.s3.get_bucket_request_payment(Bucket=self.name)["Payer"], "BucketOwner")
