@@ -29,6 +29,7 @@ class JoinedCluster(harness.Cluster):
                  init_options=()):
         harness.enter_ethernet()
         self.nodes, self.tls = 0, False
+        self._init_options = init_options
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.s3_port = harness.free_s3_port(nodes)
@@ -39,7 +40,7 @@ class JoinedCluster(harness.Cluster):
             self._storage += f'drive_capacity_bytes = "{drive_capacity}"\n'
         harness.log(f"joining {nodes} nodes with {threads} event loops each in {self.dir}")
         try:
-            self._build(nodes, rs, init_options)
+            self._build(nodes, rs)
         except BaseException:
             self.close(failed=True)
             raise
@@ -68,8 +69,8 @@ class JoinedCluster(harness.Cluster):
             staged = self.query("ring", "assign", f"n{number}")["staged"]
         self.run("ring", "apply", "--sum", staged["sum"], "--dir", self.dir)
 
-    def _build(self, nodes, rs, init_options):
-        self.run("cluster", "init", *address_options(self.s3_port), *init_options,
+    def _build(self, nodes, rs):
+        self.run("cluster", "init", *address_options(self.s3_port), *self._init_options,
                  "--dir", self.ca_dir)
         self._configure_next_node()
         self.start_all()
