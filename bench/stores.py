@@ -36,6 +36,7 @@ class Site:
         self.host_count = 0
         self.predastore_variables: dict[str, str] = {}  # of the servers
         self.minio_variables: dict[str, str] = {}
+        self.launcher: Callable[[], list[str]] = list  # returns the prefix of a server's command
 
     def new_host(self) -> str:
         """Not in 127.0.0.0/8, where QUIC uses another congestion control than on a network."""
@@ -214,7 +215,8 @@ class PredastoreCluster(Store):
         key_file.write_text(f'access_key_id = "{ACCESS_KEY}"\nsecret_access_key = "{SECRET_KEY}"\n')
         for number in range(NODES):
             (self.directory / f"n{number}.toml").write_text(self.config(cluster_id, ids, number))
-            self.start(binary, "server", f"--config=n{number}.toml", **site.predastore_variables)
+            self.start(*site.launcher(), binary, "server", f"--config=n{number}.toml",
+                       **site.predastore_variables)
 
     def wait_until_writable(self, client: pathlib.Path) -> None:
         super().wait_until_writable(client)
