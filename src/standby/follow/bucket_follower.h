@@ -27,8 +27,8 @@ class BucketFollower {
   std::int64_t covered_ms() const {
     return std::max(progress_.complete_until_ms, bucket_.absent_ms);
   }
-  // False until the bucket exists here as a standby.
   bool is_saved() const { return saved_.has_value(); }
+  // False until the bucket exists here as a standby.
   bool is_adopted() const { return is_adopted_; }
   // The progress, if it must be stored. The time of an idle bucket is in the state.
   std::optional<BucketProgress> take_changed();

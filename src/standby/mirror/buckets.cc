@@ -82,7 +82,7 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
   keep_unreadable(before ? before->settings : importer::SourceSettings{}, state.settings);
   if (!before) {
     // The first state counts from the bucket's creation. That is after the complete time, which
-    // covers the list of buckets, whatever the source claims.
+    // covers the list of buckets, regardless of the source's timestamps.
     Store progress{context->meta};
     PREDA_CO_TRY(const State followed, co_await progress.state(context->deadline()));
     times.requested_ms =
