@@ -3,9 +3,14 @@
 
 import base64
 import hashlib
+import json
+import os
 import re
+import signal
 import ssl
+import time
 import urllib.request
+from collections.abc import Callable
 
 import harness
 import openapi
@@ -13,7 +18,7 @@ from console_client import Browser, fetch
 from import_support import assert_same_bucket
 from one_server import policy, statement
 from s3_store import Store
-from standby_lab import Site, SiteTest, Standby, iso, now_ms
+from standby_lab import TIMEOUT, Site, SiteTest, Standby, iso, now_ms
 
 LIFECYCLE = (
     "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"
@@ -83,6 +88,8 @@ class Commands(SiteTest):
             self.rejects("not a standby", *words)
         plain = self.site(tls=False)
         plain_key = plain.create_key("--standby")
+        secrets = plain_key.request("GET", "", query={"predastore-standby": "identities"})
+        self.assertRegex(secrets.body, b"<Error>.*(TLS|HTTPS)")
         for text, source in (
             ("secret key", self.key.replace(secret_key="w" * 40)),
             ("key create --standby", self.source),
@@ -102,7 +109,7 @@ class Commands(SiteTest):
         self.assertEqual(contents(self.copy), {"mine": b"local"})
 
         self.copy.delete("data", "mine")
-        self.standby.run("start", "--wait")
+        self.assertEqual(self.standby.query("start", "--wait")["keep_deleted_seconds"], 30 * 86400)
         self.rejects("already a standby of", "start", source=plain_key)
         plain.stop()
         self.rejects(re.escape(plain.endpoint()), "start", source=plain_key)
@@ -237,6 +244,58 @@ class Commands(SiteTest):
         self.standby.catch_up()
         self.assertEqual(contents(self.copy), {"a": b"1"})
         self.assertEqual(self.standby.status()["retained_versions"], 1)
+
+    def crash_when(self, has_begun: Callable[[], bool], last_event: str) -> None:
+        """On a busy machine, the operation may end first. The result must be the same."""
+        pid, deadline = self.second.pid(1), time.monotonic() + TIMEOUT
+        while not has_begun():  # wait_for() polls too slowly
+            self.assertLess(time.monotonic(), deadline)
+        os.kill(pid, signal.SIGSTOP)
+        self.second.kill(1)
+        has_ended = last_event in self.second.log_file(1).read_text()
+        harness.log(f"killed the node {'after' if has_ended else 'before'} it {last_event}")
+        self.second.start(1)
+
+    def test_a_rewind_and_a_promotion_continue_after_a_crash_between_buckets(self) -> None:
+        buckets = [f"bucket-{number:02}" for number in range(12)]
+        for bucket in buckets:
+            self.source.create_bucket(bucket)
+            self.source.configure(bucket, "lifecycle", LIFECYCLE)
+            self.source.put(bucket, "a", b"1")
+            self.source.put(bucket, "b", b"2")
+        good = self.standby.query("start", "--wait")["complete_until_ms"]
+        for bucket in buckets:
+            self.source.put(bucket, "a", b"ransom")
+            self.source.delete(bucket, "b")
+        intruder = self.first.create_key("--root")
+        self.standby.catch_up()
+        self.first.stop()
+
+        admin_request(self.second, "v1/standby/rewind", json.dumps({"to": iso(good)}).encode())
+        self.crash_when(
+            lambda: self.copy.request("HEAD", buckets[0], "b").status == 200,
+            "changed the point in time",
+        )
+        status = self.standby.wait("a complete time", lambda s: "complete_until_ms" in s)
+        self.assertEqual((status["state"], status["complete_until_ms"]), ("paused", good))
+        for bucket in buckets:
+            self.assertEqual(contents(self.copy, bucket), {"a": b"1", "b": b"2"})
+
+        root = self.second.with_key_of(self.source)
+        admin_request(self.second, "v1/standby/promote", b"{}")
+        self.crash_when(
+            lambda: root.request("PUT", buckets[0], "a", body=b"new").status == 200,
+            "promoted the standby",
+        )
+        status = self.standby.wait("the promotion ends", lambda s: s["state"] == "promoted")
+        self.assertEqual(status["complete_until_ms"], good)
+        for bucket in buckets:
+            expected = {"a": b"new" if bucket == buckets[0] else b"1", "b": b"2"}
+            self.assertEqual(contents(root, bucket), expected)
+            root.call("GET", bucket, query={"lifecycle": ""})
+            root.put(bucket, "c", b"3")
+        for key in intruder, self.key:
+            self.assertEqual(self.second.with_key_of(key).request("GET", "").status, 403)
 
     def test_an_incomplete_copy_is_promoted_only_by_force_and_despite_a_crash(self) -> None:
         self.source.put("data", "large", bytes(8 << 20))
