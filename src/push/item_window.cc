@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::size_t kOrderItemsMax = 128;
 constexpr std::uint64_t kOrderMaxBytes = std::uint64_t{64} << 20;
+// Sizes share horizons, which bounds their memory. A collision only delays a deletion.
+constexpr std::uint64_t kHorizonsMax = 16'381;  // a prime, because many sizes are aligned
 
 bool is_null_delete(const WindowItem& item) {
   return item.stored.is_delete() && item.stored.version_id() == kNullVersionId;
@@ -184,7 +186,8 @@ bool ItemWindow::may_be_last_name(const WindowItem& item) const {
   const auto failed = failed_objects_.lower_bound({size, 0});
   if (failed != failed_objects_.end() && failed->first == size) return true;
   std::uint64_t horizon = std::max(common_horizon_, item.stored.sequence());
-  if (horizons_.contains(size)) horizon = std::max(horizon, horizons_.at(size));
+  if (const auto shared = horizons_.find(size % kHorizonsMax); shared != horizons_.end())
+    horizon = std::max(horizon, shared->second);
   if (std::max(read_position_, queue_start_) < horizon) return true;
   const auto oldest = objects_.lower_bound({size, 0});
   return oldest != objects_.end() && *oldest < std::pair{size, horizon};
@@ -212,8 +215,9 @@ void ItemWindow::observe(const meta::pb::ReplicationDestination& destination) {
     knows_failed_ = true;
   }
   for (const std::uint64_t size : std::exchange(vanished_sizes_, {})) {
-    sizes_by_horizon_.erase({std::exchange(horizons_[size], destination.next()), size});
-    sizes_by_horizon_.emplace(destination.next(), size);
+    const std::uint64_t slot = size % kHorizonsMax;
+    sizes_by_horizon_.erase({std::exchange(horizons_[slot], destination.next()), slot});
+    sizes_by_horizon_.emplace(destination.next(), slot);
   }
   queue_start_ = destination.queued_count() == 0 ? destination.next() : destination.first();
   while (!sizes_by_horizon_.empty() && sizes_by_horizon_.begin()->first <= queue_start_) {

@@ -1,6 +1,7 @@
 #include "push/item_window.h"
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 namespace predastore::push {
 namespace {
@@ -149,6 +150,33 @@ TEST_F(ReplicationWindow, a_deletion_is_held_unless_the_new_name_has_arrived) {
       EXPECT_EQ(taken_.at(2).may_be_last_name, has_deferred || outcome != ItemOutcome::sent);
     }
   }
+}
+
+// The sanitizers' allocators report no usage, so only the release build checks the memory.
+TEST_F(ReplicationWindow, a_backlog_of_vanished_objects_takes_bounded_memory) {
+  constexpr std::uint64_t kCount = 50'000;
+  meta::pb::ReplicationDestination destination;
+  window_.observe(destination);
+  destination.set_next(2 * kCount);
+  destination.set_queued_count(kCount);
+  const std::size_t before_bytes = mallinfo2().uordblks;
+  for (std::uint64_t sequence = 1; sequence <= kCount; ++sequence) {
+    auto vanished = item(sequence, "new");
+    vanished.set_size_bytes(sequence);
+    vanished.set_is_obsolete(true);
+    window_.add_queued(vanished);
+    store();
+    window_.observe(destination);
+  }
+  EXPECT_LT(mallinfo2().uordblks, before_bytes + (std::size_t{3} << 20));
+
+  auto deletion = item(kCount + 1, "old");
+  deletion.set_version_id("null");
+  deletion.set_is_delete(true);
+  deletion.set_size_bytes(kCount);
+  window_.add_queued(deletion);
+  take();
+  EXPECT_TRUE(taken_.at(kCount + 1).may_be_last_name);
 }
 
 TEST_F(ReplicationWindow, a_large_object_does_not_share_an_order_with_small_ones) {
