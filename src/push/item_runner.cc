@@ -1,10 +1,12 @@
 #include "push/item_runner.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "base/utf8.h"
@@ -25,6 +27,21 @@ using Outcome = const char*;  // of messages.h
 
 constexpr int kItemAttemptsMax = 3;
 constexpr std::size_t kHistoryCandidatesMax = 100;
+
+// The key under which a server that treats keys as paths, such as SeaweedFS, stores the object.
+std::string normalized_path(std::string_view key) {
+  std::vector<std::string_view> segments;
+  for (std::size_t start = 0; start < key.size();) {
+    const std::string_view segment = key.substr(start, key.find_first_of("/\\", start) - start);
+    start += segment.size() + 1;
+    if (segment == "..") {
+      if (!segments.empty()) segments.pop_back();
+    } else if (!segment.empty() && segment != ".") {
+      segments.push_back(segment);
+    }
+  }
+  return fmt::format("{}{}", fmt::join(segments, "/"), key.ends_with('/') ? "/" : "");
+}
 
 // One item, from the HEAD of its key to the report.
 class ItemRun {
@@ -104,6 +121,10 @@ class ItemRun {
           co_return skip("the tags or the lock changed, but the replica no longer exists");
       }
     }
+    if (belongs_to_other_key(current))
+      co_return make_error(ErrorCode::AlreadyExists,
+                           "the destination treats keys as paths, and has the replica of another "
+                           "key at this path. Rename the object");
     if (!may_replace(current)) co_return other_data();
     // A rename keeps the time of its object.
     const std::int64_t queued_ms = item_.may_exist ? 0 : task_.version.last_modified_ms;
@@ -139,8 +160,14 @@ class ItemRun {
     co_return is_same;
   }
 
-  // A replica of this key must not block the other name. With --overwrite it does not, and the
-  // deletion could hit the replica of that name.
+  // Even with --overwrite, a//b must not replace or delete the replica of a/b.
+  bool belongs_to_other_key(const RemoteObject& found) const {
+    return !found.label.empty() && !labels_.is_own(found) &&
+           ReplicaLabels{incarnation_, normalized_path(key_)}.is_own(found);
+  }
+
+  // Deletes the replica of /a, because it would block the key a. With --overwrite, a can replace it
+  // at any time, so a DELETE could remove the replica of a instead.
   Task<Result<Outcome>> skip_misnamed(const RemoteObject& found) {
     if (labels_.is_own(found) && !destination_.accepts_other_data) {
       ReplicaWriter writer{scope_, remote_, key_, found};
@@ -305,9 +332,12 @@ class ItemRun {
       if (is_replaced || task_.action == kRecheckAction || labels_.is_replica_of(current, *latest))
         co_return kObsolete;
     }
-    if (!labels_.is_own(current)) {
+    if (belongs_to_other_key(current)) co_return kObsolete;
+    if (!labels_.is_own(current) || destination_.accepts_other_data) {  // see skip_misnamed()
       PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
       if (is_misnamed) co_return kObsolete;
+    }
+    if (!labels_.is_own(current)) {
       PREDA_CO_TRY(const bool is_adopted, co_await counts_as_own(current));
       if (!is_adopted) co_return kObsolete;
     }

@@ -166,6 +166,22 @@ class SeaweedFs(Cases.AnyPeer):
         cls.source = cls.shared_site()
         cls.remote = cls.enterClassContext(peer_servers.SeaweedFs()).store
 
+    def test_overwrite_spares_the_replica_of_another_key_with_the_same_path(self) -> None:
+        pair = self.pair("aliases")
+        pair.start()
+        pair.run("replication", "resume", pair.name, "--overwrite")
+        pair.put("a/b", b"real")
+        pair.wait(state="current")
+        aliases = ("a//b", "a/./b", "a/x/../b", "a\\b", "/a/b")
+        for key in aliases:
+            pair.put(key, b"alias")
+        pair.wait(pending=0)
+        self.assertEqual(pair.replica("a/b"), b"real")
+        self.assertEqual({pair.status_of(key) for key in aliases}, {"FAILED"})
+        for key in aliases:
+            pair.delete(key)
+        pair.assert_equal()
+
 
 if __name__ == "__main__":
     if HAS_MICROMAMBA:
