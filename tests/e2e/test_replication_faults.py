@@ -2,11 +2,14 @@
 """Replication through a proxy that fails, and the failures that users of other stores reported."""
 
 import os
+import re
+import ssl
 import unittest
 from collections.abc import Callable
 from typing import Any
 
 import harness
+import openapi
 from harness import MIB, Pattern, wait_for
 from replication_pair import TIMEOUT, Pair, histories
 from source_proxy import (
@@ -71,6 +74,43 @@ class Faults(SiteTest):
             pair.wait("the deletion waits", failed=2, sent=2, pending=0)
             self.assertEqual(pair.replica("old"), b"data")
         pair.assert_equal()
+
+    def test_versioning_at_the_destination_releases_a_held_deletion(self) -> None:
+        pair = self.started("released")
+        pair.put("old")
+        pair.wait(state="current")
+        with self.proxy.applying(respond(puts("new"), error_reply(403, "AccessDenied"))):
+            pair.put("new")
+            pair.delete("old")
+            pair.wait("the deletion waits", failed=2)
+            pair.remote.set_versioning(pair.copy, "Enabled")
+            pair.run("replication", "retry", pair.name)
+            pair.wait(failed=1)
+            self.assertIsNone(pair.replica("old"))
+            kept = pair.remote.call("GET", pair.copy, "old", query={"versionId": "null"})
+            self.assertEqual(kept.body, b"data")
+        pair.wait(state="current")
+
+    def test_a_key_with_a_leading_slash_never_deletes_the_replica_of_another(self) -> None:
+        pair = self.started("slashes")
+        self.destination.query("bucket", "set", pair.copy, "--leading-slashes", "strip")
+        pair.run("replication", "resume", pair.name, "--overwrite")
+
+        def assert_survives(key: str, change: Callable[[str], object]) -> None:
+            """Delays any DELETE of /key until the replica of `key` has arrived."""
+            gate = Gate(lambda request: request.method == "DELETE")
+            with self.proxy.applying(gate):
+                change(f"/{key}")
+                wait_for("the change", lambda: gate.held or not pair.wait()["pending"], TIMEOUT)
+                pair.put(key)
+                wait_for("the replica", lambda: pair.status_of(key) == "COMPLETED", TIMEOUT)
+            pair.wait(pending=0, failed=0)
+            self.assertEqual(pair.replica(key), b"data", key)
+
+        assert_survives("written", pair.put)
+        pair.put("/deleted")
+        pair.wait("leading slash", skipped=2)
+        assert_survives("deleted", pair.delete)
 
     def test_the_deletion_of_a_version_is_never_sent(self) -> None:
         pair = self.started("versions", versioning="Enabled")
@@ -150,6 +190,24 @@ class Faults(SiteTest):
             pair.local = self.source.store(leader % 3 + 1)
         pair.assert_equal()
 
+    def test_the_metrics_of_the_alerts_show_an_outage_and_its_end(self) -> None:
+        ca_dir = self.source.ca_dir
+        tls = ssl.create_default_context(cafile=ca_dir / "ca.pem")
+        tls.load_cert_chain(ca_dir / "operator.pem", ca_dir / "operator.key")
+        admin = openapi.Client(self.source.s3_port - harness.ADMIN_BELOW, tls)
+
+        def nonzero() -> set[str]:
+            pattern = r'predastore_replication_(\w+)\{.*target="metrics".*\} (.+)'
+            found = re.findall(pattern, admin.ask("GET", "/metrics")[1])
+            return {name for name, value in found if float(value)}
+
+        behind = {"lag_seconds", "pending_changes", "pending_bytes", "failing_destinations"}
+        with self.outage():
+            self.started("metrics").put("key")
+            wait_for("the metrics of an outage", lambda: nonzero() == behind, TIMEOUT)
+        current = {"sent_changes_total", "sent_bytes_total"}
+        wait_for("the metrics of the recovery", lambda: nonzero() == current, TIMEOUT)
+
     def test_a_frozen_first_copy_blocks_neither_deletes_nor_other_targets(self) -> None:
         pair, other = self.pair("frozen"), self.pair("unaffected")
         for number in range(40):
@@ -203,6 +261,16 @@ class Faults(SiteTest):
         pair.assert_equal()
         bodies = [request.body for request in self.proxy.requests if puts("key")(request)]
         self.assertEqual(bodies, [b"present"])
+
+    def test_a_pending_version_that_was_deleted_does_not_hold_back_its_key(self) -> None:
+        pair = self.started("collected", versioning="Enabled")
+        denial = error_reply(403, "AccessDenied")
+        with self.proxy.applying(respond(lambda request: request.body == b"removed", denial)):
+            removed = pair.put("key", b"removed")
+            pair.put("key", b"kept")
+            pair.wait(failed=2)
+            pair.delete("key", removed)
+            pair.assert_equal()
 
     def test_each_problem_of_the_destination_has_a_clear_error(self) -> None:
         pair = self.pair("errors")
