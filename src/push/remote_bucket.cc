@@ -97,7 +97,7 @@ Task<Result<s3client::Response>> RemoteBucket::send(const s3client::Request& req
   Result<s3client::Response> response = co_await client.send(request, budget);
   if (response) co_return response;
   Error& error = response.error();
-  // The second one is an error of the body.
+  // A source error means that reading the local object failed.
   if (error.code == ErrorCode::Cancelled || importer::as_source_error(error)) co_return response;
   error.detail += error.code == ErrorCode::Unauthorized
                       ? ". Check the destination's certificate and the target's CA"

@@ -51,7 +51,7 @@ class LocalRange final : public importer::SourceBody, private object::BodySink {
   Buffer unread_;
 };
 
-// Keeps to the rate limit, and breaks the request once the order is cancelled.
+// Applies the rate limit, and aborts the request once the order is cancelled.
 class PartBody final : public outbound::Body {
  public:
   PartBody(importer::OrderScope& scope, object::ObjectReader& reader, std::uint64_t first_byte,

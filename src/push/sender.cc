@@ -104,7 +104,7 @@ void Sender::wake() {
   if (!std::exchange(is_woken_, true)) changed_.notify_all();
 }
 
-// Its errors are those of the metadata. A failure of the destination begins an outage instead.
+// Returns only metadata errors. A failure of the destination starts an outage instead.
 Task<Result<void>> Sender::step() {
   if (is_active() && has_work() && now() >= next_probe_) {
     PREDA_CO_CHECK(co_await probe());
@@ -282,7 +282,7 @@ Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
   co_return co_await find_objection(remote, source);
 }
 
-// False if the target refuses the destination.
+// False if the target does not allow the destination.
 Task<Result<bool>> Sender::load_service() {
   auto service =
       co_await fetch_service(context_.meta, stored_, account_id_, now() + kMetadataTimeout);
