@@ -199,6 +199,39 @@ class StandbyAccess(SiteTest):
         declared.create_bucket("local")
         self.assertEqual(setting(declared, "declared", "policy"), "NoSuchBucketPolicy")
 
+    def test_a_rewind_lists_revoked_keys_and_only_the_operator_enables_them(self):
+        self.root.create_bucket("leak")
+        self.root.put("leak", "k", b"data")
+        iam = client("iam", self.root)
+        iam.create_user(UserName="dan")
+        iam.put_user_policy(UserName="dan", PolicyName="all", PolicyDocument=policy("Allow", "*"))
+        keys = [self.source.create_key("--read", "leak") for _ in range(4)]
+        site, standby = self.follow("leak")
+        keys = kept, disabled, removed, rotated = [site.with_key_of(key) for key in keys]
+        before = iso(standby.catch_up())
+        self.source.query("key", "disable", disabled.access_key)
+        self.source.run("key", "rm", removed.access_key, "--dir", self.source.dir)
+        secret = self.source.query("key", "rotate", rotated.access_key)["secret_access_key"]
+        iam.delete_user_policy(UserName="dan", PolicyName="all")
+        standby.catch_up()
+
+        def readers():
+            return [key.access_key for key in keys if key.request("GET", "leak", "k").status == 200]
+
+        printed = standby.run("rewind", "--to", before).stdout
+        self.assertEqual(readers(), [kept.access_key])
+        for key, reason in (disabled, "disabled"), (removed, "removed"), (rotated, "replaced"):
+            self.assertRegex(printed, f"{key.access_key}: is disabled, .* later {reason}")
+        self.assertIn("/dan: is restored", printed)
+        self.assertNotIn(kept.access_key, printed)
+        self.assertEqual(standby.query("resume")["problems"], [])
+        self.wait_for_read(rotated.replace(secret_key=secret), "leak", 200)
+
+        standby.run("rewind", "--to", before)
+        site.query("key", "enable", removed.access_key)
+        standby.run("promote", "--yes")
+        self.assertEqual(readers(), [kept.access_key, removed.access_key])
+
     def test_a_rewind_undoes_changes_to_keys_and_settings(self):
         self.root.create_bucket("data")
         self.root.put("data", "k", b"data")
@@ -229,6 +262,9 @@ class StandbyAccess(SiteTest):
         self.assertNotRegex(listed, rf"{site.store().access_key} .*\(copied\)")
         promoted = standby.run("promote", "--to", iso(earlier_ms), "--yes")
         self.assertIn("tags are not rewound", promoted.stdout + promoted.stderr)
+        self.assertEqual(site.with_key_of(application).request("GET", "data", "k").status, 403)
+        site.query("key", "enable", application.access_key)
+        self.wait_for_read(site.with_key_of(application), "data", 200)
         site.with_key_of(application).put("data", "new", b"x")
         for store in intruder, site.with_key_of(self.root), site.with_key_of(self.key):
             self.assertEqual(store.request("GET", "").code, "InvalidAccessKeyId")

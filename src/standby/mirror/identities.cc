@@ -232,6 +232,7 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
   PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
   NamedValues records;
   NamedValues installed;
+  NamedValues latest;
   MirrorNotes notes;
   for (const std::string& name : names) {
     PREDA_CO_TRY(const History history, co_await store.fetch_history(name));
@@ -239,11 +240,18 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
     if (!state.is_exact) notes.push_back({"", name, kInexactNote});
     records.merge(state.values);
     installed.merge(history.state_at(from_ms).values);
+    latest.merge(history.state_at(0).values);
   }
   PREDA_CO_TRY(const auto disabled,
                co_await record_disabled_keys(&context, &installed, to_ms == 0));
-  disable_keys(disabled, records, notes);
-  PREDA_CO_CHECK(co_await mirror_identities(&context, &records, std::move(notes), true));
+  const auto restrict_records = [&] {
+    disable_revoked_keys(latest, records, notes);
+    disable_keys(disabled, records, notes);
+    note_restored_identities(latest, records, notes);
+    return std::move(notes);
+  };
+  MirrorNotes all_notes = co_await run_blocking(context.env.blocking, restrict_records);
+  PREDA_CO_CHECK(co_await mirror_identities(&context, &records, std::move(all_notes), true));
   co_await sleep_for(context.env.clock, kAccessCacheAge);
   co_return Result<void>{};
 }

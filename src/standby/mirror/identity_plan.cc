@@ -1,6 +1,7 @@
 #include "standby/mirror/identity_plan.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 
 #include "access/bucket/standby_access.h"
@@ -72,6 +73,17 @@ std::vector<const access::Record*> mirrored_by_rank(const access::AccessState& l
   std::ranges::stable_sort(records, {},
                            [](const access::Record* record) { return rank_of(record->stored); });
   return records;
+}
+
+// What the source has done to an enabled key. Empty if its secret is still as valid.
+std::string describe_revocation(const meta::pb::AccessKey& key, const AccessRecord& latest) {
+  if (!latest.has_key()) return "removed it";
+  if (latest.key().secret() != key.secret()) return "replaced its secret";
+  if (!latest.key().is_enabled()) return "disabled it";
+  const std::int64_t expires_ms = latest.key().expires_ms();
+  if (expires_ms != 0 && (key.expires_ms() == 0 || expires_ms < key.expires_ms()))
+    return "shortened its lifetime";
+  return {};
 }
 
 class MirroringPlanner {
@@ -267,6 +279,36 @@ void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& no
     source[name] = record.SerializeAsString();
     notes.push_back(
         {"", name, "stays disabled, as before the rewind. To use it, run `predastore key enable`"});
+  }
+}
+
+// Only the operator knows whether a key has leaked, or an attacker has revoked it.
+void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes) {
+  for (auto& [name, value] : rewound) {
+    AccessRecord record = source_record(rewound, name);
+    if (!record.key().is_enabled()) continue;
+    const std::string revocation = describe_revocation(record.key(), source_record(latest, name));
+    if (revocation.empty()) continue;
+    record.mutable_key()->set_is_enabled(false);
+    value = record.SerializeAsString();
+    notes.push_back({"", name,
+                     "is disabled, because the source later " + revocation +
+                         ". Unless it has leaked, run `predastore key enable` to use it"});
+  }
+}
+
+void note_restored_identities(const NamedValues& latest, const NamedValues& rewound,
+                              MirrorNotes& notes) {
+  for (const auto& [name, value] : rewound) {
+    const auto later = latest.find(name);
+    const bool is_removed = later == latest.end();
+    if (!is_removed && later->second == value) continue;
+    const AccessRecord record = source_record(rewound, name);
+    if (is_removed && record.entity().is_implicit()) continue;  // its key has a note
+    if (record.has_entity() || record.key().is_enabled())
+      notes.push_back({"", name,
+                       "is restored, although the source later changed or removed it. Check its "
+                       "permissions"});
   }
 }
 

@@ -33,6 +33,12 @@ NamedValues find_disabled_keys(const access::AccessState& local, const NamedValu
                                NamedValues known);
 // Adds a note for each key that was enabled in `source`.
 void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes);
+// `rewound` is an earlier state than `latest`. Disables its keys that the source has revoked since,
+// with a note for each.
+void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes);
+// Adds a note for each entity and enabled key that may have more permissions than in `latest`.
+void note_restored_identities(const NamedValues& latest, const NamedValues& rewound,
+                              MirrorNotes& notes);
 
 // By account id. Records without a valid account count as the first account's.
 std::map<std::string, NamedValues> group_by_account(const NamedValues& source,

@@ -182,7 +182,8 @@ TEST_F(Mirror, a_rewind_of_identities_can_be_repeated_in_both_directions) {
   std::int64_t from_ms = 0;
   for (const std::int64_t to_ms : {before_ms, after_ms, after_ms - 1}) {
     run(rewind_identities(context_, std::exchange(from_ms, to_ms), to_ms)).value();
-    EXPECT_EQ(may(alice, "s3:GetObject"), to_ms < after_ms);
+    EXPECT_EQ(local()->find("key/" + alice.id) != nullptr, to_ms < after_ms);
+    EXPECT_FALSE(may(alice, "s3:GetObject"));  // the source has revoked it
     EXPECT_EQ(may(intruder, "s3:GetObject"), to_ms == after_ms);
   }
 }
