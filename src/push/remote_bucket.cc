@@ -7,6 +7,7 @@
 #include "importer/source/diagnosis.h"
 #include "importer/source/documents.h"
 #include "s3wire/encryption/headers.h"
+#include "s3wire/lineage.h"
 #include "s3wire/object_headers.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/range.h"
@@ -181,6 +182,13 @@ Task<Result<void>> RemoteBucket::ping() const {
   const importer::ListMarker nothing{.prefix = "predastore-probe/"};
   PREDA_CO_CHECK(co_await list(nothing, 1));
   co_return Result<void>{};
+}
+
+Task<Result<std::string>> RemoteBucket::fetch_lineage() const {
+  s3client::Request sent = request("HEAD", {});
+  sent.headers.emplace(s3::kLineageHeader, "true");
+  PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
+  co_return std::string{response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars)};
 }
 
 std::string version_id_in(const s3client::Response& response) {

@@ -59,6 +59,8 @@ class RemoteBucket {
   Task<Result<std::vector<importer::SourceVersion>>> list_versions(std::string key) const;
   // Succeeds if the bucket exists, and the keys may list it.
   Task<Result<void>> ping() const;
+  // The value of s3::kLineageHeader. Empty for other services than Predastore.
+  Task<Result<std::string>> fetch_lineage() const;
 
  private:
   Task<Result<s3client::Response>> send(const s3client::Request& request) const;

@@ -24,6 +24,7 @@ constexpr std::uint32_t kRetryPageItems = 500;
 constexpr Duration kStepIntervalMin = 10ms;
 constexpr Duration kBusyStepInterval = 1s;
 constexpr Duration kProbeInterval = 10s;  // while there is work
+constexpr Duration kIdleLineageInterval = 1min;
 
 // Keeps the end, which has the cause and the remedy.
 std::string fit_error(const std::string& text) {
@@ -108,6 +109,11 @@ void Sender::wake() {
 Task<Result<void>> Sender::step() {
   if (is_active() && has_work() && now() >= next_probe_) {
     PREDA_CO_CHECK(co_await probe());
+  } else if (is_active() && !has_work() && now() >= next_lineage_check_) {
+    PREDA_CO_TRY(const bool is_allowed, co_await load_service());
+    if (is_allowed) {
+      PREDA_CO_CHECK(co_await check_lineage());
+    }
   }
   PREDA_CO_CHECK(co_await collect());
   PREDA_CO_CHECK(co_await store());
@@ -127,7 +133,8 @@ Instant Sender::next_step() const {
   if (!is_active()) return kNever;
   if (has_work())
     return is_usable_ ? std::min(next_probe_, now() + kBusyStepInterval) : next_probe_;
-  return std::min(late_writes_.next_due(), stored_.failed_count() > 0 ? next_retry_ : kNever);
+  return std::min({late_writes_.next_due(), next_lineage_check_,
+                   stored_.failed_count() > 0 ? next_retry_ : kNever});
 }
 
 bool Sender::is_active() const {
@@ -259,6 +266,8 @@ Task<Result<void>> Sender::probe() {
     begin_outage(objection.error().detail, Cause::probe);
     co_return Result<void>{};
   }
+  PREDA_CO_TRY(const bool has_responded, co_await check_lineage());
+  if (!has_responded) co_return Result<void>{};
   if (cause_ == Cause::probe || stored_.queued_count() == 0) end_outage();
   if (!stored_.is_checked()) {
     meta::pb::AdvanceReplication command;
@@ -280,6 +289,26 @@ Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
   }
   if (stored_.is_checked() || stored_.accepts_other_data()) co_return std::string{};
   co_return co_await find_objection(remote, source);
+}
+
+// False if an outage has started. Storing a changed lineage pauses the destination.
+Task<Result<bool>> Sender::check_lineage() {
+  PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_, stored_.bucket()));
+  const Result<std::string> lineage = co_await remote.fetch_lineage();
+  // An idle destination may be offline, and other services need not permit HeadBucket.
+  if (!lineage &&
+      (lineage.error().code == ErrorCode::Unavailable ? has_work() : !stored_.lineage().empty())) {
+    begin_outage(lineage.error().detail, Cause::probe);
+    co_return false;
+  }
+  if (lineage && !lineage->empty() && *lineage != stored_.lineage()) {
+    meta::pb::AdvanceReplication command;
+    command.set_lineage(*lineage);
+    PREDA_CO_CHECK(co_await advance(std::move(command)));
+    stored_.set_lineage(*lineage);
+  }
+  next_lineage_check_ = stored_.lineage().empty() ? kNever : now() + kIdleLineageInterval;
+  co_return true;
 }
 
 // False if the target does not allow the destination.
@@ -381,7 +410,7 @@ Task<Result<meta::pb::ReplicationPage>> Sender::read(meta::pb::ReadReplication q
   if (!is_active()) cancel_orders();
   if (was_changed || !is_active()) {
     window_.rewind();
-    next_probe_ = next_retry_ = Instant{};
+    next_probe_ = next_retry_ = next_lineage_check_ = Instant{};
     probe_backoff_.reset();
     retry_backoff_.reset();
   }

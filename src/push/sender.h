@@ -58,6 +58,7 @@ class Sender {
 
   Task<Result<void>> probe();
   Task<Result<std::string>> examine(const BucketRecord& source);
+  Task<Result<bool>> check_lineage();
   Task<Result<bool>> load_service();
   void begin_outage(const std::string& error, Cause cause);
   void end_outage();
@@ -96,6 +97,7 @@ class Sender {
   bool is_usable_ = false;  // by the last probe
   Cause cause_ = Cause::probe;
   Instant next_probe_{};
+  Instant next_lineage_check_{};
   Backoff probe_backoff_{500ms, 15s};
 
   std::string retry_key_;  // where the round over the failed items continues

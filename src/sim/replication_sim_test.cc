@@ -248,7 +248,7 @@ TEST_F(ReplicatingCluster, late_requests_neither_revive_nor_delete_an_object_for
   EXPECT_EQ(replica_of("plain/kept"), "");
 }
 
-TEST_F(ReplicatingCluster, a_constantly_overwritten_key_keeps_up_and_idle_buckets_cost_nothing) {
+TEST_F(ReplicatingCluster, a_constantly_overwritten_key_keeps_up_and_idle_buckets_cost_little) {
   add_rules();
   for (int i = 0; i <= 300; ++i) source_.request("PUT", "/plain/hot", std::to_string(i));
   source_.pass(2s);
@@ -256,7 +256,19 @@ TEST_F(ReplicatingCluster, a_constantly_overwritten_key_keeps_up_and_idle_bucket
   const std::size_t before = replicas_.request_count;
   EXPECT_LT(before, 300U);
   source_.pass(130s);
-  EXPECT_EQ(replicas_.request_count, before);
+  EXPECT_EQ(replicas_.request_count, before + 4);  // a HeadBucket per bucket and minute
+}
+
+TEST_F(ReplicatingCluster, an_idle_destination_whose_bucket_is_recreated_is_paused) {
+  add_rules();
+  source_.request("PUT", "/plain/key", "data");
+  drain();
+  replicas_.request("DELETE", "/copy-plain/key");
+  ASSERT_EQ(replicas_.request("DELETE", "/copy-plain").status, 204U);
+  ASSERT_EQ(replicas_.request("PUT", "/copy-plain").status, 200U);
+  source_.pass(65s);
+  EXPECT_EQ(worst_state(), "paused");
+  EXPECT_EQ(replica_of("plain/key"), "404");
 }
 
 TEST_F(ReplicatingCluster, a_new_version_does_not_destroy_a_replica_between_two_probes) {

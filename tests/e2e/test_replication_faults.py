@@ -374,6 +374,32 @@ class Faults(SiteTest):
         pair.run("replication", "resume", pair.name, "--overwrite")
         pair.assert_equal()
 
+    def test_a_restore_of_the_destination_pauses_and_resume_compares(self) -> None:
+        site, destination = self.site(tls=False), self.site(tls=False)
+        plain = Pair(site, destination.store(), "plain")
+        versioned = Pair(site, destination.store(), "versioned", versioning="Enabled")
+        for pair in plain, versioned:
+            pair.start()
+            for key in "kept", "changed", "deleted":
+                pair.put(key, b"old")
+            pair.assert_equal()
+        destination.back_up_metadata()
+        for pair in plain, versioned:
+            pair.put("changed", b"new")
+            pair.put("added")
+            pair.delete("deleted")
+            pair.assert_equal()
+        site.stop()
+        destination.restore_metadata()
+        site.start_all()
+        for pair in plain, versioned:
+            pair.wait("the destination was restored", state="paused")
+            self.assertEqual(pair.replica("changed"), b"old")
+            pair.run("replication", "resume", pair.name)
+            pair.wait(state="current")
+        versioned.assert_equal()
+        self.assertEqual(plain.differences(), {"deleted": "extra"})
+
 
 if __name__ == "__main__":
     harness.main()

@@ -9,6 +9,10 @@ namespace {
 
 constexpr int kStoredDestinationsMax = 4 * kDestinationsMax;  // including removed ones
 constexpr const char* kOperatorPause = "an operator paused it";
+constexpr const char* kLineagePause =
+    "the destination was restored or its bucket was recreated, so it may lack replicas. Save any "
+    "earlier objects that you need from it. `predastore replication resume` then compares all "
+    "current objects, and sends those that are missing or different";
 
 bool is_same_destination(const pb::ReplicationDestination& stored,
                          const pb::ReplicationDestination& wanted) {
@@ -153,6 +157,23 @@ Result<void> resend_key(Transaction& txn, const BucketRecord& bucket, Replicatio
   return {};
 }
 
+void resend_all(ReplicationQueue& queue) {
+  pb::ScanScope scope;
+  scope.set_has_skipped(true);
+  scope.set_has_completed(true);
+  scope.set_has_existing(true);
+  queue.request_scan(scope);
+}
+
+// Pauses, because the destination may have been restored to recover what this cluster overwrote.
+void adopt_lineage(ReplicationQueue& queue, const std::string& lineage, bool has_bucket) {
+  pb::ReplicationDestination& destination = queue.destination();
+  const std::string previous = std::exchange(*destination.mutable_lineage(), lineage);
+  if (previous.empty() || previous == lineage) return;
+  destination.set_pause_reason(kLineagePause);
+  if (has_bucket) resend_all(queue);
+}
+
 Result<void> run_replication_action(Transaction& txn, const std::optional<BucketRecord>& bucket,
                                     ReplicationQueue& queue,
                                     const pb::ControlReplication& command) {
@@ -177,9 +198,7 @@ Result<void> run_replication_action(Transaction& txn, const std::optional<Bucket
       if (!bucket) return make_error(Reason::no_key);
       return resend_key(txn, *bucket, queue, command.key());
     case ReplicationAction::resend_all:
-      scope.set_has_completed(true);
-      scope.set_has_existing(true);
-      if (bucket) queue.request_scan(scope);
+      if (bucket) resend_all(queue);
       destination.clear_lost_delete_count();
       return {};
     case ReplicationAction::remove:
@@ -243,6 +262,7 @@ Result<void> apply_advance_replication(Transaction& txn, pb::AdvanceReplication&
     PREDA_CHECK(settle_item(txn, bucket, queue, result));
   }
   queue.find_first();
+  if (!command.lineage().empty()) adopt_lineage(queue, command.lineage(), bucket.has_value());
   if (command.last_error().empty())
     destination->clear_failing_since_ms();
   else if (destination->last_error().empty())

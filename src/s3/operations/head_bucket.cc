@@ -1,4 +1,11 @@
+#include <fmt/format.h>
+
+#include "base/text.h"
+#include "digest/hash.h"
+#include "meta/client/requests.h"
+#include "meta/settings.h"
 #include "s3/operations/operations.h"
+#include "s3wire/lineage.h"
 
 namespace predastore::s3 {
 
@@ -7,6 +14,15 @@ Task<S3Result<Reply>> head_bucket(Call& call) {
   Reply reply;
   reply.headers.add("x-amz-bucket-region", bucket.region);
   reply.headers.add("x-amz-access-point-alias", "false");
+  if (!call.headers().get(kLineageHeader).empty()) {
+    meta::pb::GetSetting query;
+    query.set_name(std::string{meta::settings::kRecoveredMs.name});
+    PREDA_CO_TRY(const auto restored_ms,
+                 as_s3(co_await call.buckets().fetch(std::move(query), call.deadline())));
+    const std::string lineage =
+        digest::sha256(fmt::format("{}/{}", bucket.incarnation.value(), restored_ms.value()));
+    reply.headers.add(kLineageHeader, to_hex(as_bytes(lineage)).substr(0, kLineageChars));
+  }
   co_return reply;
 }
 

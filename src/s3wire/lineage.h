@@ -1,0 +1,12 @@
+#pragma once
+
+#include <cstddef>
+
+namespace predastore::s3 {
+
+// HeadBucket returns this header if the request has it. The opaque value changes when the bucket is
+// recreated or the metadata is restored, so a source of replicas learns that some may be lost.
+inline constexpr const char* kLineageHeader = "x-predastore-lineage";
+inline constexpr std::size_t kLineageChars = 32;
+
+}  // namespace predastore::s3
