@@ -147,6 +147,8 @@ class PageComparison {
       return "the replica is not encrypted";
     const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
     if (missing_lock(record.lock, replica.lock, now_ms) != ObjectLock{}) return "the lock differs";
+    if (replica.lock.legal_hold == LegalHold::on && record.lock.legal_hold != LegalHold::on)
+      return "only the replica has a legal hold";
     return "";
   }
 

@@ -230,6 +230,7 @@ class Faults(SiteTest):
         with self.outage():
             pair.delete("key")
             pair.local.call("DELETE", pair.name)
+            pair.wait(state="failing")
             self.assertEqual(pair.replica("key"), b"data")
         wait_for("the deletion arrives", lambda: pair.replica("key") is None, TIMEOUT)
 
@@ -350,6 +351,14 @@ class Faults(SiteTest):
         pair.put("key", b"intact")
         pair.wait("is damaged", skipped=1, sent=1, failed=0)
         self.assertEqual(pair.replica("key"), b"intact")
+
+    def test_verify_reports_a_legal_hold_that_only_the_replica_has(self) -> None:
+        pair = self.started("on-hold", has_lock=True)
+        pair.put("key")
+        pair.assert_equal()
+        hold = b"<LegalHold><Status>ON</Status></LegalHold>"
+        pair.remote.call("PUT", pair.copy, "key", query={"legal-hold": ""}, body=hold)
+        self.assertEqual(pair.differences(), {"key": "different"})
 
     def test_a_metadata_restore_pauses_and_deletes_nothing(self) -> None:
         site = self.site(tls=False)

@@ -77,20 +77,21 @@ Task<Result<api::ReplicationRate>> set_replication_rate(const ReplicationCall& c
   co_return request;
 }
 
+bool is_replication_operator(const admin::Caller& caller, const access::AccessState& state) {
+  if (caller.identity == nullptr) return true;
+  const access::Identity& identity = *caller.identity;
+  const access::Resource cluster{.arn = "*", .account = {}, .owner = identity.account.id};
+  return identity.account.id == state.first_account().id && !identity.is_mirrored &&
+         access::decide(identity, "predastore:ListReplication", cluster, *caller.context)
+             .is_allowed();
+}
+
 // What a caller may learn about the replication of one bucket.
 struct ReplicationViewer {
   const admin::Caller& caller;
   const access::AccessState& state;
   const access::BucketAccess& bucket;
 
-  bool is_operator() const {
-    if (caller.identity == nullptr) return true;
-    const access::Identity& identity = *caller.identity;
-    const access::Resource cluster{.arn = "*", .account = {}, .owner = identity.account.id};
-    return identity.account.id == state.first_account().id && !identity.is_mirrored &&
-           access::decide(identity, "predastore:ListReplication", cluster, *caller.context)
-               .is_allowed();
-  }
   bool may(std::string_view action) const {
     if (caller.identity == nullptr) return true;
     access::policy::MapContext keys{caller.context.get()};
@@ -140,14 +141,32 @@ Task<Result<void>> add_unreplicated(const ReplicationCall& call, Incarnation inc
   co_return Result<void>{};
 }
 
+// Its deletions can still be pending.
+Task<Result<api::BucketReplication>> describe_deleted_bucket(const ReplicationCall& call) {
+  const api::ReplicationSelector all;
+  const auto selected = co_await select_destinations(call, all);
+  if (!selected && selected.error().code == ErrorCode::NotFound)
+    co_return access::not_found("bucket", call.parameters[0]);
+  if (!selected) co_return selected.error();
+  api::BucketReplication body{.time_ms = replication_time_ms(call)};
+  for (const SelectedDestination& each : *selected) {
+    const Incarnation incarnation{each.replication.incarnation()};
+    body.destinations.push_back(
+        describe_destination(each.replication, each.destination, body.time_ms));
+    PREDA_CO_CHECK(co_await add_unreplicated(call, incarnation, each.destination, body));
+  }
+  co_return body;
+}
+
 Task<Result<api::BucketReplication>> get_replication(const ReplicationCall& call) {
   const std::string& name = call.parameters[0];
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   const auto found = co_await access::load_bucket_access(call.meta, name, call.deadline(), nullptr);
   if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
+  const bool is_operator = is_replication_operator(call.caller, *state);
+  if (!found && is_operator) co_return co_await describe_deleted_bucket(call);
   if (!found) co_return access::not_found("bucket", name);
   const ReplicationViewer viewer{call.caller, *state, **found};
-  const bool is_operator = viewer.is_operator();
   if (!is_operator && !viewer.may("s3:GetReplicationConfiguration"))
     co_return make_error(
         ErrorCode::Unauthorized,
