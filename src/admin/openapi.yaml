@@ -3270,6 +3270,7 @@ components:
         to: { type: string, description: "Rewind to this time first. ISO 8601 with a time zone." }
         force: { type: boolean, description: "Accept an incomplete copy." }
         dry_run: { type: boolean, description: "Only check the request." }
+        no_undelete: { type: boolean, description: "Do not undo the deletions after the complete time." }
     PurgeRetained:
       type: object
       additionalProperties: false
@@ -3733,6 +3734,7 @@ components:
         complete_until_ms: { type: integer, description: "Every key that is not skipped has the source's state of this time, or a later one. Absent while the first copy is incomplete, and while a rewind is being made or undone." }
         earliest_rewind_ms: { type: integer }
         rewound_to_ms: { type: integer }
+        undelete_after_ms: { type: integer, description: "A promotion undoes, or has undone, the deletions after this time. Absent if it undoes none." }
         pause_reason: { type: string }
         error: { type: string, description: "Why it cannot continue. It is retried." }
         bytes_per_second: { type: integer, minimum: 0, description: "Read from the source in the last seconds." }

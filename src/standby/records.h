@@ -37,9 +37,10 @@ struct Operation {
   OperationKind kind = OperationKind::rewind;
   std::int64_t to_ms = 0;  // 0 once a promotion has rewound
   std::string error{};     // of the last attempt
+  bool undeletes = true;   // a promotion undoes the deletions after the complete time
   friend bool operator==(const Operation&, const Operation&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error))
+BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error, undeletes))
 
 // What the operator requested. It holds the credentials, and is deleted when the standby ends.
 struct Spec {

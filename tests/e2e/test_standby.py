@@ -18,6 +18,7 @@ from console_client import Browser, fetch
 from import_support import assert_same_bucket
 from one_server import policy, statement
 from s3_store import Store
+from source_proxy import SourceProxy, error_reply, respond
 from standby_lab import TIMEOUT, Site, SiteTest, Standby, iso, now_ms
 
 LIFECYCLE = (
@@ -201,6 +202,8 @@ class Commands(SiteTest):
         self.assertEqual(self.standby.query("rewind", "--to", iso(good))["complete_until_ms"], good)
         self.assertEqual(contents(self.copy), {"a": b"1", "b": b"2"})
         self.rejects("is rewound", "stop", "--yes")
+        self.rejects("combined with a rewind", "promote", "--no-undelete", "--yes")
+        self.assertNotIn("deletions", self.standby.run("promote", code=2).stderr)
         self.standby.run("resume")
         self.assertEqual(contents(self.copy), {"a": b"ransom"})
         self.assertEqual(self.lifecycle_status(), 404)
@@ -310,6 +313,44 @@ class Commands(SiteTest):
         self.assertNotIn("complete_until_ms", status)
         self.assertNotIn("large", contents(self.copy))
         self.copy.put("data", "large", b"new")
+
+
+class HeldTime(SiteTest):
+    """A failed key holds the complete time, and the source deletes an object of another bucket."""
+
+    def setUp(self) -> None:
+        first, second = self.site(tls=False), self.site(tls=False)
+        source, self.copy = first.store(), second.store()
+        proxy = SourceProxy(first.create_key("--standby"), second)
+        self.addCleanup(proxy.close)
+        denial = respond(lambda request: request.key == "denied", error_reply(403, "AccessDenied"))
+        self.enterContext(proxy.applying(denial))
+        source.create_bucket("data")
+        source.create_bucket("stuck")
+        source.put("data", "lock", b"1")
+        self.standby = Standby(second, proxy.store)
+        self.standby.run("start", "--no-identities", "--wait")
+        source.put("stuck", "denied", b"2")
+        self.standby.wait("the key fails", lambda s: s["failed"])
+        source.delete("data", "lock")
+        self.standby.wait("the deletion arrives", lambda s: s["retained_versions"])
+
+    def test_a_promotion_reports_the_failed_key_and_the_undone_deletions(self) -> None:
+        held = iso(self.standby.query("pause")["complete_until_ms"]).replace("+00:00", "Z")
+        preview = self.standby.run("promote", code=2).stderr
+        for text in preview, self.standby.run("promote", "--yes").stdout:
+            self.assertRegex(text, "held by +1 failed key in bucket stuck")
+            self.assertIn(f"deletions after {held}", text)
+        self.assertEqual(contents(self.copy), {"lock": b"1"})
+        self.standby.run("promote", "--no-undelete", "--yes", code=1)
+
+    def test_no_undelete_leaves_deleted_objects_retained(self) -> None:
+        self.assertIn("stay deleted", self.standby.run("promote", "--no-undelete", code=2).stderr)
+        for _ in range(2):
+            self.assertNotIn("undone", self.standby.run("promote", "--no-undelete", "--yes").stdout)
+        self.assertEqual(contents(self.copy), {})
+        self.standby.run("restore", "data", "--key", "lock")
+        self.assertEqual(contents(self.copy), {"lock": b"1"})
 
 
 if __name__ == "__main__":

@@ -81,6 +81,8 @@ struct StandbyStatus {
   std::optional<std::int64_t> complete_until_ms{};
   std::optional<std::int64_t> earliest_rewind_ms{};
   std::optional<std::int64_t> rewound_to_ms{};
+  // A promotion undoes, or has undone, the deletions after this time. Absent if it undoes none.
+  std::optional<std::int64_t> undelete_after_ms{};
   std::string pause_reason{};
   std::string error{};                 // Why it cannot continue. It is retried.
   std::uint64_t bytes_per_second = 0;  // Read from the source in the last seconds.
@@ -95,9 +97,9 @@ struct StandbyStatus {
 BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
                       (state, time_ms, endpoint, all_buckets, feed, identities,
                        keep_deleted_seconds, limits, started_ms, ended_ms, complete_until_ms,
-                       earliest_rewind_ms, rewound_to_ms, pause_reason, error, bytes_per_second,
-                       failed, skipped, retained_versions, retained_bytes, verify_id, buckets,
-                       problems))
+                       earliest_rewind_ms, rewound_to_ms, undelete_after_ms, pause_reason, error,
+                       bytes_per_second, failed, skipped, retained_versions, retained_bytes,
+                       verify_id, buckets, problems))
 
 // If the standby exists, absent options keep their values.
 struct StartStandby {
@@ -133,8 +135,9 @@ struct PromoteStandby {
   std::optional<std::string> to{};  // Rewind to this time first. ISO 8601 with a time zone.
   bool force = false;               // Accept an incomplete copy.
   bool dry_run = false;             // Only check the request.
+  bool no_undelete = false;         // Do not undo the deletions after the complete time.
 };
-BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run))
+BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run, no_undelete))
 
 inline constexpr Endpoint<Empty, StandbyStatus> kGetStandby{"GET", "/v1/standby"};
 inline constexpr Endpoint<StartStandby, StandbyStatus> kStartStandby{"PUT", "/v1/standby"};

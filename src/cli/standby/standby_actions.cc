@@ -176,8 +176,7 @@ CommandResult<void> standby_promote(const StandbyArguments& arguments) {
   }
   PREDA_TRY(const auto before, client.call(api::kPromoteStandby, {}, arguments.promotion));
   PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
-  return report_operation(client, after, after.state == "promoted",
-                          "The buckets accept writes. Point the applications to this cluster.");
+  return report_operation(client, after, after.state == "promoted", promotion_advice(after));
 }
 
 CommandResult<void> standby_stop(const StandbyArguments& arguments) {

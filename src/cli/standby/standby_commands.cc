@@ -73,11 +73,14 @@ class StandbyCommandTree {
   void add_endings() {
     CLI::App* app = add("promote", "Take over from the source, and accept writes", standby_promote);
     add_time_option(*app);
-
+    app->add_flag("--no-undelete", parsed_->promotion.no_undelete,
+                  "Do not undo the deletions after the complete time. A moved object may then "
+                  "exist only as a retained version");
     app->add_flag("--yes", parsed_->is_confirmed, "Confirm the promotion, which cannot be undone");
     app->footer(
         "Needs no source. Applies the source's lifecycle rules, default retention and quota, and\n"
-        "erases its credentials. The cluster continues if the command is interrupted.");
+        "erases its credentials. The cluster continues if the command is interrupted.\n"
+        "Objects that the source deleted after the complete time return, in all buckets.");
     add("stop", "End the standby without taking over, and keep the copied objects", standby_stop)
         ->add_flag("--yes", parsed_->is_confirmed, "Confirm the end, which cannot be undone");
   }

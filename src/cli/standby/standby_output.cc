@@ -100,6 +100,39 @@ std::string standby_remarks_text(const api::StandbyStatus& status) {
   return text.empty() ? text : "\n" + text;
 }
 
+// Why the complete time has stopped. Empty if no reason is known. The oldest bucket comes first,
+// because a failover usually adds a recent error about the lost source.
+std::string time_holder_text(const api::StandbyStatus& status) {
+  const api::StandbyBucket* oldest = nullptr;
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    const bool has_own_error = !bucket.error.empty() && bucket.error != status.error;
+    if (bucket.failed == 0 && bucket.phase != "copying" && !has_own_error) continue;
+    if (oldest == nullptr ||
+        bucket.complete_until_ms.value_or(0) < oldest->complete_until_ms.value_or(0))
+      oldest = &bucket;
+  }
+  if (oldest == nullptr)
+    return printable(status.pause_reason.empty() ? status.error
+                                                 : "a pause: " + status.pause_reason);
+  const std::string name = printable(oldest->bucket);
+  if (oldest->failed > 0)
+    return fmt::format("{} in bucket {}; see `predastore standby problems`",
+                       counted(oldest->failed, "failed key"), name);
+  if (oldest->phase == "copying") return "the first copy of bucket " + name;
+  return fmt::format("an error in bucket {}: {}", name, printable(oldest->error));
+}
+
+std::string undelete_preview(const api::StandbyStatus& status, const api::PromoteStandby& request) {
+  if (request.to || !status.undelete_after_ms) return {};
+  if (request.no_undelete)
+    return "Deleted objects stay deleted. An object that the source moved after the complete time\n"
+           "may exist only as a retained version.\n";
+  return fmt::format(
+      "The promotion undoes all deletions after {} ({}), in all buckets,\n"
+      "so that moved objects keep a name. To leave those objects deleted, pass --no-undelete.\n",
+      s3::iso8601(*status.undelete_after_ms), standby_age_text(status, *status.undelete_after_ms));
+}
+
 }  // namespace
 
 std::string standby_status_text(const api::StandbyStatus& status) {
@@ -144,13 +177,30 @@ std::string promotion_preview(const api::StandbyStatus& status,
       "a promotion permanently stops following {}, and opens {} to writes.\n  complete until  {}\n",
       printable(status.endpoint), counted(status.buckets.size(), "bucket"),
       complete_until_text(status));
+  if (const std::string holder = time_holder_text(status); !holder.empty() && !status.rewound_to_ms)
+    text += fmt::format("  held by         {}\n", holder);
   if (request.to)
     text += fmt::format("  rewinds to      {}\n", printable(*request.to));
   else if (status.rewound_to_ms)
     text += fmt::format("  rewound to      {}\n", s3::iso8601(*status.rewound_to_ms));
-  return text +
+  return text + undelete_preview(status, request) +
          "The source is not notified. Make sure that no client can write to it, and confirm with "
          "--yes";
+}
+
+std::string promotion_advice(const api::StandbyStatus& status) {
+  std::string text;
+  if (const std::string holder = time_holder_text(status); !holder.empty() && !status.rewound_to_ms)
+    text += fmt::format("The complete time was held by {}.\n", holder);
+  if (status.undelete_after_ms)
+    text += fmt::format(
+        "Any deletions after {} were undone, in all buckets. Repeat them,\n"
+        "and remove lock files that have returned, for example with `restic unlock`.\n",
+        s3::iso8601(*status.undelete_after_ms));
+  return text +
+         "Copied standby keys are disabled. For a new standby, run `predastore key create "
+         "--standby`.\n"
+         "The buckets accept writes. Point the applications to this cluster.";
 }
 
 }  // namespace predastore::cli

@@ -16,5 +16,7 @@ std::string standby_problem_line(const api::StandbyProblem& problem);
 std::string standby_failure_text(const api::StandbyStatus& status);
 // The consequences that the operator must confirm.
 std::string promotion_preview(const api::StandbyStatus& status, const api::PromoteStandby& request);
+// What the operator must know and do after a promotion.
+std::string promotion_advice(const api::StandbyStatus& status);
 
 }  // namespace predastore::cli

@@ -149,7 +149,8 @@ StandbyResponse rewind_standby(const StandbyCall& call, api::RewindStandby body)
 }
 
 StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
-  standby::request::Promote promote{.accepts_incomplete = body.force};
+  standby::request::Promote promote{.accepts_incomplete = body.force,
+                                    .undeletes = !body.no_undelete};
   if (body.to) {
     PREDA_CO_TRY(promote.to_ms, parse_rewind_time(*body.to));
   }

@@ -144,6 +144,7 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
   if (snapshot.outcome) status = describe_ended_standby(*snapshot.outcome);
   status.time_ms = snapshot.now_ms;
   status.complete_until_ms = time_if_set(snapshot.complete_until_ms());
+  status.undelete_after_ms = time_if_set(snapshot.undelete_after_ms());
   for (const auto& [name, progress] : snapshot.buckets) {
     api::StandbyBucket bucket = describe_standby_bucket(snapshot, name, progress);
     if (snapshot.spec && standby::is_selected(snapshot.spec->verify, name, progress))

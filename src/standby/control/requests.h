@@ -35,6 +35,7 @@ struct Rewind {
 struct Promote {
   std::optional<std::int64_t> to_ms{};
   bool accepts_incomplete = false;
+  bool undeletes = true;
 };
 struct Stop {};
 

@@ -54,6 +54,13 @@ std::int64_t Snapshot::undo_after_ms() const {
   return std::max(earliest, spec->started_ms);
 }
 
+std::int64_t Snapshot::undelete_after_ms() const {
+  if (!spec) return outcome ? outcome->undelete_after_ms : 0;
+  const Operation next = spec->operation.value_or(Operation{OperationKind::promote});
+  const bool rewinds = spec->rewound_to_ms != 0 || next.to_ms != 0;
+  return next.kind == OperationKind::promote && next.undeletes && !rewinds ? undo_after_ms() : 0;
+}
+
 std::string Snapshot::pause_reason() const {
   if (!spec) return {};
   if (is_restored) return "the metadata of this cluster was restored";

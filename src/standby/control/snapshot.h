@@ -18,10 +18,11 @@ struct Outcome {
   std::int64_t complete_until_ms = 0;
   std::int64_t rewound_to_ms = 0;
   std::uint64_t keep_deleted_ms = 0;
+  std::int64_t undelete_after_ms = 0;
 };
 BOOST_DESCRIBE_STRUCT(Outcome, (),
                       (is_promoted, endpoint, started_ms, ended_ms, complete_until_ms,
-                       rewound_to_ms, keep_deleted_ms))
+                       rewound_to_ms, keep_deleted_ms, undelete_after_ms))
 
 inline constexpr meta::Setting<std::string> kOutcomeDocument{"standby/outcome"};
 
@@ -45,6 +46,8 @@ struct Snapshot {
   std::int64_t earliest_rewind_ms() const;
   // A promotion undoes later deletions. Needs a spec.
   std::int64_t undo_after_ms() const;
+  // The same time for reports, also after the promotion. 0 with a rewind, a stop or --no-undelete.
+  std::int64_t undelete_after_ms() const;
   // Empty unless the standby waits for `standby resume`.
   std::string pause_reason() const;
 };

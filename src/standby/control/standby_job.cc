@@ -128,9 +128,11 @@ class OperationRun {
   }
 
   Task<Result<void>> promote(BucketRecord* bucket) {
-    PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, *bucket));
-    const std::int64_t after_ms = std::max(snapshot_.undo_after_ms(), owned_ms);
-    PREDA_CO_CHECK(co_await undo_deletions(&rewinder_, *bucket, after_ms));
+    if (operation().undeletes) {
+      PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, *bucket));
+      const std::int64_t after_ms = std::max(snapshot_.undo_after_ms(), owned_ms);
+      PREDA_CO_CHECK(co_await undo_deletions(&rewinder_, *bucket, after_ms));
+    }
     PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
     co_return co_await open(bucket);
   }
@@ -162,7 +164,8 @@ class OperationRun {
                           .ended_ms = context_.env.clock.wall_now().time_since_epoch().count(),
                           .complete_until_ms = snapshot_.complete_until_ms(),
                           .rewound_to_ms = spec.rewound_to_ms,
-                          .keep_deleted_ms = spec.keep_deleted_ms};
+                          .keep_deleted_ms = spec.keep_deleted_ms,
+                          .undelete_after_ms = snapshot_.undelete_after_ms()};
     meta::StandbyDocuments documents{.job = context_.job, .claim = context_.claim};
     documents.erased_prefixes.emplace_back(kMirrorPrefix);
     documents.values.emplace_back(kSpecDocument.key(), "");
