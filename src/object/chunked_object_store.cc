@@ -174,7 +174,10 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
   if (!check_quota(context.bucket, *request.body)) {
     PREDA_CO_CHECK(co_await check_shrinks(request, context.bucket.versioning));
   }
-  PREDA_CO_CHECK(co_await check_condition(request.bucket, request.key, request.precondition));
+  // An import's condition refers to its own version, which may not be the current one.
+  if (request.import_epoch == ImportEpoch{}) {
+    PREDA_CO_CHECK(co_await check_condition(request.bucket, request.key, request.precondition));
+  }
   const Incarnation incarnation = context.bucket.incarnation;
   const WriteEpoch write_epoch = context.write_epoch;
   const Instant started = env_.clock.now();

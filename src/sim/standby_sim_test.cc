@@ -277,7 +277,7 @@ TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
   for (int i = 0; i < 2; ++i) {  // the second one finds them intact
     ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResyncStandby));
     expect_equal();
-    EXPECT_EQ(status().retained_versions, 3U);
+    EXPECT_EQ(status().retained_versions, 0U);
   }
   EXPECT_EQ(verify(), 0U);
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));

@@ -3,6 +3,7 @@
 
 import base64
 import hashlib
+import os
 import re
 import threading
 import unittest
@@ -14,12 +15,28 @@ from import_dataset import data
 from import_support import assert_same_bucket
 from minio_server import MinioServer
 from source_proxy import Gate, SourceProxy, cut, error_reply, flip_last_bit, respond, rewrite
-from standby_lab import TIMEOUT, SiteTest, Standby, now_ms
+from standby_lab import TIMEOUT, SiteTest, Standby, iso, now_ms
 from test_import_faults import FirstAttempts, without_keys
 
 TAGS = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
 LEGAL_HOLD = b"<LegalHold><Status>ON</Status></LegalHold>"
 DENIED = error_reply(403, "AccessDenied")
+LOCKED = {
+    "x-amz-object-lock-mode": "COMPLIANCE",
+    "x-amz-object-lock-retain-until-date": "2099-01-01T00:00:00Z",
+}
+
+
+def toggle_damage(site, body):
+    """Inverts the last stored byte of `body`, which is random."""
+    for path in site.dir.rglob("*.shard"):
+        stored = path.read_bytes()
+        if (offset := stored.find(body[-32:-1])) >= 0:
+            with path.open("r+b") as file:
+                file.seek(offset + 31)
+                file.write(bytes([stored[offset + 31] ^ 0xFF]))
+            return
+    raise AssertionError("no shard file has the data")
 
 
 def as_before_an_overwrite(listing):
@@ -214,6 +231,72 @@ class WithFeed(ProxiedStandby):
         self.assertEqual(self.keys("full"), ["large"])
         self.source.delete("full", "large")
         small.wait("it continues", lambda status: status["complete_until_ms"] > written)
+
+
+class Damaged(ProxiedStandby):
+    @classmethod
+    def setUpClass(cls):
+        cls.origin = cls.shared_site(tls=False)
+        cls.source = cls.origin.store()
+        cls.follow(cls.origin.create_key("--standby"), "--no-identities")
+
+    def put_locked(self, bucket, key):
+        body = os.urandom(200 * KIB)
+        self.source.put(bucket, key, body, LOCKED)
+        return body
+
+    def test_a_read_error_at_the_source_does_not_fail_an_intact_copy(self):
+        self.create("intact", has_lock=True)
+        self.put_locked("intact", "key")
+        self.standby.catch_up()
+        with self.proxy.applying(respond(lambda request: request.is_download, DENIED)):
+            self.standby.run("verify", "intact", "--level=bytes", code=1)
+            self.standby.run("resume", "--compare")
+            self.standby.catch_up()
+            with self.proxy.applying(respond(lambda request: request.key == "key", DENIED)):
+                self.standby.run("resume", "--compare")
+                self.standby.wait("the HEAD fails", lambda status: status["failed"])
+            self.standby.wait("the retry needs no data", lambda status: not status["failed"])
+        self.assertEqual(self.standby.bucket("intact")["skipped"], 0)
+
+    def test_versions_that_are_damaged_before_their_copy_are_skipped_until_a_comparison(self):
+        origin = self.site(tls=False)
+        source = origin.store()
+        source.create_bucket("early", has_lock=True)
+        # The response for the large version has started when the source finds the damage.
+        bodies = {"small": os.urandom(200 * KIB), "large": os.urandom(9 * MIB)}
+        for key, body in bodies.items():
+            source.put("early", key, body, LOCKED)
+            toggle_damage(origin, body)
+        standby = Standby(self.site(tls=False), origin.create_key("--standby"))
+        standby.run("start", "--no-identities")
+        status = standby.wait("both are skipped", lambda status: status["skipped"] == 2)
+        self.assertIn("damaged at the source", str(status["problems"]))
+        standby.catch_up()
+        for body in bodies.values():
+            toggle_damage(origin, body)
+        standby.run("resume", "--compare")
+        standby.catch_up()
+        assert_same_bucket(source, standby.site.store(), "early")
+        self.assertEqual(standby.status()["skipped"], 0)
+
+    def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):
+        self.create("repair", has_lock=True)
+        bodies = [self.put_locked("repair", "key"), os.urandom(200 * KIB)]
+        self.source.put_parts("repair", "key", {1: bodies[1]}, LOCKED)
+        before = self.standby.catch_up()
+        for body in bodies:
+            toggle_damage(self.standby.site, body)
+        self.standby.run("verify", "repair", "--level=bytes", code=1)
+        with self.proxy.applying(rewrite(lambda request: request.is_download, flip_last_bit)):
+            self.standby.run("resume", "--compare")
+            self.standby.wait("other data is rejected", lambda status: status["failed"] == 2)
+        self.assert_recovers("repair")
+        self.assertEqual(self.standby.bucket("repair")["retained_versions"], 0)
+        self.standby.site.wait_healthy()
+        self.standby.run("rewind", "--to", iso(before))
+        self.addCleanup(self.standby.run, "resume")
+        assert_same_bucket(self.source, self.copy, "repair")
 
 
 class Encrypted(SiteTest):

@@ -47,17 +47,9 @@ std::string take_tagging(std::map<std::string, std::string>& headers) {
 
 Task<Result<std::optional<std::uint64_t>>> compare_bytes(OrderScope& scope, object::ObjectName name,
                                                          SourceBody& body) {
-  const object::ReadScope everything;
-  PREDA_CO_TRY(const auto reader, co_await scope.local().objects.open(std::move(name), everything));
-  const ObjectRecord& record = reader->record();
-  if (record.size_bytes == 0) co_return std::optional<std::uint64_t>{0};
-  if (record.encryption.is_encrypted()) {
-    PREDA_CO_TRY(crypto::Secret key, co_await unwrap_data_key(scope, record.encryption));
-    PREDA_CO_CHECK(reader->unlock(std::move(key)));
-  }
   ComparingSink sink{scope, body};
-  const ByteRange range{0, record.size_bytes - 1};
-  const Result<void> sent = co_await reader->send(range, sink);
+  const Result<std::uint64_t> sent = co_await read_local_data(scope, std::move(name), sink);
+  if (sent && *sent == 0) co_return std::optional<std::uint64_t>{0};
   if (!sent && !sink.first_difference()) co_return sent.error();
   co_return sink.first_difference();
 }

@@ -52,6 +52,7 @@ Task<Result<void>> store_opened(OrderScope& scope, const VersionTask& task, Open
   put.headers = details.headers;
   put.user_metadata = details.user_metadata;
   put.lock = details.lock;
+  put.precondition = repair_precondition(task);
   put.body = &body;
   put.import_epoch = ImportEpoch{context.import_epoch};
   PREDA_CO_TRY(put.encryption, co_await choose_encryption(scope, details));

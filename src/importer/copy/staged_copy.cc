@@ -222,6 +222,7 @@ class StagedCopy {
     meta::PutObject command;
     command.bucket = upload_.bucket;
     command.key = upload_.key;
+    command.precondition = repair_precondition(task_);
     command.record = std::move(record);
     PREDA_CO_CHECK(co_await scope_.local().meta.import_version(
         std::move(command), scope_.write_deadline(), upload_.upload_id));

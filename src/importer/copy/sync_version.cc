@@ -44,6 +44,25 @@ bool is_unreadable_here(const Error& error) {
           error.code == ErrorCode::Unavailable || error.code == ErrorCode::NotFound);
 }
 
+// The source has repeated this report until the retries of the request ended.
+std::optional<TaskResult> skip_if_damaged_at_source(const Error& error) {
+  const std::optional<Error> cause = as_source_error(error);
+  if (!cause || cause->code != ErrorCode::Corruption) return std::nullopt;
+  return TaskResult{kSkipped,
+                    "the version is damaged at the source. If it is repaired there, run "
+                    "`predastore standby resume --compare`"};
+}
+
+class DiscardingSink final : public object::BodySink {
+ public:
+  explicit DiscardingSink(OrderScope& scope) : scope_(scope) {}
+
+  Task<Result<void>> write(Buffer /*bytes*/) override { co_return scope_.check_wanted(); }
+
+ private:
+  OrderScope& scope_;
+};
+
 // One version on both sides.
 class VersionPair {
  public:
@@ -59,13 +78,16 @@ class VersionPair {
       PREDA_CO_CHECK(co_await find_local());
       if (is_removal && !local_) co_return TaskResult{kDone};
     }
-    if (task_.sync->expected == kVerifyAction && local_ && local_->size_bytes > 0) {
-      PREDA_CO_CHECK(co_await retain_if_damaged());
-    }
-    // Only a GET tells why it has failed.
-    const bool is_here = local_ && is_listed_as(*local_, task_.version);
+    // Only a GET tells why it has failed, but a HEAD also succeeds if the source's data is damaged.
+    const bool is_here =
+        local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
     const bool needs_body = is_removal || (!is_here && !is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
+    // The failure that caused a retry may have interrupted a repair.
+    const bool is_suspect = task_.sync->expected == kVerifyAction || is_retry();
+    if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
+      PREDA_CO_CHECK(co_await check_local_data());
+    }
 
     const bool is_gone =
         !present_ || (present_->version.is_delete_marker && !task_.version.is_delete_marker);
@@ -73,14 +95,15 @@ class VersionPair {
       PREDA_CO_CHECK(co_await remove_local());
     }
     const bool needs_copy = present_ && !content_difference().empty();
-    if (needs_copy) {
+    if (needs_copy || is_lost_) {
       PREDA_CO_CHECK(co_await copy_present(is_contended));
-    } else if (present_ && !attribute_difference().empty()) {
+    }
+    if (!needs_copy && present_ && !attribute_difference().empty()) {
       present_->opened.body.reset();
       PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
     }
     if (is_gone) co_return TaskResult{kGone};
-    co_return TaskResult{needs_copy ? kCopied : kDone};
+    co_return TaskResult{needs_copy || is_lost_ ? kCopied : kDone};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -111,6 +134,10 @@ class VersionPair {
   }
 
   // A retry knows only the name of its version.
+  bool is_retry() const {
+    return task_.sync->expected == kCheckAction && task_.version.etag.empty();
+  }
+
   Result<void> check_task() const {
     SourceVersion version = task_.version;
     if (scope_.context().source_bucket.is_origin) version.is_delete_marker = true;
@@ -166,27 +193,27 @@ class VersionPair {
     if (time_ms != task_.version.last_modified_ms) present_->position.clear();
   }
 
+  Task<Result<void>> check_local_data() {
+    DiscardingSink sink{scope_};
+    const Result<std::uint64_t> read = co_await read_local_data(scope_, name_, sink);
+    if (!read && !is_unreadable_here(read.error())) co_return read.error();
+    is_lost_ = !read;
+    // A copy that has matched its ETag and passes its checksums is right, whatever the source has.
+    if (is_lost_ || is_retry() || md5_to_verify(scope_.context(), present_->version, details()))
+      co_return Result<void>{};
+    co_return co_await retain_if_different();
+  }
+
   // Makes room for a new copy. Until that arrives, the complete time stays before the removal, so
   // the old one does not expire, and a promotion revives it.
-  Task<Result<void>> retain_if_damaged() {
-    PREDA_CO_CHECK(co_await fetch_present(true));
-    bool is_damaged = false;
-    if (present_ && content_difference().empty()) {
-      const auto offset = co_await compare_bytes(scope_, name_, *present_->opened.body);
-      if (offset) {
-        // A copy that has matched its ETag and passes its checksums is right, and the source wrong.
-        is_damaged =
-            offset->has_value() && !md5_to_verify(scope_.context(), present_->version, details());
-      } else {
-        if (!is_unreadable_here(offset.error())) co_return offset.error();
-        is_damaged = true;
-        lost_ = local_;
-      }
-    }
+  Task<Result<void>> retain_if_different() {
+    const auto offset = co_await compare_bytes(scope_, name_, *present_->opened.body);
+    if (!offset && !as_source_error(offset.error())) co_return offset.error();
+    if (!offset || !offset->has_value()) co_return Result<void>{};
     present_.reset();
     slot_.release();
-    if (!is_damaged) co_return Result<void>{};
-    co_return co_await remove_local();
+    PREDA_CO_CHECK(co_await remove_local());
+    co_return co_await fetch_present(false);
   }
 
   // What only a new copy can change. Empty if there is no difference.
@@ -218,6 +245,7 @@ class VersionPair {
     copy.version = present_->version;
     copy.position = present_->position;
     copy.sync->last_ms = appearance_ms();
+    copy.sync->expected = is_lost_ ? kVerifyAction : kCopyAction;  // see repair_precondition()
     OpenedVersion* opened = &present_->opened;
     if (copy.version.is_delete_marker || is_copied_in_parts(copy.version)) {
       std::exchange(opened, nullptr)->body.reset();
@@ -231,8 +259,7 @@ class VersionPair {
 
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
   std::int64_t appearance_ms() const {
-    if (lost_ && is_listed_as(*lost_, present_->version) && has_metadata_of(*lost_))
-      return lost_->appeared_ms;
+    if (is_lost_) return local_->appeared_ms;
     const SyncRequest& sync = *task_.sync;
     const SourceVersion& version = present_->version;
     const bool is_expected = version.etag == task_.version.etag &&
@@ -294,7 +321,7 @@ class VersionPair {
   const object::ObjectName name_;
   SemaphoreHold slot_;
   std::optional<ObjectRecord> local_;
-  std::optional<ObjectRecord> lost_;  // unreadable; its new copy also replaces it in a rewind
+  bool is_lost_ = false;  // `local_` is the present version, but its data is unreadable
   std::optional<PresentVersion> present_;
 };
 
@@ -304,7 +331,9 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
   for (int attempt = 0; attempt < kSyncAttemptsMax; ++attempt) {
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
-    if (result || !is_replaced_at_source(result.error())) co_return result;
+    if (result) co_return result;
+    if (auto skipped = skip_if_damaged_at_source(result.error())) co_return *std::move(skipped);
+    if (!is_replaced_at_source(result.error())) co_return result;
   }
   co_return TaskResult{kFailed,
                        "the source replaces the object faster than it can be copied. Enable "

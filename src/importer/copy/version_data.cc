@@ -65,6 +65,27 @@ void set_identity(const VersionTask& task, ObjectRecord& record) {
   if (task.sync) record.appeared_ms = task.sync->last_ms;
 }
 
+meta::Precondition repair_precondition(const VersionTask& task) {
+  meta::Precondition precondition;
+  if (task.sync && task.sync->expected == kVerifyAction) precondition.if_match = task.version.etag;
+  return precondition;
+}
+
+Task<Result<std::uint64_t>> read_local_data(OrderScope& scope, object::ObjectName name,
+                                            object::BodySink& sink) {
+  const object::ReadScope everything;
+  PREDA_CO_TRY(const auto reader, co_await scope.local().objects.open(std::move(name), everything));
+  const ObjectRecord& record = reader->record();
+  if (record.size_bytes == 0) co_return record.size_bytes;
+  if (record.encryption.is_encrypted()) {
+    PREDA_CO_TRY(crypto::Secret key, co_await unwrap_data_key(scope, record.encryption));
+    PREDA_CO_CHECK(reader->unlock(std::move(key)));
+  }
+  const ByteRange range{0, record.size_bytes - 1};
+  PREDA_CO_CHECK(co_await reader->send(range, sink));
+  co_return record.size_bytes;
+}
+
 Task<Result<object::NewEncryption>> choose_encryption(OrderScope& scope,
                                                       const VersionDetails& details) {
   const LocalStore& local = scope.local();

@@ -37,6 +37,13 @@ class CopiedBody final : public object::BodySource {
 // Sets the id, position, time and ETag that the version has at the source.
 void set_identity(const VersionTask& task, ObjectRecord& record);
 
+// If-Match for the copy that replaces the unreadable data of a standby's version; otherwise empty.
+meta::Precondition repair_precondition(const VersionTask& task);
+
+// Reads all data of a local version, and returns its size.
+Task<Result<std::uint64_t>> read_local_data(OrderScope& scope, object::ObjectName name,
+                                            object::BodySink& sink);
+
 // The version's encryption at the source, or else the default of the bucket or the cluster.
 Task<Result<object::NewEncryption>> choose_encryption(OrderScope& scope,
                                                       const VersionDetails& details);

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/text.h"
+#include "s3wire/damaged_data.h"
 
 namespace predastore::importer::s3source {
 namespace {
@@ -79,6 +80,8 @@ Error remedy_for(const Request& request, const Response& response) {
         ErrorCode::Unsupported,
         "the version is encrypted with SSE-C. Copy it with a client that has its key");
   }
+  if (status == 500 && response.error.message == s3::kDamagedDataMessage)
+    return make_error(ErrorCode::Corruption, "Check `predastore heal status` at the source");
   if (is_minio_console(response)) return unavailable(kConsoleRemedy);
   if (const std::string region = demanded_region(response); !region.empty()) {
     return make_error(ErrorCode::Unauthorized,

@@ -54,7 +54,9 @@ Result<pb::Object> import_staged(Transaction& txn, const BucketRecord& bucket,
     return make_error(ErrorCode::InvalidArgument, "the parts do not add up to the object");
   uncount_parts(txn, *upload, record.parts);
   txn.state.erase_upload(*upload);
-  PREDA_TRY(ObjectRecord stored, Versions(txn, bucket).replace(key, std::move(record)));
+  const Precondition precondition = from_message(command.put().precondition());
+  PREDA_TRY(ObjectRecord stored,
+            Versions(txn, bucket).replace_or_repair(key, std::move(record), precondition));
   stored.parts.clear();
   return to_message(stored);
 }

@@ -156,7 +156,8 @@ Result<pb::Object> replace_object(Transaction& txn, const BucketRecord& bucket,
                                   pb::PutObject& command, ObjectRecord record) {
   return put_with_data(txn, bucket, command, std::move(record),
                        [&](Versions& versions, ObjectRecord checked) {
-                         return versions.replace(command.key(), std::move(checked));
+                         return versions.replace_or_repair(command.key(), std::move(checked),
+                                                           from_message(command.precondition()));
                        });
 }
 

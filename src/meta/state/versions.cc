@@ -42,6 +42,15 @@ bool is_same_version(const ObjectRecord& left, const ObjectRecord& right) {
          left.user_metadata == right.user_metadata;
 }
 
+// Unlike the ETag, these digests were computed by this cluster from the bytes that it stored.
+// Those of SSE-KMS are keyed for each copy, and never match.
+bool has_same_data(const ObjectRecord& left, const ObjectRecord& right) {
+  return std::ranges::equal(left.parts, right.parts, [](const ObjectPart& a, const ObjectPart& b) {
+    return a.part_number == b.part_number && a.size_bytes == b.size_bytes && !a.etag_md5.empty() &&
+           a.etag_md5 == b.etag_md5;
+  });
+}
+
 }  // namespace
 
 Result<std::optional<StoredVersion>> Versions::find(const std::string& key,
@@ -164,6 +173,23 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
   note_change(txn_, bucket_, ChangeKind::imported, key, added.record);
   schedule_lifecycle(txn_, bucket_, key);
   return std::move(added.record);
+}
+
+Result<ObjectRecord> Versions::replace_or_repair(const std::string& key, ObjectRecord record,
+                                                 const Precondition& precondition) {
+  if (!bucket_.is_standby || !precondition.if_match) return replace(key, std::move(record));
+  PREDA_TRY(StoredVersion version, find_object(key, record.version_selector()));
+  PREDA_CHECK(check_precondition(version.record, precondition));
+  if (!has_same_data(version.record, record)) {
+    PREDA_CHECK(remove(key, version));
+    return replace(key, std::move(record));
+  }
+  release(txn_, version.record.parts);
+  version.record.parts = std::move(record.parts);
+  version.record.encryption = std::move(record.encryption);
+  version.record.checksum = std::move(record.checksum);
+  update(key, version, std::nullopt);
+  return std::move(version.record);
 }
 
 Result<std::string> Versions::delete_key(const std::string& key, const Precondition& precondition) {

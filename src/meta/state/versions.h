@@ -36,6 +36,10 @@ class Versions {
   // retention or a legal hold. AlreadyExists if that version equals `record`. After another error,
   // the caller must roll back.
   Result<ObjectRecord> replace(const std::string& key, ObjectRecord record);
+  // As replace(), but in a standby bucket, If-Match marks `record` as a new copy of an unreadable
+  // version. That version gets the new data if it is provably the same, and is retained otherwise.
+  Result<ObjectRecord> replace_or_repair(const std::string& key, ObjectRecord record,
+                                         const Precondition& precondition);
   // Adds a delete marker and returns its id. If the bucket was never versioned, removes the object.
   Result<std::string> delete_key(const std::string& key, const Precondition& precondition);
   // Destroys a version unless it is locked. The newest remaining version becomes current.

@@ -5,6 +5,7 @@
 #include "s3/operations/operations.h"
 #include "s3/origin/object_reads.h"
 #include "s3/read_plan.h"
+#include "s3wire/damaged_data.h"
 #include "s3wire/range.h"
 
 namespace predastore::s3 {
@@ -67,6 +68,12 @@ Task<Result<std::unique_ptr<object::ObjectReader>>> open(Call& call) {
   return call.objects().open(call.object_name(), scope);
 }
 
+S3Error failed_read_error(const Error& cause) {
+  S3Error error = to_s3_error(cause);
+  if (cause.code == ErrorCode::Corruption) error.message = kDamagedDataMessage;
+  return error;
+}
+
 }  // namespace
 
 Task<S3Result<Reply>> get_object(Call& call) {
@@ -89,7 +96,7 @@ Task<S3Result<Reply>> get_object(Call& call) {
   if (plan.size_bytes > 0) {
     const ByteRange range{plan.first, plan.first + plan.size_bytes - 1};
     Result<void> sent = co_await reader->send(range, sink);
-    if (!sent && !sink.has_begun()) co_return to_s3_error(sent.error());
+    if (!sent && !sink.has_begun()) co_return failed_read_error(sent.error());
     if (!sent) {
       // Too late for a status; a clean end would pass for the whole object.
       call.exchange.abort();

@@ -156,6 +156,7 @@ Task<void> FeedTurn::run_order(NodeId node, importer::Order order) {
     bucket_.note(order.tasks[i].version, result);
     window_.finish(order.tasks[i].version, result.outcome == importer::kGone);
     if (result.outcome == importer::kFailed) was_blocked_ = may_have_staged_ = true;
+    if (result.outcome == importer::kSkipped) may_have_staged_ = true;
   }
   changed_.notify_all();
 }

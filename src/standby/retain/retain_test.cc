@@ -126,6 +126,22 @@ TEST_F(Retained, clients_and_imports_cannot_change_a_standby_bucket) {
   EXPECT_FALSE(run(meta::begin_standby(&meta_, bucket(), kNever)));
 }
 
+TEST_F(Retained, a_repair_releases_the_old_data_only_for_the_same_digests) {
+  const auto with_digest = [this](char digit, bool is_repair) {
+    meta::PutObject command = version("k", 1);
+    command.record.parts.at(0).etag_md5.assign(16, digit);
+    if (is_repair) command.precondition.if_match = command.record.etag;
+    return command;
+  };
+  copy(with_digest('a', false)).value();
+  copy(with_digest('b', true)).value();
+  EXPECT_EQ(summary().versions, 1U);
+  EXPECT_EQ(garbage(), 0U);
+  copy(with_digest('b', true)).value();
+  EXPECT_EQ(summary().versions, 1U);
+  EXPECT_EQ(garbage(), 1U);
+}
+
 TEST_F(Retained, documents_change_together_and_only_within_their_fences) {
   const auto store = [this](const meta::StandbyDocuments& documents) {
     return run(meta::put_standby_documents(&meta_, documents, kNever));
