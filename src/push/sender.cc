@@ -293,8 +293,12 @@ Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
 
 // False if an outage has started. Storing a changed lineage pauses the destination.
 Task<Result<bool>> Sender::check_lineage() {
-  PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_, stored_.bucket()));
-  const Result<std::string> lineage = co_await remote.fetch_lineage();
+  const Result<RemoteBucket> remote = context_.services.open(service_, stored_.bucket());
+  if (!remote) {
+    begin_outage(remote.error().detail, Cause::probe);
+    co_return false;
+  }
+  const Result<std::string> lineage = co_await remote->fetch_lineage();
   // An idle destination may be offline, and other services need not permit HeadBucket.
   if (!lineage &&
       (lineage.error().code == ErrorCode::Unavailable ? has_work() : !stored_.lineage().empty())) {

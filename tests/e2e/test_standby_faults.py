@@ -280,6 +280,21 @@ class Damaged(ProxiedStandby):
         assert_same_bucket(source, standby.site.store(), "early")
         self.assertEqual(standby.status()["skipped"], 0)
 
+    def test_damage_at_the_source_holds_the_time_if_the_old_name_has_the_only_copy(self):
+        origin = self.site(tls=False)
+        source, body = origin.store(), os.urandom(200 * KIB)
+        source.create_bucket("moved")
+        source.put("moved", "old", body)
+        standby = Standby(self.site(tls=False), origin.create_key("--standby"))
+        standby.run("start", "--no-identities", "--wait")
+        toggle_damage(origin, body)
+        rename = {"x-amz-rename-source": "moved/old"}
+        source.call("PUT", "moved", "new", query={"renameObject": ""}, headers=rename)
+        status = standby.wait("the copy ends", lambda status: status["failed"] or status["skipped"])
+        self.assertEqual(status["skipped"], 0)
+        standby.run("promote", "--yes")
+        self.assertEqual(standby.site.store().call("GET", "moved", "old").body, body)
+
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):
         self.create("repair", has_lock=True)
         bodies = [self.put_locked("repair", "key"), os.urandom(200 * KIB)]
@@ -330,6 +345,18 @@ class FromMinio(ProxiedStandby):
         cls.addClassCleanup(minio.close)
         cls.source = minio.store
         cls.follow(cls.source)
+
+    def test_a_failed_repair_is_repeated(self):
+        body = os.urandom(200 * KIB)
+        self.source.create_bucket("repair")
+        self.source.put("repair", "key", body)
+        self.standby.catch_up()
+        toggle_damage(self.standby.site, body)
+        self.standby.run("verify", "repair", "--level=bytes", code=1)
+        with self.proxy.applying(rewrite(lambda request: request.is_download, flip_last_bit)):
+            self.standby.run("resume", "--compare")
+            self.standby.wait("the repair fails", lambda status: status["failed"])
+        self.assert_recovers("repair")
 
     def test_listings_are_followed_and_only_denied_versions_are_removed(self):
         self.source.create_bucket("flat")

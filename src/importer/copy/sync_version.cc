@@ -44,15 +44,6 @@ bool is_unreadable_here(const Error& error) {
           error.code == ErrorCode::Unavailable || error.code == ErrorCode::NotFound);
 }
 
-// The source has repeated this report until the retries of the request ended.
-std::optional<TaskResult> skip_if_damaged_at_source(const Error& error) {
-  const std::optional<Error> cause = as_source_error(error);
-  if (!cause || cause->code != ErrorCode::Corruption) return std::nullopt;
-  return TaskResult{kSkipped,
-                    "the version is damaged at the source. If it is repaired there, run "
-                    "`predastore standby resume --compare`"};
-}
-
 class DiscardingSink final : public object::BodySink {
  public:
   explicit DiscardingSink(OrderScope& scope) : scope_(scope) {}
@@ -83,8 +74,7 @@ class VersionPair {
         local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
     const bool needs_body = is_removal || (!is_here && !is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
-    // The failure that caused a retry may have interrupted a repair.
-    const bool is_suspect = task_.sync->expected == kVerifyAction || is_retry();
+    const bool is_suspect = task_.sync->expected == kVerifyAction;
     if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
       PREDA_CO_CHECK(co_await check_local_data());
     }
@@ -127,6 +117,14 @@ class VersionPair {
     co_return finding(kContent, std::move(detail));
   }
 
+  // Whether `error` of sync() shows that neither site has the data. A null version may have been
+  // renamed, so an intact copy may exist here under its old name.
+  bool is_lost_on_both_sides(const Error& error) const {
+    const std::optional<Error> cause = as_source_error(error);
+    return cause && cause->code == ErrorCode::Corruption && name_.version_id != kNullVersionId &&
+           (!local_ || is_lost_);
+  }
+
  private:
   // It saves the local lookup.
   bool is_first_copy() const {
@@ -135,7 +133,8 @@ class VersionPair {
 
   // A retry knows only the name of its version.
   bool is_retry() const {
-    return task_.sync->expected == kCheckAction && task_.version.etag.empty();
+    const std::string& expected = task_.sync->expected;
+    return (expected == kCheckAction || expected == kVerifyAction) && task_.version.etag.empty();
   }
 
   Result<void> check_task() const {
@@ -198,7 +197,7 @@ class VersionPair {
     const Result<std::uint64_t> read = co_await read_local_data(scope_, name_, sink);
     if (!read && !is_unreadable_here(read.error())) co_return read.error();
     is_lost_ = !read;
-    // A copy that has matched its ETag and passes its checksums is right, whatever the source has.
+    // A copy that has matched its ETag and passes its checksums is correct.
     if (is_lost_ || is_retry() || md5_to_verify(scope_.context(), present_->version, details()))
       co_return Result<void>{};
     co_return co_await retain_if_different();
@@ -332,7 +331,10 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
-    if (auto skipped = skip_if_damaged_at_source(result.error())) co_return *std::move(skipped);
+    if (pair.is_lost_on_both_sides(result.error()))
+      co_return TaskResult{kSkipped,
+                           "the version is damaged at the source. If it is repaired there, run "
+                           "`predastore standby resume --compare`"};
     if (!is_replaced_at_source(result.error())) co_return result;
   }
   co_return TaskResult{kFailed,

@@ -171,7 +171,8 @@ Task<Result<void>> BucketFollower::prepare_listing() {
       std::exchange(progress_.generation, context_.spec.generation) != context_.spec.generation;
   if (is_new) progress_.round_ms = 0;
   if (is_new || !progress_.pass) {
-    const bool is_check_due = started_ms - progress_.checked_ms > kAttributeCheckIntervalMs;
+    const bool is_check_due = started_ms - progress_.checked_ms > kAttributeCheckIntervalMs ||
+                              std::ranges::any_of(progress_.failed.listed, is_failed_repair);
     progress_.pass =
         PassProgress{.started_ms = started_ms, .checks_versions = is_new || is_check_due};
   }

@@ -135,7 +135,7 @@ bool BucketPass::begin(importer::VersionTask& task) {
 void BucketPass::end(const importer::VersionTask& task, const importer::TaskResult& result) {
   if (result.outcome == importer::kCopied || result.outcome == importer::kGone)
     ++progress().changes;
-  bucket_.note(task.version, result);
+  bucket_.note(task, result);
   window_.finish(task.version, false);
 }
 

@@ -153,7 +153,7 @@ Task<void> FeedTurn::run_order(NodeId node, importer::Order order) {
   }
   for (std::size_t i = 0; i < order.tasks.size(); ++i) {
     const importer::TaskResult& result = status->results[i];
-    bucket_.note(order.tasks[i].version, result);
+    bucket_.note(order.tasks[i], result);
     window_.finish(order.tasks[i].version, result.outcome == importer::kGone);
     if (result.outcome == importer::kFailed) was_blocked_ = may_have_staged_ = true;
     if (result.outcome == importer::kSkipped) may_have_staged_ = true;
@@ -169,7 +169,9 @@ Task<void> FeedTurn::retry_failed() {
   for (const Difference& failed : progress_.failed.listed) {
     importer::VersionTask task{importer::kSyncAction, {failed.key, failed.version_id}};
     task.sync = importer::SyncRequest{
-        .expected = importer::kCheckAction, .after_ms = bucket_.floor_ms(), .removed_ms = 0};
+        .expected = is_failed_repair(failed) ? importer::kVerifyAction : importer::kCheckAction,
+        .after_ms = bucket_.floor_ms(),
+        .removed_ms = 0};
     if (window_.claim(task.version)) order.tasks.push_back(std::move(task));
   }
   co_await run_order(*node, std::move(order));

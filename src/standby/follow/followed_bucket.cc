@@ -10,6 +10,7 @@
 namespace predastore::standby {
 namespace {
 
+constexpr const char* kFailedRepairPrefix = "failed to check or repair the copy: ";
 // Two lists and an error must fit into a document of 64 KiB.
 constexpr std::size_t kListedProblemsMax = 100;
 constexpr std::size_t kListedProblemsMaxBytes = 24'000;
@@ -55,9 +56,8 @@ void FollowedBucket::count(importer::OrderSender::Transfer transfer) {
   context.bytes_read += transfer.bytes;
 }
 
-void FollowedBucket::note(const importer::SourceVersion& version,
-                          const importer::TaskResult& result) {
-  Difference problem = importer::difference_of(result.outcome.c_str(), version, result.detail);
+void FollowedBucket::note(const importer::VersionTask& task, const importer::TaskResult& result) {
+  Difference problem = importer::difference_of(result.outcome.c_str(), task.version, result.detail);
   const auto is_same = [&problem](const Difference& each) {
     return each.key == problem.key && each.version_id == problem.version_id;
   };
@@ -65,6 +65,8 @@ void FollowedBucket::note(const importer::SourceVersion& version,
   std::erase_if(progress.skipped.listed, is_same);
   const bool has_failed = result.outcome == importer::kFailed;
   if (!has_failed && result.outcome != importer::kSkipped) return;
+  if (has_failed && task.sync && task.sync->expected == importer::kVerifyAction)
+    problem.detail.insert(0, kFailedRepairPrefix);
   unconfirmed.erase({problem.key, problem.version_id});
   ProblemList& list = has_failed ? progress.failed : progress.skipped;
   if (try_to_list(list, std::move(problem))) return;
@@ -101,6 +103,10 @@ std::string stored_text_of(const Error& error) {
   if (reason_of(error) == Reason::import_cluster_full)
     text += ", or retain less with `predastore standby set --keep-deleted`";
   return text;
+}
+
+bool is_failed_repair(const Difference& failed) {
+  return failed.detail.starts_with(kFailedRepairPrefix);
 }
 
 }  // namespace predastore::standby

@@ -61,7 +61,7 @@ struct FollowedBucket {
   void publish(std::int64_t time_ms);
   void count(importer::OrderSender::Transfer transfer);
   // Updates the lists of failed and skipped versions.
-  void note(const importer::SourceVersion& version, const importer::TaskResult& result);
+  void note(const importer::VersionTask& task, const importer::TaskResult& result);
   // Brings the settings up to this observation, which must have the bucket.
   Task<Result<void>> mirror_origin_settings(Observation observed);
 };
@@ -70,5 +70,7 @@ struct FollowedBucket {
 importer::SourceBucket bucket_at_origin(std::string name);
 // The error's text for a stored record.
 std::string stored_text_of(const Error& error);
+// Whether the failed task was to check the local data. Its retry must do so too.
+bool is_failed_repair(const Difference& failed);
 
 }  // namespace predastore::standby
