@@ -288,7 +288,7 @@ class Damaged(ProxiedStandby):
         standby = Standby(self.site(tls=False), origin.create_key("--standby"))
         standby.run("start", "--no-identities", "--wait")
         toggle_damage(origin, body)
-        rename = {"x-amz-rename-source": "moved/old"}
+        rename = {"x-amz-rename-source": "old"}
         source.call("PUT", "moved", "new", query={"renameObject": ""}, headers=rename)
         status = standby.wait("the copy ends", lambda status: status["failed"] or status["skipped"])
         self.assertEqual(status["skipped"], 0)
