@@ -27,6 +27,7 @@ using Outcome = const char*;  // of messages.h
 
 constexpr int kItemAttemptsMax = 3;
 constexpr std::size_t kHistoryCandidatesMax = 100;
+constexpr std::uint64_t kSpeculativePutMaxBytes = 16 << 10;
 
 // The key under which a server that treats keys as paths, such as SeaweedFS, stores the object.
 std::string normalized_path(std::string_view key) {
@@ -99,6 +100,12 @@ class ItemRun {
     mark_ = *due;
     if (const char* reason = reason_to_skip(record)) co_return skip(reason);
 
+    PREDA_CO_TRY(const bool omits_head, co_await can_omit_head(record));
+    if (omits_head) {
+      const RemoteObject absent{.is_from_s3 = true};
+      Result<Outcome> created = co_await upload(**reader, absent);
+      if (created || created.error().code == ErrorCode::Unavailable) co_return created;
+    }
     PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
     PREDA_CO_CHECK(check_not_itself(current));
     PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
@@ -138,6 +145,22 @@ class ItemRun {
     co_return skip(
         "the version is damaged in this cluster. Run `predastore replication retry` after its "
         "repair");
+  }
+
+  // In a first copy, most keys are absent, and If-None-Match protects the others. It does not
+  // detect a noncurrent replica behind a delete marker.
+  Task<Result<bool>> can_omit_head(const ObjectRecord& record) {
+    const bool is_safe =
+        destination_.enforces_conditions && remote_.service().has_conditional_writes;
+    const bool is_worthwhile =
+        item_.may_exist && mark_->state == ReplicaState::pending &&
+        mark_->replica_version_id.empty() && record.size_bytes <= kSpeculativePutMaxBytes &&
+        importer::part_count_of(record.etag) == 0 && !record.encryption.is_encrypted();
+    if (!is_safe || !is_worthwhile) co_return false;
+    if (record.version_id.empty()) co_return true;
+    PREDA_CO_TRY(const auto latest, co_await find_latest());
+    const bool is_current = latest && latest->version_id == record.version_id;
+    co_return is_current;
   }
 
   const char* reason_to_skip(const ObjectRecord& record) const {

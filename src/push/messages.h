@@ -18,8 +18,9 @@ inline constexpr const char* kRecheckAction = "recheck";  // after a request may
 struct DestinationArgument {
   std::uint32_t id = 0;
   bool accepts_other_data = false;
+  bool enforces_conditions = false;  // some services ignore If-None-Match
 };
-BOOST_DESCRIBE_STRUCT(DestinationArgument, (), (id, accepts_other_data))
+BOOST_DESCRIBE_STRUCT(DestinationArgument, (), (id, accepts_other_data, enforces_conditions))
 
 // VersionTask::argument.
 struct ItemArgument {

@@ -305,7 +305,8 @@ Task<Result<bool>> Sender::check_lineage() {
     begin_outage(lineage.error().detail, Cause::probe);
     co_return false;
   }
-  if (lineage && !lineage->empty() && *lineage != stored_.lineage()) {
+  is_predastore_ = lineage && !lineage->empty();
+  if (is_predastore_ && *lineage != stored_.lineage()) {
     meta::pb::AdvanceReplication command;
     command.set_lineage(*lineage);
     PREDA_CO_CHECK(co_await advance(std::move(command)));
@@ -438,7 +439,7 @@ std::string Sender::current_error() const {
 }
 
 importer::OrderContext Sender::order_context() const {
-  const DestinationArgument argument{stored_.id(), stored_.accepts_other_data()};
+  const DestinationArgument argument{stored_.id(), stored_.accepts_other_data(), is_predastore_};
   return {.bucket = bucket_,
           .incarnation = incarnation_.value(),
           .source = service_,

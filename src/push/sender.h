@@ -95,6 +95,7 @@ class Sender {
 
   std::string error_;       // of the destination as a whole
   bool is_usable_ = false;  // by the last probe
+  bool is_predastore_ = false;
   Cause cause_ = Cause::probe;
   Instant next_probe_{};
   Instant next_lineage_check_{};

@@ -352,6 +352,20 @@ class Faults(SiteTest):
         pair.wait("is damaged", skipped=1, sent=1, failed=0)
         self.assertEqual(pair.replica("key"), b"intact")
 
+    def test_a_first_copy_without_heads_replaces_and_duplicates_nothing(self) -> None:
+        pair = self.pair("direct", versioning="Enabled")
+        for key in "absent", "taken":
+            pair.put(key)
+        with self.proxy.applying(respond(puts("taken"), error_reply(403, "AccessDenied"))):
+            pair.start(self.proxy.store)
+            pair.wait(sent=1, failed=1)
+            pair.remote.put(pair.copy, "taken", b"other")
+        self.assertEqual(next(r.method for r in self.proxy.requests if r.key == "absent"), "PUT")
+        pair.run("replication", "retry", pair.name, "--all")
+        pair.wait("other data", sent=2, pending=0)
+        self.assertEqual(pair.replica("taken"), b"other")
+        self.assertEqual(len(pair.remote.versions(pair.copy)), 2)
+
     def test_verify_reports_a_legal_hold_that_only_the_replica_has(self) -> None:
         pair = self.started("on-hold", has_lock=True)
         pair.put("key")
