@@ -353,7 +353,7 @@ class Faults(SiteTest):
         self.assertEqual(pair.replica("key"), b"intact")
 
     def test_a_first_copy_without_heads_replaces_and_duplicates_nothing(self) -> None:
-        pair = self.pair("direct", versioning="Enabled")
+        pair = self.pair("headless", versioning="Enabled")
         for key in "absent", "taken":
             pair.put(key)
         with self.proxy.applying(respond(puts("taken"), error_reply(403, "AccessDenied"))):
