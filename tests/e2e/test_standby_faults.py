@@ -373,8 +373,8 @@ class FromMinio(ProxiedStandby):
             self.assert_follows("flat")
         assert_same_bucket(self.source, self.copy, "versions")
         self.assertEqual(self.standby.status()["retained_versions"], 3)
-        self.standby.run("verify", "--level=bytes")
         self.standby.run("pause")
+        self.standby.run("verify", "--level=bytes")  # when it ends, the last pass has stopped
         with self.proxy.applying(rewrite(lambda r: r.is_listing, as_before_an_overwrite)):
             self.standby.run("verify", "flat")
         self.standby.run("resume")
