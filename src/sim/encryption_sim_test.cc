@@ -1,6 +1,7 @@
 // Encrypted writes, and the rotation and retirement of master keys, under crashes and partitions.
 #include "admin/api/kms.h"
 #include "sim/testing/api_cluster.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -86,7 +87,8 @@ TEST_P(SimulatedEncryption, acknowledged_objects_survive_the_retirement_of_all_o
   EXPECT_TRUE(is_plaintext_on_disk());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedEncryption, ::testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedEncryption, ::testing::ValuesIn(seeds_to_run(6)),
+                         ::testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace predastore::sim

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "sim/testing/import_source.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -115,7 +116,8 @@ TEST_P(SimulatedImport, nothing_is_removed_without_consent_and_the_copy_ends_equ
       10s, [&] { return target_.request("PUT", "/new/client", "x").status == 200; }));
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedImport, ::testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedImport, ::testing::ValuesIn(seeds_to_run(6)),
+                         ::testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace predastore::sim

@@ -5,6 +5,7 @@
 #include "admin/api/targets.h"
 #include "notify/testing/fake_webhook.h"
 #include "sim/testing/api_cluster.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -206,7 +207,8 @@ TEST_P(SimulatedNotifications, replaying_the_events_reproduces_the_listing) {
     EXPECT_EQ(replays[bucket].listing(), BucketReplay::listing_of(cluster_.versions(bucket)));
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedNotifications, ::testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedNotifications, ::testing::ValuesIn(seeds_to_run(6)),
+                         ::testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace predastore::sim

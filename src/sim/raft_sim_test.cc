@@ -3,7 +3,6 @@
 // entries.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <map>
 #include <set>
 
@@ -13,6 +12,7 @@
 #include "sim/faults.h"
 #include "sim/key_value.h"
 #include "sim/linearizability.h"
+#include "sim/testing/seeds.h"
 #include "telemetry/log.h"
 
 namespace predastore::sim {
@@ -356,17 +356,12 @@ Outcome run_voters(std::uint64_t seed, bool syncs_lie = false) {
   return outcome;
 }
 
-std::uint64_t seeds_to_run(std::uint64_t sample) {
-  const char* wanted = std::getenv("PREDASTORE_SEEDS");
-  return wanted == nullptr ? sample : std::strtoull(wanted, nullptr, 10);
-}
-
 TEST(SimulatedVoters, acknowledged_entries_stay_and_reads_are_linearizable) {
   std::uint64_t acknowledged = 0;
   std::uint64_t read_count = 0;
   std::uint64_t follower_read_count = 0;
   std::uint64_t installs = 0;
-  for (std::uint64_t seed = 1; seed <= seeds_to_run(40); ++seed) {
+  for (const std::uint64_t seed : seeds_to_run(40)) {
     const Outcome outcome = run_voters(seed);
     ASSERT_FALSE(outcome.failure.has_value()) << *outcome.failure;
     acknowledged += outcome.acknowledged;

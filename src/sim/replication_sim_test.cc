@@ -6,6 +6,7 @@
 #include "admin/api/replication.h"
 #include "admin/api/targets.h"
 #include "sim/testing/api_cluster.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -210,7 +211,8 @@ TEST_P(SimulatedReplication, every_version_arrives_once_and_in_order) {
   for (const char* bucket : {"plain", "versioned"}) expect_equal(bucket);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedReplication, ::testing::Range<std::uint64_t>(1, 5));
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedReplication, ::testing::ValuesIn(seeds_to_run(4)),
+                         ::testing::PrintToStringParamName());
 
 TEST_F(ReplicatingCluster, a_successor_corrects_the_late_write_of_a_lost_leader) {
   add_rules();

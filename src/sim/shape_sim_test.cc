@@ -1,10 +1,9 @@
 // Changes of a cluster's shape in any order, by operators in a hurry, while machines fail.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-
 #include "sim/shape_model.h"
 #include "sim/simulation.h"
+#include "sim/testing/seeds.h"
 #include "telemetry/log.h"
 
 namespace predastore::sim {
@@ -34,9 +33,7 @@ TEST(ShapeSimulation, operators_in_a_hurry_lose_nothing) {
   scenario.heals_within = 300s;
   scenario.steps_within = 1800s;
   scenario.faults = FaultMix{};
-  const char* seeds = std::getenv("PREDASTORE_SEEDS");
-  const std::uint64_t count = seeds == nullptr ? 4 : std::strtoull(seeds, nullptr, 10);
-  for (std::uint64_t seed = 1; seed <= count; ++seed) {
+  for (const std::uint64_t seed : seeds_to_run(4)) {
     const RunResult result = simulate(seed, scenario);
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
   }

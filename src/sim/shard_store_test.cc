@@ -4,7 +4,6 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +12,7 @@
 #include "shard/testing/test_support.h"
 #include "sim/host.h"
 #include "sim/key_value.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -196,19 +196,13 @@ void run_seed(std::uint64_t seed, std::uint64_t& replay_count) {
   replay_count += drive.replay_count;
 }
 
-// PREDASTORE_SEEDS=N runs more than the sample.
-std::uint64_t seeds_to_run(std::uint64_t sample) {
-  const char* wanted = std::getenv("PREDASTORE_SEEDS");
-  return wanted == nullptr ? sample : std::strtoull(wanted, nullptr, 10);
-}
-
 TEST(SimulatedShardStore, acknowledged_shards_survive_crashes_and_disk_errors) {
   std::uint64_t replay_count = 0;
-  for (std::uint64_t seed = 1; seed <= seeds_to_run(60); ++seed) {
+  for (const std::uint64_t seed : seeds_to_run(60)) {
     run_seed(seed, replay_count);
     if (HasFatalFailure()) return;
   }
-  EXPECT_GT(replay_count, seeds_to_run(60) / 2);
+  EXPECT_GT(replay_count, seeds_to_run(60).size() / 2);
 }
 
 }  // namespace

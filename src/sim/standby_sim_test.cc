@@ -5,6 +5,7 @@
 
 #include "s3wire/dates.h"
 #include "sim/testing/import_source.h"
+#include "sim/testing/seeds.h"
 
 namespace predastore::sim {
 namespace {
@@ -181,7 +182,8 @@ TEST_P(SimulatedStandby, the_time_is_true_under_faults_and_a_promotion_loses_no_
     EXPECT_TRUE(time_ms >= complete_ms_ || etags.contains(etag)) << etag;
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedStandby, ::testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedStandby, ::testing::ValuesIn(seeds_to_run(6)),
+                         ::testing::PrintToStringParamName());
 
 TEST_F(StandbyPair, an_object_that_outruns_its_copy_holds_the_time_across_a_restart) {
   start();
