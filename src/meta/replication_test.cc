@@ -57,6 +57,13 @@ class MetaReplication : public VersionsFixture {
     command.set_key(key);
     return run(meta_.submit(command, kNever));
   }
+  void observe_lineage(const std::string& lineage) {
+    auto command = addressed<pb::AdvanceReplication>();
+    command.set_generation(destination().generation());
+    command.set_is_checked(true);
+    command.set_lineage(lineage);
+    run(meta_.submit(command, kNever)).value();
+  }
   // Does the sender's work, but reports nothing yet.
   pb::ReplicationResult attempt(const pb::ReplicationItem& item,
                                 ItemOutcome outcome = ItemOutcome::sent) {
@@ -431,6 +438,33 @@ TEST_F(MetaReplication, new_rules_do_not_lift_a_pause) {
   EXPECT_FALSE(is_paused_with_new_rules());
   run(meta_.submit(pb::Recover{}, kNever)).value();
   EXPECT_TRUE(is_paused_with_new_rules());
+  control(ReplicationAction::resume).value();
+  observe_lineage("first");
+  observe_lineage("restored");
+  EXPECT_TRUE(is_paused_with_new_rules());
+}
+
+TEST_F(MetaReplication, a_restored_destination_is_checked_again_and_gets_all_versions) {
+  set_versioning(Versioning::enabled).value();
+  set_rules({rule()}).value();
+  control(ReplicationAction::accept_other_data).value();
+  observe_lineage("first");
+  write("k");
+  erase("k");
+  write("k");
+  drain();
+  observe_lineage("first");
+  EXPECT_EQ(destination().pause_reason(), "");
+  write("k");
+
+  remote_.clear();
+  observe_lineage("restored");
+  EXPECT_THAT(destination().pause_reason(), ::testing::HasSubstr("was restored"));
+  EXPECT_FALSE(destination().accepts_other_data());
+  EXPECT_FALSE(destination().is_checked());
+  control(ReplicationAction::resume).value();
+  drain();
+  EXPECT_EQ(remote_["k"], (History{"1", "-", "2", "3"}));
 }
 
 TEST_F(MetaReplication, existing_objects_include_replicas_that_were_copied_back) {

@@ -27,9 +27,10 @@ enum class FeatureLevel : std::uint32_t {
   fifteenth = 15,
   sixteenth = 16,
   seventeenth = 17,
+  eighteenth = 18,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::seventeenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eighteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -87,6 +88,7 @@ inline constexpr FeatureLevel kShardLane = FeatureLevel::fifteenth;
 inline constexpr FeatureLevel kChangeFeed = FeatureLevel::sixteenth;
 inline constexpr FeatureLevel kStandby = FeatureLevel::seventeenth;
 inline constexpr FeatureLevel kReplication = FeatureLevel::seventeenth;
+inline constexpr FeatureLevel kLineageRecheck = FeatureLevel::eighteenth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -117,9 +117,10 @@ class ItemRun {
                    co_await remote_.head_version(key_, mark_->replica_version_id));
       if (labels_.is_replica_of(older, record)) co_return co_await complete(record, older);
     }
-    // SeaweedFS does not report a delete marker.
+    // Any version may have been sent before a metadata restore. SeaweedFS does not report a delete
+    // marker.
     const bool may_be_hidden = !current.exists || labels_.is_newer(current, record);
-    if (!record.version_id.empty() && (was_sent || (item_.may_exist && may_be_hidden))) {
+    if (!record.version_id.empty() && (was_sent || may_be_hidden)) {
       PREDA_CO_TRY(const auto latest, co_await find_latest());
       if (!latest || latest->version_id != record.version_id) {
         PREDA_CO_TRY(const RemoteObject older, co_await find_in_history(record));
@@ -355,6 +356,10 @@ class ItemRun {
       if (is_replaced || task_.action == kRecheckAction || labels_.is_replica_of(current, *latest))
         co_return kObsolete;
     }
+    if (labels_.is_newer_than_marker(current, task_.version.version_id)) {
+      PREDA_CO_TRY(const bool is_current, co_await is_current_marker());
+      if (!is_current) co_return kObsolete;
+    }
     if (belongs_to_other_key(current)) co_return kObsolete;
     if (!labels_.is_own(current) || destination_.accepts_other_data) {  // see skip_misnamed()
       PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
@@ -410,6 +415,17 @@ class ItemRun {
     std::optional<ObjectRecord> record;
     if (found && found->incarnation == incarnation_) record = *std::move(found);
     co_return record;
+  }
+
+  // A marker becomes current again when the later versions are deleted by their ids.
+  Task<Result<bool>> is_current_marker() {
+    const object::ObjectName name{scope_.context().bucket, key_};
+    const auto found = co_await scope_.local().objects.find(name, object::PartList::omitted);
+    if (found) co_return false;
+    if (const auto marker = meta::delete_marker_in(found.error()))
+      co_return marker->version_id == task_.version.version_id;
+    if (found.error().code == ErrorCode::NotFound) co_return false;
+    co_return importer::source_error(found.error());
   }
 
   std::int64_t now_ms() const {

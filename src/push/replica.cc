@@ -88,6 +88,12 @@ bool ReplicaLabels::is_newer(const RemoteObject& remote, const ObjectRecord& rec
          remote.label > origin_ + labeled_position(record);
 }
 
+bool ReplicaLabels::is_newer_than_marker(const RemoteObject& remote,
+                                         std::string_view version_id) const {
+  const auto position = meta::position::from_id(version_id);
+  return position && is_own(remote) && remote.label > origin_ + to_hex(as_bytes(*position));
+}
+
 std::int64_t ReplicaLabels::time_ms_of(const RemoteObject& remote) const {
   if (!is_own(remote)) return 0;
   const auto position = meta::position::from_id(remote.label.substr(origin_.size()));

@@ -39,6 +39,8 @@ class ReplicaLabels {
   bool is_replica_of(const RemoteObject& remote, const ObjectRecord& record) const;
   // Whether it is the replica of a later version. Objects without versions have no order.
   bool is_newer(const RemoteObject& remote, const ObjectRecord& record) const;
+  // The same for a delete marker. False for an imported one whose id does not tell its order.
+  bool is_newer_than_marker(const RemoteObject& remote, std::string_view version_id) const;
   // When the version of an own replica was written. 0 for other objects.
   std::int64_t time_ms_of(const RemoteObject& remote) const;
 

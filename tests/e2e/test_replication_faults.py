@@ -145,6 +145,25 @@ class Faults(SiteTest):
         pair.start(self.proxy.store)
         pair.assert_equal()
 
+    def test_an_old_delete_marker_is_sent_again_only_if_it_is_current(self) -> None:
+        pair = self.started("markers", versioning="Enabled")
+        newer = {}
+        for key in "overwritten", "deleted", "uncovered":
+            pair.put(key, b"1")
+            pair.delete(key)
+            newer[key] = pair.put(key, b"2")
+        pair.assert_equal()
+        pair.local.call("DELETE", pair.name, query={"replication": ""})
+        pair.put("overwritten", b"3")
+        pair.put("deleted", b"3")
+        pair.delete("deleted")
+        pair.start(self.proxy.store)
+        pair.assert_equal()
+        pair.delete("uncovered", newer["uncovered"])
+        pair.run("replication", "retry", pair.name, "--key", "uncovered")
+        pair.wait(state="current")
+        self.assertIsNone(pair.replica("uncovered"))
+
     def test_nothing_partial_or_damaged_becomes_visible(self) -> None:
         def damage(request: Request, _: Forward) -> None:
             if request.method == "PUT" and request.key == "damaged":
@@ -373,8 +392,10 @@ class Faults(SiteTest):
         hold = b"<LegalHold><Status>ON</Status></LegalHold>"
         pair.remote.call("PUT", pair.copy, "key", query={"legal-hold": ""}, body=hold)
         self.assertEqual(pair.differences(), {"key": "different"})
+        pair.local.call("PUT", pair.name, "key", query={"legal-hold": ""}, body=hold)
+        pair.assert_equal()
 
-    def test_a_metadata_restore_pauses_and_deletes_nothing(self) -> None:
+    def test_a_metadata_restore_pauses_and_neither_deletes_nor_duplicates(self) -> None:
         site = self.site(tls=False)
         pair = Pair(site, self.destination.store(), "restored")
         pair.start()
@@ -382,7 +403,18 @@ class Faults(SiteTest):
         for key in ("changed", "added"):
             pair.put(key, b"old")
         pair.delete("added")
+        versioned = Pair(site, self.destination.store(), "restored-versions", versioning="Enabled")
+        versioned.start()
+        versioned.run("replication", "pause", versioned.name)
+        for key in ("current", "hidden"):
+            versioned.put(key, b"1")
+            versioned.delete(key)
+            versioned.put(key, b"2")
+            versioned.put(key, b"3")
+        versioned.delete("hidden")
         site.back_up_metadata()
+        versioned.run("replication", "resume", versioned.name)
+        versioned.assert_equal()
         pair.run("replication", "resume", pair.name)
         for key in ("changed", "added"):
             pair.put(key, b"only copy")
@@ -396,6 +428,8 @@ class Faults(SiteTest):
         self.assertEqual({pair.replica("changed"), pair.replica("added")}, {b"only copy"})
         pair.run("replication", "resume", pair.name, "--overwrite")
         pair.assert_equal()
+        versioned.run("replication", "resume", versioned.name)
+        versioned.assert_equal()
 
     def test_a_restore_of_the_destination_pauses_and_resume_compares(self) -> None:
         site, destination = self.site(tls=False), self.site(tls=False)
@@ -408,6 +442,7 @@ class Faults(SiteTest):
             pair.assert_equal()
         destination.back_up_metadata()
         for pair in plain, versioned:
+            pair.put("changed", b"noncurrent")
             pair.put("changed", b"new")
             pair.put("added")
             pair.delete("deleted")

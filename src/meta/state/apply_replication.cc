@@ -166,12 +166,28 @@ void resend_all(ReplicationQueue& queue) {
 }
 
 // Pauses, because the destination may have been restored to recover what this cluster overwrote.
-void adopt_lineage(ReplicationQueue& queue, const std::string& lineage, bool has_bucket) {
+void adopt_lineage(Transaction& txn, const std::optional<BucketRecord>& bucket,
+                   ReplicationQueue& queue, const std::string& lineage) {
   pb::ReplicationDestination& destination = queue.destination();
   const std::string previous = std::exchange(*destination.mutable_lineage(), lineage);
   if (previous.empty() || previous == lineage) return;
   destination.set_pause_reason(kLineagePause);
-  if (has_bucket) resend_all(queue);
+  if (!txn.has_reached(feature::kLineageRecheck)) {
+    if (bucket) resend_all(queue);
+    return;
+  }
+  // The checks and the operator's consent applied to the former contents.
+  destination.set_generation(destination.generation() + 1);
+  destination.clear_is_checked();
+  destination.clear_accepts_other_data();
+  if (!bucket) return;
+  txn.state.view().put(kCompleted, keys::replication_hold(bucket->incarnation.value()),
+                       kLineagePause);
+  pb::ScanScope scope;
+  scope.set_has_skipped(true);
+  scope.set_has_existing(true);
+  scope.set_has_history(true);
+  queue.request_scan(scope);
 }
 
 Result<void> run_replication_action(Transaction& txn, const std::optional<BucketRecord>& bucket,
@@ -262,7 +278,7 @@ Result<void> apply_advance_replication(Transaction& txn, pb::AdvanceReplication&
     PREDA_CHECK(settle_item(txn, bucket, queue, result));
   }
   queue.find_first();
-  if (!command.lineage().empty()) adopt_lineage(queue, command.lineage(), bucket.has_value());
+  if (!command.lineage().empty()) adopt_lineage(txn, bucket, queue, command.lineage());
   if (command.last_error().empty())
     destination->clear_failing_since_ms();
   else if (destination->last_error().empty())

@@ -119,9 +119,9 @@ class ReplicationScanner {
 
   bool needs_data(const std::string& key, const ObjectRecord& record, const ReplicaMark* mark) {
     if (mark != nullptr) {
-      return mark->state == ReplicaState::skipped
-                 ? scan_.scope().has_skipped()
-                 : mark->state == ReplicaState::pending && mark->is_deferred;
+      if (mark->state == ReplicaState::skipped) return scan_.scope().has_skipped();
+      return scan_.scope().has_history() ||
+             (mark->state == ReplicaState::pending && mark->is_deferred);
     }
     // An existing delete marker only hides the versions that this scan sends.
     if (!scan_.scope().has_existing() || (record.is_delete_marker && !scan_.has_queued()))
