@@ -144,6 +144,25 @@ class StandbyAccess(SiteTest):
         site.with_key_of(self.tenant).put("full", "new", b"x")
         self.assertIn("Quota", copy.request("PUT", "full", "big", body=bytes(1 << 20)).code)
 
+    def test_a_promotion_restores_the_grants_of_a_deleted_bucket_only_with_the_bucket(self):
+        for bucket in "retired", "attacked":
+            self.root.create_bucket(bucket)
+            resource = f"arn:aws:s3:::{bucket}/*"
+            grant = policy("Allow", "s3:PutObject", resource, Principal={"AWS": self.account})
+            self.root.configure(bucket, "policy", grant)
+        (latest, plain), (earlier, rewound) = (self.follow("retired", "attacked") for _ in range(2))
+        self.root.call("DELETE", "retired")
+        good_ms = rewound.catch_up()
+        self.root.call("DELETE", "attacked")
+        for standby in plain, rewound:
+            standby.catch_up()
+        plain.run("promote", "--yes")
+        rewound.run("promote", "--to", iso(good_ms), "--yes")
+        for site, expected in (latest, [403, 403]), (earlier, [403, 200]):
+            tenant = site.with_key_of(self.tenant)
+            found = [tenant.request("PUT", name, "k").status for name in ("retired", "attacked")]
+            self.assertEqual(found, expected)
+
     def test_identities_of_the_source_only_read_the_copy(self):
         iam = client("iam", self.root)
         trust = {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "0" * 12}}

@@ -61,6 +61,15 @@ std::int64_t Snapshot::undelete_after_ms() const {
   return next.kind == OperationKind::promote && next.undeletes && !rewinds ? undo_after_ms() : 0;
 }
 
+// A deleted bucket has settled at the time at which the standby saw its deletion.
+bool Snapshot::stays_deleted(const std::string& bucket) const {
+  const auto found = buckets.find(bucket);
+  if (found == buckets.end() || !found->second.is_deleted) return false;
+  const std::int64_t state_ms =
+      spec->rewound_to_ms != 0 ? spec->rewound_to_ms : undelete_after_ms();
+  return state_ms == 0 || found->second.settled_ms <= state_ms;
+}
+
 std::string Snapshot::pause_reason() const {
   if (!spec) return {};
   if (is_restored) return "the metadata of this cluster was restored";

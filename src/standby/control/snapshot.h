@@ -48,6 +48,8 @@ struct Snapshot {
   std::int64_t undo_after_ms() const;
   // The same time for reports, also after the promotion. 0 with a rewind, a stop or --no-undelete.
   std::int64_t undelete_after_ms() const;
+  // Whether the source had deleted the bucket in the state that the pending promotion opens.
+  bool stays_deleted(const std::string& bucket) const;
   // Empty unless the standby waits for `standby resume`.
   std::string pause_reason() const;
 };

@@ -45,6 +45,7 @@ class OperationRun {
       co_return co_await rewind();
     if (operation().kind == OperationKind::promote) {
       PREDA_CO_CHECK(co_await promote_identities(context_, snapshot_.spec->rewound_to_ms));
+      PREDA_CO_CHECK(co_await revoke_access_to_deleted());
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::promote));
     } else {
       PREDA_CO_CHECK(co_await drop_identities(context_));
@@ -127,13 +128,28 @@ class OperationRun {
     co_return co_await rewind_settings(context_, *bucket, to_ms);
   }
 
+  // A bucket that the source has deleted remains for its retained versions, but its grants ended.
+  Task<Result<void>> revoke_access_to_deleted() {
+    bool has_revoked = false;
+    for (BucketRecord& bucket : buckets_) {
+      if (!snapshot_.stays_deleted(bucket.name)) continue;
+      PREDA_CO_CHECK(co_await control_.step(0));
+      PREDA_CO_CHECK(co_await revoke_access(&bucket));
+      has_revoked = true;
+    }
+    if (!has_revoked) co_return Result<void>{};
+    co_return co_await control_.wait(kAccessCacheAge);
+  }
+
   Task<Result<void>> promote(BucketRecord* bucket) {
     if (operation().undeletes) {
       PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, *bucket));
       const std::int64_t after_ms = std::max(snapshot_.undo_after_ms(), owned_ms);
       PREDA_CO_CHECK(co_await undo_deletions(&rewinder_, *bucket, after_ms));
     }
-    PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
+    if (!snapshot_.stays_deleted(bucket->name)) {
+      PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
+    }
     co_return co_await open(bucket);
   }
 
