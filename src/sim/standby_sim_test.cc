@@ -3,6 +3,7 @@
 #include <limits>
 #include <set>
 
+#include "admin/api/retained.h"
 #include "s3wire/dates.h"
 #include "sim/testing/import_source.h"
 #include "sim/testing/seeds.h"
@@ -285,6 +286,32 @@ TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
   standby_.pass(5s);
   EXPECT_TRUE(standby_.request("GET", "/flat/lost").body == bytes);
+}
+
+// With SSE-KMS, the standby cannot tell whether the new copy has the same data.
+TEST_F(StandbyPair, a_rewind_returns_the_copy_that_was_replaced_while_it_was_unreachable) {
+  const http::Headers kms{{"x-amz-server-side-encryption", "aws:kms"}};
+  ASSERT_EQ(source_.request("PUT", "/old/key", std::string(200'000, 'd'), kms).status, 200U);
+  start();
+  catch_up();
+  const std::int64_t before_ms = complete_ms_;
+  SimDisk& disk = standby_.machines().disk(0);
+  disk.hook = [](DiskOperation operation, const std::string& path) -> Result<void> {
+    if (operation != DiskOperation::read || path.find("/shards/") == std::string::npos) return {};
+    return ErrorCode::Unavailable;
+  };
+  ASSERT_EQ(verify(), 1U);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResyncStandby));
+  await([](const Status& seen) { return seen.retained_versions == 1; });
+  disk.hook = nullptr;
+  catch_up();
+  const admin::api::RewindStandby rewind{s3::iso8601(before_ms)};
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
+  standby_.pass(5s);
+  const auto hidden =
+      call_admin(standby_.door(), admin::api::kListRetained, {}, "/v1/standby/buckets/old/deleted");
+  ASSERT_EQ(hidden.value().versions.size(), 1U);
+  EXPECT_GT(hidden->versions[0].appeared_ms, before_ms);
 }
 
 TEST_F(StandbyPair, a_new_object_costs_one_get_and_an_idle_bucket_no_request) {

@@ -2,6 +2,7 @@
 """A standby whose source fails, and the failures that other stores have had in replication."""
 
 import base64
+import functools
 import hashlib
 import os
 import re
@@ -295,6 +296,29 @@ class Damaged(ProxiedStandby):
         standby.run("promote", "--yes")
         self.assertEqual(standby.site.store().call("GET", "moved", "old").body, body)
 
+    def test_damage_at_the_source_holds_the_time_if_a_live_or_retained_copy_is_intact(self):
+        origin = self.site(tls=False)
+        source = origin.store()
+        source.create_bucket("copied", "Enabled")
+        for setting in "ownershipControls", "publicAccessBlock":
+            source.call("DELETE", "copied", query={setting: ""})
+        bodies = {key: os.urandom(200 * KIB) for key in ("live", "retained")}
+        versions = {key: source.put("copied", key, body) for key, body in bodies.items()}
+        standby = Standby(self.site(tls=False), origin.create_key("--standby"))
+        standby.run("start", "--no-identities", "--wait")
+        origin.back_up_metadata()
+        for body in bodies.values():
+            toggle_damage(origin, body)
+        source.delete("copied", "retained", versions["retained"])
+        standby.catch_up()
+        origin.restore_metadata()
+        standby.wait("it pauses", lambda status: status["state"] == "paused")
+        acl = {"x-amz-acl": "public-read"}
+        source.call("PUT", "copied", "live", query={"acl": ""}, headers=acl)
+        standby.run("resume")
+        status = standby.wait("both end", lambda status: status["failed"] + status["skipped"] == 2)
+        self.assertEqual((status["skipped"], status["retained_versions"]), (0, 1))
+
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):
         self.create("repair", has_lock=True)
         bodies = [self.put_locked("repair", "key"), os.urandom(200 * KIB)]
@@ -306,6 +330,9 @@ class Damaged(ProxiedStandby):
         with self.proxy.applying(rewrite(lambda request: request.is_download, flip_last_bit)):
             self.standby.run("resume", "--compare")
             self.standby.wait("other data is rejected", lambda status: status["failed"] == 2)
+            self.source.call("PUT", "repair", "key", query={"tagging": ""}, body=TAGS)
+            tags = functools.partial(self.copy.call, "GET", "repair", "key", query={"tagging": ""})
+            wait_for("the tags arrive", lambda: b"<Key>a</Key>" in tags().body, TIMEOUT)
         self.assert_recovers("repair")
         self.assertEqual(self.standby.bucket("repair")["retained_versions"], 0)
         self.standby.site.wait_healthy()

@@ -11,13 +11,17 @@
 #include "importer/copy/version_data.h"
 #include "importer/copy/version_tasks.h"
 #include "importer/job/listings.h"
+#include "meta/client/requests.h"
+#include "meta/standby.pb.h"
 #include "meta/state/position.h"
+#include "meta/state/records.h"
 #include "model/storage_class.h"
 
 namespace predastore::importer {
 namespace {
 
 constexpr int kSyncAttemptsMax = 4;
+constexpr std::uint32_t kRetainedLookupPage = 250;
 
 using StoredHeaders = std::map<std::string, std::string>;
 
@@ -85,7 +89,7 @@ class VersionPair {
       PREDA_CO_CHECK(co_await remove_local());
     }
     const bool needs_copy = present_ && !content_difference().empty();
-    if (needs_copy || is_lost_) {
+    if (needs_copy || needs_repair()) {
       PREDA_CO_CHECK(co_await copy_present(is_contended));
     }
     if (!needs_copy && present_ && !attribute_difference().empty()) {
@@ -93,7 +97,7 @@ class VersionPair {
       PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
     }
     if (is_gone) co_return TaskResult{kGone};
-    co_return TaskResult{needs_copy || is_lost_ ? kCopied : kDone};
+    co_return TaskResult{needs_copy || needs_repair() ? kCopied : kDone};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -119,13 +123,40 @@ class VersionPair {
 
   // Whether `error` of sync() shows that neither site has the data. A null version may have been
   // renamed, so an intact copy may exist here under its old name.
-  bool is_lost_on_both_sides(const Error& error) const {
+  Task<Result<bool>> is_lost_on_both_sides(Error error) {
     const std::optional<Error> cause = as_source_error(error);
-    return cause && cause->code == ErrorCode::Corruption && name_.version_id != kNullVersionId &&
-           (!local_ || is_lost_);
+    if (!cause || cause->code != ErrorCode::Corruption || name_.version_id == kNullVersionId)
+      co_return false;
+    if (local_ && local_data_ != LocalData::damaged) co_return false;
+    PREDA_CO_TRY(const bool has_copy, co_await has_retained_copy());
+    co_return !has_copy;
   }
 
  private:
+  // Of `local_`, once it is known to be the present version.
+  enum class LocalData : std::uint8_t { trusted, unreachable, damaged };
+
+  bool needs_repair() const { return local_data_ != LocalData::trusted; }
+
+  // A metadata restore at the source brings back deleted versions, but not their data.
+  Task<Result<bool>> has_retained_copy() {
+    meta::pb::ListRetained query;
+    query.set_bucket(name_.bucket);
+    query.set_prefix(name_.key);
+    query.set_is_single_key(true);
+    query.set_max_entries(kRetainedLookupPage);
+    do {
+      PREDA_CO_TRY(const meta::pb::RetainedPage page,
+                   co_await scope_.local().meta.fetch(query, scope_.deadline()));
+      for (const meta::pb::RetainedVersion& version : page.versions()) {
+        PREDA_CO_TRY(const ObjectRecord record, meta::from_message(version.object()));
+        if (record.version_id == name_.version_id) co_return true;
+      }
+      query.set_cursor(page.cursor());
+    } while (!query.cursor().empty());
+    co_return false;
+  }
+
   // It saves the local lookup.
   bool is_first_copy() const {
     return task_.sync->expected == kCopyAction && task_.sync->after_ms == 0;
@@ -196,9 +227,13 @@ class VersionPair {
     DiscardingSink sink{scope_};
     const Result<std::uint64_t> read = co_await read_local_data(scope_, name_, sink);
     if (!read && !is_unreadable_here(read.error())) co_return read.error();
-    is_lost_ = !read;
+    if (!read) {
+      const bool is_damaged = read.error().code == ErrorCode::Corruption;
+      local_data_ = is_damaged ? LocalData::damaged : LocalData::unreachable;
+    }
     // A copy that has matched its ETag and passes its checksums is correct.
-    if (is_lost_ || is_retry() || md5_to_verify(scope_.context(), present_->version, details()))
+    if (needs_repair() || is_retry() ||
+        md5_to_verify(scope_.context(), present_->version, details()))
       co_return Result<void>{};
     co_return co_await retain_if_different();
   }
@@ -244,7 +279,8 @@ class VersionPair {
     copy.version = present_->version;
     copy.position = present_->position;
     copy.sync->last_ms = appearance_ms();
-    copy.sync->expected = is_lost_ ? kVerifyAction : kCopyAction;  // see repair_precondition()
+    copy.sync->expected =
+        needs_repair() ? kVerifyAction : kCopyAction;  // see repair_precondition()
     OpenedVersion* opened = &present_->opened;
     if (copy.version.is_delete_marker || is_copied_in_parts(copy.version)) {
       std::exchange(opened, nullptr)->body.reset();
@@ -258,8 +294,10 @@ class VersionPair {
 
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
   std::int64_t appearance_ms() const {
-    if (is_lost_) return local_->appeared_ms;
     const SyncRequest& sync = *task_.sync;
+    if (local_data_ == LocalData::damaged) return local_->appeared_ms;
+    // The old copy may be intact, so other data must not take its place in a rewind.
+    if (local_data_ == LocalData::unreachable) return std::max(sync.after_ms + 1, now_ms());
     const SourceVersion& version = present_->version;
     const bool is_expected = version.etag == task_.version.etag &&
                              version.last_modified_ms == task_.version.last_modified_ms;
@@ -320,7 +358,7 @@ class VersionPair {
   const object::ObjectName name_;
   SemaphoreHold slot_;
   std::optional<ObjectRecord> local_;
-  bool is_lost_ = false;  // `local_` is the present version, but its data is unreadable
+  LocalData local_data_ = LocalData::trusted;
   std::optional<PresentVersion> present_;
 };
 
@@ -331,7 +369,8 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
-    if (pair.is_lost_on_both_sides(result.error()))
+    PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
+    if (is_lost)
       co_return TaskResult{kSkipped,
                            "the version is damaged at the source. If it is repaired there, run "
                            "`predastore standby resume --compare`"};

@@ -65,6 +65,11 @@ Task<Result<SemaphoreHold>> BucketPass::wait_for_turn() {
 // Only the operator starts a generation, so a verification alone changes nothing.
 Task<Result<void>> BucketPass::load_suspects() {
   if (!progress().checks_versions) co_return Result<void>{};
+  for (const ProblemList* list : {&bucket_.progress.failed, &bucket_.progress.skipped}) {
+    for (const Difference& each : list->listed) {
+      if (is_failed_repair(each)) suspects_.insert(suspect_digest(each.key, each.version_id));
+    }
+  }
   const MirrorContext& mirror = bucket_.context.mirror;
   Store store{mirror.meta};
   PREDA_CO_TRY(const auto last, co_await store.verification(bucket_.name, mirror.deadline()));

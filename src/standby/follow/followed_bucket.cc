@@ -61,13 +61,20 @@ void FollowedBucket::note(const importer::VersionTask& task, const importer::Tas
   const auto is_same = [&problem](const Difference& each) {
     return each.key == problem.key && each.version_id == problem.version_id;
   };
+  const auto is_its_repair = [&is_same](const Difference& each) {
+    return is_same(each) && is_failed_repair(each);
+  };
+  const bool is_repair = task.sync && task.sync->expected == importer::kVerifyAction;
+  const bool awaits_repair = std::ranges::any_of(progress.failed.listed, is_its_repair) ||
+                             std::ranges::any_of(progress.skipped.listed, is_its_repair);
+  unconfirmed.erase({problem.key, problem.version_id});
+  // New tags or a new lock do not make the data readable.
+  if (awaits_repair && !is_repair && result.outcome == importer::kDone) return;
   std::erase_if(progress.failed.listed, is_same);
   std::erase_if(progress.skipped.listed, is_same);
   const bool has_failed = result.outcome == importer::kFailed;
   if (!has_failed && result.outcome != importer::kSkipped) return;
-  if (has_failed && task.sync && task.sync->expected == importer::kVerifyAction)
-    problem.detail.insert(0, kFailedRepairPrefix);
-  unconfirmed.erase({problem.key, problem.version_id});
+  if (is_repair || awaits_repair) problem.detail.insert(0, kFailedRepairPrefix);
   ProblemList& list = has_failed ? progress.failed : progress.skipped;
   if (try_to_list(list, std::move(problem))) return;
   if (auto& pass = progress.pass) {
