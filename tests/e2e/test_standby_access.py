@@ -145,22 +145,25 @@ class StandbyAccess(SiteTest):
         self.assertIn("Quota", copy.request("PUT", "full", "big", body=bytes(1 << 20)).code)
 
     def test_a_promotion_restores_the_grants_of_a_deleted_bucket_only_with_the_bucket(self):
-        for bucket in "retired", "attacked":
+        names = "retired", "reused", "attacked"
+        for bucket in names:
             self.root.create_bucket(bucket)
             resource = f"arn:aws:s3:::{bucket}/*"
             grant = policy("Allow", "s3:PutObject", resource, Principal={"AWS": self.account})
             self.root.configure(bucket, "policy", grant)
-        (latest, plain), (earlier, rewound) = (self.follow("retired", "attacked") for _ in range(2))
-        self.root.call("DELETE", "retired")
+        (latest, plain), (earlier, rewound) = (self.follow(*names) for _ in range(2))
+        for bucket in "retired", "reused":
+            self.root.call("DELETE", bucket)
         good_ms = rewound.catch_up()
+        self.root.create_bucket("reused")
         self.root.call("DELETE", "attacked")
         for standby in plain, rewound:
             standby.catch_up()
         plain.run("promote", "--yes")
         rewound.run("promote", "--to", iso(good_ms), "--yes")
-        for site, expected in (latest, [403, 403]), (earlier, [403, 200]):
+        for site, expected in (latest, [403, 403, 403]), (earlier, [403, 403, 200]):
             tenant = site.with_key_of(self.tenant)
-            found = [tenant.request("PUT", name, "k").status for name in ("retired", "attacked")]
+            found = [tenant.request("PUT", name, "k").status for name in names]
             self.assertEqual(found, expected)
 
     def test_identities_of_the_source_only_read_the_copy(self):

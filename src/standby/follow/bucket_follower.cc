@@ -112,6 +112,7 @@ Task<Result<void>> BucketFollower::prepare_feed() {
   if (is_recreated || (is_new_source && bucket_.record.owner != source.owner)) {
     PREDA_CO_CHECK(co_await retire(seen.time_ms));
   }
+  PREDA_CO_CHECK(co_await end_deletion());
   // The position precedes the pass, so each change is in the listing or in the feed.
   if (progress_.era != source.end.era || is_new_source) {
     if (progress_.complete_until_ms != 0)
@@ -124,7 +125,6 @@ Task<Result<void>> BucketFollower::prepare_feed() {
   progress_.generation = context_.spec.generation;
   progress_.source_cluster = context_.state.source_cluster;
   progress_.source_incarnation = source.incarnation;
-  progress_.is_deleted = false;
   bucket_.source = bucket_at_origin(bucket_.name);
   co_return co_await bucket_.mirror_origin_settings(seen);
 }
@@ -166,7 +166,7 @@ Task<Result<void>> BucketFollower::prepare_listing() {
   }
   const OriginBucket named{bucket_.name};
   PREDA_CO_CHECK(co_await open(named));
-  progress_.is_deleted = false;
+  PREDA_CO_CHECK(co_await end_deletion());
   const bool is_new =
       std::exchange(progress_.generation, context_.spec.generation) != context_.spec.generation;
   if (is_new) progress_.round_ms = 0;
@@ -248,6 +248,15 @@ Task<Result<void>> BucketFollower::retire(std::int64_t time_ms) {
   progress_.pass.reset();
   progress_.failed = progress_.skipped = {};
   progress_.error.clear();
+  co_return Result<void>{};
+}
+
+// The source has the bucket again.
+Task<Result<void>> BucketFollower::end_deletion() {
+  if (!progress_.is_deleted) co_return Result<void>{};
+  const MirrorTimes times = context_.mirror_times(progress_.settled_ms);
+  PREDA_CO_CHECK(co_await record_deletion(context_.mirror, bucket_.record, times));
+  progress_.is_deleted = false;
   co_return Result<void>{};
 }
 

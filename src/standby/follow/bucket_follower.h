@@ -43,6 +43,7 @@ class BucketFollower {
   Task<Result<SemaphoreHold>> admit();
   Task<Result<void>> open(OriginBucket source);
   Task<Result<void>> retire(std::int64_t time_ms);
+  Task<Result<void>> end_deletion();
   void record_failure(const Error& error);
 
   FollowedBucket bucket_;

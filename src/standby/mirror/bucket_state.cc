@@ -57,11 +57,15 @@ void BucketState::lose(std::string setting, std::string detail) {
   settings.notes.push_back({std::move(setting), std::move(detail), true});
 }
 
-void BucketState::seal() {
-  owner = access::kFirstAccountOwner;
+void BucketState::revoke_grants() {
   std::erase_if(settings.documents, [](const auto& document) {
     return document.first != access::kStripSlashesDocument;
   });
+}
+
+void BucketState::seal() {
+  owner = access::kFirstAccountOwner;
+  revoke_grants();
 }
 
 void BucketState::inherit_account_block(const std::string& local_block) {

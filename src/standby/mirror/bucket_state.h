@@ -17,6 +17,7 @@ struct BucketState {
   std::int64_t owned_since_ms = 0;  // 0: the bucket never had another owner
 
   void lose(std::string setting, std::string detail);
+  void revoke_grants();
   // Leaves the bucket to the first account, without any grant.
   void seal();
   // Adds the flags of `account_block` that `local_block` lacks to the bucket's own block.

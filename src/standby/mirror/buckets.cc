@@ -159,6 +159,14 @@ Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext conte
   co_return found;
 }
 
+Task<Result<void>> record_deletion(MirrorContext context, BucketRecord bucket, MirrorTimes times) {
+  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, 0));
+  if (!state) co_return Result<void>{};
+  state->revoke_grants();
+  MirrorStore store{context};
+  co_return co_await store.record(settings_history(bucket), encode_bucket_state(*state), times);
+}
+
 Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket) {
   PREDA_CO_TRY(const auto state, co_await fetch_bucket_state(&context, &bucket, 0));
   co_return state ? state->owned_since_ms : 0;

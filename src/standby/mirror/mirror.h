@@ -94,6 +94,8 @@ Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext conte
 
 // The remaining functions need no source.
 
+// Before a deleted bucket gets settings again. A rewind to the time between then grants nothing.
+Task<Result<void>> record_deletion(MirrorContext context, BucketRecord bucket, MirrorTimes times);
 // The time at which the bucket got its present owner, or 0 if it never had another one. Versions
 // that were removed earlier belong to another account.
 Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket);
