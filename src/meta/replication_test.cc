@@ -446,13 +446,15 @@ TEST_F(MetaReplication, new_rules_do_not_lift_a_pause) {
 
 TEST_F(MetaReplication, a_restored_destination_is_checked_again_and_gets_all_versions) {
   set_versioning(Versioning::enabled).value();
-  set_rules({rule()}).value();
+  set_rules({rule("", true)}).value();
   control(ReplicationAction::accept_other_data).value();
   observe_lineage("first");
   write("k");
   erase("k");
   write("k");
+  write("expired");
   drain();
+  ASSERT_TRUE(expire("expired"));
   observe_lineage("first");
   EXPECT_EQ(destination().pause_reason(), "");
   write("k");
@@ -463,8 +465,11 @@ TEST_F(MetaReplication, a_restored_destination_is_checked_again_and_gets_all_ver
   EXPECT_FALSE(destination().accepts_other_data());
   EXPECT_FALSE(destination().is_checked());
   control(ReplicationAction::resume).value();
+  write("k");
+  EXPECT_EQ(destination().queued_count(), 1u);  // the new version waits for the scan
   drain();
-  EXPECT_EQ(remote_["k"], (History{"1", "-", "2", "3"}));
+  EXPECT_EQ(remote_["k"], (History{"1", "-", "2", "4", "5"}));
+  EXPECT_EQ(remote_["expired"], History{"3"});
 }
 
 TEST_F(MetaReplication, existing_objects_include_replicas_that_were_copied_back) {

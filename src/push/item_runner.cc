@@ -117,12 +117,11 @@ class ItemRun {
                    co_await remote_.head_version(key_, mark_->replica_version_id));
       if (labels_.is_replica_of(older, record)) co_return co_await complete(record, older);
     }
-    // Any version may have been sent before a metadata restore. SeaweedFS does not report a delete
-    // marker.
+    // SeaweedFS does not report a delete marker.
     const bool may_be_hidden = !current.exists || labels_.is_newer(current, record);
     if (!record.version_id.empty() && (was_sent || may_be_hidden)) {
-      PREDA_CO_TRY(const auto latest, co_await find_latest());
-      if (!latest || latest->version_id != record.version_id) {
+      PREDA_CO_TRY(const bool needs_search, co_await may_be_in_history(record, was_sent));
+      if (needs_search) {
         PREDA_CO_TRY(const RemoteObject older, co_await find_in_history(record));
         if (older.exists) co_return co_await complete(record, older);
         if (was_sent)
@@ -313,6 +312,16 @@ class ItemRun {
     request.body = Buffer::take(std::move(document));
     PREDA_CO_CHECK(co_await remote_.call(request));
     co_return Result<void>{};
+  }
+
+  // An item that was pending in a restored backup may have been sent after that backup.
+  Task<Result<bool>> may_be_in_history(const ObjectRecord& record, bool was_sent) {
+    PREDA_CO_TRY(const auto latest, co_await find_latest());
+    if (latest && latest->version_id == record.version_id) co_return false;
+    if (was_sent || item_.may_exist) co_return true;
+    PREDA_CO_TRY(const auto restored_ms, from_source(co_await meta::settings::kRecoveredMs.get(
+                                             scope_.local().meta, scope_.deadline())));
+    co_return task_.version.last_modified_ms <= restored_ms.value_or(0);
   }
 
   // The ETag of a replica differs only if one side encrypts it.

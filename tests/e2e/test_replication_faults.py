@@ -145,6 +145,18 @@ class Faults(SiteTest):
         pair.start(self.proxy.store)
         pair.assert_equal()
 
+    def test_new_versions_behind_delete_markers_need_no_listing(self) -> None:
+        pair = self.started("lock-files", versioning="Enabled")
+        pair.wait(state="current")
+        pair.run("replication", "pause", pair.name)
+        for _ in range(3):
+            pair.put("lock")
+            pair.delete("lock")
+        pair.run("replication", "resume", pair.name)
+        pair.wait(state="current")
+        self.assertEqual([each for each in self.proxy.requests if "versions" in each.query], [])
+        pair.assert_equal()
+
     def test_an_old_delete_marker_is_sent_again_only_if_it_is_current(self) -> None:
         pair = self.started("markers", versioning="Enabled")
         newer = {}

@@ -12,6 +12,10 @@ constexpr const char* kOperatorPause = "an operator paused it";
 constexpr const char* kLineagePause =
     "the destination was restored or its bucket was recreated, so it may lack replicas. Save any "
     "earlier objects that you need from it. `predastore replication resume` then compares all "
+    "versions, and sends those that are missing or different";
+constexpr const char* kLineagePauseBeforeRecheck =
+    "the destination was restored or its bucket was recreated, so it may lack replicas. Save any "
+    "earlier objects that you need from it. `predastore replication resume` then compares all "
     "current objects, and sends those that are missing or different";
 
 bool is_same_destination(const pb::ReplicationDestination& stored,
@@ -171,11 +175,12 @@ void adopt_lineage(Transaction& txn, const std::optional<BucketRecord>& bucket,
   pb::ReplicationDestination& destination = queue.destination();
   const std::string previous = std::exchange(*destination.mutable_lineage(), lineage);
   if (previous.empty() || previous == lineage) return;
-  destination.set_pause_reason(kLineagePause);
   if (!txn.has_reached(feature::kLineageRecheck)) {
+    destination.set_pause_reason(kLineagePauseBeforeRecheck);
     if (bucket) resend_all(queue);
     return;
   }
+  destination.set_pause_reason(kLineagePause);
   // The checks and the operator's consent applied to the former contents.
   destination.set_generation(destination.generation() + 1);
   destination.clear_is_checked();

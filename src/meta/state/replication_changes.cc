@@ -38,10 +38,14 @@ bool is_queue_full(Transaction& txn, const BucketRecord& bucket,
 bool must_wait_for_scan(const pb::ReplicationDestination& destination, const std::string& key,
                         const ObjectRecord& record, const pb::Object& other) {
   if (record.position < other.position()) return true;
+  const bool is_ahead_of_scan = destination.has_scan() && key >= destination.scan().key();
+  if (destination.next_scan().has_history() ||
+      (is_ahead_of_scan && destination.scan().scope().has_history()))
+    return true;
   for (const pb::ReplicaMark& mark : other.replicas()) {
     if (mark.destination() == destination.id()) return mark.is_deferred();
   }
-  return destination.has_next_scan() || (destination.has_scan() && key >= destination.scan().key());
+  return destination.has_next_scan() || is_ahead_of_scan;
 }
 
 // Only a scan or an operator selects a replica, so none can circle between two buckets.

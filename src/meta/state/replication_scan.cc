@@ -105,8 +105,9 @@ class ReplicationScanner {
     const std::int64_t since_ms = is_deferred ? scan_.scope().deferred_since_ms() : 0;
     const std::int64_t time_ms = since_ms != 0 ? since_ms : txn_.time_ms;
     if (needs_data(key, record, mark)) {
+      // Repeating a version must not select the delete marker that a lifecycle rule put above it.
+      if (mark == nullptr || !scan_.scope().has_history()) scan_.set_has_queued(true);
       queue_.add_version(key, record, ReplicationQueue::Entry::repeat, time_ms);
-      scan_.set_has_queued(true);
       scan_.clear_displaced_version_id();
       return true;
     }
