@@ -149,15 +149,20 @@ Result<void> keep_added_buckets(std::set<std::string>& found, const Spec& spec,
       "the source's bucket name \"{:.255}\" is not valid here. Name the other buckets", *invalid));
 }
 
-Task<Result<void>> check_local_buckets(importer::ControlContext local,
+Task<Result<void>> check_local_buckets(const ControlContext* context,
                                        const std::set<std::string>* added,
                                        const Snapshot* snapshot) {
+  const importer::ControlContext& local = context->local;
   PREDA_CO_TRY(const auto buckets, co_await local.meta.list_buckets(local.deadline()));
   std::string problems;
   std::size_t count = 0;
   for (const BucketRecord& bucket : buckets) {
     if (bucket.is_standby || !added->contains(bucket.name)) continue;
-    PREDA_CO_TRY(std::string contents, co_await importer::describe_contents(local, bucket));
+    // These come first, because emptying the bucket would delete its replicas too.
+    PREDA_CO_TRY(std::string contents, co_await describe_sending_rules(context->mirror, bucket));
+    if (contents.empty()) {
+      PREDA_CO_TRY(contents, co_await importer::describe_contents(local, bucket));
+    }
     if (bucket.is_importing()) contents = "is being imported";
     const auto retained = snapshot->retained.find(bucket.name);
     if (contents.empty() && retained != snapshot->retained.end() && retained->second.versions > 0)
@@ -168,9 +173,10 @@ Task<Result<void>> check_local_buckets(importer::ControlContext local,
   if (count == 0) co_return Result<void>{};
   if (count > kBlockingBucketsMax)
     problems += fmt::format("; and {} more", count - kBlockingBucketsMax);
-  co_return start_conflict(problems +
-                           ". A standby needs empty buckets: remove their objects, uploads and "
-                           "lifecycle rules, or name only the other buckets");
+  co_return start_conflict(
+      problems +
+      ". A standby needs empty buckets: remove their replication and notification rules first, and "
+      "then their objects, uploads and lifecycle rules. Or name only the other buckets");
 }
 
 }  // namespace
@@ -184,7 +190,7 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
   PREDA_CO_TRY(ProbedSource source, co_await probe_source(context, &spec, &snapshot));
   PREDA_CO_CHECK(adapt_to_source(spec, snapshot, wanted, source.overview));
   PREDA_CO_CHECK(keep_added_buckets(source.buckets, spec, snapshot.spec));
-  PREDA_CO_CHECK(co_await check_local_buckets(local, &source.buckets, &snapshot));
+  PREDA_CO_CHECK(co_await check_local_buckets(context, &source.buckets, &snapshot));
 
   meta::StandbyDocuments with;
   with.starts_job = !snapshot.spec || snapshot.is_job_running;

@@ -6,6 +6,7 @@
 
 #include "access/bucket/bucket_access.h"
 #include "importer/settings/translation.h"
+#include "meta/feed.h"
 #include "meta/standby.h"
 #include "s3/names.h"
 #include "standby/mirror/bucket_installer.h"
@@ -102,6 +103,14 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
 
 }  // namespace
 
+Task<Result<std::string>> describe_sending_rules(MirrorContext context, BucketRecord bucket) {
+  if (bucket.has_replication) co_return std::string{"has replication rules"};
+  const std::string name{meta::kNotificationDocument};
+  PREDA_CO_TRY(const meta::BucketDocument rules,
+               co_await context.meta.get_bucket_document(bucket.name, name, context.deadline()));
+  co_return std::string{rules.value ? "has notification rules" : ""};
+}
+
 Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source) {
   if (!s3::check_bucket_name(source.name))
     co_return make_error(ErrorCode::Conflict,
@@ -117,6 +126,12 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
                          fmt::format("bucket {} exists here, and belongs to another account than "
                                      "at the source. Delete it here",
                                      source.name));
+  if (existing) {
+    PREDA_CO_TRY(const std::string rules, co_await describe_sending_rules(context, *existing));
+    if (!rules.empty())
+      co_return make_error(ErrorCode::Conflict,
+                           fmt::format("local bucket {} {}. Remove them", source.name, rules));
+  }
   // The deadline precedes the check, and so limits how late a former leader's write can be.
   const meta::WriteDeadline until{context.env.clock.now() + 5s};
   MirrorStore store{context};

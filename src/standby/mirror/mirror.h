@@ -78,8 +78,11 @@ class IdentityMirror {
   Instant retry_at_{};                                   // of master keys that are missing
 };
 
+// Names the rules of a local bucket that would send the source's objects or events elsewhere, and
+// that no client could remove from a standby. Empty if it has none.
+Task<Result<std::string>> describe_sending_rules(MirrorContext context, BucketRecord bucket);
 // Returns the standby bucket of this name. Creates it, or takes over an empty one; Conflict if the
-// local bucket has data. For a source without an overview, set only the name.
+// local bucket has data or such rules. For a source without an overview, set only the name.
 Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source);
 
 // These give a bucket the source's present settings, except for those that wait for the promotion.
