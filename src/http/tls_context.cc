@@ -95,7 +95,9 @@ Result<TlsContext> make_client_context(const TlsClientOptions& options) {
   } else {
     context->add_certificate_authority(asio::buffer(options.ca_pem), error);
   }
-  if (error) return tls_error("failed to load the CA certificate: " + error.message());
+  if (error)
+    return tls_error("failed to load the CA certificate: " + error.message() +
+                     ". The CA file must contain a certificate in PEM format");
   context->set_verify_mode(asio::ssl::verify_peer, error);
   // Without a name or a node id, `ca_pem` alone identifies the server. It may then be the server's
   // own certificate, whose issuer is unknown.

@@ -33,13 +33,17 @@ Error rejection_in(const s3client::Response& response) {
     return error(ErrorCode::NoSpace, ". The destination is full: free space or raise its quota");
   if (s3source::is_unimplemented(response)) return error(ErrorCode::Unsupported);
   if (is_retryable(response) || response.status >= 500) return error(ErrorCode::Unavailable);
-  if (code == "NoSuchBucket") return error(ErrorCode::NotFound, ". Create the destination bucket");
+  if (code == "NoSuchBucket")
+    return error(ErrorCode::NotFound, ". Check the bucket's name, or create it at the destination");
   if (code == "InvalidStorageClass")
     return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
   if (code == "RequestTimeTooSkewed")
     return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
   if (response.status / 100 == 3 || !demanded_region(response).empty())
     return error(ErrorCode::InvalidArgument, ". Check the target's URL and region");
+  if (response.status == 404 && !is_from_s3(response))
+    return error(ErrorCode::NotFound,
+                 ". The response is not from an S3 service: check the target's URL and port");
   switch (response.status) {
     case 403:
       return error(ErrorCode::Unauthorized, ". Check the target's keys and their permissions");

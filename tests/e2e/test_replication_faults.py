@@ -314,6 +314,9 @@ class Faults(SiteTest):
         pair.start(self.proxy.store.replace(secret_key="wrong-secret-key"))
         pair.wait("Check the target's keys", state="failing")
         self.assertNotEqual(pair.run("target", "test", pair.target, check=False).returncode, 0)
+        with self.outage():
+            tested = pair.run("target", "test", pair.target, check=False)
+        self.assertIn("not from an S3 service", tested.stdout + tested.stderr)
         pair.local.set_versioning(pair.name, "Enabled")
         with self.proxy.applying(cut(lambda request: request.is_listing)):
             pair.set_target(self.proxy.store)

@@ -13,10 +13,12 @@ import urllib.request
 from collections.abc import Callable
 
 import harness
+import notification_lab
 import openapi
 from console_client import Browser, fetch
 from import_support import assert_same_bucket
 from one_server import policy, statement
+from replication_pair import Pair
 from s3_store import Store
 from source_proxy import SourceProxy, error_reply, respond
 from standby_lab import TIMEOUT, Site, SiteTest, Standby, iso, now_ms
@@ -95,6 +97,7 @@ class Commands(SiteTest):
             ("secret key", self.key.replace(secret_key="w" * 40)),
             ("key create --standby", self.source),
             ("--source-ca", self.key.replace(ca_file="")),
+            ("certificate in PEM format", self.key.replace(ca_file=str(self.first.dir / "s3.key"))),
             ("of this cluster", self.copy),
             ("only over TLS", plain_key),
         ):
@@ -126,6 +129,36 @@ class Commands(SiteTest):
         cycle = Standby(self.first, self.second.create_key("--standby"))
         self.assertIn("cycle", cycle.run("start", code=1).stderr)
         self.assertEqual(self.standby.status()["state"], "following")
+
+    def test_local_rules_never_send_what_the_standby_copies(self) -> None:
+        third = self.site(tls=False).store()
+        pair = Pair(self.second, third, "data")
+        pair.start()
+        pair.put("mine")
+        pair.assert_equal()
+        self.rejects("data has replication rules.*rules first", "start")
+        self.copy.call("DELETE", "data", query={"replication": ""})
+        pair.delete("mine")
+        self.second.query("target", "add", "hook", third.endpoint)
+        rule = notification_lab.rule(notification_lab.arn_of("hook"))
+        self.copy.boto3().put_bucket_notification_configuration(
+            Bucket="data",
+            NotificationConfiguration={"QueueConfigurations": [rule]},
+            SkipDestinationValidation=True,
+        )
+        self.rejects("data has notification rules", "start")
+        notification_lab.put_rules(self.copy.boto3(), "data")
+        self.standby.run("start", "--wait")
+
+        late = Pair(self.second, third, "late")
+        late.start()
+        self.source.create_bucket("late")
+        self.source.put("late", "a", b"1")
+        self.standby.wait("an error", lambda s: "late has replication rules" in s["error"])
+        self.copy.call("DELETE", "late", query={"replication": ""})
+        harness.wait_for("the copy", lambda: self.copy.versions("late"), TIMEOUT)
+        self.assertEqual(contents(third, pair.copy), {"mine": b"data"})
+        self.assertEqual(contents(third, late.copy), {})
 
     def check_console_session(self) -> None:
         browser = Browser(
@@ -202,6 +235,7 @@ class Commands(SiteTest):
         self.assertEqual(self.standby.query("rewind", "--to", iso(good))["complete_until_ms"], good)
         self.assertEqual(contents(self.copy), {"a": b"1", "b": b"2"})
         self.rejects("is rewound", "stop", "--yes")
+        self.rejects("differences.*is rewound", "verify")
         self.rejects("combined with a rewind", "promote", "--no-undelete", "--yes")
         self.assertNotIn("deletions", self.standby.run("promote", code=2).stderr)
         self.standby.run("resume")

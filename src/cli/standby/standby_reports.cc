@@ -114,7 +114,10 @@ CommandResult<void> standby_verify(const StandbyArguments& arguments) {
   const std::string summary =
       fmt::format("{} in {} of {}", counted(totals.difference_count, "difference"),
                   counted(totals.versions, "version"), counted(totals.buckets, "bucket"));
-  if (totals.difference_count > 0) return CommandError{kExitFailed, "found " + summary};
+  const char* const cause =
+      status.rewound_to_ms ? ". The standby is rewound, so all later changes of the source count"
+                           : "";
+  if (totals.difference_count > 0) return CommandError{kExitFailed, "found " + summary + cause};
   if (!client.is_json()) fmt::print("Found {}.\n", summary);
   return {};
 }

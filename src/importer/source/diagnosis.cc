@@ -25,7 +25,7 @@ struct KnownFailure {
 };
 constexpr auto kKnownFailures = std::to_array<KnownFailure>({
     {"InvalidAccessKeyId", ErrorCode::Unauthorized,
-     "The source does not know the access key. Check the access key id"},
+     "The source does not know the access key. Check its id, and that it is not disabled"},
     {"SignatureDoesNotMatch", ErrorCode::Unauthorized,
      "Check the secret key, and that no proxy changes the path or the Host header"},
     {"RequestTimeTooSkewed", ErrorCode::Unauthorized,
