@@ -96,6 +96,14 @@ class StandbyPair : public ::testing::Test {
     EXPECT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby, {.level = "bytes"}));
     return await_verification();
   }
+  // Of the standby's first node.
+  void damage_shards() {
+    SimDisk& disk = standby_.machines().disk(0);
+    for (const std::string& path : disk.file_paths()) {
+      if (path.find("/shards/") == std::string::npos) continue;
+      for (std::uint64_t at = 20'000; at < 1'000'000 && disk.flip_bit(path, at);) at += 20'000;
+    }
+  }
   bool has_arrived(const std::string& path) { return standby_.request("HEAD", path).status == 200; }
 
   // Every key has the state of the complete time, or a later one. Returns their ETags.
@@ -270,11 +278,7 @@ TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
   catch_up();
   const admin::api::RewindStandby rewind{s3::iso8601(complete_ms_)};
   standby_.machines().kill(0, Cluster::Death::process);
-  SimDisk& disk = standby_.machines().disk(0);
-  for (const std::string& path : disk.file_paths()) {
-    if (path.find("/shards/") == std::string::npos) continue;
-    for (std::uint64_t at = 20'000; at < 1'000'000 && disk.flip_bit(path, at);) at += 20'000;
-  }
+  damage_shards();
   standby_.recover();
   ASSERT_EQ(verify(), 3U);
   for (int i = 0; i < 2; ++i) {  // the second one finds them intact
@@ -288,22 +292,25 @@ TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
   EXPECT_TRUE(standby_.request("GET", "/flat/lost").body == bytes);
 }
 
+class ThreeNodeStandby : public StandbyPair {
+ protected:
+  ThreeNodeStandby() : StandbyPair(1, 3) {}
+};
+
 // With SSE-KMS, the standby cannot tell whether the new copy has the same data.
-TEST_F(StandbyPair, a_rewind_returns_the_copy_that_was_replaced_while_it_was_unreachable) {
+TEST_F(ThreeNodeStandby, a_rewind_returns_the_copy_that_was_replaced_while_it_was_unreachable) {
   const http::Headers kms{{"x-amz-server-side-encryption", "aws:kms"}};
   ASSERT_EQ(source_.request("PUT", "/old/key", std::string(200'000, 'd'), kms).status, 200U);
   start();
   catch_up();
   const std::int64_t before_ms = complete_ms_;
-  SimDisk& disk = standby_.machines().disk(0);
-  disk.hook = [](DiskOperation operation, const std::string& path) -> Result<void> {
-    if (operation != DiskOperation::read || path.find("/shards/") == std::string::npos) return {};
-    return ErrorCode::Unavailable;
-  };
+  standby_.machines().kill(2, Cluster::Death::process);
+  damage_shards();
+  standby_.pass(10s);
   ASSERT_EQ(verify(), 1U);
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResyncStandby));
   await([](const Status& seen) { return seen.retained_versions == 1; });
-  disk.hook = nullptr;
+  standby_.recover();
   catch_up();
   const admin::api::RewindStandby rewind{s3::iso8601(before_ms)};
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
