@@ -97,11 +97,12 @@ class Commands(SiteTest):
             ("secret key", self.key.replace(secret_key="w" * 40)),
             ("key create --standby", self.source),
             ("--source-ca", self.key.replace(ca_file="")),
-            ("certificate in PEM format", self.key.replace(ca_file=str(self.first.dir / "s3.key"))),
             ("of this cluster", self.copy),
             ("only over TLS", plain_key),
         ):
             self.rejects(text, "start", source=source)
+        key_as_ca = self.key.replace(ca_file=str(self.first.dir / "s3.key"))
+        self.rejects("certificate in PEM format", "start", source=key_as_ca, code=2)
         self.rejects("has no bucket missing", "start", "missing")
         self.rejects("not a valid bucket name", "start", "data/prefix", code=2)
         self.rejects("positive duration", "start", "--keep-deleted", "0d", code=2)
