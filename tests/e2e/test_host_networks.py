@@ -112,11 +112,13 @@ class Hosts(unittest.TestCase):
     def test_d_large_packets_vanish(self):
         self.put(1, harness.MIB)
         self.network.narrow(2, 1300)
+        # The TCP lane retransmits for 3 s, and only then does QUIC reduce its packet size.
+        limit = ANSWER_MAX if self.bulk_transport == "quic" else max(ANSWER_MAX, 6)
         for through in (1, 2, 3):
             took = self.put(through, harness.MIB)
             harness.log(f"through {through}: {took:.1f} s")
             with timing():
-                self.assertLess(took, ANSWER_MAX)
+                self.assertLess(took, limit)
 
     @unittest.skipUnless(os.environ.get("PREDASTORE_SOAK") and shutil.which("vde_switch"), "only in scripts/soak")
     def test_f_a_slow_network_that_loses_packets(self):
