@@ -211,21 +211,28 @@ std::optional<T> Simulation::run_observed(Process& process, Task<T> task, Instan
   return std::move(*result);
 }
 
-// Its replica votes, by what the leader says of the one that it is now; or it has been taken out.
+// By the leader's view, its replica votes, was removed, or is a learner whose vote has moved.
 bool Simulation::is_whole(std::size_t machine) {
   const auto at = leader();
   if (!at) return false;
   const raft::GroupStatus group = node(*at).replica().group();
   std::size_t replicas = 0;
+  std::size_t other_voters = 0;
   bool votes = false;
+  bool is_learner = false;
   for (const raft::MemberStatus& each : group.members) {
-    if (each.member.node != cluster_.node_of(machine)) continue;
+    if (each.member.node != cluster_.node_of(machine)) {
+      if (each.member.is_voter) ++other_voters;
+      continue;
+    }
     ++replicas;
     votes = each.member.is_voter && each.is_heard;
+    is_learner = !each.member.is_voter && each.is_heard;
   }
   if (replicas == 0) return true;
-  return replicas == 1 && votes && cluster_.is_up(machine) &&
-         node(machine).replica().status().is_voter;
+  if (replicas > 1 || !cluster_.is_up(machine)) return false;
+  if (is_learner) return other_voters >= 3 && other_voters % 2 == 1;
+  return votes && node(machine).replica().status().is_voter;
 }
 
 std::optional<std::size_t> Simulation::leader() const {
