@@ -8,6 +8,7 @@
 #include "env/testing/fakes.h"
 #include "kv/memory_store.h"
 #include "meta/service/replicated_meta_service.h"
+#include "meta/state/records.h"
 #include "meta/testing/test_objects.h"
 #include "net/memory_transport.h"
 
@@ -65,6 +66,7 @@ class Cluster {
             .value();
     MetaOptions meta;
     meta.self = id;
+    meta.others = [this] { return relays; };
     meta.bootstrap.emplace();
     for (const NodeId voter : options.voters) {
       NodeRecord record;
@@ -152,6 +154,7 @@ class Cluster {
   fakes::TestDisk no_disk;
   fakes::TestFiles no_files{no_disk};
   std::unique_ptr<net::MemoryNetwork> network;
+  std::vector<NodeId> relays;  // to which a node sends a proposal if the leader fails
   std::map<NodeId, Node> nodes;
 };
 
@@ -226,6 +229,58 @@ TEST(MetaCluster, a_proposal_whose_leader_dies_is_executed_once) {
   EXPECT_GT(before, 0);
   EXPECT_GT(applied_not_answered, 0);
   EXPECT_GT(answered, 0);
+}
+
+Task<void> refuse_with_error(rpc::Call call) {
+  Error refusal = make_error(ErrorCode::NotLeader, "not the leader");
+  co_await call.answer(std::move(refusal));
+}
+
+Task<void> refuse_with_answer(rpc::Call call) {
+  pb::ProposeAnswer refusal;
+  refusal.set_was_refused(true);
+  set_error(*refusal.mutable_answer(), make_error(ErrorCode::Unavailable, "no leader is known"));
+  BufferChain bytes{Buffer::take(refusal.SerializeAsString())};
+  co_await call.answer(std::move(bytes));
+}
+
+// A gateway deletes the shards of a write that fails with Unavailable.
+TEST(MetaCluster, a_refusal_by_a_relay_leaves_the_outcome_at_a_lost_leader_unknown) {
+  for (const auto refuse : {refuse_with_error, refuse_with_answer}) {
+    Cluster cluster;
+    fakes::TestWorld& world = cluster.world;
+    cluster.relays = {NodeId{4}};
+    const auto transport = cluster.network->endpoint(NodeId{4});
+    rpc::Server relay{world.env(cluster.no_files), *transport};
+    relay.handle(rpc::MessageType::pass_proposal, refuse);
+    TaskGroup serving{world.loop.get_executor(), world.clock};
+    serving.spawn(relay.run());
+
+    const NodeId leader = cluster.leader();
+    cluster.stop(cluster.follower());
+    const NodeId gateway = cluster.follower();
+    MetaService& service = cluster.service(gateway);
+    world.run(service.create_bucket(bucket_named("b"), cluster.soon())).value();
+    const auto context = world.run(service.write_context("b", cluster.soon())).value();
+    TestObjects objects;
+    auto stored = std::make_shared<std::optional<Result<ObjectRecord>>>();
+    world.start(service.put_object(objects.put("b", "k", 2500, context), cluster.soon()), stored);
+    const raft::Replica& replica = *cluster.nodes.at(leader).replica;
+    const std::uint64_t committed = replica.status().commit_index;
+    do {
+      world.loop.restart();
+    } while (world.loop.poll_one() > 0 && replica.status().commit_index == committed);
+    cluster.crash(leader);
+
+    EXPECT_TRUE(world.run_until([&] { return stored->has_value(); }, 120s));
+    const Result<ObjectRecord>& result = stored->value();
+    EXPECT_TRUE(!result && result.error().code == ErrorCode::TimedOut)
+        << (result ? "succeeded" : result.error().to_string());
+    cluster.start(leader);
+    EXPECT_TRUE(world.run(service.get_object("b", "k", 0, 5000, cluster.soon())).has_value());
+    serving.spawn(transport->stop());
+    EXPECT_TRUE(world.run(serving.join()).has_value());
+  }
 }
 
 TEST(MetaCluster, what_was_acknowledged_survives_the_power_of_all) {

@@ -1,6 +1,7 @@
 #include "meta/service/leader_client.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "meta/state/records.h"
 
@@ -19,6 +20,13 @@ bool is_answer(const Result<Buffer>& answer) {
   return code != ErrorCode::NotLeader && code != ErrorCode::Unavailable &&
          code != ErrorCode::TimedOut && code != ErrorCode::Cancelled &&
          code != ErrorCode::Unsupported;
+}
+
+// Such a response says nothing about a copy of the proposal that went to another node.
+bool denies_execution(const Buffer& response) {
+  pb::ProposeAnswer answer;
+  return answer.ParseFromArray(response.data(), static_cast<int>(response.size())) &&
+         (answer.was_refused() || answer.answer().session_lost());
 }
 
 }  // namespace
@@ -55,6 +63,7 @@ std::vector<LeaderClient::Way> LeaderClient::ways() const {
 Task<Result<Buffer>> LeaderClient::call(Buffer body, bool is_query, Instant deadline) {
   Error last = make_error(ErrorCode::NotLeader, "no leader is known");
   if (client_ == nullptr) co_return last;
+  std::optional<Error> unknown_outcome;  // of an earlier node, which may execute the proposal
   const std::vector<Way> all = ways();
   for (std::size_t i = 0; i < all.size(); ++i) {
     const Way way = all[i];
@@ -69,13 +78,16 @@ Task<Result<Buffer>> LeaderClient::call(Buffer body, bool is_query, Instant dead
     auto answer = co_await client_->call(way.node, type, std::move(chain), until);
     if (is_answer(answer)) {
       avoided_until_.erase(way.node);
+      if (unknown_outcome && answer && denies_execution(*answer)) break;
       co_return answer;
     }
     avoided_until_[way.node] = env_.clock.now() + kAvoidance;
-    // A node of an older version passes no proposal on. What an earlier one did is still not known.
-    if (is_query || answer.error().code != ErrorCode::Unsupported) last = std::move(answer).error();
+    // A node of an older version passes no proposal on.
+    if (!is_query && answer.error().code == ErrorCode::Unsupported) continue;
+    last = std::move(answer).error();
+    if (!is_query && last.code != ErrorCode::NotLeader) unknown_outcome = last;
   }
-  co_return last;
+  co_return unknown_outcome.value_or(last);
 }
 
 void LeaderClient::avoid_leader() {
