@@ -175,11 +175,16 @@ Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext conte
 }
 
 Task<Result<void>> record_deletion(MirrorContext context, BucketRecord bucket, MirrorTimes times) {
-  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, 0));
-  if (!state) co_return Result<void>{};
-  state->revoke_grants();
   MirrorStore store{context};
-  co_return co_await store.record(settings_history(bucket), encode_bucket_state(*state), times);
+  PREDA_CO_TRY(const History history, co_await store.fetch_history(settings_history(bucket)));
+  if (history.entries.empty()) co_return Result<void>{};
+  PREDA_CO_TRY(BucketState state, decode_bucket_state(history.state_at(0).values));
+  // A former leader may have recorded the new bucket already. Only a feed gives its creation time.
+  const bool is_new_bucket = history.entries.back().to_ms > times.requested_ms &&
+                             (state.created_ms == 0 || state.created_ms > times.requested_ms);
+  if (is_new_bucket) co_return Result<void>{};
+  state.revoke_grants();
+  co_return co_await store.record(settings_history(bucket), encode_bucket_state(state), times);
 }
 
 Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket) {

@@ -329,6 +329,27 @@ TEST_F(Mirror, a_bucket_has_no_grants_before_its_creation) {
   EXPECT_THAT(noted(), ElementsAre("owner"));
 }
 
+TEST_F(Mirror, a_deletion_that_is_recorded_twice_revokes_only_the_former_buckets_grants) {
+  const meta::BucketDocuments documents{{access::kPolicyDocument, "{}"}};
+  const auto has_policy_at = [this](std::int64_t time_ms) {
+    run(rewind_settings(context_, bucket(), time_ms)).value();
+    const auto stored =
+        run(meta_.service().get_bucket_document("bucket", access::kPolicyDocument, soon()));
+    return stored.value().value.has_value();
+  };
+  create_source_bucket("bucket", "root", documents);
+  const std::int64_t before_ms = follow();
+  run(source_meta_.service().delete_bucket("bucket", soon())).value();
+  const MirrorTimes deleted{follow(), 0};
+  create_source_bucket("bucket", "root", documents);
+  run(record_deletion(context_, bucket(), deleted)).value();
+  const std::int64_t after_ms = follow();
+  run(record_deletion(context_, bucket(), deleted)).value();
+  EXPECT_TRUE(has_policy_at(before_ms));
+  EXPECT_FALSE(has_policy_at(deleted.requested_ms));
+  EXPECT_TRUE(has_policy_at(after_ms));
+}
+
 TEST_F(Mirror, large_lifecycle_rules_and_a_chosen_scheme_are_no_problem) {
   create_source_bucket("bucket", "root", {{meta::kChosenRs, "1"}});
   lifecycle::Configuration rules;
