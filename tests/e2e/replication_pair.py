@@ -24,14 +24,17 @@ def histories(store: Store, bucket: str) -> dict[str, list[str]]:
 
 
 class Pair:
-    """Creates the bucket `name` in `cluster`, and the bucket `copy` in `remote`."""
+    """Creates the bucket `name` in `cluster` and the bucket `copy` in `remote`, unless `exists`."""
 
-    def __init__(self, cluster: Any, remote: Store, name: str, **options: Any) -> None:
+    def __init__(
+        self, cluster: Any, remote: Store, name: str, exists: bool = False, **options: Any
+    ) -> None:
         self.cluster, self.remote, self.name, self.copy = cluster, remote, name, f"{name}-copy"
         self.target = name
         self.local: Store = cluster.store()
-        self.local.create_bucket(name, **options)
-        remote.create_bucket(self.copy, **options)
+        if not exists:
+            self.local.create_bucket(name, **options)
+            remote.create_bucket(self.copy, **options)
 
     def run(self, *words: object, check: bool = True) -> Any:
         return self.cluster.run(*words, "--dir", self.cluster.dir, check=check)

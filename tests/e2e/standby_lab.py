@@ -30,6 +30,7 @@ class Site(JoinedCluster):
     """An installed cluster, by default of one node. It has a self-signed S3 certificate."""
 
     address = "127.0.0.1"  # for clients
+    certificate_days = 90
 
     def __init__(self, nodes: int = 1, tls: bool = True, **options: Any) -> None:
         self._wants_tls = tls
@@ -72,8 +73,9 @@ class Site(JoinedCluster):
             return
         if not self.s3_ca.exists():
             command = (
-                "openssl req -x509 -days 90 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256"
-                f" -subj /CN=site -addext subjectAltName=IP:127.0.0.1,IP:{self.address}"
+                f"openssl req -x509 -days {self.certificate_days} -nodes -subj /CN=site"
+                " -newkey ec -pkeyopt ec_paramgen_curve:P-256"
+                f" -addext subjectAltName=IP:127.0.0.1,IP:{self.address}"
                 f" -keyout s3.key -out {self.s3_ca.name}"
             )
             subprocess.run(command.split(), cwd=self.dir, check=True, capture_output=True)
