@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -330,6 +331,10 @@ class ItemRun {
     std::erase_if(candidates, [&record](const importer::SourceVersion& version) {
       return version.is_delete_marker || version.size_bytes != record.size_bytes;
     });
+    if (candidates.size() > kHistoryCandidatesMax) {
+      PREDA_CO_TRY(RemoteObject found, co_await bisect_history(record, candidates));
+      if (found.exists) co_return found;
+    }
     std::stable_partition(candidates.begin(), candidates.end(),
                           [&record](const auto& version) { return version.etag == record.etag; });
     candidates.resize(std::min(candidates.size(), kHistoryCandidatesMax));
@@ -337,6 +342,22 @@ class ItemRun {
       PREDA_CO_TRY(RemoteObject found, co_await remote_.head_version(key_, candidate.version_id));
       found.version_id = candidate.version_id;
       if (labels_.is_replica_of(found, record)) co_return found;
+    }
+    co_return RemoteObject{};
+  }
+
+  // Replicas are listed from the newest. Repeated and foreign versions can cause a miss, or the
+  // choice of an earlier repetition.
+  Task<Result<RemoteObject>> bisect_history(const ObjectRecord& record,
+                                            std::span<const importer::SourceVersion> candidates) {
+    while (!candidates.empty()) {
+      const std::size_t middle = candidates.size() / 2;
+      const std::string& version_id = candidates[middle].version_id;
+      PREDA_CO_TRY(RemoteObject found, co_await remote_.head_version(key_, version_id));
+      found.version_id = version_id;
+      if (labels_.is_replica_of(found, record)) co_return found;
+      candidates = labels_.is_newer(found, record) ? candidates.subspan(middle + 1)
+                                                   : candidates.first(middle);
     }
     co_return RemoteObject{};
   }

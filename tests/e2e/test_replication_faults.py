@@ -455,6 +455,9 @@ class Faults(SiteTest):
             for key in "kept", "changed", "deleted":
                 pair.put(key, b"old")
             pair.assert_equal()
+        for _ in range(120):
+            versioned.put("many equal versions")
+        versioned.assert_equal()
         destination.back_up_metadata()
         for pair in plain, versioned:
             pair.put("changed", b"noncurrent")
