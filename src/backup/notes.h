@@ -15,6 +15,7 @@ Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instan
 inline constexpr const char* kPausedWork =
     "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
     "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
+    "Replication and a standby, if any, are paused. See their `status` before you resume them.\n"
     "Imports, if any, are paused. Cancel those that had finished, and only then resume the "
     "others.\n";
 

@@ -10,6 +10,7 @@
 #include "access/policy/admin_actions.h"
 #include "access/rules/validation.h"
 #include "admin/access/permissions.h"
+#include "admin/http_messages.h"
 #include "base/reason.h"
 #include "events/rules_access.h"
 #include "features/replication/health.h"
@@ -264,8 +265,8 @@ Task<Result<api::ChangedReplication>> change_replication(const ReplicationCall& 
   co_return body;
 }
 
-Task<Result<api::ReplicaComparison>> verify_replication(const ReplicationCall& call,
-                                                        api::VerifyReplication request) {
+Task<Result<Response>> verify_replication(const ReplicationCall& call,
+                                          api::VerifyReplication request) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   PREDA_CO_TRY(auto selected, co_await select_destinations(call, request));
   PREDA_CO_CHECK(narrow_to_one_destination(selected));
@@ -278,11 +279,13 @@ Task<Result<api::ReplicaComparison>> verify_replication(const ReplicationCall& c
   ++call.feature.comparison_count;
   const auto found = co_await push::verify_page(call.env, &call.feature.meta, std::move(page));
   --call.feature.comparison_count;
+  if (!found && found.error().code == ErrorCode::Io)
+    co_return admin::error_response(500, found.error().detail);
   if (!found) co_return found.error();
   api::ReplicaComparison body{found->equal, found->pending, found->unselected, {}, found->token};
   for (const push::Difference& each : found->differences)
     body.differences.push_back({each.key, each.kind, ascii_error(each.detail)});
-  co_return body;
+  co_return admin::to_response(Result<api::ReplicaComparison>{std::move(body)});
 }
 
 std::span<const admin::FeatureRoute<ReplicationRoutes>> replication_routes() {
