@@ -151,6 +151,7 @@ class StandbyAccess(SiteTest):
             resource = f"arn:aws:s3:::{bucket}/*"
             grant = policy("Allow", "s3:PutObject", resource, Principal={"AWS": self.account})
             self.root.configure(bucket, "policy", grant)
+        self.source.query("bucket", "set", "reused", "--quota", "1KiB")
         (latest, plain), (earlier, rewound) = (self.follow(*names) for _ in range(2))
         for bucket in "retired", "reused":
             self.root.call("DELETE", bucket)
@@ -165,6 +166,7 @@ class StandbyAccess(SiteTest):
             tenant = site.with_key_of(self.tenant)
             found = [tenant.request("PUT", name, "k").status for name in names]
             self.assertEqual(found, expected)
+            site.store().put("reused", "above the former quota", bytes(2000))
 
     def test_identities_of_the_source_only_read_the_copy(self):
         iam = client("iam", self.root)

@@ -15,6 +15,7 @@ from harness import KIB, MIB, wait_for
 from import_dataset import data
 from import_support import assert_same_bucket
 from minio_server import MinioServer
+from one_server import policy, statement
 from source_proxy import Gate, SourceProxy, cut, error_reply, flip_last_bit, respond, rewrite
 from standby_lab import TIMEOUT, SiteTest, Standby, iso, now_ms
 from test_import_faults import FirstAttempts, without_keys
@@ -409,6 +410,40 @@ class FromMinio(ProxiedStandby):
         self.source.call("DELETE", "flat", headers={"x-minio-force-delete": "true"})
         self.standby.wait("its versions are retained", lambda s: s["retained_versions"] == 5)
         self.assertEqual(self.keys("flat"), [])
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
+class PromotedFromMinio(ProxiedStandby):
+    def test_a_deletion_that_is_found_after_a_later_grant_is_not_undone(self):
+        minio = MinioServer()
+        self.addCleanup(minio.close)
+        self.source = minio.store
+        for bucket in "opened", "other":
+            self.source.create_bucket(bucket)
+        self.source.put("opened", "secret", b"private")
+        self.follow(self.source, "--wait")
+        self.standby.run("pause")
+        self.standby.run("verify")  # when it ends, the last pass has stopped
+        self.source.delete("opened", "secret")
+        grant = statement("Allow", "s3:GetObject", "arn:aws:s3:::opened/*", Principal="*")
+        self.source.configure("opened", "policy", policy(grant))
+
+        # The other bucket stops the complete time between the grant and the end of the listing.
+        gate = Gate(lambda request: request.bucket == "opened" and request.is_listing)
+        with self.proxy.applying(gate):
+            self.standby.run("resume")
+            gate.wait()
+            granted_ms = now_ms()
+            wait_for(
+                "the other bucket is listed",
+                lambda: self.standby.bucket("other")["complete_until_ms"] > granted_ms,
+                TIMEOUT,
+            )
+            self.enterContext(self.proxy.applying(respond(lambda r: r.bucket == "other", DENIED)))
+            wait_for("it fails", lambda: self.standby.bucket("other")["error"], TIMEOUT)
+        self.standby.wait("the time advances", lambda s: s["complete_until_ms"] > granted_ms)
+        self.standby.run("promote", "--yes")
+        self.assertEqual(self.keys("opened"), [])
 
 
 if __name__ == "__main__":

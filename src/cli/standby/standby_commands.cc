@@ -80,7 +80,8 @@ class StandbyCommandTree {
     app->footer(
         "Needs no source. Applies the source's lifecycle rules, default retention and quota, and\n"
         "erases its credentials. The cluster continues if the command is interrupted.\n"
-        "Objects that the source deleted after the complete time return, in all buckets.");
+        "Objects that the source deleted after the complete time return, except in buckets whose\n"
+        "grants or identities have changed since.");
     add("stop", "End the standby without taking over, and keep the copied objects", standby_stop)
         ->add_flag("--yes", parsed_->is_confirmed, "Confirm the end, which cannot be undone");
   }

@@ -80,13 +80,15 @@ api::StandbyStatus describe_ended_standby(const standby::Outcome& outcome) {
           .rewound_to_ms = time_if_set(outcome.rewound_to_ms)};
 }
 
-// A rewind can bring the objects of a deleted bucket back.
+// A rewind or a promotion can bring a deleted bucket back.
 const char* standby_phase_name(const standby::Snapshot& snapshot,
                                const standby::BucketProgress& bucket) {
   std::int64_t rewound_ms = snapshot.outcome ? snapshot.outcome->rewound_to_ms : 0;
   if (snapshot.spec) rewound_ms = snapshot.spec->rewound_to_ms;
+  const std::int64_t shown_ms =
+      rewound_ms == 0 && snapshot.outcome ? snapshot.outcome->undelete_after_ms : rewound_ms;
   if (bucket.is_deleted)
-    return rewound_ms != 0 && rewound_ms < bucket.settled_ms ? "following" : "deleted";
+    return shown_ms != 0 && shown_ms < bucket.settled_ms ? "following" : "deleted";
   if (standby::complete_until(snapshot.state, bucket) == 0) return "copying";
   return bucket.pass ? "listing" : "following";
 }

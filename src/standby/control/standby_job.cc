@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -12,6 +12,7 @@
 #include "access/bucket/bucket_access.h"
 #include "importer/import_store.h"
 #include "standby/control/snapshot.h"
+#include "standby/control/undeleter.h"
 #include "standby/follow/follow.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/retain/rewind.h"
@@ -35,7 +36,8 @@ class OperationRun {
         snapshot_(snapshot),
         store_(context.meta, control.job()),
         rewinder_{context.env.clock, context.meta,
-                  [&control](std::uint64_t /*moved*/) { return control.step(0); }} {}
+                  [&control](std::uint64_t /*moved*/) { return control.step(0); }},
+        undeleter_(context, rewinder_, snapshot) {}
 
   Task<Result<void>> run() {
     PREDA_CO_CHECK(co_await fence_buckets());
@@ -53,6 +55,7 @@ class OperationRun {
       PREDA_CO_CHECK(co_await control_.wait(kAccessCacheAge));
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::open));
     }
+    PREDA_CO_CHECK(co_await conclude_notes());
     co_return co_await store_outcome();
   }
 
@@ -143,9 +146,7 @@ class OperationRun {
 
   Task<Result<void>> promote(BucketRecord* bucket) {
     if (operation().undeletes) {
-      PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, *bucket));
-      const std::int64_t after_ms = std::max(snapshot_.undo_after_ms(), owned_ms);
-      PREDA_CO_CHECK(co_await undo_deletions(&rewinder_, *bucket, after_ms));
+      PREDA_CO_CHECK(co_await undeleter_.undelete(*bucket));
     }
     if (!snapshot_.stays_deleted(bucket->name)) {
       PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
@@ -169,6 +170,17 @@ class OperationRun {
     importer::ImportStore imports{context_.meta};
     PREDA_CO_CHECK(co_await imports.abort_staged(*bucket, context_.deadline()));
     co_return co_await meta::end_standby(&context_.meta, *bucket, keep_ms, context_.deadline());
+  }
+
+  // The remedies in these notes apply only to a running standby.
+  Task<Result<void>> conclude_notes() {
+    PREDA_CO_TRY(MirrorNotes notes,
+                 co_await fetch_mirror_notes(&context_.meta, context_.deadline()));
+    std::erase_if(notes, std::not_fn(&MirrorNote::is_uncopied_bucket));
+    for (MirrorNote& note : notes)
+      note.detail = "not copied: a bucket of this name here does not have the source's objects";
+    MirrorStore store{context_};
+    co_return co_await store.put_notes(kUncopiedBucketsNotes, std::move(notes));
   }
 
   // Erases the source's credentials, and the history of its secrets.
@@ -200,6 +212,7 @@ class OperationRun {
   const Snapshot& snapshot_;
   Store store_;
   RewindContext rewinder_;
+  Undeleter undeleter_;
   std::vector<BucketRecord> buckets_;
 };
 

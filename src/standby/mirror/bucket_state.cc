@@ -61,6 +61,8 @@ void BucketState::revoke_grants() {
   std::erase_if(settings.documents, [](const auto& document) {
     return document.first != access::kStripSlashesDocument;
   });
+  settings.quota_bytes = 0;
+  settings.default_retention = {};
 }
 
 void BucketState::seal() {
@@ -135,6 +137,12 @@ Result<BucketState> decode_bucket_state(NamedValues values) {
       state.lose(name.substr(kLostPrefix.size()), std::string{take_until(lines, '\n')});
   }
   return state;
+}
+
+bool is_access_value(std::string_view name) {
+  return name == access::kPolicyDocument || name == access::kAclDocument ||
+         name == access::kOwnershipDocument || name == access::kPublicAccessDocument ||
+         name == s3::origin::kAccountBlockValue || name == kOwnerValue;
 }
 
 Result<BucketState> accept_bucket_state(NamedValues values, const std::string& bucket) {

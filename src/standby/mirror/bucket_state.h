@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "importer/settings/bucket_settings.h"
 #include "standby/mirror/origin.h"
@@ -17,7 +18,7 @@ struct BucketState {
   std::int64_t owned_since_ms = 0;  // 0: the bucket never had another owner
 
   void lose(std::string setting, std::string detail);
-  void revoke_grants();
+  void revoke_grants();  // and the deferred settings
   // Leaves the bucket to the first account, without any grant.
   void seal();
   // Adds the flags of `account_block` that `local_block` lacks to the bucket's own block.
@@ -28,6 +29,8 @@ struct BucketState {
 inline constexpr const char* kOwnedSinceValue = ":ownedSince";
 NamedValues encode_bucket_state(const BucketState& state);
 Result<BucketState> decode_bucket_state(NamedValues values);
+// Whether the value of this name decides who can read the bucket.
+bool is_access_value(std::string_view name);
 // From a source. Unknown and invalid documents become notes.
 Result<BucketState> accept_bucket_state(NamedValues values, const std::string& bucket);
 

@@ -62,6 +62,16 @@ Task<Result<void>> check_owner_change(const MirrorContext* context, std::string 
                                    bucket));
 }
 
+Task<Result<BucketRecord>> take_over_bucket(const MirrorContext* context, BucketRecord bucket,
+                                            Instant deadline) {
+  Result<BucketRecord> taken = co_await meta::begin_standby(&context->meta, bucket, deadline);
+  if (taken || taken.error().code != ErrorCode::Conflict) co_return taken;
+  taken.error().detail = fmt::format(
+      "cannot take over local bucket {} ({}). Move its data elsewhere, and delete it here",
+      bucket.name, taken.error().detail);
+  co_return taken;
+}
+
 // A setting that the key may not read is unknown, not deleted.
 void keep_unreadable(const importer::SourceSettings& before, importer::SourceSettings& settings) {
   for (const std::string& name : settings.unreadable) {
@@ -136,7 +146,7 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
   const meta::WriteDeadline until{context.env.clock.now() + 5s};
   MirrorStore store{context};
   PREDA_CO_CHECK(co_await store.check_claim());
-  if (existing) co_return co_await meta::begin_standby(&context.meta, *existing, until.at);
+  if (existing) co_return co_await take_over_bucket(&context, *existing, until.at);
   BucketRecord bucket;
   bucket.name = std::move(source.name);
   bucket.owner = std::move(source.owner);
@@ -190,6 +200,24 @@ Task<Result<void>> record_deletion(MirrorContext context, BucketRecord bucket, M
 Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket) {
   PREDA_CO_TRY(const auto state, co_await fetch_bucket_state(&context, &bucket, 0));
   co_return state ? state->owned_since_ms : 0;
+}
+
+Task<Result<bool>> has_changed_grants(MirrorContext context, BucketRecord bucket,
+                                      std::int64_t time_ms) {
+  MirrorStore store{context};
+  PREDA_CO_TRY(const History history, co_await store.fetch_history(settings_history(bucket)));
+  co_return history.has_changed_after(time_ms, is_access_value);
+}
+
+Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
+                                 const std::set<std::string>* accounts) {
+  if (accounts->empty()) co_return false;
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  if (accounts->contains(access::owning_account(*local, bucket.owner))) co_return true;
+  PREDA_CO_TRY(const auto state, co_await fetch_bucket_state(&context, &bucket, 0));
+  if (!state) co_return false;
+  const auto& documents = state->settings.documents;
+  co_return documents.contains(access::kPolicyDocument) || documents.contains(access::kAclDocument);
 }
 
 Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket) {

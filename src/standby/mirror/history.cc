@@ -75,6 +75,18 @@ History::State History::state_at(std::int64_t time_ms) const {
   return {values_after(entries, count), is_exact};
 }
 
+bool History::has_changed_after(std::int64_t time_ms,
+                                bool (*is_selected)(std::string_view name)) const {
+  return std::ranges::any_of(entries, [&](const Entry& entry) {
+    if (entry.to_ms <= time_ms) return false;
+    if (entry.from_ms != entry.to_ms) return true;  // merged changes can cancel each other
+    const auto is_relevant = [is_selected](const auto& change) {
+      return is_selected(change.first);
+    };
+    return &entry != &entries.front() && std::ranges::any_of(entry.changes, is_relevant);
+  });
+}
+
 void History::append(const NamedValues& values, std::int64_t time_ms, std::int64_t horizon_ms) {
   if (!entries.empty()) time_ms = std::max(time_ms, entries.back().to_ms);
   Changes changes = changes_between(values_after(entries, entries.size()), values);

@@ -34,6 +34,9 @@ struct History {
 
   // A `time_ms` of 0 selects the latest state.
   State state_at(std::int64_t time_ms) const;
+  // Whether a selected value may have changed after `time_ms`, even temporarily. The first state is
+  // no change.
+  bool has_changed_after(std::int64_t time_ms, bool (*is_selected)(std::string_view name)) const;
   // States that ended before `horizon_ms` are dropped.
   void append(const NamedValues& values, std::int64_t time_ms, std::int64_t horizon_ms);
 };

@@ -40,6 +40,21 @@ TEST(MirrorHistory, churn_evicts_no_earlier_state) {
   }
 }
 
+TEST(MirrorHistory, a_change_counts_even_if_it_was_reverted_or_merged) {
+  const auto is_policy = [](std::string_view name) { return name == "policy"; };
+  History history;
+  history.append({{"policy", "open"}}, 10, 0);
+  history.append({{"policy", "open"}, {"tags", "a"}}, 20, 0);
+  EXPECT_FALSE(history.has_changed_after(5, is_policy));
+  history.append({}, 30, 0);
+  history.append({{"policy", "open"}}, 40, 0);
+  EXPECT_TRUE(history.has_changed_after(25, is_policy));
+  EXPECT_FALSE(history.has_changed_after(40, is_policy));
+  history.append({{"policy", "open"}, {"tags", "b"}}, 50, 45);
+  EXPECT_TRUE(history.has_changed_after(35, is_policy));
+  EXPECT_FALSE(history.has_changed_after(45, is_policy));
+}
+
 TEST(MirrorHistory, the_stored_form_is_fixed) {
   const History::Changes changes{{"a", ""}, {"b", std::nullopt}, {"c", "v"}};
   const std::string stored = encode_changes(changes);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "base/text.h"
@@ -224,6 +225,19 @@ Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
   }
   recorded_digests_ = std::move(digests);
   co_return Result<void>{};
+}
+
+Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
+                                                           std::int64_t time_ms) {
+  MirrorStore store{context};
+  PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
+  std::set<std::string> accounts;
+  for (const std::string& name : names) {
+    PREDA_CO_TRY(const History history, co_await store.fetch_history(name));
+    if (history.has_changed_after(time_ms, [](std::string_view /*record*/) { return true; }))
+      accounts.insert(name.substr(std::string_view{kAccountHistories}.size()));
+  }
+  co_return accounts;
 }
 
 Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms,

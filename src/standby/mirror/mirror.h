@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,11 +37,13 @@ struct MirrorContext {
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
 };
 
-// A setting or identity that differs from the source's. It does not hold the complete time.
+// A difference from the source. Only a bucket that is not copied holds the complete time.
 struct MirrorNote {
-  std::string bucket{};  // empty for an identity or a master key
-  std::string subject{};
+  std::string bucket{};   // empty for an identity or a master key
+  std::string subject{};  // empty for a bucket of the source that has no standby bucket here
   std::string detail{};
+
+  bool is_uncopied_bucket() const { return !bucket.empty() && subject.empty(); }
 };
 BOOST_DESCRIBE_STRUCT(MirrorNote, (), (bucket, subject, detail))
 using MirrorNotes = std::vector<MirrorNote>;
@@ -102,6 +105,15 @@ Task<Result<void>> record_deletion(MirrorContext context, BucketRecord bucket, M
 // The time at which the bucket got its present owner, or 0 if it never had another one. Versions
 // that were removed earlier belong to another account.
 Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord bucket);
+// Whether the bucket's owner or grants have changed after `time_ms`.
+Task<Result<bool>> has_changed_grants(MirrorContext context, BucketRecord bucket,
+                                      std::int64_t time_ms);
+// The ids of the accounts whose identities have changed after `time_ms`.
+Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
+                                                           std::int64_t time_ms);
+// Whether one of these accounts owns the bucket, or may have access through its policy or ACL.
+Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
+                                 const std::set<std::string>* accounts);
 // Before versions move between live and retained: if the bucket has had several owners, only the
 // first account can read it until its settings are installed again.
 Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket);

@@ -11,6 +11,9 @@ namespace predastore::standby {
 
 // After this time, every node decides with the new identities and settings.
 inline constexpr Duration kAccessCacheAge = 1s;
+// Listings of notes are limited, so these names sort before the others.
+inline constexpr const char* kUncopiedBucketsNotes = "absent_buckets";
+inline constexpr const char* kDeletionsNotes = "absent_objects/";  // followed by the bucket
 inline constexpr const char* kInexactNote =
     "the history lacks this exact time, so the state of another time is installed. Check it";
 

@@ -1,5 +1,6 @@
 #include "standby/retain/rewind.h"
 
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -125,6 +126,21 @@ Task<Result<void>> undo_deletions(const RewindContext* context, BucketRecord buc
   }
   BucketRewind rewind{*context, bucket, after_ms};
   co_return co_await rewind.undo_deletions();
+}
+
+Task<Result<bool>> has_deletions(const RewindContext* context, BucketRecord bucket,
+                                 std::int64_t after_ms) {
+  RetainedBucket retained{context->clock, context->meta, std::move(bucket)};
+  std::array<meta::pb::ListRetained, 2> queries;
+  queries[0].set_removed_after_ms(after_ms);
+  queries[1].set_markers_after_ms(after_ms);
+  for (meta::pb::ListRetained& query : queries) {
+    do {
+      PREDA_CO_TRY(const auto versions, co_await retained.next_page(&query));
+      if (!versions.empty()) co_return true;
+    } while (!query.cursor().empty());
+  }
+  co_return false;
 }
 
 }  // namespace predastore::standby

@@ -28,5 +28,8 @@ Task<Result<void>> end_rewind(const RewindContext* context, BucketRecord bucket)
 // A rewound bucket stays at its time.
 Task<Result<void>> undo_deletions(const RewindContext* context, BucketRecord bucket,
                                   std::int64_t after_ms);
+// Whether undo_deletions() may have something to do. A replaced version counts too.
+Task<Result<bool>> has_deletions(const RewindContext* context, BucketRecord bucket,
+                                 std::int64_t after_ms);
 
 }  // namespace predastore::standby
