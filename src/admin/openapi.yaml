@@ -3701,7 +3701,7 @@ components:
       required: [bucket, kind, key, version_id, detail]
       properties:
         bucket: { type: string, description: "Empty for an identity." }
-        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "identity"] }
+        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "identity", "bucket"] }
         key: { type: string, description: "The object key, or the name of the setting or identity." }
         version_id: { type: string }
         detail: { type: string }

@@ -156,10 +156,14 @@ class Commands(SiteTest):
         self.source.create_bucket("late")
         self.source.put("late", "a", b"1")
         self.standby.wait("an error", lambda s: "late has replication rules" in s["error"])
+        self.standby.wait("a problem", lambda s: s["problems"])
+        self.assertIn("bucket late: not copied", self.standby.run("verify", code=1).stderr)
+        self.standby.run("verify", "data")
         self.copy.call("DELETE", "late", query={"replication": ""})
         harness.wait_for("the copy", lambda: self.copy.versions("late"), TIMEOUT)
         self.assertEqual(contents(third, pair.copy), {"mine": b"data"})
         self.assertEqual(contents(third, late.copy), {})
+        self.standby.wait("no problem", lambda s: not s["problems"])
 
     def check_console_session(self) -> None:
         browser = Browser(
@@ -386,6 +390,72 @@ class HeldTime(SiteTest):
         self.assertEqual(contents(self.copy), {})
         self.standby.run("restore", "data", "--key", "lock")
         self.assertEqual(contents(self.copy), {"lock": b"1"})
+
+
+class BlockedBucket(SiteTest):
+    """A local bucket has the name of a new one at the source, which holds the complete time."""
+
+    def setUp(self) -> None:
+        self.first, self.second = self.site(), self.site()
+        self.source, self.copy = self.first.store(), self.second.store()
+        account = self.first.query("account", "create", "tenant")["id"]
+        self.tenant = self.first.create_key("--root", "--account", "tenant")
+        for name in "emptied", "hidden", "recreated", "lent", "gone", "unchanged":
+            self.source.create_bucket(name, "Enabled" if name == "hidden" else "")
+            self.source.put(name, "secret", b"private")
+        grant = statement("Allow", "s3:GetObject", "arn:aws:s3:::lent/*", Principal={"AWS": account})
+        self.source.configure("lent", "policy", policy(grant))
+        self.tenant.create_bucket("shared")
+        self.tenant.put("shared", "secret", b"private")
+        self.copy.create_bucket("clash")
+        self.copy.put("clash", "local", b"1")
+        self.standby = Standby(self.second, self.first.create_key("--standby"))
+        self.standby.run("start", "--wait")
+        self.source.create_bucket("clash")
+        self.standby.wait("the bucket fails", lambda s: s["problems"])
+
+    def test_a_promotion_undoes_no_deletion_that_preceded_a_new_grant(self) -> None:
+        public = "emptied", "hidden", "recreated"
+        for name in *public, "lent", "gone", "unchanged":
+            self.source.delete(name, "secret")
+        self.tenant.delete("shared", "secret")
+        for name in "recreated", "gone":
+            self.source.call("DELETE", name)
+        self.source.create_bucket("recreated")
+        for name in public:
+            self.first.query("bucket", "set", name, "--public")
+        reader = self.first.create_key("--account", "tenant", "--read", "shared")
+        reader, changed_ms = self.second.with_key_of(reader), now_ms()
+        self.standby.wait("the changes arrive", lambda s: all(
+            (each.get("complete_until_ms") or 0) > changed_ms for each in s["buckets"]))
+        harness.wait_for("the key arrives", lambda: reader.request("GET", "shared").status == 200,
+                         TIMEOUT)
+
+        status = self.standby.query("promote", "--yes")
+        for name in *public, "lent":
+            self.assertEqual(self.copy.request("GET", name, "secret").status, 404, name)
+        self.assertEqual(reader.request("GET", "shared", "secret").status, 404)
+        for name in "gone", "unchanged":
+            self.assertEqual(contents(self.copy, name), {"secret": b"private"})
+        listed = [each["bucket"] for each in status["problems"] if each["key"] == "deletions"]
+        self.assertEqual(listed, sorted([*public, "lent", "shared"]))
+        self.assertNotIn("deleted", [each["phase"] for each in status["buckets"]])
+        self.assertEqual(self.standby.query("restore", "emptied")["restored"], 1)
+
+    def test_the_bucket_is_reported_after_the_loss_of_the_source(self) -> None:
+        self.source.call("DELETE", "clash")
+        self.standby.wait("no problem", lambda s: not s["problems"])
+        self.source.create_bucket("clash")
+        (problem,) = self.standby.wait("a problem", lambda s: s["problems"])["problems"]
+        self.assertRegex(problem["detail"], "local bucket clash .* holds objects.* delete it")
+        self.first.kill(1)
+        self.standby.wait("the source fails", lambda s: "connect" in s["error"])
+        preview = self.standby.run("promote", code=2).stderr
+        for text in preview, self.standby.run("promote", "--yes").stdout:
+            self.assertRegex(text, "held by +bucket clash, which is not copied")
+        (problem,) = self.standby.query("problems")["problems"]
+        self.assertEqual((problem["bucket"], problem["kind"]), ("clash", "bucket"))
+        self.assertNotIn("delete", problem["detail"])
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ namespace predastore::admin::api {
 // Something that is not here as it is at the source.
 struct StandbyProblem {
   std::string bucket{};  // Empty for an identity.
-  // One of: skipped, failed, changed, content, setting, identity.
+  // One of: skipped, failed, changed, content, setting, identity, bucket.
   std::string kind{};
   std::string key{};  // The object key, or the name of the setting or identity.
   std::string version_id{};

@@ -187,6 +187,10 @@ CommandResult<void> standby_stop(const StandbyArguments& arguments) {
       status.state == "promoting"
           ? "The promotion has started, so the source's users and keys may keep their permissions."
           : "A stop removes the copied users, keys, bucket policies and bucket ACLs.";
+  if (!arguments.is_confirmed && status.rewound_to_ms && status.state == "paused")
+    return CommandError{kExitFailed,
+                        "a rewound standby cannot be stopped. Run `predastore standby promote` or "
+                        "`predastore standby resume`"};
   if (!arguments.is_confirmed)
     return CommandError{
         kExitUsage,

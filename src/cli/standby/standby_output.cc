@@ -102,7 +102,7 @@ std::string standby_remarks_text(const api::StandbyStatus& status) {
 
 // Why the complete time has stopped. Empty if no reason is known. The oldest bucket comes first,
 // because a failover usually adds a recent error about the lost source.
-std::string time_holder_text(const api::StandbyStatus& status) {
+std::string oldest_holder_text(const api::StandbyStatus& status) {
   const api::StandbyBucket* oldest = nullptr;
   for (const api::StandbyBucket& bucket : status.buckets) {
     const bool has_own_error = !bucket.error.empty() && bucket.error != status.error;
@@ -122,14 +122,26 @@ std::string time_holder_text(const api::StandbyStatus& status) {
   return fmt::format("an error in bucket {}: {}", name, printable(oldest->error));
 }
 
+// A bucket that is not copied has no time of its own.
+std::string time_holder_text(const api::StandbyStatus& status) {
+  const auto uncopied = std::ranges::find(status.problems, "bucket", &api::StandbyProblem::kind);
+  std::string other = oldest_holder_text(status);
+  if (uncopied == status.problems.end()) return other;
+  const std::string name = printable(uncopied->bucket);
+  const bool is_same = other.starts_with("bucket " + name + ":");
+  return fmt::format("bucket {}, which is not copied{}", name,
+                     other.empty() || is_same ? "" : ", and by " + other);
+}
+
 std::string undelete_preview(const api::StandbyStatus& status, const api::PromoteStandby& request) {
   if (request.to || !status.undelete_after_ms) return {};
   if (request.no_undelete)
     return "Deleted objects stay deleted. An object that the source moved after the complete time\n"
            "may exist only as a retained version.\n";
   return fmt::format(
-      "The promotion undoes all deletions after {} ({}), in all buckets,\n"
-      "so that moved objects keep a name. To leave those objects deleted, pass --no-undelete.\n",
+      "The promotion undoes all deletions after {} ({}), so that\n"
+      "moved objects keep a name. It omits buckets whose grants or identities have changed since.\n"
+      "To leave all those objects deleted, pass --no-undelete.\n",
       s3::iso8601(*status.undelete_after_ms), standby_age_text(status, *status.undelete_after_ms));
 }
 
@@ -156,8 +168,10 @@ std::string standby_progress_text(const api::StandbyStatus& status) {
 }
 
 std::string standby_problem_line(const api::StandbyProblem& problem) {
-  if (problem.bucket.empty())
-    return printable(fmt::format("{:<8} {}: {}", problem.kind, problem.key, problem.detail)) + "\n";
+  if (problem.bucket.empty() || problem.kind == "bucket") {
+    const std::string& name = problem.bucket.empty() ? problem.key : problem.bucket;
+    return printable(fmt::format("{:<8} {}: {}", problem.kind, name, problem.detail)) + "\n";
+  }
   return difference_line(
       {problem.bucket, problem.kind, problem.key, problem.version_id, problem.detail});
 }
@@ -194,8 +208,9 @@ std::string promotion_advice(const api::StandbyStatus& status) {
     text += fmt::format("The complete time was held by {}.\n", holder);
   if (status.undelete_after_ms)
     text += fmt::format(
-        "Any deletions after {} were undone, in all buckets. Repeat them,\n"
-        "and remove lock files that have returned, for example with `restic unlock`.\n",
+        "Any deletions after {} were undone, except where `predastore standby problems`\n"
+        "says otherwise. Repeat them, and remove lock files that have returned, for example with\n"
+        "`restic unlock`.\n",
         s3::iso8601(*status.undelete_after_ms));
   return text +
          "Copied standby keys are disabled. For a new standby, run `predastore key create "

@@ -55,7 +55,9 @@ CommandResult<api::StandbyStatus> run_standby_verification(ImportClient& client,
   for (ProgressLine progress; status.verify_id == id && !status.ended_ms;) {
     const StandbyVerifyTotals totals = sum_verifications(status);
     if (totals.has_ended) return status;
-    progress.show("compared " + counted(totals.versions, "version"), client.now());
+    std::string text = "compared " + counted(totals.versions, "version");
+    if (!status.error.empty()) text += "; the standby is failing: " + printable(status.error);
+    progress.show(text, client.now());
     client.pause_polling(since);
     PREDA_TRY(status, client.call(api::kGetStandby));
   }
@@ -108,7 +110,12 @@ CommandResult<void> standby_verify(const StandbyArguments& arguments) {
       has_more = page.truncated;
     }
   }
-  const StandbyVerifyTotals totals = sum_verifications(status);
+  StandbyVerifyTotals totals = sum_verifications(status);
+  for (const api::StandbyProblem& problem : status.problems) {
+    if (problem.kind == "bucket" && arguments.buckets.empty())
+      totals.errors.push_back(
+          fmt::format("cannot compare bucket {}: {}", problem.bucket, problem.detail));
+  }
   printer.close(encode_json(totals));
   if (!totals.errors.empty()) return errors_of_buckets("the comparison failed", totals.errors);
   const std::string summary =
@@ -118,7 +125,10 @@ CommandResult<void> standby_verify(const StandbyArguments& arguments) {
       status.rewound_to_ms ? ". The standby is rewound, so all later changes of the source count"
                            : "";
   if (totals.difference_count > 0) return CommandError{kExitFailed, "found " + summary + cause};
-  if (!client.is_json()) fmt::print("Found {}.\n", summary);
+  if (client.is_json()) return {};
+  fmt::print("Found {}.\n", summary);
+  if (status.state == "paused" && status.all_buckets && arguments.buckets.empty())
+    fmt::print("Buckets that the source has created during the pause were not compared.\n");
   return {};
 }
 

@@ -29,6 +29,7 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
   api::StandbyProblemPage page;
   for (const standby::MirrorNote& note : notes) {
     const char* kind = note.bucket.empty() ? "identity" : importer::kSetting;
+    if (note.is_uncopied_bucket()) kind = "bucket";
     page.problems.push_back({note.bucket, kind, note.subject, "", note.detail});
   }
   co_return page;

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/utf8.h"
 #include "meta/settings.h"
+#include "standby/mirror/mirror_store.h"
 #include "telemetry/log.h"
 
 namespace predastore::standby {
@@ -105,6 +107,7 @@ Task<Result<void>> Follower::poll() {
     }
     for (auto& [name, progress] : std::exchange(stored, {})) add_bucket(name, std::move(progress));
     observe_buckets();
+    PREDA_CO_CHECK(co_await save_uncopied_buckets());
     PREDA_CO_CHECK(co_await save());
     (void)co_await stopping_.sleep_until(begin + kOverviewInterval);
   }
@@ -209,6 +212,27 @@ void Follower::add_bucket(const std::string& name, std::optional<BucketProgress>
   auto& bucket = buckets_[name] =
       std::make_unique<BucketFollower>(context_, name, std::move(stored), observed_ms_);
   if (!stopping_.is_stopping()) tasks_.spawn(bucket->run());
+}
+
+// These buckets have no progress, and the state has only the latest error.
+Task<Result<void>> Follower::save_uncopied_buckets() {
+  MirrorNotes notes;
+  for (const auto& [name, bucket] : buckets_) {
+    const BucketProgress& progress = bucket->progress();
+    if (bucket->is_adopted() || (progress.is_deleted && progress.error.empty())) continue;
+    // A stored note stays until its bucket has been tried again.
+    if (progress.error.empty() && !uncopied_) co_return Result<void>{};
+    if (progress.error.empty()) continue;
+    notes.push_back(
+        {to_valid_utf8(name.substr(0, kShownNameMaxBytes)), "", "not copied: " + progress.error});
+  }
+  std::string encoded;
+  for (const MirrorNote& note : notes) encoded += encode_json(note);
+  if (encoded == uncopied_) co_return Result<void>{};
+  MirrorStore store{context_.mirror};
+  PREDA_CO_CHECK(co_await store.put_notes(kUncopiedBucketsNotes, std::move(notes)));
+  uncopied_ = std::move(encoded);
+  co_return Result<void>{};
 }
 
 Task<Result<void>> Follower::save() {

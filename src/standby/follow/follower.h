@@ -42,6 +42,7 @@ class Follower {
   void observe_buckets();
   void add_bucket(const std::string& name, std::optional<BucketProgress> stored);
   Task<Result<void>> save();
+  Task<Result<void>> save_uncopied_buckets();
 
   std::unique_ptr<Origin> origin_;
   std::unique_ptr<importer::Source> source_;  // for the buckets of a source without an overview
@@ -59,6 +60,7 @@ class Follower {
 
   std::map<std::string, std::unique_ptr<BucketFollower>> buckets_;
   std::optional<std::uint64_t> wake_up_;  // as last read
+  std::optional<std::string> uncopied_;   // the notes as last stored
   bool has_added_ = false;
   ClusterHold hold_;
   Instant rated_at_;

@@ -21,7 +21,7 @@ const keyOf = (row: Problem): string => JSON.stringify(row);
 
 /** The problems of objects are on the page of their bucket. */
 export function ConfigurationProblems({ problems }: { problems: Problem[] }) {
-  const rows = problems.filter(({ kind }) => kind === "setting" || kind === "identity");
+  const rows = problems.filter(({ kind }) => kind === "setting" || kind === "identity" || kind === "bucket");
   if (rows.length === 0) return null;
   const title = "Settings and identities that differ from the source";
   return (
