@@ -138,7 +138,7 @@ struct BucketProgress {
   bool is_idle = false;
   // An object may have moved to another bucket until this time.
   std::int64_t settled_ms = 0;
-  // Without a feed: removals until this time may precede a change of the bucket's grants.
+  // Removals that a pass has found until this time may precede a change of the bucket's grants.
   std::int64_t regranted_ms = 0;
 
   // All rows of the source's feed before this position are applied, or are in `failed`.

@@ -400,11 +400,13 @@ class BlockedBucket(SiteTest):
         self.source, self.copy = self.first.store(), self.second.store()
         account = self.first.query("account", "create", "tenant")["id"]
         self.tenant = self.first.create_key("--root", "--account", "tenant")
-        for name in "emptied", "hidden", "recreated", "lent", "gone", "unchanged":
+        for name in "emptied", "hidden", "recreated", "lent", "acls", "gone", "unchanged":
             self.source.create_bucket(name, "Enabled" if name == "hidden" else "")
             self.source.put(name, "secret", b"private")
         grant = statement("Allow", "s3:GetObject", "arn:aws:s3:::lent/*", Principal={"AWS": account})
         self.source.configure("lent", "policy", policy(grant))
+        self.source.boto3().put_bucket_ownership_controls(
+            Bucket="acls", OwnershipControls={"Rules": [{"ObjectOwnership": "ObjectWriter"}]})
         self.tenant.create_bucket("shared")
         self.tenant.put("shared", "secret", b"private")
         self.copy.create_bucket("clash")
@@ -416,7 +418,7 @@ class BlockedBucket(SiteTest):
 
     def test_a_promotion_undoes_no_deletion_that_preceded_a_new_grant(self) -> None:
         public = "emptied", "hidden", "recreated"
-        for name in *public, "lent", "gone", "unchanged":
+        for name in *public, "lent", "acls", "gone", "unchanged":
             self.source.delete(name, "secret")
         self.tenant.delete("shared", "secret")
         for name in "recreated", "gone":
@@ -432,15 +434,15 @@ class BlockedBucket(SiteTest):
                          TIMEOUT)
 
         status = self.standby.query("promote", "--yes")
-        for name in *public, "lent":
+        for name in *public, "lent", "acls":
             self.assertEqual(self.copy.request("GET", name, "secret").status, 404, name)
         self.assertEqual(reader.request("GET", "shared", "secret").status, 404)
         for name in "gone", "unchanged":
             self.assertEqual(contents(self.copy, name), {"secret": b"private"})
         listed = [each["bucket"] for each in status["problems"] if each["key"] == "deletions"]
-        self.assertEqual(listed, sorted([*public, "lent", "shared"]))
+        self.assertEqual(listed, sorted([*public, "lent", "acls", "shared"]))
         self.assertNotIn("deleted", [each["phase"] for each in status["buckets"]])
-        self.assertEqual(self.standby.query("restore", "emptied")["restored"], 1)
+        self.assertEqual(self.standby.query("restore", "emptied", "--key", "secret")["restored"], 1)
 
     def test_the_bucket_is_reported_after_the_loss_of_the_source(self) -> None:
         self.source.call("DELETE", "clash")
@@ -453,7 +455,7 @@ class BlockedBucket(SiteTest):
         preview = self.standby.run("promote", code=2).stderr
         for text in preview, self.standby.run("promote", "--yes").stdout:
             self.assertRegex(text, "held by +bucket clash, which is not copied")
-        (problem,) = self.standby.query("problems")["problems"]
+        (problem,) = self.standby.query("problems", "clash")["problems"]
         self.assertEqual((problem["bucket"], problem["kind"]), ("clash", "bucket"))
         self.assertNotIn("delete", problem["detail"])
 

@@ -80,6 +80,9 @@ CommandResult<void> standby_problems(const StandbyArguments& arguments) {
     std::erase_if(notes.problems, [&buckets](const api::StandbyProblem& note) {
       return std::ranges::count(buckets, note.bucket) == 0;
     });
+    for (const api::StandbyProblem& note : notes.problems) {
+      if (note.kind == "bucket") std::erase(buckets, note.bucket);
+    }
   }
   DifferencePrinter printer{client.is_json(), "problems"};
   StandbyProblemTotals totals;
@@ -89,10 +92,12 @@ CommandResult<void> standby_problems(const StandbyArguments& arguments) {
     totals.truncated = totals.truncated || page.truncated;
   }
   print_standby_problems(printer, notes);
+  std::string rest =
+      totals.truncated ? " To list the others, run `predastore standby verify`." : "";
+  if (notes.truncated) rest += " Further buckets, settings or identities may differ.";
+  totals.truncated = totals.truncated || notes.truncated;
   printer.close(encode_json(totals));
-  if (!client.is_json())
-    fmt::print("Listed {}.{}\n", counted(printer.count(), "problem"),
-               totals.truncated ? " To list the others, run `predastore standby verify`." : "");
+  if (!client.is_json()) fmt::print("Listed {}.{}\n", counted(printer.count(), "problem"), rest);
   return {};
 }
 

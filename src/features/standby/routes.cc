@@ -26,7 +26,7 @@ constexpr std::size_t kStatusNotesMax = 100;
 
 ProblemsResponse list_standby_notes(const StandbyCall& call) {
   PREDA_CO_TRY(const auto notes, co_await standby::fetch_mirror_notes(&call.meta, call.deadline()));
-  api::StandbyProblemPage page;
+  api::StandbyProblemPage page{.truncated = notes.size() == standby::kListedNotesMax};
   for (const standby::MirrorNote& note : notes) {
     const char* kind = note.bucket.empty() ? "identity" : importer::kSetting;
     if (note.is_uncopied_bucket()) kind = "bucket";

@@ -4,7 +4,6 @@
 
 #include <array>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -174,11 +173,12 @@ class OperationRun {
 
   // The remedies in these notes apply only to a running standby.
   Task<Result<void>> conclude_notes() {
-    PREDA_CO_TRY(MirrorNotes notes,
-                 co_await fetch_mirror_notes(&context_.meta, context_.deadline()));
-    std::erase_if(notes, std::not_fn(&MirrorNote::is_uncopied_bucket));
-    for (MirrorNote& note : notes)
-      note.detail = "not copied: a bucket of this name here does not have the source's objects";
+    PREDA_CO_TRY(MirrorNotes notes, co_await fetch_mirror_notes(&context_.meta, context_.deadline(),
+                                                                kUncopiedBucketsNotes));
+    for (MirrorNote& note : notes) {
+      if (note.is_uncopied_bucket())
+        note.detail = "not copied: a bucket of this name here does not have the source's objects";
+    }
     MirrorStore store{context_};
     co_return co_await store.put_notes(kUncopiedBucketsNotes, std::move(notes));
   }

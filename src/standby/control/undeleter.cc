@@ -20,9 +20,10 @@ Task<Result<void>> Undeleter::undelete(BucketRecord bucket) {
   MirrorNotes notes;
   notes.push_back({bucket.name, "deletions",
                    fmt::format("not undone, because {} changed around or after the complete time. "
-                               "If a moved object is missing, remove its delete marker, or run "
-                               "`predastore standby restore` before it expires. Also look for "
-                               "objects whose deletion has not arrived",
+                               "If a moved object is missing, and the bucket's present readers may "
+                               "see it, remove its delete marker, or run `predastore standby "
+                               "restore BUCKET --key KEY` before it expires. Also look for objects "
+                               "whose deletion has not arrived",
                                change)});
   MirrorStore store{context_};
   co_return co_await store.put_notes(kDeletionsNotes + bucket.name, std::move(notes));

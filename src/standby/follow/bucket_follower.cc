@@ -141,9 +141,6 @@ Task<Result<void>> BucketFollower::listing_turn() {
   const Result<PassProgress> ended = co_await pass.run();
   pass_ = nullptr;
   PREDA_CO_CHECK(ended);
-  PREDA_CO_TRY(const bool is_regranted,
-               co_await has_changed_grants(context_.mirror, bucket_.record, bucket_.floor_ms()));
-  if (is_regranted) progress_.regranted_ms = context_.now_ms();
   conclude_listing(*ended);
   // The source lists for at most half of the time, unless it is very large.
   const Duration taken = progress_.complete_until_ms == 0 ? 0s : context_.now() - begin;

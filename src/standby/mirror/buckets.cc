@@ -217,7 +217,8 @@ Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
   PREDA_CO_TRY(const auto state, co_await fetch_bucket_state(&context, &bucket, 0));
   if (!state) co_return false;
   const auto& documents = state->settings.documents;
-  co_return documents.contains(access::kPolicyDocument) || documents.contains(access::kAclDocument);
+  co_return documents.contains(access::kPolicyDocument) ||
+      documents.contains(access::kAclDocument) || documents.contains(access::kOwnershipDocument);
 }
 
 Task<Result<void>> seal_bucket(MirrorContext context, BucketRecord bucket) {

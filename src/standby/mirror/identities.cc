@@ -233,8 +233,10 @@ Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context
   PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
   std::set<std::string> accounts;
   for (const std::string& name : names) {
-    PREDA_CO_TRY(const History history, co_await store.fetch_history(name));
-    if (history.has_changed_after(time_ms, [](std::string_view /*record*/) { return true; }))
+    const Result<History> history = co_await store.fetch_history(name);
+    if (!history && history.error().code != ErrorCode::Corruption) co_return history.error();
+    // A damaged history must not prevent a promotion. The first accounts have the time 0.
+    if (!history || (!history->entries.empty() && history->entries.back().to_ms > time_ms))
       accounts.insert(name.substr(std::string_view{kAccountHistories}.size()));
   }
   co_return accounts;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -108,10 +109,10 @@ Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord
 // Whether the bucket's owner or grants have changed after `time_ms`.
 Task<Result<bool>> has_changed_grants(MirrorContext context, BucketRecord bucket,
                                       std::int64_t time_ms);
-// The ids of the accounts whose identities have changed after `time_ms`.
+// The ids of the accounts that were added, or whose identities may have changed, after `time_ms`.
 Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
                                                            std::int64_t time_ms);
-// Whether one of these accounts owns the bucket, or may have access through its policy or ACL.
+// Whether one of these accounts owns the bucket, or may have access through its policy or ACLs.
 Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
                                  const std::set<std::string>* accounts);
 // Before versions move between live and retained: if the bucket has had several owners, only the
@@ -132,8 +133,10 @@ Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
 // For a stop: removes the mirrored identities. Accounts that own something become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 
-// The notes of the last change of each bucket and of the identities, up to 1,000.
-Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline);
+// The notes of the last change of each bucket and of the identities.
+inline constexpr std::size_t kListedNotesMax = 1000;
+Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline,
+                                             const char* name_prefix = "");
 // Of the history, which holds secrets. Erase it when the standby ends.
 inline constexpr const char* kMirrorPrefix = "standby/mirror/";
 inline constexpr const char* kMirrorNotesPrefix = "standby/notes/";

@@ -42,7 +42,6 @@ constexpr std::size_t kPiecesPerCommand = 8;
 constexpr std::uint32_t kPiecesPerQuery = 32;
 constexpr std::size_t kNotesMaxBytes = std::size_t{32} << 10;
 constexpr std::size_t kNoteTextMaxBytes = 400;
-constexpr std::size_t kListedNotesMax = 1000;
 
 std::string pieces_prefix(const std::string& name, std::uint64_t id) {
   return kHistoryPieces.key(fmt::format("{}/{}/", name, id));
@@ -209,7 +208,8 @@ Task<Result<void>> MirrorStore::put_if_changed(std::string key, std::string valu
 
 Task<Result<void>> MirrorStore::check_claim() { return put_fenced(&context_, {}); }
 
-Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline) {
+Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline,
+                                             const char* name_prefix) {
   MirrorNotes notes;
   const auto add = [&notes](const std::string& key, const std::string& text) {
     mirror_records::Notes stored;
@@ -217,7 +217,7 @@ Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant de
     notes.insert(notes.end(), stored.notes.begin(), stored.notes.end());
     return notes.size() < kListedNotesMax;
   };
-  PREDA_CO_CHECK(co_await visit_documents(meta, kMirrorNotes.key(), &add, deadline));
+  PREDA_CO_CHECK(co_await visit_documents(meta, kMirrorNotes.key(name_prefix), &add, deadline));
   if (notes.size() > kListedNotesMax) notes.resize(kListedNotesMax);
   co_return notes;
 }
