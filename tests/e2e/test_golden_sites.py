@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """This build continues a standby and a replication that feature level 18 stored.
 
-The first site wrote three rounds of changes. The second was down during the last one. As the archive
-ages, the first site can expire these changes from its feed, and the standby then compares listings.
+The first site wrote three rounds of changes. The second was down during the last one. As the
+archive ages, the first site can expire these changes from its feed, and the standby then compares
+listings.
 """
 
 import disks

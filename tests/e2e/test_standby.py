@@ -403,7 +403,8 @@ class BlockedBucket(SiteTest):
         for name in "emptied", "hidden", "recreated", "lent", "acls", "gone", "unchanged":
             self.source.create_bucket(name, "Enabled" if name == "hidden" else "")
             self.source.put(name, "secret", b"private")
-        grant = statement("Allow", "s3:GetObject", "arn:aws:s3:::lent/*", Principal={"AWS": account})
+        borrower = {"AWS": account}
+        grant = statement("Allow", "s3:GetObject", "arn:aws:s3:::lent/*", Principal=borrower)
         self.source.configure("lent", "policy", policy(grant))
         self.source.boto3().put_bucket_ownership_controls(
             Bucket="acls", OwnershipControls={"Rules": [{"ObjectOwnership": "ObjectWriter"}]})
