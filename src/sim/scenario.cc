@@ -1,10 +1,10 @@
 #include "sim/scenario.h"
 
-#include <toml++/toml.h>
-
 #include <functional>
 #include <map>
 #include <utility>
+
+#include "config/toml.h"
 
 namespace predastore::sim {
 namespace {
