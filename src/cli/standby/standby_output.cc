@@ -122,7 +122,7 @@ std::string oldest_holder_text(const api::StandbyStatus& status) {
   return fmt::format("an error in bucket {}: {}", name, printable(oldest->error));
 }
 
-// A bucket that is not copied has no time of its own.
+// Uncopied buckets have no entry in `status.buckets`, so they are taken from the problems.
 std::string time_holder_text(const api::StandbyStatus& status) {
   const auto uncopied = std::ranges::find(status.problems, "bucket", &api::StandbyProblem::kind);
   std::string other = oldest_holder_text(status);
