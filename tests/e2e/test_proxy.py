@@ -11,6 +11,8 @@ import threading
 import time
 import unittest
 
+import botocore.exceptions
+
 import harness
 
 PAGE = harness.ROOT / "docs" / "guides/proxy.md"
@@ -19,6 +21,7 @@ COMMANDS = {
     "nginx": ["nginx", "-c", "{file}", "-e", "{base}/error.log", "-g", "daemon off; pid {base}/nginx.pid;"],
     "caddyfile": ["caddy", "run", "--adapter", "caddyfile", "--config", "{file}"],
 }
+CUT_RESPONSE = botocore.exceptions.ResponseStreamingError, botocore.exceptions.IncompleteReadError
 
 
 def free_port():
@@ -72,14 +75,23 @@ class Proxies(harness.ClusterTest):
         metadata = client.head_object(Bucket=bucket, Key="a/b c//ü")["Metadata"]
         self.assertEqual({name.lower(): value for name, value in metadata.items()}, {"with_underscore": "stays"})
         ledger, is_over, counts = harness.Ledger(), threading.Event(), []
+        is_dying, is_dead = threading.Event(), threading.Event()
+
+        def write_and_read(key, pattern):
+            was_dead = is_dead.is_set()
+            ledger.put(client, bucket, key, pattern)
+            try:
+                self.assertEqual(client.get_object(Bucket=bucket, Key=key)["Body"].read(), pattern.bytes())
+            except CUT_RESPONSE:
+                # Neither the proxy nor the SDK can repeat a response that has started. The ledger reads it again.
+                if was_dead or not is_dying.is_set():
+                    raise
 
         def work(number):
             done = 0
             while not is_over.is_set():
                 pattern = harness.Pattern(number * 1000 + done, harness.MIB if done % 8 == 0 else 20_000)
-                key = f"{number}/{done}"
-                ledger.put(client, bucket, key, pattern)
-                self.assertEqual(client.get_object(Bucket=bucket, Key=key)["Body"].read(), pattern.bytes())
+                write_and_read(f"{number}/{done}", pattern)
                 done += 1
             counts.append(done)
 
@@ -91,7 +103,9 @@ class Proxies(harness.ClusterTest):
                 work_done = [workers.submit(work, number) for number in range(4)]
                 try:
                     wait_for_writes(20)
+                    is_dying.set()
                     self.cluster.kill(killed)
+                    is_dead.set()
                     time.sleep(3)  # covers the proxy's health checks
                     wait_for_writes(20)
                 finally:
@@ -103,7 +117,7 @@ class Proxies(harness.ClusterTest):
                 self.cluster.start(killed)
             self.cluster.wait_healthy()
         for each in work_done:
-            each.result()  # no request failed, with the retries that every SDK makes
+            each.result()  # no other request failed, with the retries that every SDK makes
         self.assertGreater(min(counts), 0)
         ledger.verify(client, f"through {bucket}")
 
