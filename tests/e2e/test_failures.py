@@ -86,6 +86,7 @@ class OneNodeDown(JoinedClusterTest):
 
     def test_a_node_killed_while_objects_are_written_loses_no_acknowledged_one(self):
         stop = threading.Event()
+        self.addCleanup(stop.set)
         acknowledged = Ledger()
         errors = []
 

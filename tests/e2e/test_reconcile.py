@@ -5,10 +5,10 @@ import json
 import re
 import shutil
 import ssl
-import threading
 import urllib.request
 
 import harness
+import sigv4
 from harness import KIB, MIB, Ledger, Pattern, wait_for
 from joined_cluster import JoinedClusterTest
 
@@ -74,17 +74,12 @@ class Reconcile(JoinedClusterTest):
     def test_the_orphans_of_an_interrupted_upload_go_and_nothing_else(self):
         self.cluster.wait_healthy()
         used = self.used()
-
-        def upload():
-            try:
-                self.cluster.boto3(1).put_object(Bucket=BUCKET, Key="never", Body=Pattern("never", 160 * MIB))
-            except Exception:
-                pass
-        thread = threading.Thread(target=upload)
-        thread.start()
-        wait_for("some chunks of the upload are on disk", lambda: self.used() > used + 60 * MIB, 120)
-        self.cluster.kill(1)
-        thread.join()
+        with sigv4.Raw(self.cluster.s3_port) as upload:
+            headers, _, _ = sigv4.Signer(self.cluster.env).sign("PUT", f"/{BUCKET}/never", upload.host, "UNSIGNED-PAYLOAD")
+            upload.send_head("PUT", f"/{BUCKET}/never", [*headers, ("Content-Length", 160 * MIB)])
+            upload.send(Pattern("never", 100 * MIB).bytes())  # Without the rest, it cannot commit.
+            wait_for("some chunks of the upload are on disk", lambda: self.used() > used + 60 * MIB, 120)
+            self.cluster.kill(1)
         self.cluster.start(1)
         self.cluster.wait_healthy()
         wait_for("orphans are swept where the process has run on",

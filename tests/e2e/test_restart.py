@@ -64,6 +64,7 @@ class Restart(JoinedClusterTest):
 
     def test_all_processes_killed_at_once_in_the_middle_of_writes(self):
         acknowledged, stop = Ledger(), threading.Event()
+        self.addCleanup(stop.set)
 
         def write(worker):
             client, index = self.cluster.boto3(worker % 3 + 1), 0
