@@ -3268,7 +3268,7 @@ components:
       additionalProperties: false
       properties:
         to: { type: string, description: "Rewind to this time first. ISO 8601 with a time zone." }
-        force: { type: boolean, description: "Accept an incomplete copy." }
+        force: { type: boolean, description: "Accept an incomplete copy, or grants newer than its objects." }
         dry_run: { type: boolean, description: "Only check the request." }
         no_undelete: { type: boolean, description: "Do not undo the deletions after the complete time." }
     PurgeRetained:
@@ -3473,7 +3473,7 @@ components:
       required: [to]
       properties:
         to: { type: string, description: "ISO 8601 with a time zone." }
-        force: { type: boolean, description: "Accept a time for which the copy is incomplete." }
+        force: { type: boolean, description: "Accept a time with an incomplete copy, or grants newer than its objects." }
     Ring:
       type: object
       required: [epoch, algorithm, vnodes, slots]

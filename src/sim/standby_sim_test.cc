@@ -75,6 +75,11 @@ class StandbyPair : public ::testing::Test {
   void catch_up() {
     await([time_ms = now_ms()](const Status& seen) { return seen.complete_until_ms > time_ms; });
   }
+  void await_withheld_reads() {
+    await([](const Status& seen) {
+      return std::ranges::count(seen.problems, "reads", &admin::api::StandbyProblem::key) > 0;
+    });
+  }
   void expect_equal() {
     catch_up();
     for (const char* bucket : {"flat", "old"})
@@ -105,6 +110,22 @@ class StandbyPair : public ::testing::Test {
     }
   }
   bool has_arrived(const std::string& path) { return standby_.request("HEAD", path).status == 200; }
+  std::string read_anonymously(const std::string& path) {
+    const Door gateway = standby_.door();
+    outbound::FakeExchange exchange{outbound::parse_url("https://localhost" + path).value(),
+                                    {"GET", {}, {{"host", "localhost"}}, {}}};
+    const Instant deadline = scheduler_.now() + 10min;
+    EXPECT_TRUE(try_run(gateway->host.process, ApiCluster::serve(gateway, &exchange), deadline));
+    return std::string{exchange.content.flatten().text()};
+  }
+  // Of the bucket "flat". No other object is public.
+  void publish(const std::string& prefix) {
+    ASSERT_EQ(source_.request("DELETE", "/flat?publicAccessBlock").status, 204U);
+    const std::string policy = R"({"Statement": {"Effect": "Allow", "Principal": "*",
+        "Action": "s3:GetObject", "Resource": "arn:aws:s3:::flat/)" +
+                               prefix + R"(*"}})";
+    ASSERT_EQ(source_.request("PUT", "/flat?policy", policy).status, 204U);
+  }
 
   // Every key has the state of the complete time, or a later one. Returns their ETags.
   std::set<std::string> expect_time_is_true() {
@@ -189,6 +210,38 @@ TEST_P(SimulatedStandby, the_time_is_true_under_faults_and_a_promotion_loses_no_
   const std::set<std::string> etags = expect_time_is_true();
   for (const auto& [etag, time_ms] : created_ms_)
     EXPECT_TRUE(time_ms >= complete_ms_ || etags.contains(etag)) << etag;
+}
+
+TEST_P(SimulatedStandby, no_grant_exposes_an_object_that_was_removed_before_it) {
+  start();
+  for (const std::string prefix : {"a", "b", "c"}) {
+    const std::string secret = "/flat/" + prefix + "-secret";
+    const std::string open = "/flat/" + prefix + "-open";
+    put(secret, "confidential");
+    catch_up();
+    source_.set_reachable(random_.chance(0.5));
+    if (random_.chance(0.3)) {
+      ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResyncStandby));
+    }
+    if (random_.chance(0.5))
+      erase(secret);
+    else
+      put(secret);
+    put(open, "public");
+    publish(prefix);
+    source_.set_reachable(true);
+    const auto watch = [&](Duration time) {
+      for (const Instant until = scheduler_.now() + time; scheduler_.now() < until;
+           standby_.pass(50ms))
+        ASSERT_NE(read_anonymously(secret), "confidential");
+    };
+    watch(random_.between(Duration{0s}, Duration{3s}));
+    standby_.inject_fault();
+    watch(4s);
+    standby_.recover();
+    catch_up();
+    EXPECT_EQ(read_anonymously(open), "public");
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedStandby, ::testing::ValuesIn(seeds_to_run(6)),
@@ -401,6 +454,69 @@ TEST_F(StandbyPair, a_rewind_undoes_a_new_acl) {
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
   standby_.pass(5s);
   EXPECT_EQ(standby_.request("GET", "/flat/a?acl").body, before);
+}
+
+TEST_F(StandbyPair, a_rewind_avoids_a_grant_between_two_overwrites_that_arrived_as_one) {
+  put("/flat/k", "confidential");
+  start();
+  catch_up();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPauseStandby));
+  put("/flat/k", "redacted");
+  publish("");
+  source_.admits = [](const std::string& target) { return !target.starts_with("/flat/k"); };
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResumeStandby));
+  await_withheld_reads();
+  const admin::api::RewindStandby between{s3::iso8601(now_ms())};
+  standby_.pass(100ms);
+  put("/flat/k", "revised");
+  source_.admits = nullptr;
+  catch_up();
+  EXPECT_EQ(read_anonymously("/flat/k"), "revised");
+  const auto refused = call_admin(standby_.door(), admin::api::kRewindStandby, between);
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().detail.find("never had"), std::string::npos) << refused.error().detail;
+}
+
+TEST_F(StandbyPair, neither_a_rewind_nor_its_reversal_mixes_grants_and_objects) {
+  put("/flat/early", "confidential");
+  put("/flat/late", "public");
+  publish("late");
+  start();
+  catch_up();
+  const admin::api::RewindStandby rewind{s3::iso8601(complete_ms_)};
+  erase("/flat/early");
+  publish("early");
+  put("/flat/late", "confidential");
+  catch_up();
+  const auto watch = [this] {
+    for (const Instant until = scheduler_.now() + 5s; scheduler_.now() < until;
+         standby_.pass(2ms)) {
+      ASSERT_NE(read_anonymously("/flat/early"), "confidential");
+      ASSERT_NE(read_anonymously("/flat/late"), "confidential");
+    }
+  };
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, rewind));
+  watch();
+  EXPECT_EQ(read_anonymously("/flat/late"), "public");
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kResumeStandby));
+  watch();
+  EXPECT_EQ(status().state, "following");
+}
+
+TEST_F(StandbyPair, a_grant_after_an_ordinary_deletion_restricts_no_rewind) {
+  put("/flat/k", "confidential");
+  start();
+  catch_up();
+  source_.admits = [](const std::string& target) { return !target.starts_with("/flat/k"); };
+  erase("/flat/k");
+  publish("");
+  await_withheld_reads();
+  const admin::api::RewindStandby withheld{s3::iso8601(now_ms())};
+  source_.admits = nullptr;
+  catch_up();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kRewindStandby, withheld));
+  standby_.pass(5s);
+  EXPECT_FALSE(has_arrived("/flat/k"));
 }
 
 TEST_F(StandbyPair, new_buckets_do_not_stop_the_time) {

@@ -138,8 +138,6 @@ struct BucketProgress {
   bool is_idle = false;
   // An object may have moved to another bucket until this time.
   std::int64_t settled_ms = 0;
-  // Removals that a pass has found until this time may precede a change of the bucket's grants.
-  std::int64_t regranted_ms = 0;
 
   // All rows of the source's feed before this position are applied, or are in `failed`.
   std::uint64_t era = 0;
@@ -157,9 +155,9 @@ struct BucketProgress {
 };
 BOOST_DESCRIBE_STRUCT(BucketProgress, (),
                       (verify_id, generation, source_cluster, source_incarnation, is_deleted,
-                       complete_until_ms, first_complete_ms, is_idle, settled_ms, regranted_ms, era,
-                       sequence, round_ms, pass, checked_ms, failed, skipped, versions_copied,
-                       bytes_copied, error))
+                       complete_until_ms, first_complete_ms, is_idle, settled_ms, era, sequence,
+                       round_ms, pass, checked_ms, failed, skipped, versions_copied, bytes_copied,
+                       error))
 
 // The last comparison of a bucket for `standby verify`.
 struct Verification {

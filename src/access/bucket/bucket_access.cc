@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/bucket/withheld.h"
 #include "access/identity/principals.h"
 #include "access/policy/parse.h"
 #include "base/parse.h"
@@ -99,16 +100,22 @@ Task<Result<BucketAccessPtr>> load_bucket_access(meta::BucketService& buckets, s
   PREDA_CO_TRY(const auto found, co_await buckets.get_bucket_documents(name, kNames, deadline));
   const BucketRecord& record = found.bucket;
   const bool has_default_retention = record.default_retention.mode != RetentionMode::none;
+  // After the documents, because a standby withholds a bucket before it changes them.
+  bool is_withheld = false;
+  if (record.is_standby) {
+    PREDA_CO_TRY(is_withheld, co_await fetch_is_withheld(&buckets, name, deadline));
+  }
   if (previous && previous->incarnation == record.incarnation &&
       previous->changes == found.changes && previous->versioning == record.versioning &&
       previous->has_object_lock == record.has_object_lock &&
-      previous->is_standby == record.is_standby &&
+      previous->is_standby == record.is_standby && previous->is_withheld == is_withheld &&
       previous->has_default_retention == has_default_retention)
     co_return previous;
   BucketAccess bucket{std::move(name), record.incarnation, record.owner, found.changes};
   bucket.versioning = record.versioning;
   bucket.has_object_lock = record.has_object_lock;
   bucket.is_standby = record.is_standby;
+  bucket.is_withheld = is_withheld;
   bucket.has_default_retention = has_default_retention;
   bucket.lifecycle_generation = record.lifecycle.generation;
   for (const auto& [document, value] : found.documents) bucket.set_document(document, value);

@@ -63,6 +63,7 @@ struct BucketAccess {
   std::uint64_t lifecycle_generation = 0;  // as in BucketRecord; 0: no lifecycle rules
   bool strips_leading_slashes = false;
   bool is_standby = false;
+  bool is_withheld = false;  // its grants may be newer than its objects
 
   void set_document(std::string_view document_name, std::string_view value);
 

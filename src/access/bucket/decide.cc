@@ -107,6 +107,9 @@ policy::Decision decide(const AccessState& state, const Identity& identity,
                           .policy_only_denies = is_restricted || owner != account};
   const policy::Decision decision =
       decide(identity, request.action, resource, BucketContext{bucket, context});
+  if (decision.is_allowed()) {
+    if (const auto withheld = withhold_read(state, identity, request)) return *withheld;
+  }
   if (!acl || decision.policy != &*acl) return decision;
   // The compiled ACL does not outlive this call.
   static const policy::Policy kAnyAcl = Acl{}.to_policy(Permission::read, false);

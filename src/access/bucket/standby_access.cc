@@ -29,6 +29,12 @@ const policy::PolicyPtr& mirrored_denial() {
   return kDenial;
 }
 
+const policy::PolicyPtr& withheld_denial() {
+  static const policy::PolicyPtr kDenial = built_in_denial(
+      "the standby: the bucket's grants may not match its objects yet", R"("Action": "*")");
+  return kDenial;
+}
+
 policy::Decision denied_by(const policy::PolicyPtr& denial) {
   return {policy::Decision::Reason::explicit_deny, denial.get(), denial->statements.data()};
 }
@@ -75,6 +81,22 @@ std::optional<policy::Decision> decide_for_standby(const AccessState& state,
   if (own.reason == policy::Decision::Reason::explicit_deny) return own;
   resource.arn = "*";
   return decide(identity, policy::kStandbyAction, resource, context);
+}
+
+std::optional<policy::Decision> withhold_read(const AccessState& state, const Identity& identity,
+                                              const BucketAction& request) {
+  if (!request.bucket.is_withheld) return std::nullopt;
+  const bool is_operator = identity.type == Identity::Type::root && !identity.is_mirrored &&
+                           identity.account.id == state.first_account().id;
+  const bool reveals_objects = request.action.starts_with("s3:GetObject") ||
+                               request.action.starts_with("s3:ListBucket") ||
+                               request.action == "predastore:ListChanges";
+  if (is_operator || !reveals_objects) return std::nullopt;
+  return denied_by(withheld_denial());
+}
+
+bool is_withheld_read(const policy::Decision& decision) {
+  return decision.policy == withheld_denial().get();
 }
 
 }  // namespace predastore::access

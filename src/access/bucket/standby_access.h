@@ -4,8 +4,8 @@
 
 #include "access/bucket/decide.h"
 
-// The two exceptions that a standby adds to the access decision: its key at the source, and the
-// source's identities at the standby. See docs/reference/standby_access.md.
+// The exceptions that a standby adds to the access decision: its key at the source, the source's
+// identities at the standby, and withheld reads. See docs/reference/standby_access.md.
 namespace predastore::access {
 
 // Whether an Allow statement has policy::kStandbyAction without a wildcard.
@@ -19,5 +19,11 @@ std::optional<policy::Decision> decide_for_standby(const AccessState& state,
                                                    const Identity& identity,
                                                    const BucketAction& request,
                                                    const policy::Context& context);
+
+// For a request that the ordinary decision allows. None unless it has to wait.
+std::optional<policy::Decision> withhold_read(const AccessState& state, const Identity& identity,
+                                              const BucketAction& request);
+// Whether withhold_read() has made this decision.
+bool is_withheld_read(const policy::Decision& decision);
 
 }  // namespace predastore::access

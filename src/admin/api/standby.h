@@ -127,13 +127,13 @@ BOOST_DESCRIBE_STRUCT(VerifyStandby, (), (buckets, level))
 
 struct RewindStandby {
   std::string to{};    // Required. ISO 8601 with a time zone.
-  bool force = false;  // Accept a time for which the copy is incomplete.
+  bool force = false;  // Accept a time with an incomplete copy, or grants newer than its objects.
 };
 BOOST_DESCRIBE_STRUCT(RewindStandby, (), (to, force))
 
 struct PromoteStandby {
   std::optional<std::string> to{};  // Rewind to this time first. ISO 8601 with a time zone.
-  bool force = false;               // Accept an incomplete copy.
+  bool force = false;               // Accept an incomplete copy, or grants newer than its objects.
   bool dry_run = false;             // Only check the request.
   bool no_undelete = false;         // Do not undo the deletions after the complete time.
 };

@@ -107,7 +107,8 @@ class StandbyCommandTree {
   }
 
   CLI::Option* add_time_option(CLI::App& app) {
-    app.add_flag("--force", parsed_->promotion.force, "Accept an incomplete copy");
+    app.add_flag("--force", parsed_->promotion.force,
+                 "Accept an incomplete copy, or grants that are newer than its objects");
     // An empty value must be an error, and not a promotion without a rewind.
     return app.add_option_function<std::string>(
         "--to", [parsed = parsed_](const std::string& time) { parsed->promotion.to = time; },

@@ -32,6 +32,17 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
     if (note.is_uncopied_bucket()) kind = "bucket";
     page.problems.push_back({note.bucket, kind, note.subject, "", note.detail});
   }
+  PREDA_CO_TRY(const auto withheld,
+               co_await standby::fetch_withheld_reads(&call.meta, call.deadline()));
+  for (const auto& [bucket, since_ms] : withheld.buckets) {
+    if (page.problems.size() == standby::kListedNotesMax) {
+      page.truncated = true;
+      break;
+    }
+    page.problems.push_back({bucket, importer::kSetting, "reads", "",
+                             "withheld until the bucket has caught up with a change of its "
+                             "access. Only this cluster's own root keys can read it"});
+  }
   co_return page;
 }
 

@@ -84,8 +84,9 @@ struct TaskResult {
   std::string outcome{};
   std::string detail{};
   std::uint64_t fingerprint = 0;  // of what kVerifyAction has found on both sides
+  bool is_removal_late = false;   // the source may have removed it before the recorded time
 };
-BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint))
+BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late))
 
 struct OrderStatus {
   bool has_ended = false;

@@ -85,6 +85,7 @@ class VersionPair {
 
     const bool is_gone =
         !present_ || (present_->version.is_delete_marker && !task_.version.is_delete_marker);
+    const bool ends_late = is_gone ? local_ && task_.sync->removed_ms == 0 : is_replaced_late();
     if (is_gone) {
       PREDA_CO_CHECK(co_await remove_local());
     }
@@ -96,8 +97,8 @@ class VersionPair {
       present_->opened.body.reset();
       PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
     }
-    if (is_gone) co_return TaskResult{kGone};
-    co_return TaskResult{needs_copy || needs_repair() ? kCopied : kDone};
+    const char* outcome = needs_copy || needs_repair() ? kCopied : kDone;
+    co_return TaskResult{.outcome = is_gone ? kGone : outcome, .is_removal_late = ends_late};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -307,6 +308,11 @@ class VersionPair {
       return std::max(sync.after_ms + 1, now_ms());
     return std::max(
         {sync.after_ms + 1, sync.last_ms, std::min(version.last_modified_ms, now_ms())});
+  }
+
+  // The local version ends when the present one appears, but another may have replaced it earlier.
+  bool is_replaced_late() const {
+    return local_ && !content_difference().empty() && appearance_ms() > task_.sync->first_ms;
   }
 
   // None if a later row of the feed will tell the time, or a delete marker replaces the version.

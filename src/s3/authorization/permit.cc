@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "access/bucket/standby_access.h"
 #include "access/policy/admin_actions.h"
 #include "events/rules_access.h"
 #include "replication/rule_access.h"
@@ -235,6 +236,10 @@ S3Result<void> Permit::require(const BucketAction& action, const ActionScope& sc
                                 std::string{scope.version.value_or("")}});
   }
   if (decision.is_allowed()) return {};
+  if (access::is_withheld_read(decision))
+    return S3Error{S3Code::ServiceUnavailable,
+                   "This standby withholds bucket " + action.bucket.name +
+                       " until its objects match its grants. Retry later."};
   S3Error denied{S3Code::AccessDenied};
   denied.log_detail = fmt::format("{}: {}", name, decision.explain());
   // Other accounts learn nothing about the policies.

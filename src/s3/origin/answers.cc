@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "access/bucket/withheld.h"
 #include "base/parse.h"
 #include "base/reason.h"
 #include "base/text.h"
@@ -66,11 +68,20 @@ class Answer {
   Task<Result<std::string>> overview() {
     pb::ListOrigins request;
     request.set_after(query_["after"]);
-    PREDA_CO_TRY(const pb::OriginPage found, co_await meta_.fetch(std::move(request), deadline_));
+    PREDA_CO_TRY(pb::OriginPage found, co_await meta_.fetch(request, deadline_));
+    const auto is_standby = [](const pb::OriginBucket& each) { return each.bucket().is_standby(); };
+    access::WithheldPage withheld;
+    if (std::ranges::any_of(found.buckets(), is_standby)) {
+      PREDA_CO_TRY(withheld, co_await find_withheld(std::move(request), &found));
+    }
     OverviewPage page{.time_ms = time_ms_, .is_last = !found.is_truncated()};
     PREDA_CO_TRY(page.cluster, co_await describe_cluster(found));
     std::vector<Bucket> buckets;
-    for (const pb::OriginBucket& each : found.buckets()) buckets.push_back(listed_bucket(each));
+    for (const pb::OriginBucket& each : found.buckets()) {
+      Bucket& bucket = buckets.emplace_back(listed_bucket(each));
+      bucket.is_withheld =
+          is_standby(each) && (withheld.has_all || withheld.buckets.contains(bucket.name));
+    }
     page.digest = short_digest(encode_json(buckets));
     if (page.digest != query_["unless"]) page.buckets = std::move(buckets);
     co_return encode_json(page);
@@ -169,6 +180,17 @@ class Answer {
   Result<std::uint64_t> number(const std::string& name) {
     if (const auto value = parse_integer<std::uint64_t>(query_[name])) return *value;
     return make_error(ErrorCode::InvalidArgument, name + " must be a number.");
+  }
+
+  // Lists the buckets again, and returns those that may have been withheld at that moment.
+  Task<Result<access::WithheldPage>> find_withheld(pb::ListOrigins request, pb::OriginPage* found) {
+    PREDA_CO_TRY(auto before, co_await access::fetch_withheld_page(&meta_, request.after(),
+                                                                   kPageEntriesMax, deadline_));
+    PREDA_CO_TRY(*found, co_await meta_.fetch(request, deadline_));
+    PREDA_CO_TRY(const auto after,
+                 co_await access::fetch_withheld_page(&meta_, request.after(), 1, deadline_));
+    if (after.revision != before.revision) before.has_all = true;
+    co_return before;
   }
 
   Task<Result<Cluster>> describe_cluster(const pb::OriginPage& found) {

@@ -38,9 +38,11 @@ struct Bucket {
   std::string settings_digest{};
   FeedPosition end{};
   bool needs_watch = false;
+  bool is_withheld = false;  // by a standby: its feed may lack changes that precede its grants
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
-                      (name, incarnation, owner, region, settings_digest, end, needs_watch))
+                      (name, incarnation, owner, region, settings_digest, end, needs_watch,
+                       is_withheld))
 
 struct Cluster {
   std::string id{};

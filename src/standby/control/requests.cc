@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/bucket/withheld.h"
+#include "base/reason.h"
 #include "s3wire/dates.h"
 
 namespace predastore::standby {
@@ -14,6 +16,8 @@ constexpr std::uint64_t kKeepDeletedMaxDays = 3650;
 constexpr std::uint32_t kRequestsPerNodeMax = 256;
 constexpr std::size_t kVerifiedBucketsMax = 100;
 constexpr std::int64_t kSnapshotAgeMaxMs = 60'000;
+constexpr const char* kExposureRisk =
+    "so objects that the source had deleted or replaced could get readers that they never had";
 
 Error request_conflict(std::string detail) {
   return make_error(ErrorCode::Conflict, std::move(detail));
@@ -52,6 +56,46 @@ std::string describe_incomplete_time(const Snapshot& snapshot, std::int64_t to_m
   return {};
 }
 
+// The latest time that a rewind accepts without force, or 0.
+std::int64_t find_safe_time(const Snapshot& snapshot) {
+  std::int64_t time_ms = complete_until(*snapshot.spec, snapshot.state);
+  for (std::int64_t before_ms = 0; time_ms != before_ms;) {
+    before_ms = time_ms;
+    time_ms = snapshot.withheld.ordered_until(time_ms);
+    for (const Delay& delay : snapshot.state.delays) {
+      if (snapshot.state.has_feed && delay.from_ms < time_ms && time_ms < delay.until_ms)
+        time_ms = delay.from_ms;
+    }
+  }
+  return time_ms >= snapshot.earliest_rewind_ms() ? time_ms : 0;
+}
+
+// Empty if a promotion without a rewind exposes nothing.
+std::string describe_withheld_buckets(const Snapshot& snapshot) {
+  const auto& buckets = snapshot.withheld.buckets;
+  if (buckets.empty() || snapshot.spec->rewound_to_ms != 0) return {};
+  return fmt::format(
+      "access to bucket {}{} changed while the standby was behind, {}", buckets.begin()->first,
+      buckets.size() == 1 ? "" : fmt::format(" and {} more", buckets.size() - 1), kExposureRisk);
+}
+
+// One flag accepts both problems, so an error reports both.
+Result<void> check_unforced_promotion(const Snapshot& snapshot) {
+  const std::string exposure = describe_withheld_buckets(snapshot);
+  if (snapshot.complete_until_ms() == 0)
+    return request_conflict(fmt::format(
+        "the first copy is incomplete; see `predastore standby status`. Wait for it, or accept "
+        "missing objects with --force{}",
+        exposure.empty() ? "" : ". Also, " + exposure));
+  if (exposure.empty()) return {};
+  const std::int64_t safe_ms = find_safe_time(snapshot);
+  const std::string rewind =
+      fmt::format(", promote with `--to {}`, which undoes all later changes of all buckets",
+                  s3::iso8601(safe_ms));
+  return request_conflict(fmt::format("{}. Let it catch up{}, or accept the risk with --force",
+                                      exposure, safe_ms == 0 ? "" : rewind));
+}
+
 Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& rewind) {
   if (rewind.to_ms > snapshot.now_ms)
     return request_conflict("the time is in the future; it is now " + s3::iso8601(snapshot.now_ms));
@@ -59,7 +103,12 @@ Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& 
     return request_conflict(
         fmt::format("the standby has no complete history before {}. Choose a later time",
                     s3::iso8601(snapshot.earliest_rewind_ms())));
-  const std::string problem = describe_incomplete_time(snapshot, rewind.to_ms);
+  std::string problem = describe_incomplete_time(snapshot, rewind.to_ms);
+  const std::int64_t ordered_ms = snapshot.withheld.ordered_until(rewind.to_ms);
+  if (ordered_ms < rewind.to_ms)
+    problem +=
+        fmt::format("{}access changed after {} while the standby was behind, {}",
+                    problem.empty() ? "" : ". Also, ", s3::iso8601(ordered_ms), kExposureRisk);
   if (problem.empty() || rewind.accepts_incomplete) return {};
   return request_conflict(problem + ". Choose another time, or accept that with --force");
 }
@@ -157,10 +206,9 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Prom
   if (is_pending(spec, OperationKind::promote) && (promote.undeletes || !spec.operation->undeletes))
     return {};
   PREDA_CHECK(require_no_operation(spec));
-  if (snapshot.complete_until_ms() == 0 && !promote.accepts_incomplete)
-    return request_conflict(
-        "the first copy is incomplete; see `predastore standby status`. Wait for it, or accept "
-        "missing objects with --force");
+  if (!promote.accepts_incomplete) {
+    PREDA_CHECK(check_unforced_promotion(snapshot));
+  }
   spec.operation = Operation{.kind = OperationKind::promote, .undeletes = promote.undeletes};
   return {};
 }
@@ -210,6 +258,9 @@ Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, Control
     co_return co_await meta::put_standby_documents(meta, with, deadline);
   if (std::holds_alternative<request::Resume>(wanted) && snapshot.is_restored)
     with.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
+  const auto* promote = std::get_if<request::Promote>(&wanted);
+  if (promote != nullptr && !promote->to_ms && !promote->accepts_incomplete)
+    with.expected.emplace_back(access::kWithheldRevision.key(), snapshot.withheld.revision);
   // A client that repeats its request must not keep restarting the operation.
   PREDA_CO_TRY(const Spec decided, decide_request(snapshot, wanted));
   if (decided == *snapshot.spec && snapshot.is_job_running) co_return Result<void>{};
@@ -219,7 +270,9 @@ Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, Control
     return {};
   };
   Store store{*meta};
-  co_return co_await store.change_spec(change, with, deadline);
+  const Result<void> changed = co_await store.change_spec(change, with, deadline);
+  if (reason_of(changed) != Reason::setting_changed) co_return changed;
+  co_return request_conflict("the standby has changed during this request. Repeat the command");
 }
 
 Result<void> require_no_operation(const Spec& spec) {

@@ -58,6 +58,39 @@ TEST_F(StandbyRequests, a_time_within_an_outage_is_not_reported_as_complete) {
   EXPECT_EQ(submit(request::Rewind{3000}), "");
 }
 
+TEST_F(StandbyRequests, only_force_combines_new_grants_with_older_objects) {
+  snapshot_.withheld = {.buckets = {{"b", 7000}}, .unordered_periods = {{3000, 4000}}};
+  EXPECT_THAT(submit(request::Promote{}), HasSubstr("--to 1970-01-01T00:00:06.999Z"));
+  snapshot_.state.has_feed = true;
+  snapshot_.state.delays = {{3500, 8500, 5000}};
+  EXPECT_THAT(submit(request::Promote{}), HasSubstr("--to 1970-01-01T00:00:02.999Z"));
+  snapshot_.state.delays[0].from_ms = 1500;
+  EXPECT_THAT(submit(request::Promote{}), HasSubstr("catch up, or accept"));
+  snapshot_.state.delays.clear();
+  for (const std::int64_t time_ms : {3000, 3999, 7000, 8001})
+    EXPECT_THAT(submit(request::Promote{time_ms}), HasSubstr("never had"));
+  for (const std::int64_t time_ms : {2999, 4000, 6999})
+    EXPECT_EQ(submit(request::Rewind{time_ms}), "");
+  spec().operation.reset();
+  EXPECT_TRUE(decide_request(snapshot_, request::Promote{.accepts_incomplete = true}));
+  spec().rewound_to_ms = 6999;
+  EXPECT_EQ(submit(request::Promote{}), "");
+}
+
+TEST(UnorderedPeriods, cover_every_added_time_within_their_limit) {
+  std::vector<UnorderedPeriod> periods;
+  const auto limit = static_cast<std::int64_t>(kUnorderedPeriodsMax);
+  for (std::int64_t i = 1; i <= limit; ++i) add_period(periods, {i * 1000, i * 1000 + 10}, 0);
+  periods[7].until_ms = 8900;
+  add_period(periods, {900'000, 900'010}, 0);
+  ASSERT_EQ(periods.size(), kUnorderedPeriodsMax);
+  EXPECT_EQ(periods[7].until_ms, 9010);
+  add_period(periods, {2005, 901'000}, 1500);
+  ASSERT_EQ(periods.size(), 1U);
+  EXPECT_EQ(periods[0].from_ms, 2000);
+  EXPECT_EQ(periods[0].until_ms, 901'000);
+}
+
 TEST_F(StandbyRequests, a_rewind_limits_the_complete_time) {
   ASSERT_EQ(submit(request::Rewind{4000}), "");
   EXPECT_EQ(snapshot_.complete_until_ms(), 0);

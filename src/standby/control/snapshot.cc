@@ -97,6 +97,7 @@ Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Ins
   }
   PREDA_CO_TRY(snapshot.state, co_await store.state(deadline));
   PREDA_CO_TRY(snapshot.buckets, co_await store.buckets(deadline));
+  PREDA_CO_TRY(snapshot.withheld, co_await fetch_withheld_reads(meta, deadline));
   const std::string all_buckets;
   PREDA_CO_TRY(const auto summaries,
                co_await meta::fetch_retained_summaries(meta, all_buckets, deadline));

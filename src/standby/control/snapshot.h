@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "standby/mirror/read_gate.h"
 #include "standby/store.h"
 
 namespace predastore::standby {
@@ -34,6 +35,7 @@ struct Snapshot {
   State state{};
   Store::Buckets buckets{};
   std::map<std::string, meta::RetainedSummary> retained{};
+  WithheldReads withheld{};
   bool is_restored = false;  // see meta::kStandbyRestoredMs
   bool is_job_running = true;
 

@@ -103,6 +103,7 @@ class OperationRun {
   }
 
   Task<Result<void>> rewind() {
+    PREDA_CO_CHECK(co_await withhold_for_rewind(context_));
     PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::move_versions));
     PREDA_CO_CHECK(
         co_await rewind_identities(context_, snapshot_.spec->rewound_to_ms, operation().to_ms));
@@ -113,7 +114,8 @@ class OperationRun {
       if (operation().kind == OperationKind::promote) spec->operation = Operation{operation().kind};
       return {};
     };
-    PREDA_CO_CHECK(co_await store_.change_spec(change, context_.deadline()));
+    const meta::StandbyDocuments release = end_of_rewind(operation().to_ms);
+    PREDA_CO_CHECK(co_await store_.change_spec(change, release, context_.deadline()));
     telemetry::log_info("changed the point in time of the standby",
                         {{"rewound_to_ms", operation().to_ms}});
     co_return Result<void>{};

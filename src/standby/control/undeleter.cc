@@ -33,15 +33,12 @@ Task<Result<void>> Undeleter::undelete(BucketRecord bucket) {
 Task<Result<std::string>> Undeleter::describe_access_change(const BucketRecord* bucket) {
   if (snapshot_.spec->rewound_to_ms != 0) co_return std::string{};
   const std::int64_t complete_ms = snapshot_.undo_after_ms();
-  const auto progress = snapshot_.buckets.find(bucket->name);
-  const bool was_listing =
-      progress != snapshot_.buckets.end() && progress->second.regranted_ms > complete_ms;
-  PREDA_CO_TRY(const bool is_regranted,
-               co_await has_changed_grants(context_, *bucket, complete_ms));
-  if (was_listing || is_regranted) co_return std::string{"the bucket's grants"};
+  const std::int64_t ordered_ms = snapshot_.withheld.ordered_until(complete_ms);
+  PREDA_CO_TRY(const bool is_regranted, co_await has_changed_grants(context_, *bucket, ordered_ms));
+  if (is_regranted) co_return std::string{"the bucket's grants"};
 
   if (!changed_accounts_) {
-    PREDA_CO_TRY(changed_accounts_, co_await fetch_changed_accounts(context_, complete_ms));
+    PREDA_CO_TRY(changed_accounts_, co_await fetch_changed_accounts(context_, ordered_ms));
   }
   PREDA_CO_TRY(const bool is_exposed,
                co_await may_admit_any(context_, *bucket, &*changed_accounts_));

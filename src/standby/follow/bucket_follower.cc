@@ -39,6 +39,7 @@ Task<void> BucketFollower::run() {
     auto turn = context_.state.has_feed ? feed_turn() : listing_turn();
     const Result<void> ended = co_await std::move(turn);
     source_.reset();
+    context_.gate().note_late_removal(bucket_.name);  // by an order whose results were lost
     due_ = std::max(due_, context_.now() + kTurnPause);
     if (!ended && !is_stopping_) record_failure(ended.error());
   }
@@ -66,7 +67,10 @@ void BucketFollower::observe(Observation seen) {
     progress_.error.clear();
     bucket_.publish(bucket_.seen.time_ms);
   }
+  if (bucket_.seen.source && bucket_.seen.source->is_withheld)
+    context_.gate().note_withheld_at_source(bucket_.name, bucket_.seen.requested_at);
   if (feed_ != nullptr) feed_->observe();
+  if (has_applied_all()) context_.gate().note_applied(bucket_.name, bucket_.seen.requested_at);
   if (has_work()) changed_.notify_all();
 }
 
@@ -85,6 +89,17 @@ bool BucketFollower::has_work() const {
   if (!source && progress_.is_deleted) return false;
   if (context_.state.has_feed) return !source || source->end.era != 0;
   return context_.is_verifying || context_.now() >= idle_until_;
+}
+
+// Up to the last overview. Unlike an idle bucket, it may lack that overview's settings.
+bool BucketFollower::has_applied_all() const {
+  const std::optional<OriginBucket>& source = bucket_.seen.source;
+  if (progress_.is_deleted) return true;
+  return source && progress_.era != 0 &&
+         source->end == FeedPosition{progress_.era, progress_.sequence} &&
+         source->incarnation == progress_.source_incarnation &&
+         progress_.generation == context_.spec.generation && !progress_.pass &&
+         progress_.failed.count() == 0;
 }
 
 // ---- A source with a feed
@@ -135,6 +150,7 @@ Task<Result<void>> BucketFollower::listing_turn() {
   PREDA_CO_CHECK(co_await prepare_listing());
   if (is_stopping_ || progress_.is_deleted) co_return Result<void>{};
   const Instant begin = context_.now();
+  const bool lists_all = progress_.pass->cursor.empty();
   ChangeWindow window{0};
   BucketPass pass{bucket_, *source_, window};
   pass_ = &pass;
@@ -146,6 +162,7 @@ Task<Result<void>> BucketFollower::listing_turn() {
   const Duration taken = progress_.complete_until_ms == 0 ? 0s : context_.now() - begin;
   due_ = context_.now() + std::clamp(taken, kListingPauseMin, kListingPauseMax);
   if (progress_.failed.count() > 0) co_return Result<void>{};
+  if (lists_all) context_.gate().note_applied(bucket_.name, begin);
   importer::ImportStore imports{context_.mirror.meta};
   co_return co_await imports.abort_staged(bucket_.record, context_.mirror.deadline());
 }
@@ -176,7 +193,7 @@ Task<Result<void>> BucketFollower::prepare_listing() {
     progress_.pass =
         PassProgress{.started_ms = started_ms, .checks_versions = is_new || is_check_due};
   }
-  const MirrorTimes times = context_.mirror_times(started_ms);
+  const MirrorTimes times{started_ms, context_.horizon_ms()};
   PREDA_CO_TRY(bucket_.source, co_await mirror_foreign_settings(context_.mirror, bucket_.record,
                                                                 source_.get(), times));
   co_return Result<void>{};
@@ -254,7 +271,7 @@ Task<Result<void>> BucketFollower::retire(std::int64_t time_ms) {
 // The source has the bucket again.
 Task<Result<void>> BucketFollower::end_deletion() {
   if (!progress_.is_deleted) co_return Result<void>{};
-  const MirrorTimes times = context_.mirror_times(progress_.settled_ms);
+  const MirrorTimes times{progress_.settled_ms, context_.horizon_ms()};
   PREDA_CO_CHECK(co_await record_deletion(context_.mirror, bucket_.record, times));
   progress_.is_deleted = false;
   co_return Result<void>{};

@@ -35,6 +35,7 @@ class BucketFollower {
 
  private:
   bool has_work() const;
+  bool has_applied_all() const;
   Task<Result<void>> feed_turn();
   Task<Result<void>> prepare_feed();
   Task<Result<void>> listing_turn();

@@ -44,10 +44,6 @@ Task<Result<PassProgress>> BucketPass::run() {
   source_.stop();
   (void)co_await tasks.join();
   PREDA_CO_CHECK(*walked_);
-  const MirrorContext& mirror = bucket_.context.mirror;
-  PREDA_CO_TRY(const bool is_regranted,
-               co_await has_changed_grants(mirror, bucket_.record, bucket_.floor_ms()));
-  if (is_regranted) bucket_.progress.regranted_ms = mirror.now_ms();
   co_return conclude();
 }
 

@@ -57,7 +57,9 @@ void FeedTurn::apply_rounds() {
   const std::int64_t complete_ms = hold_.apply(*round, context_.now());
   progress_.settled_ms = std::max(progress_.settled_ms, hold_.settled_ms());
   bucket_.publish(complete_ms);
-  if (complete_ms != 0 && round->read_at != Instant::min()) discards_staged_ = may_have_staged_;
+  if (complete_ms == 0 || round->read_at == Instant::min()) return;
+  context_.gate().note_applied(bucket_.name, round->read_at);
+  discards_staged_ = may_have_staged_;
 }
 
 void FeedTurn::start_due_work() {

@@ -26,9 +26,9 @@ bool try_to_list(ProblemList& list, Difference problem) {
 
 }  // namespace
 
-MirrorTimes FollowContext::mirror_times(std::int64_t requested_ms) const {
+std::int64_t FollowContext::horizon_ms() const {
   const auto keep_ms = static_cast<std::int64_t>(spec.keep_deleted_ms);
-  return {requested_ms, std::max<std::int64_t>(0, state.complete_until_ms - keep_ms)};
+  return std::max<std::int64_t>(0, state.complete_until_ms - keep_ms);
 }
 
 importer::OrderContext FollowedBucket::order_context() const {
@@ -57,6 +57,7 @@ void FollowedBucket::count(importer::OrderSender::Transfer transfer) {
 }
 
 void FollowedBucket::note(const importer::VersionTask& task, const importer::TaskResult& result) {
+  if (result.is_removal_late) context.gate().note_late_removal(name);
   Difference problem = importer::difference_of(result.outcome.c_str(), task.version, result.detail);
   const auto is_same = [&problem](const Difference& each) {
     return each.key == problem.key && each.version_id == problem.version_id;
@@ -87,7 +88,7 @@ void FollowedBucket::note(const importer::VersionTask& task, const importer::Tas
 
 Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) {
   const OriginBucket& wanted = *observed.source;
-  const MirrorTimes times = context.mirror_times(observed.requested_ms);
+  const MirrorTimes times{observed.requested_ms, context.horizon_ms(), observed.requested_at};
   PREDA_CO_TRY(const BucketRecord current,
                co_await context.mirror.meta.get_bucket(name, context.mirror.deadline()));
   if (current.import_epoch != record.import_epoch) co_return make_error(Reason::import_fenced);

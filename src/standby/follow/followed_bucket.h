@@ -7,7 +7,7 @@
 
 #include "importer/job/order_sender.h"
 #include "standby/follow/change_window.h"
-#include "standby/mirror/mirror.h"
+#include "standby/mirror/read_gate.h"
 #include "standby/records.h"
 
 // The state that the parts of the follower share. Used on the leader's home loop.
@@ -30,7 +30,8 @@ struct FollowContext {
 
   Instant now() const { return mirror.env.clock.now(); }
   std::int64_t now_ms() const { return mirror.env.clock.wall_now().time_since_epoch().count(); }
-  MirrorTimes mirror_times(std::int64_t requested_ms) const;
+  ReadGate& gate() const { return *mirror.gate; }
+  std::int64_t horizon_ms() const;  // no rewind needs an earlier time
 };
 
 // What the last overview has reported about a bucket.

@@ -18,6 +18,11 @@ constexpr Duration kIdleSaveInterval = 750ms;
 constexpr Duration kIdentityRetryDelay = 5s;
 constexpr std::size_t kShownNameMaxBytes = 255;
 
+MirrorContext with_gate(MirrorContext context, ReadGate* gate) {
+  context.gate = gate;
+  return context;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Follower>> Follower::create(const MirrorContext& mirror, Store store,
@@ -35,9 +40,10 @@ Follower::Follower(const MirrorContext& mirror, Store store, importer::OrderSend
                    std::unique_ptr<importer::Source> source)
     : origin_(std::move(origin)),
       source_(std::move(source)),
-      context_{mirror, sender, spec, *origin_},
+      gate_(mirror),
+      context_{with_gate(mirror, &gate_), sender, spec, *origin_},
       store_(store),
-      identities_(mirror, spec.follows_identities),
+      identities_(context_.mirror, spec.follows_identities),
       rated_at_(context_.now()),
       stopping_(mirror.env.clock),
       tasks_(mirror.env.executor, mirror.env.clock) {}
@@ -82,6 +88,12 @@ Task<Result<void>> Follower::poll() {
   const MirrorContext& mirror = context_.mirror;
   PREDA_CO_TRY(context_.state, co_await store_.state(mirror.deadline()));
   PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
+  // An earlier follower may have created a bucket without storing its progress.
+  PREDA_CO_TRY(const auto local, co_await mirror.meta.list_buckets(mirror.deadline()));
+  for (const BucketRecord& bucket : local) {
+    if (bucket.is_standby)
+      stored.try_emplace(bucket.name, BucketProgress{.verify_id = context_.spec.verify.id});
+  }
   for (bool is_first = true; !stopping_.is_stopping(); is_first = false) {
     const Instant begin = context_.now();
     PREDA_CO_CHECK(co_await fetch_overview());
@@ -101,9 +113,9 @@ Task<Result<void>> Follower::poll() {
       identities_due_ = kNever;
       // New buckets need the accounts of their owners.
       if (is_first)
-        co_await update_identities(overview_);
+        co_await update_identities(overview_, *requested_at_);
       else
-        tasks_.spawn(update_identities(overview_));
+        tasks_.spawn(update_identities(overview_, *requested_at_));
     }
     for (auto& [name, progress] : std::exchange(stored, {})) add_bucket(name, std::move(progress));
     observe_buckets();
@@ -186,8 +198,8 @@ Task<Result<void>> Follower::pause(std::string reason) {
 }
 
 // A failure holds the complete time, but objects are still copied.
-Task<void> Follower::update_identities(Overview overview) {
-  const MirrorTimes times = context_.mirror_times(overview.requested_ms);
+Task<void> Follower::update_identities(Overview overview, Instant requested_at) {
+  const MirrorTimes times{overview.requested_ms, context_.horizon_ms(), requested_at};
   const Result<void> updated = co_await identities_.update(origin_.get(), &overview, times);
   identities_due_ = updated ? Instant{} : context_.now() + kIdentityRetryDelay;
   identities_error_ = updated ? "" : stored_text_of(updated.error());
@@ -256,6 +268,8 @@ Task<Result<void>> Follower::save() {
     const std::string scope = scope_of(context_.spec);
     if (std::exchange(state.scope, scope) != scope) state.first_complete_ms = complete_ms;
   }
+  // Between taking the times and storing them, so that a bucket that has caught up is readable.
+  PREDA_CO_CHECK(co_await gate_.release_applied(context_.horizon_ms()));
   state.idle_until_ms = std::max(state.idle_until_ms, overview_.time_ms);
   state.updated_ms = context_.now_ms();
   if (const Duration elapsed = context_.now() - rated_at_; elapsed >= kIdleSaveInterval) {

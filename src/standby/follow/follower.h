@@ -38,7 +38,7 @@ class Follower {
   Task<Result<void>> follow_wake_ups();
   std::string accept_source();
   Task<Result<void>> pause(std::string reason);
-  Task<void> update_identities(Overview overview);
+  Task<void> update_identities(Overview overview, Instant requested_at);
   void observe_buckets();
   void add_bucket(const std::string& name, std::optional<BucketProgress> stored);
   Task<Result<void>> save();
@@ -46,6 +46,7 @@ class Follower {
 
   std::unique_ptr<Origin> origin_;
   std::unique_ptr<importer::Source> source_;  // for the buckets of a source without an overview
+  ReadGate gate_;
   FollowContext context_;
   Store store_;
   Overview overview_;

@@ -11,6 +11,7 @@
 #include "s3/names.h"
 #include "standby/mirror/bucket_installer.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/mirror/read_gate.h"
 #include "standby/store.h"
 
 namespace predastore::standby {
@@ -86,7 +87,14 @@ void keep_unreadable(const importer::SourceSettings& before, importer::SourceSet
     settings.documents.erase(access::kPublicAccessDocument);
 }
 
-// Order of writes: the history, then the bucket. A rewind can therefore undo all that is in force.
+NamedValues access_values(const BucketState& state) {
+  NamedValues values = encode_bucket_state(state);
+  std::erase_if(values, [](const auto& value) { return !is_access_value(value.first); });
+  return values;
+}
+
+// Order of writes: the gate, the history, then the bucket. A rewind can therefore undo all that is
+// in force.
 Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucket,
                                 BucketState state, MirrorTimes times) {
   PREDA_CO_TRY(const auto before, co_await fetch_bucket_state(context, &bucket, 0));
@@ -103,6 +111,12 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
   } else {
     PREDA_CO_CHECK(co_await check_owner_change(context, bucket.name));
     state.owned_since_ms = context->now_ms();
+  }
+  ReadGate* const gate = context->gate;
+  if (before && gate != nullptr && gate->is_behind(bucket.name, times.requested_at) &&
+      access_values(*before) != access_values(state)) {
+    std::vector<std::string> names{bucket.name};
+    PREDA_CO_CHECK(co_await gate->withhold(std::move(names), times));
   }
   MirrorStore store{*context};
   PREDA_CO_CHECK(
@@ -159,7 +173,7 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
 Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bucket,
                                           Origin* origin, OriginBucket source, MirrorTimes times) {
   PREDA_CO_TRY(OriginSettings sent, co_await origin->fetch_settings(source));
-  if (sent.digest != source.settings_digest) times.requested_ms = context.now_ms();
+  if (sent.digest != source.settings_digest) times.advance_to_now(context);
   PREDA_CO_TRY(BucketState state, accept_bucket_state(std::move(sent.values), bucket.name));
   state.owner = std::move(source.owner);
   if (source.region != bucket.region)
@@ -178,7 +192,7 @@ Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext conte
   BucketState state{.owner = bucket.owner};
   PREDA_CO_TRY(state.settings,
                co_await importer::fetch_settings(source, bucket.name, target, bucket.name));
-  times.requested_ms = context.now_ms();
+  times.advance_to_now(context);
   importer::SourceBucket found = state.settings.bucket;
   PREDA_CO_CHECK(co_await follow_state(&context, std::move(bucket), std::move(state), times));
   co_return found;

@@ -12,6 +12,7 @@
 #include "s3/origin/answers.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/mirror/read_gate.h"
 #include "standby/mirror/responses.h"
 
 namespace predastore::standby {
@@ -111,6 +112,24 @@ Task<Result<NamedValues>> record_disabled_keys(const MirrorContext* context,
   co_return disabled;
 }
 
+// Nodes cache buckets apart from identities, so the change has to wait until they all know.
+Task<Result<void>> withhold_admitting_buckets(const MirrorContext* context,
+                                              const std::set<std::string>* accounts,
+                                              MirrorTimes change) {
+  if (context->gate == nullptr || accounts->empty()) co_return Result<void>{};
+  PREDA_CO_TRY(const auto buckets, co_await context->meta.list_buckets(context->deadline()));
+  std::vector<std::string> exposed;
+  for (const BucketRecord& bucket : buckets) {
+    if (!bucket.is_standby || !context->gate->is_behind(bucket.name, change.requested_at)) continue;
+    PREDA_CO_TRY(const bool admits, co_await may_admit_any(*context, bucket, accounts));
+    if (admits) exposed.push_back(bucket.name);
+  }
+  if (exposed.empty()) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await context->gate->withhold(std::move(exposed), change));
+  co_await sleep_for(context->env.clock, kAccessCacheAge);
+  co_return Result<void>{};
+}
+
 // Applications name these keys in their requests. No key material leaves the source.
 Task<Result<MirrorNotes>> create_master_keys(const MirrorContext* context,
                                              std::vector<std::string> names) {
@@ -162,7 +181,8 @@ Task<Result<void>> check_origin(MirrorContext context, const Overview* overview)
 IdentityMirror::IdentityMirror(MirrorContext context, bool follows_identities)
     : context_(std::move(context)), follows_identities_(follows_identities) {}
 
-// Order of writes: the history, then the records. A rewind can therefore undo all that is in force.
+// Order of writes: the gate, the history, then the records. A rewind can therefore undo all that is
+// in force.
 Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overview,
                                           MirrorTimes times) {
   PREDA_CO_CHECK(co_await update_cluster(*overview));
@@ -171,7 +191,7 @@ Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overvi
     installed_generation_ = 0;
     OriginIdentities known = std::exchange(source_, {});
     PREDA_CO_TRY(known, co_await origin->fetch_identities(std::move(known), follows_identities_));
-    if (known.generation != announced) times.requested_ms = context_.now_ms();
+    if (known.generation != announced) times.advance_to_now(context_);
     PREDA_CO_CHECK(co_await record_history(known.records, overview->cluster.first_account, times));
     source_ = std::move(known);
   }
@@ -205,7 +225,6 @@ Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
                                                   MirrorTimes times) {
   MirrorStore store{context_};
   PREDA_CO_TRY(const auto existing, co_await store.list_histories(kAccountHistories));
-  if (existing.empty()) times.requested_ms = 0;  // the first state is valid for any earlier time
   NamedValues digests;
   const auto group = [&] {
     std::map<std::string, NamedValues> states;
@@ -219,6 +238,15 @@ Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
   auto histories = co_await run_blocking(context_.env.blocking, group);
   if (histories.size() > kAccountHistoriesMax) co_return invalid_response("too many accounts");
   NamedValues recorded = std::exchange(recorded_digests_, {});
+  std::set<std::string> changed;
+  for (const auto& [name, values] : histories) {
+    const std::string digest = values.empty() ? digest_of(values) : digests[name];
+    if (recorded[name] == digest) continue;
+    PREDA_CO_TRY(const bool is_recorded, co_await store.is_latest(name, digest));
+    if (!is_recorded) changed.insert(name.substr(std::string_view{kAccountHistories}.size()));
+  }
+  PREDA_CO_CHECK(co_await withhold_admitting_buckets(&context_, &changed, times));
+  if (existing.empty()) times.requested_ms = 0;  // the first state is valid for any earlier time
   for (auto& [name, values] : histories) {
     if (!values.empty() && recorded[name] == digests[name]) continue;
     PREDA_CO_CHECK(co_await store.record(name, std::move(values), times));

@@ -22,6 +22,8 @@ class KeyManager;
 // repeated. A BucketRecord must have the current epoch. See docs/internals/standby_mirror.md.
 namespace predastore::standby {
 
+class ReadGate;
+
 // References and pointers outlive the tasks.
 struct MirrorContext {
   Environment env;
@@ -32,7 +34,8 @@ struct MirrorContext {
   std::function<RsConfig()> bucket_rs{};
   JobId job{};  // with `claim`, it fences a former leader
   std::uint64_t claim = 0;
-  std::string region{};  // of this cluster; empty: that of the source bucket
+  std::string region{};      // of this cluster; empty: that of the source bucket
+  ReadGate* gate = nullptr;  // of the follower; null: no reads are withheld
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
@@ -54,6 +57,13 @@ inline constexpr const char* kNotFollowedNote =
 struct MirrorTimes {
   std::int64_t requested_ms = 0;  // of the round's overview
   std::int64_t horizon_ms = 0;    // no rewind needs an earlier time
+  Instant requested_at{};         // the same moment as `requested_ms`
+
+  // For a state that is newer than the overview.
+  void advance_to_now(const MirrorContext& context) {
+    requested_ms = context.now_ms();
+    requested_at = context.env.clock.now();
+  }
 };
 
 // Conflict for a cycle, or if the first accounts of the two clusters have different ids.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/utf8.h"
-#include "meta/standby.h"
 
 namespace predastore::standby {
 namespace mirror_records {
@@ -64,12 +63,6 @@ Task<Result<void>> visit_documents(meta::MetaService* meta, std::string prefix, 
     }
     if (!page.is_truncated) co_return Result<void>{};
   }
-}
-
-Task<Result<void>> put_fenced(const MirrorContext* context, meta::StandbyDocuments documents) {
-  documents.job = context->job;
-  documents.claim = context->claim;
-  return meta::put_standby_documents(&context->meta, std::move(documents), context->deadline());
 }
 
 Task<Result<mirror_records::Head>> fetch_head(const MirrorContext* context, std::string name,
@@ -170,6 +163,12 @@ Task<Result<std::vector<std::string>>> MirrorStore::list_histories(std::string p
   co_return names;
 }
 
+Task<Result<bool>> MirrorStore::is_latest(std::string name, std::string digest) {
+  std::string stored;
+  PREDA_CO_TRY(const auto head, co_await fetch_head(&context_, std::move(name), &stored));
+  co_return head.digest == digest;
+}
+
 Task<Result<void>> MirrorStore::record(std::string name, NamedValues values, MirrorTimes times) {
   std::string stored;
   PREDA_CO_TRY(auto head, co_await fetch_head(&context_, name, &stored));
@@ -187,9 +186,9 @@ Task<Result<void>> MirrorStore::record(std::string name, NamedValues values, Mir
     writes.emplace_back().erased_prefixes.push_back(kHistoryPieces.key(name + '/'));
     writes.back().values.emplace_back(kHistoryHeads.key(name), "");
   }
-  for (meta::StandbyDocuments& write : writes) {
-    write.expected.emplace_back(kHistoryHeads.key(name), stored);
-    PREDA_CO_CHECK(co_await put_fenced(&context_, std::move(write)));
+  for (meta::StandbyDocuments& documents : writes) {
+    documents.expected.emplace_back(kHistoryHeads.key(name), stored);
+    PREDA_CO_CHECK(co_await write(std::move(documents)));
   }
   co_return Result<void>{};
 }
@@ -201,12 +200,18 @@ Task<Result<void>> MirrorStore::put_notes(std::string name, MirrorNotes notes) {
 Task<Result<void>> MirrorStore::put_if_changed(std::string key, std::string value) {
   PREDA_CO_TRY(const auto stored, co_await context_.meta.get_setting(key, context_.deadline()));
   if (stored.value_or("") == value) co_return Result<void>{};
-  meta::StandbyDocuments write;
-  write.values.emplace_back(std::move(key), std::move(value));
-  co_return co_await put_fenced(&context_, std::move(write));
+  meta::StandbyDocuments documents;
+  documents.values.emplace_back(std::move(key), std::move(value));
+  co_return co_await write(std::move(documents));
 }
 
-Task<Result<void>> MirrorStore::check_claim() { return put_fenced(&context_, {}); }
+Task<Result<void>> MirrorStore::write(meta::StandbyDocuments documents) {
+  documents.job = context_.job;
+  documents.claim = context_.claim;
+  return meta::put_standby_documents(&context_.meta, std::move(documents), context_.deadline());
+}
+
+Task<Result<void>> MirrorStore::check_claim() { return write({}); }
 
 Task<Result<MirrorNotes>> fetch_mirror_notes(meta::MetaService* meta, Instant deadline,
                                              const char* name_prefix) {

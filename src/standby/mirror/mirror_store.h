@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "meta/standby.h"
 #include "standby/mirror/history.h"
 #include "standby/mirror/mirror.h"
 
@@ -25,6 +26,8 @@ class MirrorStore {
   // Empty if there is none.
   Task<Result<History>> fetch_history(std::string name);
   Task<Result<std::vector<std::string>>> list_histories(std::string prefix);
+  // Whether the latest state has this digest_of().
+  Task<Result<bool>> is_latest(std::string name, std::string digest);
   // Writes nothing if `values` is the latest state. Erases a history that is empty since the
   // horizon.
   Task<Result<void>> record(std::string name, NamedValues values, MirrorTimes times);
@@ -32,7 +35,8 @@ class MirrorStore {
   // Replaces the notes of this name, unless they are unchanged.
   Task<Result<void>> put_notes(std::string name, MirrorNotes notes);
   Task<Result<void>> put_if_changed(std::string key, std::string value);
-  // Reason::import_fenced if the job has another worker now.
+  // Both return Reason::import_fenced if the job has another worker now.
+  Task<Result<void>> write(meta::StandbyDocuments documents);
   Task<Result<void>> check_claim();
 
  private:
