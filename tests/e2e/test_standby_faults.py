@@ -354,10 +354,13 @@ class Encrypted(SiteTest):
         }
         source.create_bucket("secret")
         source.put("secret", "listed", b"data", headers)
+        source.put("secret", "fed", b"replaced")
         standby = Standby(self.site(), origin.create_key("--standby"))
         standby.run("start", "--wait")
         source.put("secret", "fed", b"data", headers)
         standby.catch_up()
+        self.assertEqual(standby.site.store().versions("secret"), [])
+        self.assertEqual(standby.status()["retained_versions"], 1)
         skipped = [each for each in standby.status()["problems"] if "SSE-C" in each["detail"]]
         self.assertCountEqual([each["key"] for each in skipped], ["listed", "fed"])
         source.delete("secret", "listed")

@@ -133,6 +133,21 @@ class VersionPair {
     co_return !has_copy;
   }
 
+  // After sync() has found a version that cannot be copied. Its predecessor must not stay in its
+  // place, where it would get that version's readers.
+  Task<Result<TaskResult>> skip(std::string reason) {
+    TaskResult result{kSkipped, std::move(reason)};
+    if (!local_ || name_.version_id != kNullVersionId) co_return result;
+    const bool is_other =
+        local_->etag != task_.version.etag || local_->size_bytes != task_.version.size_bytes;
+    // Only other services archive a version that could be copied earlier.
+    if (is_retry() ? !scope_.context().source_bucket.is_origin : !is_other) co_return result;
+    present_.reset();
+    PREDA_CO_CHECK(co_await remove_local());
+    result.is_removal_late = task_.sync->removed_ms == 0;
+    co_return result;
+  }
+
  private:
   // Of `local_`, once it is known to be the present version.
   enum class LocalData : std::uint8_t { trusted, unreachable, damaged };
@@ -375,6 +390,8 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
+    const std::optional<Error> cause = as_source_error(result.error());
+    if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
     if (is_lost)
       co_return TaskResult{kSkipped,
