@@ -100,7 +100,7 @@ class WithFeed(GrantTest):
         refusal = standby.run("promote", "--yes", code=1).stderr
         safe = re.search(r"--to (\S+)`", refusal)[1]
         for words in ("rewind", "--to", safe), ("promote", "--yes"):
-            standby.run(*words)
+            self.assertNotIn("withheld", standby.run(*words).stdout)
             self.assertEqual(read_anonymously(site).status, 403)
             self.assertEqual(site.with_key_of(self.source).call("GET", "data", "k").body, SECRET)
 
@@ -127,6 +127,14 @@ class WithFeed(GrantTest):
         standby.run("set", "--rate", "1GiB")
         self.wait_for_status(lambda: read_anonymously(last), 200)
         self.assertIn("never had", chained.run("rewind", "--to", iso(withheld_ms), code=1).stderr)
+
+    def test_a_new_standby_of_a_withheld_bucket_withholds_it(self):
+        middle, last = self.site(), self.site()
+        self.fall_behind(middle)
+        self.publish()
+        self.wait_for_policy(middle)
+        Standby(last, middle.create_key("--standby")).run("start", "--wait")
+        self.assertEqual(read_anonymously(last).status, 503)
 
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")

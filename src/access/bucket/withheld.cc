@@ -17,6 +17,10 @@ Task<Result<std::optional<T>>> fetch_withholding(meta::Client* meta, meta::Setti
   co_return setting.decode(found.value(), id);
 }
 
+bool is_in_force(std::optional<std::int64_t> since_ms, std::optional<std::int64_t> rewound_ms) {
+  return since_ms && (!rewound_ms || *rewound_ms >= *since_ms);
+}
+
 }  // namespace
 
 Task<Result<bool>> fetch_is_withheld(meta::Client* meta, std::string bucket, Instant deadline) {
@@ -26,7 +30,7 @@ Task<Result<bool>> fetch_is_withheld(meta::Client* meta, std::string bucket, Ins
   if (rewound_ms == kRewindRunning) co_return true;
   PREDA_CO_TRY(const auto since_ms,
                co_await fetch_withholding(meta, kWithheldSince, std::move(bucket), deadline));
-  co_return since_ms && (!rewound_ms || *rewound_ms >= *since_ms);
+  co_return is_in_force(since_ms, rewound_ms);
 }
 
 Task<Result<WithheldPage>> fetch_withheld_page(meta::Client* meta, std::string after,
@@ -43,8 +47,11 @@ Task<Result<WithheldPage>> fetch_withheld_page(meta::Client* meta, std::string a
   request.set_after(kWithheldSince.key(after));
   request.set_max_entries(max_entries);
   PREDA_CO_TRY(const auto found, co_await meta->fetch(std::move(request), deadline));
-  for (const meta::pb::Pair& each : found.settings())
-    page.buckets.insert(each.key().substr(kWithheldSince.name.size()));
+  for (const meta::pb::Pair& each : found.settings()) {
+    std::string bucket = each.key().substr(kWithheldSince.name.size());
+    PREDA_CO_TRY(const auto since_ms, kWithheldSince.decode(each.value(), bucket));
+    if (is_in_force(since_ms, rewound_ms)) page.buckets.insert(std::move(bucket));
+  }
   co_return page;
 }
 

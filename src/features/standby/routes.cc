@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "access/bucket/withheld.h"
 #include "admin/handlers/restore.h"
 #include "admin/http_messages.h"
 #include "base/parse.h"
@@ -32,9 +33,11 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
     if (note.is_uncopied_bucket()) kind = "bucket";
     page.problems.push_back({note.bucket, kind, note.subject, "", note.detail});
   }
+  const std::string first_page;
   PREDA_CO_TRY(const auto withheld,
-               co_await standby::fetch_withheld_reads(&call.meta, call.deadline()));
-  for (const auto& [bucket, since_ms] : withheld.buckets) {
+               co_await access::fetch_withheld_page(&call.meta, first_page,
+                                                    standby::kListedNotesMax + 1, call.deadline()));
+  for (const std::string& bucket : withheld.buckets) {
     if (page.problems.size() == standby::kListedNotesMax) {
       page.truncated = true;
       break;

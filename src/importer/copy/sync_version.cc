@@ -133,18 +133,22 @@ class VersionPair {
     co_return !has_copy;
   }
 
-  // After sync() has found a version that cannot be copied. Its predecessor must not stay in its
-  // place, where it would get that version's readers.
+  // After sync() has found a version that cannot be copied. A null version that it has replaced
+  // must not stay, because it would get the new version's readers.
   Task<Result<TaskResult>> skip(std::string reason) {
     TaskResult result{kSkipped, std::move(reason)};
-    if (!local_ || name_.version_id != kNullVersionId) co_return result;
+    if (name_.version_id != kNullVersionId || !check_task()) co_return result;
+    PREDA_CO_CHECK(co_await find_local());
+    if (!local_ || local_->is_delete_marker) co_return result;
     const bool is_other =
         local_->etag != task_.version.etag || local_->size_bytes != task_.version.size_bytes;
     // Only other services archive a version that could be copied earlier.
     if (is_retry() ? !scope_.context().source_bucket.is_origin : !is_other) co_return result;
     present_.reset();
-    PREDA_CO_CHECK(co_await remove_local());
-    result.is_removal_late = task_.sync->removed_ms == 0;
+    const SyncRequest& sync = *task_.sync;
+    const std::int64_t time_ms = removal_ms().value_or(std::max(sync.after_ms + 1, sync.last_ms));
+    PREDA_CO_CHECK(co_await retain_local(time_ms));
+    result.is_removal_late = time_ms != sync.first_ms;
     co_return result;
   }
 
@@ -343,15 +347,18 @@ class VersionPair {
     return sync.removed_ms;
   }
 
-  // The bucket retains the version.
   Task<Result<void>> remove_local() {
     if (is_first_copy()) {
       PREDA_CO_CHECK(co_await find_local());
     }
     const std::optional<std::int64_t> time_ms = local_ ? removal_ms() : std::nullopt;
     if (!time_ms) co_return Result<void>{};
+    co_return co_await retain_local(*time_ms);
+  }
+
+  Task<Result<void>> retain_local(std::int64_t removed_ms) {
     std::vector<meta::VersionToDelete> entries(1);
-    entries.front() = {.key = name_.key, .version_id = name_.version_id, .removed_ms = *time_ms};
+    entries.front() = {.key = name_.key, .version_id = name_.version_id, .removed_ms = removed_ms};
     PREDA_CO_TRY(const auto results,
                  co_await scope_.local().meta.delete_versions(name_.bucket, std::move(entries),
                                                               scope_.write_deadline()));

@@ -206,7 +206,9 @@ bool FeedTurn::continues() const {
 }
 
 bool FeedTurn::has_settings() const {
-  return bucket_.settings_digest == bucket_.seen.source->settings_digest ||
+  const OriginBucket& source = *bucket_.seen.source;
+  return (bucket_.settings_digest == source.settings_digest &&
+          bucket_.is_withheld_at_source == source.is_withheld) ||
          bucket_.settings_at == bucket_.seen.requested_at;
 }
 

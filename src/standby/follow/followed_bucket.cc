@@ -6,6 +6,7 @@
 #include "base/reason.h"
 #include "base/utf8.h"
 #include "importer/job/pass.h"
+#include "standby/mirror/mirror_store.h"
 
 namespace predastore::standby {
 namespace {
@@ -92,6 +93,12 @@ Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) 
   PREDA_CO_TRY(const BucketRecord current,
                co_await context.mirror.meta.get_bucket(name, context.mirror.deadline()));
   if (current.import_epoch != record.import_epoch) co_return make_error(Reason::import_fenced);
+  if (wanted.is_withheld) {
+    std::vector<std::string> names{name};
+    PREDA_CO_CHECK(co_await context.gate().withhold(std::move(names), times));
+    co_await sleep_for(context.mirror.env.clock, kAccessCacheAge);
+  }
+  is_withheld_at_source = wanted.is_withheld;
   PREDA_CO_TRY(settings_digest,
                co_await mirror_settings(context.mirror, current, &context.origin, wanted, times));
   settings_at = observed.requested_at;

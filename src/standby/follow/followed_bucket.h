@@ -52,6 +52,7 @@ struct FollowedBucket {
   BucketRecord record{};  // with the epoch of the current turn
   importer::SourceBucket source{};
   std::string settings_digest{};        // as last mirrored
+  bool is_withheld_at_source = false;   // likewise
   Instant settings_at{};                // of the observation that they cover
   std::set<VersionName> unconfirmed{};  // listed problems that the running pass has not met again
 

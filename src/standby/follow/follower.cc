@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/bucket/withheld.h"
 #include "base/utf8.h"
 #include "meta/settings.h"
 #include "standby/mirror/mirror_store.h"
@@ -88,6 +89,9 @@ Task<Result<void>> Follower::poll() {
   const MirrorContext& mirror = context_.mirror;
   PREDA_CO_TRY(context_.state, co_await store_.state(mirror.deadline()));
   PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
+  // A leader of an older build does not reset this when it undoes a rewind.
+  MirrorStore documents{mirror};
+  PREDA_CO_CHECK(co_await documents.put_if_changed(access::kRewoundTo.key(), ""));
   // An earlier follower may have created a bucket without storing its progress.
   PREDA_CO_TRY(const auto local, co_await mirror.meta.list_buckets(mirror.deadline()));
   for (const BucketRecord& bucket : local) {
