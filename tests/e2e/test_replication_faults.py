@@ -248,6 +248,7 @@ class Faults(SiteTest):
             pair.start(self.proxy.store)
             held = gate.wait().key
             pair.delete(held)
+            pair.put("during")
             other.start()
             other.put("key")
             other.assert_equal()

@@ -201,6 +201,8 @@ class SiteLoss(SiteTest):
             workload.advance()
             site.start(killed)
         self.catch_up()
+        drill = self.restic(self.copy.with_key_of(backups), "check", "--no-lock")
+        self.assertIn("no errors were found", drill)
         log("cut the link")
         self.cut_link(workload)
         recovered_ms = self.catch_up()

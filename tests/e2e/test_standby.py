@@ -165,6 +165,33 @@ class Commands(SiteTest):
         self.assertEqual(contents(third, late.copy), {})
         self.standby.wait("no problem", lambda s: not s["problems"])
 
+    def test_a_promotion_continues_the_replication_and_notifications_of_the_source(self) -> None:
+        third = self.site(tls=False).store()
+        pair = Pair(self.first, third, "sent")
+        pair.start()
+        for site in self.first, self.second:
+            site.query("target", "add", "hook", third.endpoint)
+        rule = notification_lab.rule(notification_lab.arn_of("hook"))
+        self.source.boto3().put_bucket_notification_configuration(
+            Bucket="sent",
+            NotificationConfiguration={"QueueConfigurations": [rule]},
+            SkipDestinationValidation=True,
+        )
+        promoted = Pair(self.second, third, "sent", exists=True)
+        promoted.set_target(third)
+        self.standby.run("start", "--wait")
+        unknown = self.first.with_key_of(self.copy).request("GET", "")
+        self.assertEqual(unknown.code, "InvalidAccessKeyId")
+        notification = {"notification": ""}
+        self.assertNotIn(b"hook", self.copy.call("GET", "sent", query=notification).body)
+        self.assertEqual(self.copy.request("GET", "sent", query={"replication": ""}).status, 404)
+
+        self.first.kill(1)
+        self.assertEqual(self.standby.query("promote", "--yes")["problems"], [])
+        self.assertIn(b"hook", self.copy.call("GET", "sent", query=notification).body)
+        promoted.put("after")
+        promoted.assert_equal()
+
     def check_console_session(self) -> None:
         browser = Browser(
             f"https://127.0.0.1:{self.second.s3_port - harness.CONSOLE_BELOW}/",

@@ -342,6 +342,23 @@ class Damaged(ProxiedStandby):
         assert_same_bucket(self.source, self.copy, "repair")
 
 
+@unittest.skipUnless(os.environ.get("PREDASTORE_SOAK"), "needs 11 GiB")
+class Huge(SiteTest):
+    def test_an_object_above_5_gib_keeps_its_parts(self):
+        origin, site = self.site(tls=False), self.site(tls=False)
+        source = origin.store()
+        source.create_bucket("huge")
+        part = harness.Pattern(2, 900 * MIB).bytes()
+        source.put_parts("huge", "key", dict.fromkeys(range(1, 7), part))
+        standby = Standby(site, origin.create_key("--standby"))
+        standby.run("start", "--no-identities")
+        wait_for("the copy", lambda: standby.status().get("complete_until_ms"), 1800)
+        self.assertEqual(site.store().versions("huge"), source.versions("huge"))
+        last = site.store().call("GET", "huge", "key", query={"partNumber": "6"})
+        self.assertTrue(last.body == part)
+        self.assertLess(harness.resident_bytes(site.pid(1))[1], len(part))
+
+
 class Encrypted(SiteTest):
     def test_an_object_with_a_customer_key_is_listed_and_does_not_hold_the_time(self):
         origin = self.site()
@@ -366,6 +383,17 @@ class Encrypted(SiteTest):
         source.delete("secret", "listed")
         standby.catch_up()
         self.assertEqual(standby.status()["skipped"], 1)
+
+        source.set_versioning("secret", "Enabled")
+        source.put("secret", "hidden", b"deleted")
+        source.set_versioning("secret", "Suspended")
+        source.delete("secret", "hidden")
+        standby.catch_up()
+        standby.run("pause")
+        source.put("secret", "hidden", b"data", headers)
+        standby.run("resume", "--compare")
+        standby.catch_up()
+        self.assertEqual(standby.site.store().request("GET", "secret", "hidden").status, 404)
 
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")

@@ -13,10 +13,10 @@ standby::Snapshot standby_with_lag(std::int64_t lag_ms) {
   return snapshot;
 }
 
-double standby_lag_metric(const standby::Snapshot& snapshot) {
+double standby_metric(const standby::Snapshot& snapshot, const std::string& name) {
   const admin::FeatureHealth health = judge_standby(snapshot);
   for (const auto& family : health.metrics.families()) {
-    if (family.name == "predastore_standby_lag_seconds") return family.metric.at(0).gauge.value;
+    if (family.name == "predastore_standby_" + name) return family.metric.at(0).gauge.value;
   }
   return -1;
 }
@@ -24,16 +24,16 @@ double standby_lag_metric(const standby::Snapshot& snapshot) {
 TEST(StandbyHealth, the_lag_grows_even_if_the_follower_reports_nothing) {
   EXPECT_TRUE(judge_standby(standby_with_lag(2000)).findings.empty());
   const standby::Snapshot stuck = standby_with_lag(700'000);
-  EXPECT_EQ(standby_lag_metric(stuck), 700);
+  EXPECT_EQ(standby_metric(stuck, "lag_seconds"), 700);
   EXPECT_THAT(judge_standby(stuck).findings.at(0).text, testing::HasSubstr("lagging"));
-  EXPECT_EQ(standby_lag_metric({.now_ms = 5000}), 0);
+  EXPECT_EQ(standby_metric({.now_ms = 5000}, "lag_seconds"), 0);
 }
 
 TEST(StandbyHealth, an_extended_selection_has_no_time_until_it_is_copied) {
   standby::Snapshot snapshot = standby_with_lag(0);
   snapshot.spec->follows_identities = true;
   EXPECT_FALSE(describe_standby(snapshot, {}).complete_until_ms);
-  EXPECT_EQ(standby_lag_metric(snapshot), 4);
+  EXPECT_EQ(standby_metric(snapshot, "lag_seconds"), 4);
 }
 
 TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
@@ -55,7 +55,9 @@ TEST(StandbyHealth, a_rewound_bucket_is_not_shown_as_deleted) {
 
 TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
   standby::Snapshot snapshot = standby_with_lag(0);
+  EXPECT_EQ(standby_metric(snapshot, "failing_buckets"), 0);
   snapshot.buckets["b"].failed.unlisted = 1;
+  EXPECT_EQ(standby_metric(snapshot, "failing_buckets"), 1);
   EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("failing"));
   snapshot.is_job_running = false;
   EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("paused"));
