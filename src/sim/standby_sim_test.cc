@@ -519,6 +519,18 @@ TEST_F(StandbyPair, a_grant_after_an_ordinary_deletion_restricts_no_rewind) {
   EXPECT_FALSE(has_arrived("/flat/k"));
 }
 
+TEST_F(StandbyPair, constant_changes_of_a_policy_do_not_stop_the_time) {
+  start();
+  catch_up();
+  for (int i = 0; i < 40; ++i) {
+    publish(std::to_string(i));
+    if (i < 20) put("/flat/k" + std::to_string(i));
+    standby_.pass(300ms);
+  }
+  EXPECT_TRUE(has_arrived("/flat/k19"));
+  EXPECT_GT(status().complete_until_ms, now_ms() - 4000);
+}
+
 TEST_F(StandbyPair, new_buckets_do_not_stop_the_time) {
   start();
   catch_up();

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A grant that reaches a standby before an earlier overwrite does not expose the old object."""
+"""A standby never combines a grant with an object that it did not cover at the source."""
 
 import re
 import ssl
@@ -13,6 +13,7 @@ from minio_server import MinioServer
 from one_server import policy, statement
 from source_proxy import Gate, SourceProxy
 from standby_lab import TIMEOUT, SiteTest, Standby, iso, now_ms
+from test_standby_access import client
 
 SECRET = b"private"
 REDACTED = bytes(8 * MIB)  # takes 17 minutes at the standby's rate
@@ -112,6 +113,47 @@ class WithFeed(GrantTest):
         standby.run("promote", "--force", "--yes")
         wait_for("the bucket is open", lambda: read_anonymously(site).body == SECRET, TIMEOUT)
         self.assertNotIn("withheld", standby.run("problems").stdout)
+
+    def test_a_rewind_avoids_the_time_between_a_revocation_and_its_arrival(self):
+        self.source.delete("data", "k")
+        self.publish()
+        iam = client("iam", self.source)
+        iam.create_user(UserName="dan")
+        grant = policy(statement("Allow", "s3:*", "*"))
+        iam.put_user_policy(UserName="dan", PolicyName="all", PolicyDocument=grant)
+        site = self.site()
+        standby = Standby(site, self.origin.create_key("--standby"))
+        standby.run("start", "--wait")
+
+        def has_arrived_unread():
+            has_arrived = site.store().request("HEAD", "data", "k").status == 200
+            self.assertNotEqual(read_anonymously(site).body, SECRET)
+            return has_arrived
+
+        for revoke in (
+            lambda: self.source.call("DELETE", "data", query={"policy": ""}),
+            lambda: iam.delete_user_policy(UserName="dan", PolicyName="all"),
+        ):
+            standby.run("pause")
+            standby.run("verify")  # when it ends, the follower has stopped
+            revoke()
+            self.source.put("data", "k", SECRET)
+            written = iso(now_ms())
+            read_anonymously(site)  # fills the node's cache
+            standby.run("resume")
+            wait_for("the object arrives", has_arrived_unread, TIMEOUT)
+            standby.catch_up()
+            self.assertIn("never had", standby.run("rewind", "--to", written, code=1).stderr)
+        standby.run("promote", "--to", iso(standby.catch_up()), "--yes")
+
+    def test_a_revoked_key_withholds_nothing(self):
+        key = self.origin.create_key("--read", "data")
+        site = self.site()
+        standby = self.fall_behind(site)
+        self.origin.query("key", "disable", key.access_key)
+        reader = site.with_key_of(key)
+        wait_for("the revocation", lambda: reader.request("GET", "data").status == 403, TIMEOUT)
+        standby.run("promote", "--yes")
 
     def test_a_standby_of_the_standby_waits_too(self):
         middle, last = self.site(), self.site()

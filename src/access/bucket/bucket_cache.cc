@@ -22,6 +22,8 @@ std::optional<BucketAccessPtr> BucketCache::get(const std::string& name) {
   Entry& entry = *found->second;
   const Duration age = clock_.now() - entry.read_at;
   if (age >= kBucketAgeMax || entry.local_changes != counter_of(name)) return std::nullopt;
+  if (entry.bucket && entry.bucket->is_standby && entry.read_at <= standby_invalid_until_)
+    return std::nullopt;
   if (age >= kBucketRenewalAge && !std::exchange(entry.is_renewing, true)) return std::nullopt;
   return entry.bucket;
 }

@@ -31,6 +31,8 @@ class BucketCache {
   BucketAccessPtr last_known(const std::string& name) const;
   // Takes effect on all loops of the node.
   void invalidate(const std::string& name) { ++counter_of(name); }
+  // After identities have changed. A standby withholds its buckets before that.
+  void invalidate_standby_buckets() { standby_invalid_until_ = clock_.now(); }
 
  private:
   struct Entry {
@@ -54,6 +56,7 @@ class BucketCache {
   Entries entries_;  // least recently loaded first
   std::map<std::string, Entries::iterator> by_name_;
   std::size_t size_bytes_ = 0;
+  Instant standby_invalid_until_ = Instant::min();
 };
 
 }  // namespace predastore::access

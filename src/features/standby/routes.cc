@@ -42,9 +42,10 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
       page.truncated = true;
       break;
     }
-    page.problems.push_back({bucket, importer::kSetting, "reads", "",
-                             "withheld until the bucket has caught up with a change of its "
-                             "access. Only this cluster's own root keys can read it"});
+    page.problems.push_back(
+        {bucket, importer::kSetting, "reads", "",
+         "are withheld, because access changed while the bucket was behind. Until it has caught "
+         "up, only this cluster's own root keys can read it"});
   }
   co_return page;
 }

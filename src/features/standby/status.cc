@@ -19,6 +19,10 @@ constexpr cluster::Advice kStandbyAdvice{
     "standby",
     "Fix the reported error, or resume the standby. A failover loses what was not copied.",
     "standby status"};
+constexpr std::int64_t kWithheldWarningMs = 60'000;
+constexpr cluster::Advice kWithheldAdvice{
+    "standby", "Let these buckets catch up: resume the standby, and repair its failed keys.",
+    "standby problems"};
 constexpr cluster::Advice kStandbyIdentityAdvice{
     "standby", "Remove the local identities that have the name or key id of one at the source.",
     "standby problems"};
@@ -192,6 +196,13 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
     health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
                                "the standby does not follow identities that also exist locally, so "
                                "their revocation at the source has no effect here"});
+  const auto is_long_withheld = [&status](const auto& bucket) {
+    return !status.rewound_to_ms && status.time_ms - bucket.second > kWithheldWarningMs;
+  };
+  if (std::ranges::any_of(snapshot.withheld.buckets, is_long_withheld))
+    health.findings.push_back(
+        {{.advice = &kWithheldAdvice},
+         "the standby withholds the reads of buckets whose access has changed"});
   admin::MetricsPage& page = health.metrics;
   page.gauge("predastore_standby_buckets", "Buckets that follow a source.", status.buckets.size());
   page.gauge("predastore_standby_copying_buckets", "Standby buckets without a complete first copy.",

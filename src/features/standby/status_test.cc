@@ -42,6 +42,14 @@ TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
               testing::HasSubstr("revocation"));
 }
 
+TEST(StandbyHealth, reads_that_are_withheld_for_a_minute_are_reported) {
+  standby::Snapshot snapshot = standby_with_lag(59'000);
+  snapshot.withheld.buckets["b"] = 5000;
+  EXPECT_TRUE(judge_standby(snapshot).findings.empty());
+  snapshot.now_ms += 2000;
+  EXPECT_THAT(judge_standby(snapshot).findings.at(0).text, testing::HasSubstr("withholds"));
+}
+
 TEST(StandbyHealth, a_rewound_bucket_is_not_shown_as_deleted) {
   standby::Snapshot snapshot = standby_with_lag(0);
   snapshot.buckets["b"].is_deleted = true;

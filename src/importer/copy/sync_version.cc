@@ -137,11 +137,14 @@ class VersionPair {
   // must not stay, because it would get the new version's readers.
   Task<Result<TaskResult>> skip(std::string reason) {
     TaskResult result{kSkipped, std::move(reason)};
-    if (name_.version_id != kNullVersionId || !check_task()) co_return result;
+    const SourceVersion& version = task_.version;
+    const SourceVersion only_name{
+        .key = version.key, .version_id = version.version_id, .is_delete_marker = true};
+    if (name_.version_id != kNullVersionId || !check_importable(only_name)) co_return result;
     PREDA_CO_CHECK(co_await find_local());
     if (!local_ || local_->is_delete_marker) co_return result;
-    const bool is_other =
-        local_->etag != task_.version.etag || local_->size_bytes != task_.version.size_bytes;
+    const bool is_other = (!version.etag.empty() && local_->etag != version.etag) ||
+                          local_->size_bytes != version.size_bytes;
     // Only other services archive a version that could be copied earlier.
     if (is_retry() ? !scope_.context().source_bucket.is_origin : !is_other) co_return result;
     present_.reset();

@@ -41,7 +41,10 @@ Freshness Authorizer::freshness_for(const AccessRequest& request) {
 Task<S3Result<Permit>> Authorizer::decide(const AccessRequest& request, Freshness freshness,
                                           Instant deadline) {
   Permit permit{endpoint_, request};
-  if (last_state_ != permit.state_) last_state_ = permit.state_;
+  if (last_state_ != permit.state_) {
+    last_state_ = permit.state_;
+    buckets_.invalidate_standby_buckets();
+  }
   const std::string& name = request.targets.address.bucket;
   if (!permit.state().is_enabled() || name.empty() || request.has_action("s3:CreateBucket")) {
     permit.source_bucket_ = permit.bucket_ = default_bucket(name, permit.identity());

@@ -17,7 +17,7 @@ constexpr std::uint32_t kRequestsPerNodeMax = 256;
 constexpr std::size_t kVerifiedBucketsMax = 100;
 constexpr std::int64_t kSnapshotAgeMaxMs = 60'000;
 constexpr const char* kExposureRisk =
-    "so objects that the source had deleted or replaced could get readers that they never had";
+    "so objects could get readers that they never had at the source";
 
 Error request_conflict(std::string detail) {
   return make_error(ErrorCode::Conflict, std::move(detail));
@@ -56,9 +56,9 @@ std::string describe_incomplete_time(const Snapshot& snapshot, std::int64_t to_m
   return {};
 }
 
-// The latest time that a rewind accepts without force, or 0.
-std::int64_t find_safe_time(const Snapshot& snapshot) {
-  std::int64_t time_ms = complete_until(*snapshot.spec, snapshot.state);
+// The latest time up to `time_ms` that a rewind accepts without force, or 0.
+std::int64_t find_safe_time(const Snapshot& snapshot, std::int64_t time_ms) {
+  time_ms = std::min(time_ms, complete_until(*snapshot.spec, snapshot.state));
   for (std::int64_t before_ms = 0; time_ms != before_ms;) {
     before_ms = time_ms;
     time_ms = snapshot.withheld.ordered_until(time_ms);
@@ -88,12 +88,14 @@ Result<void> check_unforced_promotion(const Snapshot& snapshot) {
         "missing objects with --force{}",
         exposure.empty() ? "" : ". Also, " + exposure));
   if (exposure.empty()) return {};
-  const std::int64_t safe_ms = find_safe_time(snapshot);
+  const std::int64_t safe_ms = find_safe_time(snapshot, snapshot.now_ms);
   const std::string rewind =
-      fmt::format(", promote with `--to {}`, which undoes all later changes of all buckets",
+      fmt::format("promote with `--to {}`, which undoes all later changes of all buckets, or ",
                   s3::iso8601(safe_ms));
-  return request_conflict(fmt::format("{}. Let it catch up{}, or accept the risk with --force",
-                                      exposure, safe_ms == 0 ? "" : rewind));
+  return request_conflict(
+      fmt::format("{}. If the source responds, wait until the standby has caught up. Otherwise "
+                  "{}accept the risk with --force",
+                  exposure, safe_ms == 0 ? "" : rewind));
 }
 
 Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& rewind) {
@@ -104,13 +106,14 @@ Result<void> check_rewind_time(const Snapshot& snapshot, const request::Rewind& 
         fmt::format("the standby has no complete history before {}. Choose a later time",
                     s3::iso8601(snapshot.earliest_rewind_ms())));
   std::string problem = describe_incomplete_time(snapshot, rewind.to_ms);
-  const std::int64_t ordered_ms = snapshot.withheld.ordered_until(rewind.to_ms);
-  if (ordered_ms < rewind.to_ms)
-    problem +=
-        fmt::format("{}access changed after {} while the standby was behind, {}",
-                    problem.empty() ? "" : ". Also, ", s3::iso8601(ordered_ms), kExposureRisk);
+  if (snapshot.withheld.ordered_until(rewind.to_ms) < rewind.to_ms)
+    problem += fmt::format("{}access changed around this time while the standby was behind, {}",
+                           problem.empty() ? "" : ". Also, ", kExposureRisk);
   if (problem.empty() || rewind.accepts_incomplete) return {};
-  return request_conflict(problem + ". Choose another time, or accept that with --force");
+  const std::int64_t safe_ms = find_safe_time(snapshot, rewind.to_ms);
+  return request_conflict(fmt::format("{}. Choose another time{}, or accept that with --force",
+                                      problem,
+                                      safe_ms == 0 ? "" : ", such as " + s3::iso8601(safe_ms)));
 }
 
 Result<void> edit_spec(Spec& spec, const Snapshot& /*snapshot*/, request::Pause /*pause*/) {

@@ -65,10 +65,11 @@ TEST_F(StandbyRequests, only_force_combines_new_grants_with_older_objects) {
   snapshot_.state.delays = {{3500, 8500, 5000}};
   EXPECT_THAT(submit(request::Promote{}), HasSubstr("--to 1970-01-01T00:00:02.999Z"));
   snapshot_.state.delays[0].from_ms = 1500;
-  EXPECT_THAT(submit(request::Promote{}), HasSubstr("catch up, or accept"));
+  EXPECT_THAT(submit(request::Promote{}), HasSubstr("Otherwise accept"));
   snapshot_.state.delays.clear();
   for (const std::int64_t time_ms : {3000, 3999, 7000, 8001})
     EXPECT_THAT(submit(request::Promote{time_ms}), HasSubstr("never had"));
+  EXPECT_THAT(submit(request::Rewind{3500}), HasSubstr("such as 1970-01-01T00:00:02.999Z"));
   for (const std::int64_t time_ms : {2999, 4000, 6999})
     EXPECT_EQ(submit(request::Rewind{time_ms}), "");
   spec().operation.reset();

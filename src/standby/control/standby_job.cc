@@ -107,6 +107,7 @@ class OperationRun {
     PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::move_versions));
     PREDA_CO_CHECK(
         co_await rewind_identities(context_, snapshot_.spec->rewound_to_ms, operation().to_ms));
+    PREDA_CO_CHECK(co_await release_after_rewind(context_, operation().to_ms));
     const Store::SpecChange change = [this](std::optional<Spec>& spec) -> Result<void> {
       if (!spec) return make_error(ErrorCode::Conflict, "the standby has ended");
       spec->rewound_to_ms = operation().to_ms;
@@ -114,8 +115,7 @@ class OperationRun {
       if (operation().kind == OperationKind::promote) spec->operation = Operation{operation().kind};
       return {};
     };
-    const meta::StandbyDocuments release = end_of_rewind(operation().to_ms);
-    PREDA_CO_CHECK(co_await store_.change_spec(change, release, context_.deadline()));
+    PREDA_CO_CHECK(co_await store_.change_spec(change, context_.deadline()));
     telemetry::log_info("changed the point in time of the standby",
                         {{"rewound_to_ms", operation().to_ms}});
     co_return Result<void>{};

@@ -67,7 +67,10 @@ void BucketFollower::observe(Observation seen) {
     progress_.error.clear();
     bucket_.publish(bucket_.seen.time_ms);
   }
-  if (bucket_.seen.source && bucket_.seen.source->is_withheld)
+  const std::optional<OriginBucket>& source = bucket_.seen.source;
+  if (context_.state.has_feed && source && source->settings_digest == bucket_.settings_digest)
+    bucket_.settings_ms = bucket_.seen.time_ms;
+  if (source && source->is_withheld)
     context_.gate().note_withheld_at_source(bucket_.name, bucket_.seen.requested_at);
   if (feed_ != nullptr) feed_->observe();
   if (has_applied_all()) context_.gate().note_applied(bucket_.name, bucket_.seen.requested_at);
@@ -193,9 +196,10 @@ Task<Result<void>> BucketFollower::prepare_listing() {
     progress_.pass =
         PassProgress{.started_ms = started_ms, .checks_versions = is_new || is_check_due};
   }
-  const MirrorTimes times{started_ms, context_.horizon_ms()};
+  const MirrorTimes times = bucket_.settings_times(started_ms, context_.now());
   PREDA_CO_TRY(bucket_.source, co_await mirror_foreign_settings(context_.mirror, bucket_.record,
                                                                 source_.get(), times));
+  bucket_.settings_ms = started_ms;
   co_return Result<void>{};
 }
 

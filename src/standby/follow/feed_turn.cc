@@ -88,9 +88,9 @@ Task<Result<void>> FeedTurn::read_feed() {
     if (end_sequence < read_sequence_) {
       has_gap_ = true;
     } else if (!has_settings()) {
-      PREDA_CO_CHECK(co_await bucket_.mirror_origin_settings(bucket_.seen));
+      PREDA_CO_CHECK(co_await follow_settings());
     } else if (read_sequence_ < end_sequence && window_.waiting_count() < kWaitingChangesMax) {
-      PREDA_CO_CHECK(co_await read_page());
+      PREDA_CO_CHECK(co_await read_page(bucket_.seen));
     } else {
       co_await changed_.wait();
     }
@@ -98,10 +98,24 @@ Task<Result<void>> FeedTurn::read_feed() {
   co_return Result<void>{};
 }
 
+// Also advances towards that overview, because the settings may have changed again meanwhile.
+Task<Result<void>> FeedTurn::follow_settings() {
+  const Observation seen = bucket_.seen;
+  PREDA_CO_CHECK(co_await bucket_.mirror_origin_settings(seen));
+  if (result_ || !continues()) co_return Result<void>{};
+  if (read_sequence_ == seen.source->end.sequence) {
+    window_.add({read_sequence_, seen.time_ms, seen.requested_at}, {}, 0);
+  } else if (window_.waiting_count() < kWaitingChangesMax) {
+    PREDA_CO_CHECK(co_await read_page(seen));
+  }
+  co_return Result<void>{};
+}
+
 // Reads no further than an overview, whose time and settings the round gets. It keeps that target
 // until it is reached, so that holds also end within a lasting backlog.
-Task<Result<void>> FeedTurn::read_page() {
-  if (!target_.source || target_.source->end.sequence <= read_sequence_) target_ = bucket_.seen;
+Task<Result<void>> FeedTurn::read_page(Observation mirrored) {
+  if (!target_.source || target_.source->end.sequence <= read_sequence_)
+    target_ = std::move(mirrored);
   const Observation& seen = target_;
   const FeedPosition from{progress_.era, read_sequence_};
   PREDA_CO_TRY(ChangePage page,

@@ -26,7 +26,8 @@ class FeedTurn {
   using Caller = importer::OrderSender::Caller;
 
   Task<Result<void>> read_feed();
-  Task<Result<void>> read_page();
+  Task<Result<void>> follow_settings();
+  Task<Result<void>> read_page(Observation mirrored);
   Task<void> dispatch();
   Task<void> run_order(NodeId node, importer::Order order);
   Task<void> retry_failed();

@@ -87,9 +87,13 @@ void FollowedBucket::note(const importer::VersionTask& task, const importer::Tas
   }
 }
 
+MirrorTimes FollowedBucket::settings_times(std::int64_t requested_ms, Instant requested_at) const {
+  return {requested_ms, context.horizon_ms(), requested_at, std::max(settings_ms, floor_ms())};
+}
+
 Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) {
   const OriginBucket& wanted = *observed.source;
-  const MirrorTimes times{observed.requested_ms, context.horizon_ms(), observed.requested_at};
+  const MirrorTimes times = settings_times(observed.requested_ms, observed.requested_at);
   PREDA_CO_TRY(const BucketRecord current,
                co_await context.mirror.meta.get_bucket(name, context.mirror.deadline()));
   if (current.import_epoch != record.import_epoch) co_return make_error(Reason::import_fenced);
@@ -102,6 +106,7 @@ Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) 
   PREDA_CO_TRY(settings_digest,
                co_await mirror_settings(context.mirror, current, &context.origin, wanted, times));
   settings_at = observed.requested_at;
+  settings_ms = std::max(settings_ms, observed.time_ms);
   co_return Result<void>{};
 }
 

@@ -54,6 +54,7 @@ struct FollowedBucket {
   std::string settings_digest{};        // as last mirrored
   bool is_withheld_at_source = false;   // likewise
   Instant settings_at{};                // of the observation that they cover
+  std::int64_t settings_ms = 0;         // the installed settings were the source's until then
   std::set<VersionName> unconfirmed{};  // listed problems that the running pass has not met again
 
   importer::OrderContext order_context() const;
@@ -64,6 +65,7 @@ struct FollowedBucket {
   void count(importer::OrderSender::Transfer transfer);
   // Updates the lists of failed and skipped versions.
   void note(const importer::VersionTask& task, const importer::TaskResult& result);
+  MirrorTimes settings_times(std::int64_t requested_ms, Instant requested_at) const;
   // Brings the settings up to this observation, which must have the bucket.
   Task<Result<void>> mirror_origin_settings(Observation observed);
 };

@@ -203,7 +203,8 @@ Task<Result<void>> Follower::pause(std::string reason) {
 
 // A failure holds the complete time, but objects are still copied.
 Task<void> Follower::update_identities(Overview overview, Instant requested_at) {
-  const MirrorTimes times{overview.requested_ms, context_.horizon_ms(), requested_at};
+  const MirrorTimes times{overview.requested_ms, context_.horizon_ms(), requested_at,
+                          std::max(identities_ms_, context_.state.complete_until_ms)};
   const Result<void> updated = co_await identities_.update(origin_.get(), &overview, times);
   identities_due_ = updated ? Instant{} : context_.now() + kIdentityRetryDelay;
   identities_error_ = updated ? "" : stored_text_of(updated.error());

@@ -113,16 +113,21 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
     state.owned_since_ms = context->now_ms();
   }
   ReadGate* const gate = context->gate;
-  if (before && gate != nullptr && gate->is_behind(bucket.name, times.requested_at) &&
-      access_values(*before) != access_values(state)) {
+  const bool changes_access =
+      gate != nullptr && before && access_values(*before) != access_values(state);
+  if (changes_access && gate->is_behind(bucket.name, times.requested_at)) {
     std::vector<std::string> names{bucket.name};
     PREDA_CO_CHECK(co_await gate->withhold(std::move(names), times));
+    PREDA_CO_CHECK(co_await gate->note_revocation(times));
   }
   MirrorStore store{*context};
   PREDA_CO_CHECK(
       co_await store.record(settings_history(bucket), encode_bucket_state(state), times));
   BucketInstaller installer{*context, std::move(bucket), std::move(state)};
-  co_return co_await installer.install();
+  PREDA_CO_CHECK(co_await installer.install());
+  // No further changes are read until the nodes have dropped a revoked grant.
+  if (changes_access) co_await sleep_for(context->env.clock, kAccessCacheAge);
+  co_return Result<void>{};
 }
 
 }  // namespace

@@ -32,6 +32,10 @@ struct InstalledIdentities {
   MirrorNotes notes{};
 };
 
+std::string account_of_history(const std::string& name) {
+  return name.substr(std::string_view{kAccountHistories}.size());
+}
+
 // Returns the new generation. Conflict if the records have changed.
 Task<Result<std::uint64_t>> commit_identities(const MirrorContext* context,
                                               const IdentityPlan* plan, std::uint64_t generation) {
@@ -112,11 +116,10 @@ Task<Result<NamedValues>> record_disabled_keys(const MirrorContext* context,
   co_return disabled;
 }
 
-// Nodes cache buckets apart from identities, so the change has to wait until they all know.
 Task<Result<void>> withhold_admitting_buckets(const MirrorContext* context,
                                               const std::set<std::string>* accounts,
                                               MirrorTimes change) {
-  if (context->gate == nullptr || accounts->empty()) co_return Result<void>{};
+  if (accounts->empty()) co_return Result<void>{};
   PREDA_CO_TRY(const auto buckets, co_await context->meta.list_buckets(context->deadline()));
   std::vector<std::string> exposed;
   for (const BucketRecord& bucket : buckets) {
@@ -125,9 +128,31 @@ Task<Result<void>> withhold_admitting_buckets(const MirrorContext* context,
     if (admits) exposed.push_back(bucket.name);
   }
   if (exposed.empty()) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await context->gate->withhold(std::move(exposed), change));
-  co_await sleep_for(context->env.clock, kAccessCacheAge);
-  co_return Result<void>{};
+  co_return co_await context->gate->withhold(std::move(exposed), change);
+}
+
+// `changed` has the new records of accounts, by history. Returns whether they may revoke access.
+Task<Result<bool>> guard_identity_changes(const MirrorContext* context,
+                                          const std::map<std::string, NamedValues>* changed,
+                                          MirrorTimes times) {
+  if (context->gate == nullptr) co_return false;
+  MirrorStore store{*context};
+  std::set<std::string> granting;
+  bool revokes = false;
+  bool rewind_restores_access = false;
+  for (const auto& entry : *changed) {
+    PREDA_CO_TRY(const History history, co_await store.fetch_history(entry.first));
+    const auto classify = [&] { return classify_change(history.state_at(0).values, entry.second); };
+    const IdentityChange change = co_await run_blocking(context->env.blocking, classify);
+    if (change.grants) granting.insert(account_of_history(entry.first));
+    revokes |= change.revokes;
+    rewind_restores_access |= change.rewind_restores_access;
+  }
+  PREDA_CO_CHECK(co_await withhold_admitting_buckets(context, &granting, times));
+  if (rewind_restores_access) {
+    PREDA_CO_CHECK(co_await context->gate->note_revocation(times));
+  }
+  co_return revokes;
 }
 
 // Applications name these keys in their requests. No key material leaves the source.
@@ -187,12 +212,14 @@ Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overvi
                                           MirrorTimes times) {
   PREDA_CO_CHECK(co_await update_cluster(*overview));
   const std::uint64_t announced = overview->cluster.identity_generation;
+  bool revokes = false;
   if (source_.generation == 0 || source_.generation != announced) {
     installed_generation_ = 0;
     OriginIdentities known = std::exchange(source_, {});
     PREDA_CO_TRY(known, co_await origin->fetch_identities(std::move(known), follows_identities_));
     if (known.generation != announced) times.advance_to_now(context_);
-    PREDA_CO_CHECK(co_await record_history(known.records, overview->cluster.first_account, times));
+    PREDA_CO_TRY(revokes,
+                 co_await record_history(known.records, overview->cluster.first_account, times));
     source_ = std::move(known);
   }
   PREDA_CO_TRY(const auto local, co_await context_.identities.latest(context_.deadline()));
@@ -200,6 +227,8 @@ Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overvi
   const MirrorNotes none;
   PREDA_CO_TRY(installed_generation_,
                co_await mirror_identities(&context_, &source_.records, none, false));
+  // A new follower copies nothing until the nodes have dropped the revoked identities.
+  if (revokes) co_await sleep_for(context_.env.clock, kAccessCacheAge);
   co_return Result<void>{};
 }
 
@@ -220,7 +249,7 @@ Task<Result<void>> IdentityMirror::update_cluster(const Overview& overview) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
+Task<Result<bool>> IdentityMirror::record_history(const NamedValues& records,
                                                   const std::string& first_account,
                                                   MirrorTimes times) {
   MirrorStore store{context_};
@@ -238,21 +267,24 @@ Task<Result<void>> IdentityMirror::record_history(const NamedValues& records,
   auto histories = co_await run_blocking(context_.env.blocking, group);
   if (histories.size() > kAccountHistoriesMax) co_return invalid_response("too many accounts");
   NamedValues recorded = std::exchange(recorded_digests_, {});
-  std::set<std::string> changed;
-  for (const auto& [name, values] : histories) {
-    const std::string digest = values.empty() ? digest_of(values) : digests[name];
-    if (recorded[name] == digest) continue;
-    PREDA_CO_TRY(const bool is_recorded, co_await store.is_latest(name, digest));
-    if (!is_recorded) changed.insert(name.substr(std::string_view{kAccountHistories}.size()));
-  }
-  PREDA_CO_CHECK(co_await withhold_admitting_buckets(&context_, &changed, times));
-  if (existing.empty()) times.requested_ms = 0;  // the first state is valid for any earlier time
+  std::map<std::string, NamedValues> changed;
   for (auto& [name, values] : histories) {
     if (!values.empty() && recorded[name] == digests[name]) continue;
+    const std::string digest = values.empty() ? digest_of(values) : digests[name];
+    PREDA_CO_TRY(const bool is_recorded, co_await store.is_latest(name, digest));
+    if (!is_recorded) {
+      changed[name] = std::move(values);
+    } else if (values.empty()) {
+      PREDA_CO_CHECK(co_await store.record(name, values, times));  // erases an expired history
+    }
+  }
+  PREDA_CO_TRY(const bool revokes, co_await guard_identity_changes(&context_, &changed, times));
+  if (existing.empty()) times.requested_ms = 0;  // the first state is valid for any earlier time
+  for (auto& [name, values] : changed) {
     PREDA_CO_CHECK(co_await store.record(name, std::move(values), times));
   }
   recorded_digests_ = std::move(digests);
-  co_return Result<void>{};
+  co_return revokes;
 }
 
 Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
@@ -265,7 +297,7 @@ Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context
     if (!history && history.error().code != ErrorCode::Corruption) co_return history.error();
     // A damaged history must not prevent a promotion. The first accounts have the time 0.
     if (!history || (!history->entries.empty() && history->entries.back().to_ms > time_ms))
-      accounts.insert(name.substr(std::string_view{kAccountHistories}.size()));
+      accounts.insert(account_of_history(name));
   }
   co_return accounts;
 }

@@ -312,6 +312,18 @@ void note_restored_identities(const NamedValues& latest, const NamedValues& rewo
   }
 }
 
+IdentityChange classify_change(const NamedValues& before, const NamedValues& after) {
+  const auto may_exceed = [](const NamedValues& records, const NamedValues& others) {
+    MirrorNotes notes;
+    note_restored_identities(others, records, notes);
+    return !notes.empty();
+  };
+  NamedValues rewound = before;
+  MirrorNotes unused;
+  disable_revoked_keys(after, rewound, unused);
+  return {may_exceed(after, before), may_exceed(before, after), may_exceed(rewound, after)};
+}
+
 std::map<std::string, NamedValues> group_by_account(const NamedValues& source,
                                                     const std::string& first_account) {
   std::map<std::string, NamedValues> groups{{first_account, {}}};

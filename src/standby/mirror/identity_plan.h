@@ -40,6 +40,14 @@ void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, Mirro
 void note_restored_identities(const NamedValues& latest, const NamedValues& rewound,
                               MirrorNotes& notes);
 
+// The possible effects of a change of the source's records.
+struct IdentityChange {
+  bool grants = false;
+  bool revokes = false;
+  bool rewind_restores_access = false;  // a rewind keeps revoked keys disabled
+};
+IdentityChange classify_change(const NamedValues& before, const NamedValues& after);
+
 // By account id. Records without a valid account count as the first account's.
 std::map<std::string, NamedValues> group_by_account(const NamedValues& source,
                                                     const std::string& first_account);

@@ -58,6 +58,7 @@ struct MirrorTimes {
   std::int64_t requested_ms = 0;  // of the round's overview
   std::int64_t horizon_ms = 0;    // no rewind needs an earlier time
   Instant requested_at{};         // the same moment as `requested_ms`
+  std::int64_t unchanged_ms = 0;  // the installed state was the source's until then; 0: unknown
 
   // For a state that is newer than the overview.
   void advance_to_now(const MirrorContext& context) {
@@ -80,7 +81,8 @@ class IdentityMirror {
 
  private:
   Task<Result<void>> update_cluster(const Overview& overview);
-  Task<Result<void>> record_history(const NamedValues& records, const std::string& first_account,
+  // Returns whether the records may revoke access.
+  Task<Result<bool>> record_history(const NamedValues& records, const std::string& first_account,
                                     MirrorTimes times);
 
   MirrorContext context_;

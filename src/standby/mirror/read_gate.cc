@@ -24,6 +24,28 @@ using access::kWithheldSince;
 
 constexpr meta::Setting<std::string> kUnorderedPeriods{"standby/mirror/unordered_periods"};
 
+Task<Result<std::vector<UnorderedPeriod>>> fetch_periods(meta::MetaService* meta,
+                                                         Instant deadline) {
+  PREDA_CO_TRY(const auto text, co_await kUnorderedPeriods.get(*meta, deadline));
+  mirror_records::Periods stored;
+  if (text && !decode_json(*text, stored))
+    co_return make_error(ErrorCode::Corruption,
+                         "cannot decode the cluster setting " + kUnorderedPeriods.key());
+  co_return std::move(stored.periods);
+}
+
+std::string encode_periods(std::vector<UnorderedPeriod> periods) {
+  return periods.empty() ? "" : encode_json(mirror_records::Periods{std::move(periods)});
+}
+
+// Also rejects the write if another one has changed the periods, such as a late one of this gate.
+void replace_periods(meta::StandbyDocuments& write, std::vector<UnorderedPeriod> stored,
+                     const std::vector<UnorderedPeriod>& added, std::int64_t horizon_ms) {
+  write.expected.emplace_back(kUnorderedPeriods.key(), encode_periods(stored));
+  for (const UnorderedPeriod& period : added) add_period(stored, period, horizon_ms);
+  write.values.emplace_back(kUnorderedPeriods.key(), encode_periods(std::move(stored)));
+}
+
 Task<Result<void>> write_with_new_revision(const MirrorContext* context,
                                            meta::StandbyDocuments documents) {
   documents.values.emplace_back(kWithheldRevision.key(),
@@ -45,14 +67,10 @@ std::int64_t WithheldReads::ordered_until(std::int64_t time_ms) const {
 // Order of reads: the revision covers the buckets, and a released bucket is among the periods.
 Task<Result<WithheldReads>> fetch_withheld_reads(meta::MetaService* meta, Instant deadline) {
   PREDA_CO_TRY(const auto revision, co_await kWithheldRevision.get(*meta, deadline));
-  if (!revision) co_return WithheldReads{};
   PREDA_CO_TRY(const auto buckets, co_await kWithheldSince.list(*meta, deadline));
-  PREDA_CO_TRY(const auto text, co_await kUnorderedPeriods.get(*meta, deadline));
-  mirror_records::Periods stored;
-  if (text && !decode_json(*text, stored))
-    co_return make_error(ErrorCode::Corruption,
-                         "cannot decode the cluster setting " + kUnorderedPeriods.key());
-  co_return WithheldReads{*revision, {buckets.begin(), buckets.end()}, std::move(stored.periods)};
+  PREDA_CO_TRY(auto periods, co_await fetch_periods(meta, deadline));
+  co_return WithheldReads{
+      revision.value_or(""), {buckets.begin(), buckets.end()}, std::move(periods)};
 }
 
 void add_period(std::vector<UnorderedPeriod>& periods, UnorderedPeriod added,
@@ -81,8 +99,12 @@ Task<Result<void>> withhold_for_rewind(MirrorContext context) {
   co_return Result<void>{};
 }
 
-meta::StandbyDocuments end_of_rewind(std::int64_t to_ms) {
-  return {.values = {{access::kRewoundTo.key(), to_ms == 0 ? "" : std::to_string(to_ms)}}};
+Task<Result<void>> release_after_rewind(MirrorContext context, std::int64_t to_ms) {
+  MirrorStore store{context};
+  std::string value = to_ms == 0 ? "" : std::to_string(to_ms);
+  PREDA_CO_CHECK(co_await store.put_if_changed(access::kRewoundTo.key(), std::move(value)));
+  co_await sleep_for(context.env.clock, kAccessCacheAge);
+  co_return Result<void>{};
 }
 
 ReadGate::ReadGate(MirrorContext context)
@@ -130,28 +152,40 @@ Task<Result<void>> ReadGate::withhold(std::vector<std::string> buckets, MirrorTi
   co_return co_await write_with_new_revision(&context_, std::move(write));
 }
 
+// Objects have the source's times, but the change has the time at which it was seen.
+Task<Result<void>> ReadGate::note_revocation(MirrorTimes change) {
+  const UnorderedPeriod period{change.unchanged_ms + 1, change.requested_ms};
+  if (change.unchanged_ms == 0 || period.from_ms >= period.until_ms) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await periods_turn_.acquire(1, kNever));
+  const SemaphoreHold turn{periods_turn_, 1};
+  PREDA_CO_TRY(auto stored, co_await fetch_periods(&context_.meta, context_.deadline()));
+  meta::StandbyDocuments write;
+  replace_periods(write, std::move(stored), {period}, change.horizon_ms);
+  MirrorStore store{context_};
+  co_return co_await store.write(std::move(write));
+}
+
 // The stored list decides, because a write whose outcome was unknown can arrive at any time.
 Task<Result<void>> ReadGate::release_applied(std::int64_t horizon_ms) {
   PREDA_CO_TRY(const auto listed, co_await kWithheldSince.list(context_.meta, context_.deadline()));
   if (std::ranges::none_of(listed, [this](const auto& each) { return can_release(each.first); }))
     co_return Result<void>{};
+  PREDA_CO_CHECK(co_await periods_turn_.acquire(1, kNever));
+  const SemaphoreHold turn{periods_turn_, 1};
   PREDA_CO_TRY(WithheldReads stored,
                co_await fetch_withheld_reads(&context_.meta, context_.deadline()));
   meta::StandbyDocuments write;
   write.expected.emplace_back(kWithheldRevision.key(), stored.revision);
-  bool adds_period = false;
+  std::vector<UnorderedPeriod> added;
   for (const auto& [name, since_ms] : stored.buckets) {
     if (!can_release(name)) continue;
     write.values.emplace_back(kWithheldSince.key(name), "");
     const Bucket& bucket = buckets_.at(name);
     if (bucket.is_withheld_here && bucket.late_removal_ms < since_ms) continue;
-    add_period(stored.unordered_periods, {since_ms, context_.now_ms()}, horizon_ms);
-    adds_period = true;
+    added.push_back({since_ms, context_.now_ms()});
   }
-  if (adds_period) {
-    const mirror_records::Periods periods{std::move(stored.unordered_periods)};
-    write.values.emplace_back(kUnorderedPeriods.key(), encode_json(periods));
-  }
+  if (!added.empty())
+    replace_periods(write, std::move(stored.unordered_periods), added, horizon_ms);
   MirrorStore store{context_};
   const Result<void> written = co_await store.write(std::move(write));
   if (reason_of(written) == Reason::setting_changed) co_return Result<void>{};

@@ -5,14 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "meta/standby.h"
 #include "standby/mirror/mirror.h"
 
-// Grants and objects arrive independently, so a grant could expose a version that the source had
-// removed before it. See docs/internals/standby_mirror.md.
+// Grants and objects arrive independently, so a grant could expose a version that never existed
+// together with it at the source. See docs/internals/standby_mirror.md.
 namespace predastore::standby {
 
-// A rewind into this period can combine a grant with a version that had ended before it.
+// A rewind into this period can combine a grant with a version that it never covered.
 struct UnorderedPeriod {
   std::int64_t from_ms = 0;
   std::int64_t until_ms = 0;
@@ -34,10 +33,10 @@ inline constexpr std::size_t kUnorderedPeriodsMax = 500;
 void add_period(std::vector<UnorderedPeriod>& periods, UnorderedPeriod added,
                 std::int64_t horizon_ms);
 
-// Before a rewind or its reversal, which changes versions, settings and identities one after
-// another. Add end_of_rewind() to its last command.
+// A rewind or its reversal changes versions, settings and identities one after another. Both wait
+// until all nodes know.
 Task<Result<void>> withhold_for_rewind(MirrorContext context);
-meta::StandbyDocuments end_of_rewind(std::int64_t to_ms);
+Task<Result<void>> release_after_rewind(MirrorContext context, std::int64_t to_ms);
 
 // Withholds the reads of a bucket from a change of its access until the source's earlier changes
 // are applied. Used on the leader's home loop.
@@ -53,8 +52,10 @@ class ReadGate {
   void note_withheld_at_source(const std::string& bucket, Instant moment);
   bool is_behind(const std::string& bucket, Instant moment) const;
 
-  // Call it before the change is recorded or installed.
+  // Call these before the change is recorded or installed.
   Task<Result<void>> withhold(std::vector<std::string> buckets, MirrorTimes change);
+  // The change may have revoked access at any time since it was last known to be absent.
+  Task<Result<void>> note_revocation(MirrorTimes change);
   // Also releases the buckets that an earlier follower has withheld.
   Task<Result<void>> release_applied(std::int64_t horizon_ms);
 
@@ -72,6 +73,7 @@ class ReadGate {
   MirrorContext context_;
   Instant created_at_;
   std::map<std::string, Bucket> buckets_;
+  Semaphore periods_turn_{context_.env.clock, 1};
 };
 
 }  // namespace predastore::standby
