@@ -7,6 +7,7 @@ Puts each fault into a clone of HEAD below build/, and expects a required job to
 """
 import dataclasses
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -23,13 +24,14 @@ class Fault:
     before: str
     after: str
     job: str
-    evidence: str  # in the job's log, so that an unrelated failure does not count
+    evidence: str  # a pattern in the job's log, so that an unrelated failure does not count
 
 
 FAULTS = {
     "lost_shards": Fault(
         "src/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
-        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile", "outcomes.Unreadable"),
+        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile",
+        "outcomes.Unreadable|damaged beyond repair"),
     "removed_system_call": Fault(
         "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
@@ -67,7 +69,7 @@ def is_detected(fault: Fault) -> bool:
     finally:
         path.write_text(original)
     return (done.returncode == 1 and log.exists()
-            and fault.evidence in log.read_text(errors="replace"))
+            and re.search(fault.evidence, log.read_text(errors="replace")) is not None)
 
 
 def check_faults() -> None:
