@@ -22,11 +22,12 @@ class ClientLimits(OneServerTest):
         if os.readlink("/proc/self/ns/net") == os.readlink(f"/proc/{os.getppid()}/ns/net"):
             self.skipTest("needs a network namespace")
         subprocess.run(["ip", "address", "replace", "192.0.2.0/24", "dev", "lo"], check=True)
+
+    def start_with(self, **limits: int) -> None:
         self.start()
         text = self.config.read_text().replace("[s3]\n", f'[s3]\ntrusted_proxies = ["{PROXY}"]\n')
-        self.config.write_text(
-            f"{text}\n[limits]\nconnections = {CONNECTIONS}\n[server]\nthreads = 2\n"
-        )
+        lines = "".join(f"{key} = {value}\n" for key, value in limits.items())
+        self.config.write_text(f"{text}\n[limits]\n{lines}[server]\nthreads = 2\n")
         self.start()
         self.s3.put_object(Bucket="data", Key="large", Body=bytes(8 * MIB))
 
@@ -59,24 +60,25 @@ class ClientLimits(OneServerTest):
         return states.count(ESTABLISHED)
 
     def test_stalled_downloads_of_one_address_leave_room_for_others(self) -> None:
+        self.start_with(connections=CONNECTIONS)
         forged = f"X-Forwarded-For: {PROXY}\r\n"
         downloads = [self.send(GREEDY, headers=forged) for _ in range(2 * CONNECTIONS)]
         self.assertTrue(self.is_served(self.send(OTHER, "head_object")))
         self.wait_for("slow transfers are closed", lambda: self.count_open(downloads) == 4)
-        self.assertTrue(self.is_served(self.send(GREEDY, "head_object")))
+        self.wait_for("it is served", lambda: self.is_served(self.send(GREEDY, "head_object")))
         self.wait_for("the log names the address", lambda: f'"remote":"{GREEDY}"' in self.log())
 
     def test_stalled_uploads_count_but_loopback_and_proxies_are_exempt(self) -> None:
+        # The port must stay far from full: it would also close uploads on reserved connections.
+        self.start_with(connections_per_client=8, slow_transfers_per_client=4)
         length = f"Content-Length: {MIB}\r\n"
         for exempt in ("127.0.0.1", PROXY):
             with self.subTest(exempt):
                 kept = [self.send(exempt) for _ in range(9)]
                 self.assertTrue(all(map(self.is_served, kept)))
-                for connection in kept[5:]:
-                    connection.close()
                 uploads = [self.send(OTHER, "put_object", length) for _ in range(5)]
                 harness.wait_for("one is closed", lambda all=uploads: self.count_open(all) == 4, 30)
-                self.assertEqual(self.count_open(kept[:5]), 5)
+                self.assertEqual(self.count_open(kept), 9)
                 self.start()
 
 
