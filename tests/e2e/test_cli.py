@@ -109,16 +109,22 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(ring["current"]["vnodes"], 64)
 
     def test_status_for_people_and_for_programs(self):
-        self.cluster.wait_healthy()
-        done = self.cluster.run("status", "--dir", self.cluster.dir)
-        self.assertIn("HEALTHY", done.stdout)
-        self.assertRegex(done.stdout, r"leader n[123], term \d+")
-        code, status = self.cluster.status()
-        self.assertEqual(code, 0)
+        # Each call polls the nodes again, and reports one that takes over 1.5 s as down.
+        def healthy_output(*options):
+            done = self.cluster.run("status", *options, check=False)
+            self.assertIn(done.returncode, (0, 10, 11), done)  # healthy, degraded, unavailable
+            return done.returncode == 0 and done.stdout
+
+        table = harness.wait_for("a healthy status",
+                                 lambda: healthy_output("--dir", self.cluster.dir), 180)
+        self.assertIn("HEALTHY", table)
+        self.assertRegex(table, r"leader n[123], term \d+")
+        status = self.cluster.wait_healthy()
         for key in ("state", "nodes", "leader", "term", "readable", "failures_left", "repair_pending"):
             self.assertIn(key, status)
         config = self.cluster.dir / "n2" / "predastore.toml"
-        self.assertEqual(self.cluster.run("status", "--config", config, "--output", "json").returncode, 0)
+        harness.wait_for("n2 reports a healthy status",
+                         lambda: healthy_output("--config", config, "--output", "json"), 180)
         self.assertEqual(self.cluster.run("config", "check", config).returncode, 0)
         text = config.read_text()
         for right, wrong, complaint in ((f'cluster = "127.0.0.1:{self.cluster.s3_port - harness.CLUSTER_BELOW}"',
