@@ -225,8 +225,13 @@ class WithCluster(harness.ClusterTest):
     def test_the_benchmark_moves_the_right_bytes_in_every_mode(self):
         sizes = {"list": "0", "multipart": "11MiB", "mixed": "4KiB:70,300KiB:30"}
         for mode in ("put", "get", "mixed", "list", "stat", "delete", "multipart", "ranged", "hot-key"):
+            # A stall can fill a short duration, and leave a mixed run without a GET.
+            limit = ("--duration", "1s")
+            if mode == "mixed":
+                limit = ("--duration", "120s", "--requests", 200)
             done = self.cluster.run("bench", mode, "--dir", self.cluster.dir, "--size", sizes.get(mode, "300KiB"), "--objects", 20,
-                                    "--concurrency", 4, "--duration", "1s", "--warm-up", "100ms", "--part-size", "5MiB",
+                                    "--concurrency", 4, *limit, "--warm-up", "100ms",
+                                    "--part-size", "5MiB",
                                     "--payload", "signed" if mode == "put" else "unsigned", "--verify", "--output", "json")
             answer = json.loads(done.stdout)
             self.assertEqual(answer["errors"], {}, mode)
