@@ -41,6 +41,13 @@ class OneNodeDown(JoinedClusterTest):
                 return False
         wait_for(f"PUT {key}", attempt, 60)
 
+    def available_status(self):
+        """With one node down, the status is unavailable while another one stalls for 1.5 s."""
+        def look():
+            code, status = self.cluster.status()
+            return status["state"] != "unavailable" and (code, status)
+        return wait_for("the two running nodes respond", look, 60)
+
     def while_it_is_down(self, number, how):
         client = self.client(self.other(number))
         for index, size in enumerate([1, 100 * KIB, 2 * MIB, 33 * MIB] + [20 * KIB] * 10):
@@ -48,7 +55,7 @@ class OneNodeDown(JoinedClusterTest):
         self.ledger.put(client, BUCKET, "before-005", Pattern((how, number, "again"), 300 * KIB))  # overwritten
         self.assertGreater(self.ledger.verify(client, f"with node {number} {how}"), 50)
         self.ledger.verify(self.client(self.other(self.other(number))), f"with node {number} {how}, through the third")
-        code, status = self.cluster.status()
+        code, status = self.available_status()
         self.assertEqual(code, 10, status)
         self.assertEqual(status["state"], "degraded")
         self.assertTrue(status["readable"])

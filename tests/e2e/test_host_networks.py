@@ -85,7 +85,12 @@ class Hosts(unittest.TestCase):
             harness.log(f"{size} bytes: {took:.1f} s")
             with timing():
                 self.assertLess(took, ANSWER_MAX)
-        code, status = self.cluster.status(near)
+
+        def available_status():
+            """The status is unavailable while one of the other hosts stalls for 1.5 s."""
+            code, status = self.cluster.status(near)
+            return status["state"] != "unavailable" and (code, status)
+        code, status = harness.wait_for("the two connected hosts respond", available_status, 60)
         self.assertEqual((code, status["state"]), (10, "degraded"), status)
         self.assertIn('"event":"lost the connection to a node"', self.cluster.log_of(near))
 
