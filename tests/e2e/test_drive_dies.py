@@ -23,9 +23,11 @@ class ADriveDies(JoinedClusterTest):
     cluster_options = {"drives": 2, "settings": SETTINGS}
 
     def drive(self):
-        """The second drive of node 2, as node 1 sees it."""
-        node = next(entry for entry in self.cluster.status()[1]["nodes"] if entry["name"] == "n2")
-        return next((drive for drive in node.get("drives", []) if drive["place"] == "drives/1"), {})
+        """The second drive of node 2. The status omits it while that node stalls for 1.5 s."""
+        def look():
+            node = next(each for each in self.cluster.status()[1]["nodes"] if each["name"] == "n2")
+            return [drive for drive in node.get("drives", []) if drive["place"] == "drives/1"]
+        return harness.wait_for("n2 responds", look, 60)[0]
 
     def files(self):
         return sorted((self.cluster.dir / "n2/data/drives/1/shards").glob("*.shard"))
@@ -68,7 +70,7 @@ class ADriveDies(JoinedClusterTest):
         self.cluster.wait_healthy()
         tracer = self.fail_drive()
         self.use(tracer)
-        self.assertIn("errors within", harness.wait_for("n2 responds", self.drive, 60)["problem"])
+        self.assertIn("errors within", self.drive()["problem"])
         self.ledger.verify(self.cluster.boto3(1), "with a drive taken out")
         for index in range(4):
             self.ledger.delete(self.cluster.boto3(3), BUCKET, f"k{index}")
@@ -78,8 +80,11 @@ class ADriveDies(JoinedClusterTest):
         self.assertEqual(self.drive()["state"], "failed")
         self.assertEqual(status["failures_left"], 1)
         self.assertTrue(any("is marked as lost" in text for text in status["warnings"]), status["warnings"])
-        text = self.cluster.run("status", "--dir", self.cluster.dir).stdout
-        self.assertRegex(text, r"drives/1 +lost")
+
+        def healthy_text():
+            done = self.cluster.run("status", "--dir", self.cluster.dir, check=False)
+            return done.returncode == 0 and done.stdout
+        self.assertRegex(harness.wait_for("all nodes respond", healthy_text, 60), r"drives/1 +lost")
         for gone, others in ((3, (1, 2)), (1, (2, 3))):
             self.cluster.kill(gone)
             for number in others:

@@ -31,7 +31,11 @@ class Drives(JoinedClusterTest):
         return self.cluster.dir / f"n{node}" / "data" / "drives" / str(number)
 
     def drives_of(self, node):
-        return next(entry for entry in self.cluster.status()[1]["nodes"] if entry["name"] == f"n{node}").get("drives", [])
+        """The status lists no drives for a node that stalls for 1.5 s."""
+        def look():
+            nodes = self.cluster.status()[1]["nodes"]
+            return next(entry for entry in nodes if entry["name"] == f"n{node}").get("drives")
+        return harness.wait_for(f"n{node} responds", look, 60)
 
     def size_of(self, directory):
         return sum(file.stat().st_size for file in (directory / "shards").glob("*.shard"))
@@ -52,8 +56,11 @@ class Drives(JoinedClusterTest):
             self.assertEqual([drive["place"] for drive in drives], ["drives/0", "drives/1"])
             self.assertEqual({drive["state"] for drive in drives}, {"ok"}, drives)
             self.assertEqual(len({drive["id"] for drive in drives}), 2)
-        text = self.cluster.run("status", "--dir", self.cluster.dir).stdout
-        self.assertIn("drives/1", text)
+
+        def healthy_text():
+            done = self.cluster.run("status", "--dir", self.cluster.dir, check=False)
+            return done.returncode == 0 and done.stdout
+        self.assertIn("drives/1", harness.wait_for("all nodes respond", healthy_text, 60))
         self.ledger.verify(self.s3, "from two drives a node")
 
     def test_2_swapped_drives_work_and_foreign_ones_are_refused_by_name(self):
@@ -85,8 +92,7 @@ class Drives(JoinedClusterTest):
         shutil.rmtree(self.drive(1, 1))
         self.cluster.start(1)
         self.s3 = self.cluster.boto3(2)
-        drives = harness.wait_for("node 1 answers", lambda: self.drives_of(1), 60)
-        now = {drive["place"]: drive["id"] for drive in drives}
+        now = {drive["place"]: drive["id"] for drive in self.drives_of(1)}
         self.assertEqual(now["drives/0"], before["drives/0"])
         self.assertNotEqual(now["drives/1"], before["drives/1"])
         listed = (self.cluster.dir / "n1" / "data" / "drives.list").read_text()
