@@ -96,7 +96,9 @@ class GoldenCluster(unittest.TestCase):
             self.assertEqual((bucket["objects"], bucket["object_bytes"]), (len(sizes), sum(sizes)), bucket["name"])
 
     def level(self):
-        return self.cluster.status()[1].get("feature_level")
+        """The status has no level while the leader stalls for 1.5 s."""
+        return wait_for("the status has a level",
+                        lambda: self.cluster.status()[1].get("feature_level"), 60)
 
     def check_that_an_import_plan_asks_for_a_master_key(self):
         """Only an upgraded cluster has none."""
