@@ -107,7 +107,8 @@ class Documents(unittest.TestCase):
         harness.wait_for("2+1 is in force", lambda: '"2+1"' in self.on("n1", "predastore bucket show first --output json"), 120)
         for number in (1, 2, 3):
             self.boto3(number).put_object(Bucket="first", Key=f"k{number}", Body=b"x" * 300_000)
-        self.assertRegex(self.on("n2", "predastore status || true"), "3 of 3 nodes up")
+        harness.wait_for("all nodes are up", lambda: "3 of 3 nodes up" in self.on(
+            "n2", "predastore status || true"), 60)
         self.assertEqual(self.on("n1", "stat -c %U /etc/predastore/node.key /etc/predastore/ca.key"), "predastore\nroot\n")
         self.check_client_setup()
 
