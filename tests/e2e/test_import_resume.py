@@ -24,8 +24,8 @@ class Resume(ImportTest):
             self.assertEqual(self.copy.request("GET", bucket, "large").code, "NoSuchKey")
             self.assertEqual(self.keys(bucket), [])
             worker = gate.wait().node
-            self.cluster.kill(worker)
             before = len(self.proxy.downloads(bucket))
+            self.cluster.kill(worker)
         self.cluster.start(worker)
         self.importer.run("status", bucket, "--wait")
 
