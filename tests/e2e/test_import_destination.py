@@ -30,6 +30,9 @@ DEFAULT_ENCRYPTION = (
 
 
 class Destination(ImportTest):
+    # Without a limit, the free space in a plan follows whatever else uses the file system.
+    cluster_options = {"drive_capacity": "1GiB"}
+
     def test_a_bucket_that_holds_objects_is_rejected_and_unchanged(self) -> None:
         occupied, marked = self.create_source("occupied"), self.create_source("marked")
         self.copy.create_bucket(occupied)
