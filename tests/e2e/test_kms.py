@@ -61,7 +61,11 @@ class Commands(KmsTest):
             self.assertNotIn("keyring_export", self.problems())
             self.assert_rejected("the file exists", "kms", "export", export)
             self.cli("kms", "rotate", "warned")
-        self.assertIn("n1, n2, n3", self.problems()["keyring_on_drive"]["text"])
+        harness.wait_for(
+            "the warning names all nodes",  # It omits those that do not respond within a second.
+            lambda: "n1, n2, n3" in self.problems().get("keyring_on_drive", {}).get("text", ""),
+            60,
+        )
 
     def test_retire_keeps_a_version_that_something_needs(self) -> None:
         ledger = self.put_with_new_key("retired")
