@@ -45,8 +45,17 @@ class OneNode(OneServerTest):
         for key in keys:
             self.s3.put_object(Bucket="data", Key=key, Body=b"x")
 
+    def status(self) -> dict[str, Any]:
+        """The status of a server that stalls for a second lacks the notifications."""
+
+        def complete_status() -> dict[str, Any]:
+            status = self.query("status")
+            return status if "notifications" in status else {}
+
+        return harness.wait_for("the status has the notifications", complete_status, 120)
+
     def state(self) -> dict[str, Any]:
-        return self.query("status")["notifications"]
+        return self.status()["notifications"]
 
     def wait_drained(self) -> None:
         self.wait_for("no event is pending", lambda: self.state()["pending"] == 0)
@@ -83,8 +92,8 @@ class OneNode(OneServerTest):
         self.wait_for_error("HTTP 404")
         self.assertEqual(self.state()["pending"], 2)
         self.assertGreater(self.state()["oldest_age_ms"], 0)
-        self.assertIn("HTTP 404", self.cli("status", check=False).stdout)
-        self.assertNotIn("hidden-", json.dumps(self.query("status")) + self.log())
+        self.wait_for("it is shown", lambda: "HTTP 404" in self.cli("status", check=False).stdout)
+        self.assertNotIn("hidden-", json.dumps(self.status()) + self.log())
         self.receiver.status = 204
         self.wait_drained()
         self.assertEqual(history(self.receiver, "key"), [1, None])
@@ -102,7 +111,7 @@ class OneNode(OneServerTest):
         self.wait_drained()
         self.assertLessEqual(set(self.LONG_KEYS[lost:]), set(self.receiver.keys()))
         self.assertEqual(self.state()["lost"], lost)
-        self.assertIn("notifications_gap", json.dumps(self.query("status")))
+        self.assertIn("notifications_gap", json.dumps(self.status()))
 
     def test_a_full_backlog_refuses_writes_if_the_operator_chose_that(self) -> None:
         self.subscribe()
