@@ -13,19 +13,24 @@ class Members(JoinedClusterTest):
     def ask(self, *words, **options):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
-    def members(self, check=True):
-        done = self.ask("meta", "ls", "--output", "json", check=check)
-        return json.loads(done.stdout)["members"] if done.returncode == 0 else []
+    def listing(self):
+        """`meta ls` fails during an election, and a leader that stalls for a second causes one."""
+        command = ("meta", "ls", "--output", "json")
+        return json.loads(harness.wait_for(
+            "a leader lists the members", lambda: self.ask(*command, check=False).stdout, 120))
+
+    def members(self):
+        return self.listing()["members"]
 
     def of(self, name):
-        return [member for member in self.members(check=False) if member["name"] == name]
+        return [member for member in self.members() if member["name"] == name]
 
     def names_of_voters(self):
-        return sorted(member["name"] for member in self.members(check=False) if member["votes"])
+        return sorted(member["name"] for member in self.members() if member["votes"])
 
     def leader(self):
         return harness.wait_for("somebody leads", lambda: [
-            member["name"] for member in self.members(check=False) if member["leads"]], 60)[0]
+            member["name"] for member in self.members() if member["leads"]], 60)[0]
 
     def data(self, number):
         return self.cluster.dir / f"n{number}" / "data"
@@ -165,7 +170,7 @@ class Recovered(Members):
             ledger.put(self.s3, bucket, f"before/{i}", Pattern(i, 9 * KIB))
         harness.wait_for("n1 has it all", lambda: self.of("n1") and self.of("n1")[0]["stored_index"] >= max(
             member["stored_index"] for member in self.members()), 60)
-        group = json.loads(self.ask("meta", "ls", "--output", "json").stdout)["group"]
+        group = self.listing()["group"]
         config = self.cluster.dir / "n1" / "predastore.toml"
         running = self.cluster.run("meta", "recover", "--config", config, "--yes", check=False)
         self.assertNotEqual(running.returncode, 0, "a node that runs")
@@ -177,7 +182,7 @@ class Recovered(Members):
         self.cluster.demo("start", 1, timeout=180, check=False)
         self.cluster.demo("start", 2, timeout=180, check=False)
         harness.wait_for("the new group is there", lambda: self.names_of_voters() == ["n1"], 120)
-        self.assertNotEqual(json.loads(self.ask("meta", "ls", "--output", "json").stdout)["group"], group)
+        self.assertNotEqual(self.listing()["group"], group)
         ledger.put(self.cluster.boto3(2), bucket, "after", Pattern(1000, 90 * KIB))
         self.cluster.demo("start", 3, timeout=180, check=False)
         harness.wait_for("the third host is refused, and says why",
