@@ -61,8 +61,12 @@ class Peers(DeclaredServerTest):
         done = self.execute(*self.in_pod(1, *words, "--output", "json"))
         return json.loads(done.stdout or "{}")
 
+    def answer(self, *words):
+        """A read fails while the only reachable node stalls, or while no leader is known."""
+        return harness.wait_for(f"{words} succeeds", lambda: self.query(*words), 120)
+
     def node_ids(self):
-        return {node["name"]: node["id"] for node in self.query("node", "ls")["nodes"]
+        return {node["name"]: node["id"] for node in self.answer("node", "ls")["nodes"]
                 if node["state"] != "departed"}
 
     def wait_probe(self, path, *numbers):
@@ -85,7 +89,7 @@ class Peers(DeclaredServerTest):
         def is_balanced():
             preview = self.query("ring", "show").get("preview", {"shards": {}})
             return preview["shards"].get(f"pod-{i}", {}).get("before", 0) > 0 and all(
-                job["state"] == "done" for job in self.query("job", "ls")["jobs"])
+                job["state"] == "done" for job in self.answer("job", "ls")["jobs"])
         self.wait_for(f"pod-{i} holds data", is_balanced)
 
     def wait_has_spare_shard(self, bucket, key):
@@ -98,7 +102,7 @@ class Peers(DeclaredServerTest):
         self.assert_waits(1)
         self.start(3)
         self.wait_probe("/-/health", 1)
-        self.assertEqual(len(self.query("ring", "show")["current"]["slots"]), 3)
+        self.assertEqual(len(self.answer("ring", "show")["current"]["slots"]), 3)
         self.wait_probe("/-/health", 2, 3)
         self.write_objects()
         self.wait_for("the cluster is healthy", lambda: self.query("status")["state"] == "healthy")
@@ -127,7 +131,7 @@ class Peers(DeclaredServerTest):
         self.replicas = 4
         self.start(2, 3, 4)
         self.wait_for("all nodes are in the ring", lambda: len(
-            self.query("ring", "show")["current"]["slots"]) == 4)
+            self.answer("ring", "show")["current"]["slots"]) == 4)
         self.wait_probe("/-/health", 4)
         self.ledger.verify(s3_client(self.address(4)))
 
