@@ -25,7 +25,9 @@ class OneDrive(JoinedClusterTest):
         self.cluster.kill(1)
         self.cluster.start(1)
         ledger.verify(self.s3, "after it was killed")
-        self.assertEqual(self.cluster.log_file(1).read_text().count(SENTENCE), 2, "it is said at every start")
+        log = self.cluster.log_file(1)  # A background task logs it, independently of requests.
+        harness.wait_for("it is said again", lambda: log.read_text().count(SENTENCE) >= 2, 60)
+        self.assertEqual(log.read_text().count(SENTENCE), 2, "it is said at every start")
 
     def test_2_more_data_shards_without_parity_are_refused(self):
         elsewhere = self.cluster.base / "wide"
