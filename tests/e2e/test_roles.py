@@ -134,7 +134,8 @@ class Roles(harness.ClusterTest):
         self.shorten(certificate)
         self.cluster.start(2)
         self.assertNotIn("certificate", warnings())
-        self.assertIn("renewed the node certificate", self.cluster.log_file(2).read_text())
+        log = self.cluster.log_file(2).read_text
+        harness.wait_for("it is logged", lambda: "renewed the node certificate" in log(), 20)
         self.cluster.wait_healthy()
 
     def test_silent_connections_do_not_stop_the_administration(self):
@@ -163,7 +164,8 @@ class Roles(harness.ClusterTest):
         self.assertEqual(status, 200, text)
         jobs = json.loads(self.cluster.run("job", "ls", "--output", "json", "--dir", self.cluster.dir).stdout)["jobs"]
         self.assertIn("operator anna", [job.get("started_by") for job in jobs])
-        self.assertIn('"by":"operator anna"', self.cluster.log_file(1).read_text().replace('": "', '":"'))
+        log = self.cluster.log_file(1).read_text
+        harness.wait_for("it is logged", lambda: '"by":"operator anna"' in log(), 20)
 
     def test_another_node_does_not_answer_in_the_place_of_one(self):
         config = self.cluster.dir / "n1" / "mixed.toml"
