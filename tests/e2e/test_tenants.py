@@ -6,6 +6,7 @@ import datetime
 import hashlib
 import json
 import re
+from typing import Any
 
 import harness
 import openapi
@@ -346,9 +347,15 @@ class Tenants(OneServerTest):
         administrator = "arn:aws:iam::aws:policy/AdministratorAccess"
         self.client("iam", session).attach_user_policy(UserName="ann", PolicyArn=administrator)
         file = self.base / "audit.jsonl"
-        self.wait_for("the line is written", lambda: file.read_text().count("AttachUserPolicy") > 1)
-        text = file.read_text()
-        lines = {line.get("operation"): line for line in map(json.loads, text.splitlines())}
+
+        def by_operation() -> dict[str, Any]:
+            complete = file.read_text().split("\n")[:-1]
+            return {line.get("operation"): line for line in map(json.loads, complete)}
+
+        # Each event loop adds its line after the response, so the lines can be in any order.
+        wanted = {"CreateAccessKey", "AssumeRole", "AttachUserPolicy"}
+        self.wait_for("the lines are written", lambda: wanted <= by_operation().keys())
+        lines, text = by_operation(), file.read_text()
 
         issued = lines["AssumeRole"]["result"]
         self.assertEqual(issued["access_key_id"], session["AccessKeyId"])

@@ -118,7 +118,10 @@ class WebIdentity(OneServerTest):
         self.client("s3", self.assume(self.sign_in({}), second)).list_buckets()
         file = self.base / "audit.jsonl"
         self.wait_for("the line is written", lambda: '"ListBuckets"' in file.read_text())
-        line = json.loads(file.read_text().splitlines()[-1])
+        # Another event loop can add the line of an earlier request afterwards.
+        (line,) = (
+            json.loads(each) for each in file.read_text().splitlines() if '"ListBuckets"' in each
+        )
         self.assertEqual(line["source_principal"], self.principal["Federated"] + ":ann")
         self.assertNotIn(self.provider.token({}).split(".")[0], file.read_text())
 
