@@ -18,10 +18,10 @@ SIZES = [20 * KIB, 300 * KIB, 3 * MIB]
 
 
 class SmallCluster(DrivesThatObey):
-    def drives(self):
+    def drives(self, status):
         """The state of each drive, by node and place."""
         return {(int(node["name"][1:]), drive["place"]): drive["state"]
-                for node in self.cluster.status()[1]["nodes"] for drive in node.get("drives", [])}
+                for node in status["nodes"] for drive in node.get("drives", [])}
 
     def directory(self, node, place):
         return self.cluster.dir / f"n{node}/data" / place
@@ -36,8 +36,7 @@ class SmallCluster(DrivesThatObey):
         for number in range(1, self.cluster.nodes + 1):
             self.ledger.verify(self.cluster.boto3(number), where)
 
-    def is_connected(self):
-        status = self.cluster.status()[1]
+    def is_connected(self, status):
         return status["nodes_up"] == self.cluster.nodes and not status["failing_paths"]
 
     def take_away(self, kind, node, place):
@@ -48,7 +47,8 @@ class SmallCluster(DrivesThatObey):
             path.write_text("no directory")  # or the node would make it anew
             self.cluster.start(node)
             # Until its peer has reconnected, all drives of the node are missing, not just one.
-            harness.wait_for("the nodes reach each other", self.is_connected, 60)
+            harness.wait_for("the nodes reach each other",
+                             lambda: self.is_connected(self.cluster.status()[1]), 60)
         else:
             self.order(f"{kind} {path}/")
 
@@ -65,8 +65,14 @@ class SmallCluster(DrivesThatObey):
         self.take_away(kind, node, place)
         self.write(what.replace(" ", "-").replace("/", "-"))
         self.verify(f"after {what}")
-        harness.wait_for("the drive is named", lambda: self.drives().get((node, place)) == "failed", 60)
-        status = self.cluster.status()[1]
+
+        def status_if_named():
+            """A node that does not respond within 1.5 s counts as down, with all its drives."""
+            status = self.cluster.status()[1]
+            is_named = self.drives(status).get((node, place)) == "failed"
+            return is_named and self.is_connected(status) and status
+
+        status = harness.wait_for("the drive is named", status_if_named, 60)
         self.assertTrue(status["readable"], status)
         self.assertEqual(status["drive_failures_left"], 0, status)
         self.replace(node, place)
@@ -83,7 +89,7 @@ class SmallCluster(DrivesThatObey):
         self.assertEqual((status["failures_left"], status["drive_failures_left"]), (0, 1))
         harness.wait_for("the metadata is as safe as the objects",
                          lambda: re.match(self.may_fail, harness.may_fail_on_separate_disks(self.cluster.status()[1])), 60)
-        drives, kinds = sorted(self.drives()), ("eio", "hang", "gone")
+        drives, kinds = sorted(self.drives(status)), ("eio", "hang", "gone")
         for (node, place), kind in itertools.product(drives, kinds) if IS_SOAK else zip(drives, itertools.cycle(kinds)):
             self.check_loss(kind, node, place)
 
