@@ -319,7 +319,7 @@ class DuringAnUpgrade(DeclaredServerTest):
 
         self.wait_for("the node is healthy", lambda: cli("status").returncode == 0)
         self.assertEqual(cli("bucket", "show", "new").returncode, 0)
-        self.assertIn("deferred a target", self.log())
+        self.wait_for("the log names the target", lambda: "deferred a target" in self.log())
         warning = "wait for the upgrade"
         self.wait_for("the status warns", lambda: warning in cli("status").stdout)
         self.assertIn("requires level 16", cli("target", "add", "app", receiver.url).stderr)
