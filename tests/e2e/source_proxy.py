@@ -4,10 +4,10 @@ delay them, answer them, or damage the responses."""
 import contextlib
 import dataclasses
 import http.client
-import os
-import pathlib
+import re
 import socket
 import socketserver
+import subprocess
 import threading
 import urllib.parse
 from collections.abc import Callable, Iterator
@@ -145,17 +145,19 @@ class SourceProxy(socketserver.ThreadingTCPServer):
         self.server_close()
 
     def node_of(self, client_port: int) -> int | None:
-        """The node that owns the socket with this local port."""
-        ends = [f"0100007F:{port:04X}" for port in (client_port, self.server_address[1])]
-        rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines())
-        links = {f"socket:[{row[9]}]" for row in rows if row[1:3] == ends}
+        """The node that owns the socket with this local port. Other programs do the search: here,
+        each of its hundreds of system calls would wait for the interpreter lock."""
+        ends = f"sport = :{client_port} and dport = :{self.server_address[1]}"
+        sockets = subprocess.run(["ss", "-Htne", ends], capture_output=True, text=True, check=True)
+        nodes = {}
         for number in range(1, self._cluster.nodes + 1):
             with contextlib.suppress(OSError, ValueError):  # The node is down.
-                for descriptor in os.scandir(f"/proc/{self._cluster.pid(number)}/fd"):
-                    with contextlib.suppress(FileNotFoundError):
-                        if os.readlink(descriptor) in links:
-                            return number
-        return None
+                nodes[f"/proc/{self._cluster.pid(number)}/fd"] = number
+        inode = re.search(r" ino:(\d+)", sockets.stdout)
+        if not inode or not nodes:
+            return None
+        find = ["find", *nodes, "-lname", rf"socket:\[{inode[1]}\]", "-printf", "%h", "-quit"]
+        return nodes.get(subprocess.run(find, capture_output=True, text=True, check=False).stdout)
 
 
 class _Connection(socketserver.StreamRequestHandler):
