@@ -174,6 +174,12 @@ def sha256_of_stream(stream):
     return digest.hexdigest(), size
 
 
+def find_files(directory, pattern="*"):
+    """Use it instead of rglob() while a server runs: that fails if a checkpoint is deleted."""
+    paths = (pathlib.Path(parent, name) for parent, _, names in os.walk(directory) for name in names)
+    return sorted(path for path in paths if path.match(pattern))
+
+
 def sha256_of_tree(directory):
     """{relative path: sha256} of all regular files; symbolic links are left out."""
     found = {}

@@ -46,7 +46,7 @@ class StoredMachine(unittest.TestCase):
         s3 = self.machine.boto3()
         with self.assertRaisesRegex(s3.exceptions.ClientError, "NotImplemented.*kms init"):
             put()
-        self.assertEqual(list(self.machine.root.rglob("keyring")), [])
+        self.assertEqual(harness.find_files(self.machine.root, "keyring"), [])
         self.machine.run("kms", "init", "--config", self.machine.config)
         put()
 

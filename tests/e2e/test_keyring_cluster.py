@@ -100,10 +100,7 @@ class ThreeNodes(JoinedClusterTest):
         texts = [key.encode() for key in keys_in(self.keyring(1))]
         raw = [base64.b64decode(text) for text in texts]
         self.assertTrue(raw)
-        # Unlike rglob(), os.walk() skips a checkpoint directory that a server has just deleted.
-        paths = [pathlib.Path(directory, name)
-                 for directory, _, names in os.walk(self.cluster.base) for name in names]
-        for path in paths:
+        for path in harness.find_files(self.cluster.base):
             if path.name not in ("keyring", "exported") and path.is_file():
                 contents = read_sparse(path)
                 for needle in [*texts, *raw, *(key.hex().encode() for key in raw)]:

@@ -111,7 +111,7 @@ class Verdicts(PipelineTest):
             s3, ledger = cluster.boto3(), harness.Ledger()
             s3.create_bucket(Bucket="bucket")
             ledger.put(s3, "bucket", "key", harness.Pattern(1, harness.MIB))
-            for file in cluster.dir.rglob("*.shard"):
+            for file in harness.find_files(cluster.dir, "*.shard"):
                 file.write_bytes(b"")
             with outcomes.timing():
                 ledger.verify(s3)

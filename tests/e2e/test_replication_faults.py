@@ -376,7 +376,7 @@ class Faults(SiteTest):
         site = self.site(tls=False)
         pair = Pair(site, self.destination.store(), "unreadable", versioning="Enabled")
         pair.put("key", Pattern(4, 4 * MIB).bytes())
-        shards = max(site.dir.rglob("*.shard"), key=lambda path: path.stat().st_size)
+        shards = max(harness.find_files(site.dir, "*.shard"), key=lambda path: path.stat().st_size)
         with shards.open("r+b") as file:
             file.seek(3 * MIB)
             file.write(bytes(100_000))

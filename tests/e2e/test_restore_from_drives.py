@@ -128,7 +128,7 @@ class TwoDrives(OneServerTest):
         return self.query("status")
 
     def journal_files(self, pattern="*"):
-        return sorted(self.base.rglob(f"journal/psj1-{pattern}"), key=last_index)
+        return sorted(harness.find_files(self.base, f"journal/psj1-{pattern}"), key=last_index)
 
     def put(self, key):
         """Returns the last entry of the segment that records the object."""

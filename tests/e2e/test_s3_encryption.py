@@ -488,7 +488,7 @@ class S3Encryption(JoinedClusterTest):
             return None
 
         contents = {"access log": harness.wait_for("the log is delivered", delivered_log, TIMEOUT)}
-        for path in self.cluster.dir.rglob("*"):
+        for path in harness.find_files(self.cluster.dir):
             try:
                 contents[str(path)] = path.read_bytes() if path.is_file() else b""
             except FileNotFoundError:  # compacted meanwhile

@@ -51,7 +51,7 @@ class Downloads(harness.ClusterTest):
         self.download(bucket)  # so that the next read uses the page cache
         body = self.s3.get_object(Bucket=bucket, Key="object")["Body"]
         received = bytearray(body.read(MIB))
-        files = list(directory.rglob("*.shard"))
+        files = harness.find_files(directory, "*.shard")
         self.assertTrue(files)
         for path in files:
             try:

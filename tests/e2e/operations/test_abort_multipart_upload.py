@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 import contextlib
-import os
 
-from support import MIB, OperationTest, main, wait_for
+from support import MIB, OperationTest, harness, main, wait_for
 
 
 class AbortMultipartUpload(OperationTest):
@@ -26,12 +25,10 @@ class AbortMultipartUpload(OperationTest):
     def test_its_space_comes_back(self):  # but for the files that are still written to
         def shard_bytes():
             total = 0
-            # Unlike glob, walk skips a directory that vanishes, as that of a checkpoint does.
-            for directory, _, names in os.walk(self.cluster.dir):
-                for path in (os.path.join(directory, name) for name in names):
-                    with contextlib.suppress(FileNotFoundError):  # Compaction deletes files meanwhile.
-                        if "shard" in path:
-                            total += os.stat(path).st_blocks * 512
+            for path in harness.find_files(self.cluster.dir):
+                with contextlib.suppress(FileNotFoundError):  # Compaction deletes files meanwhile.
+                    if "shard" in str(path):
+                        total += path.stat().st_blocks * 512
             return total
         before = shard_bytes()
         upload_id, _, whole = self.upload((40 * MIB,) * 4, complete=False)
