@@ -7,7 +7,6 @@ import threading
 import time
 from typing import Any
 
-import harness
 import outcomes
 from broker_server import PASSWORD, USER, Broker
 from notification_lab import Record, add_target, key_of, put_rules, rule
@@ -48,19 +47,12 @@ class BrokerTest(OneServerTest):
         self.target_count += 1
         return add_target(self.cli, f"broker{self.target_count}", url, *words)
 
-    def ask_target(self, *words: str) -> Any:
-        """The command prints nothing if the server stalls for a second while it connects."""
-        command = ("target", *words, "--output", "json")
-        return json.loads(
-            harness.wait_for(str(command), lambda: self.cli(*command, check=False).stdout, 120)
-        )
-
     def expect(self, error: str | None, url: str, **changes: object) -> None:
         """Checks the result of `target test`. It repeats, because a busy broker can time out."""
         name = self.add(url, **changes).split(":")[-1]
         deadline = time.monotonic() + 120
         while True:
-            result = self.ask_target("test", name)
+            result = self.query("target", "test", name)
             if result["delivered"] or (error and error in result["error"]):
                 break
             self.assertLess(time.monotonic(), deadline, result)
@@ -73,7 +65,7 @@ class BrokerTest(OneServerTest):
         self.s3.put_object(Bucket="data", Key=key, Body=b"x" * size)
 
     def state(self) -> dict[str, Any]:
-        return self.ask_target("ls")["subscriptions"][0]
+        return self.query("target", "ls")["subscriptions"][0]
 
     def wait_for_error(self, text: str) -> None:
         self.wait_for(f"error: {text}", lambda: text in (self.state().get("last_error") or ""))

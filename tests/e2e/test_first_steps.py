@@ -3,8 +3,11 @@
 
 import io
 import json
+import signal
 import subprocess
+import time
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 import botocore.exceptions
 
@@ -154,6 +157,19 @@ class FirstSteps(DeclaredServerTest):
         self.assertEqual((response.status, response.headers["Location"]), (307, CONSOLE))
         for headers in ({}, page | {"Host": "docs.localhost:9000"}, page | {"Host": "proxy"}):
             self.assertEqual(fetch(f"http://{S3}/", headers=headers).status, 403, headers)
+
+    def test_a_command_waits_for_the_only_node_while_it_stalls(self) -> None:
+        server = self.serve(PREDASTORE_BUCKETS="docs")
+        connections = ["ss", "-Htn", "state", "established"]
+        server.send_signal(signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            listing = pool.submit(self.cli, "bucket", "ls")
+            self.wait_for(
+                "it connects", lambda: listing.done() or subprocess.check_output(connections)
+            )
+            time.sleep(2)
+            server.send_signal(signal.SIGCONT)
+            self.assertIn("docs", listing.result().stdout)
 
     def test_links_through_a_tunnel_name_the_advertised_address(self) -> None:
         subprocess.run(["ip", "address", "replace", "10.0.0.1/32", "dev", "lo"], check=True)

@@ -46,7 +46,7 @@ class OneNode(OneServerTest):
             self.s3.put_object(Bucket="data", Key=key, Body=b"x")
 
     def status(self) -> dict[str, Any]:
-        """The status of a server that stalls for a second lacks the notifications."""
+        """The status lacks the notifications if their check takes more than 1.5 s."""
 
         def complete_status() -> dict[str, Any]:
             status = self.query("status")

@@ -5,7 +5,6 @@ import base64
 import contextlib
 import hmac
 import http.client
-import json
 import re
 import shlex
 import sys
@@ -55,12 +54,6 @@ class Guide(OneServerTest):
         self.wait_for("the example prints its last line", lambda: lines[-1] in self.printed())
         self.assertEqual(self.printed(), list(lines))
 
-    def is_drained(self) -> bool:
-        done = self.cli("target", "ls", "--output", "json", check=False)
-        if done.returncode != 0:  # a stalled server misses the connect timeout
-            return False
-        return json.loads(done.stdout)["targets"][0]["delivery"]["pending"] == 0
-
     def put(self, key: str) -> None:
         self.s3.put_object(Bucket="photos", Key=key, Body=b"x")
 
@@ -96,7 +89,10 @@ class Guide(OneServerTest):
         self.s3.delete_object(Bucket="photos", Key=KEY)
         events = "ObjectCreated:Put", "ObjectRemoved:Delete"
         self.expect_lines(*(f"{event} photos {KEY!r}" for event in events))
-        self.wait_for("the events are acknowledged", self.is_drained)
+        self.wait_for(
+            "the events are acknowledged",
+            lambda: self.query("target", "ls")["targets"][0]["delivery"]["pending"] == 0,
+        )
 
         kill(self.example)
         start_receiver()

@@ -62,7 +62,7 @@ class Peers(DeclaredServerTest):
         return json.loads(done.stdout or "{}")
 
     def answer(self, *words):
-        """A read fails while the only reachable node stalls, or while no leader is known."""
+        """A read fails while no leader is known."""
         return harness.wait_for(f"{words} succeeds", lambda: self.query(*words), 120)
 
     def node_ids(self):

@@ -22,7 +22,8 @@ namespace predastore::cli {
 
 namespace {
 
-constexpr Duration kConnectTimeout = 1s;
+constexpr Duration kConnectTimeout = 1s;  // before another node is used
+constexpr Duration kOnlyNodeConnectTimeout = 10s;
 constexpr Duration kAnswerTimeout = 4s;
 constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node asks others for 2 s
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
@@ -207,9 +208,9 @@ Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,
   co_return make_error(ErrorCode::Unavailable, "the download failed on every node:" + problems);
 }
 
-Result<http::ClientOptions> member_options(const node::Config& config) {
+Result<http::ClientOptions> member_options(const node::Config& config, std::size_t node_count) {
   http::ClientOptions options;
-  options.connect_timeout = kConnectTimeout;
+  options.connect_timeout = node_count > 1 ? kConnectTimeout : kOnlyNodeConnectTimeout;
   options.idle_timeout = kAnswerTimeout;
   http::TlsClientOptions tls;
   PREDA_TRY(tls.ca_pem, node::load_text(config.ca_file));
@@ -232,8 +233,8 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
 }
 
 Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
-  PREDA_TRY(http::ClientOptions options, member_options(config));
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
+  PREDA_TRY(http::ClientOptions options, member_options(config, nodes.size()));
   Questions questions{host.environment(), std::move(options)};
   return run_until_done(host.loop, questions.ask(std::move(nodes)));
 }
@@ -263,9 +264,9 @@ std::string AdminAnswer::message() const {
 
 Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config, std::string method,
                                std::string target, std::string body) {
-  PREDA_TRY(http::ClientOptions options, member_options(config));
-  options.idle_timeout = kChangeTimeout;
   std::vector<node::NodeEntry> nodes = config.nodes;
+  PREDA_TRY(http::ClientOptions options, member_options(config, nodes.size()));
+  options.idle_timeout = kChangeTimeout;
   std::ranges::stable_partition(
       nodes, [&](const node::NodeEntry& entry) { return entry.id == config.node_id; });
   http::RequestHead head;
@@ -278,9 +279,9 @@ Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config,
 
 Result<void> download_admin(ProductionHost& host, const node::Config& config, std::string target,
                             std::string path) {
-  PREDA_TRY(http::ClientOptions options, member_options(config));
-  options.idle_timeout = kChangeTimeout;
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
+  PREDA_TRY(http::ClientOptions options, member_options(config, nodes.size()));
+  options.idle_timeout = kChangeTimeout;
   std::ranges::stable_partition(
       nodes, [&](const node::NodeEntry& entry) { return entry.id == config.node_id; });
   return run_until_done(host.loop,
