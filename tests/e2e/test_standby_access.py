@@ -245,7 +245,7 @@ class StandbyAccess(SiteTest):
         printed = standby.run("rewind", "--to", before).stdout
         self.assertEqual(readers(), [kept.access_key])
         for key, reason in (disabled, "disabled"), (removed, "removed"), (rotated, "replaced"):
-            self.assertRegex(printed, f"{key.access_key}: is disabled, .* later {reason}")
+            self.assertRegex(printed, f"{key.access_key}: was disabled .* later {reason}")
         self.assertIn("/dan: is restored", printed)
         self.assertNotIn(kept.access_key, printed)
         self.assertEqual(standby.query("resume")["problems"], [])

@@ -292,7 +292,7 @@ void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, Mirro
     record.mutable_key()->set_is_enabled(false);
     value = record.SerializeAsString();
     notes.push_back({"", name,
-                     "is disabled, because the source later " + revocation +
+                     "was disabled by the rewind, because the source later " + revocation +
                          ". Unless it has leaked, run `predastore key enable` to use it"});
   }
 }
