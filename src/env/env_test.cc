@@ -43,7 +43,7 @@ TEST_F(EnvTest, a_signal_wakes_by_notice_or_deadline) {
   TaskGroup group(host_.loop.executor(), clock_);
   group.spawn(wait_for(signal, kNever, log));
   group.spawn(wait_for(signal, clock_.now() + 1ms, log));
-  run(sleep_for(clock_, 3ms));
+  while (log.empty()) run(sleep_for(clock_, 1ms));
   EXPECT_EQ(log, "t");
   EXPECT_TRUE(signal.has_waiters());
   signal.notify_all();

@@ -219,14 +219,13 @@ TEST_F(QuicTransportTest, a_silent_peer_is_noticed_and_found_again) {
       run_until_done(cluster().loop(), cluster().at(kAnna).open(kBert, Lane::data, case_.soon()));
   ASSERT_TRUE(stream);
   relay.clog();
-  wait(500ms);
+  auto read = run_until_done(cluster().loop(), (*stream)->read(1, case_.soon()));
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code, ErrorCode::Unavailable);
   auto refused =
       run_until_done(cluster().loop(), cluster().at(kAnna).open(kBert, Lane::data, case_.soon()));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
-  auto read = run_until_done(cluster().loop(), (*stream)->read(1, case_.soon()));
-  ASSERT_FALSE(read);
-  EXPECT_EQ(read.error().code, ErrorCode::Unavailable);
   EXPECT_FALSE(ask(kAnna, kBert, Buffer::copy_of("are you there")));
   relay.unclog();
   expect_echo(kAnna, kBert, 1000);
