@@ -1,9 +1,7 @@
 #!/usr/bin/env python3
 """A standby whose source fails, and the failures that other stores have had in replication."""
 
-import base64
 import functools
-import hashlib
 import os
 import re
 import threading
@@ -19,9 +17,15 @@ from one_server import policy, statement
 from source_proxy import Gate, SourceProxy, cut, error_reply, flip_last_bit, respond, rewrite
 from standby_lab import TIMEOUT, SiteTest, Standby, iso, now_ms
 from test_import_faults import FirstAttempts, without_keys
+from test_standby import SSE_C
 
 TAGS = b"<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>"
 LEGAL_HOLD = b"<LegalHold><Status>ON</Status></LegalHold>"
+EXPIRE_NONCURRENT = (
+    "<LifecycleConfiguration><Rule><ID>old</ID><Filter/><Status>Enabled</Status>"
+    "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays>"
+    "</NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"
+)
 DENIED = error_reply(403, "AccessDenied")
 LOCKED = {
     "x-amz-object-lock-mode": "COMPLIANCE",
@@ -31,7 +35,7 @@ LOCKED = {
 
 def toggle_damage(site, body):
     """Inverts the last stored byte of `body`, which is random."""
-    for path in site.dir.rglob("*.shard"):
+    for path in harness.find_files(site.dir, "*.shard"):
         stored = path.read_bytes()
         if (offset := stored.find(body[-32:-1])) >= 0:
             with path.open("r+b") as file:
@@ -268,6 +272,7 @@ class Damaged(ProxiedStandby):
         # The response for the large version has started when the source finds the damage.
         bodies = {"small": os.urandom(200 * KIB), "large": os.urandom(9 * MIB)}
         for key, body in bodies.items():
+            source.put("early", key, b"older")
             source.put("early", key, body, LOCKED)
             toggle_damage(origin, body)
         standby = Standby(self.site(tls=False), origin.create_key("--standby"))
@@ -275,7 +280,8 @@ class Damaged(ProxiedStandby):
         status = standby.wait("both are skipped", lambda status: status["skipped"] == 2)
         self.assertIn("damaged at the source", str(status["problems"]))
         standby.catch_up()
-        for body in bodies.values():
+        for key, body in bodies.items():
+            self.assertEqual(standby.site.store().request("GET", "early", key).status, 404)
             toggle_damage(origin, body)
         standby.run("resume", "--compare")
         standby.catch_up()
@@ -362,19 +368,13 @@ class Huge(SiteTest):
 class Encrypted(SiteTest):
     def test_an_object_with_a_customer_key_is_listed_and_does_not_hold_the_time(self):
         origin = self.site()
-        source, key = origin.store(), bytes(32)
-        prefix = "x-amz-server-side-encryption-customer-"
-        headers = {
-            prefix + "algorithm": "AES256",
-            prefix + "key": base64.b64encode(key).decode(),
-            prefix + "key-md5": base64.b64encode(hashlib.md5(key).digest()).decode(),
-        }
+        source = origin.store()
         source.create_bucket("secret")
-        source.put("secret", "listed", b"data", headers)
+        source.put("secret", "listed", b"data", SSE_C)
         source.put("secret", "fed", b"replaced")
         standby = Standby(self.site(), origin.create_key("--standby"))
         standby.run("start", "--wait")
-        source.put("secret", "fed", b"data", headers)
+        source.put("secret", "fed", b"data", SSE_C)
         standby.catch_up()
         self.assertEqual(standby.site.store().versions("secret"), [])
         self.assertEqual(standby.status()["retained_versions"], 1)
@@ -390,10 +390,64 @@ class Encrypted(SiteTest):
         source.delete("secret", "hidden")
         standby.catch_up()
         standby.run("pause")
-        source.put("secret", "hidden", b"data", headers)
+        source.put("secret", "hidden", b"data", SSE_C)
         standby.run("resume", "--compare")
         standby.catch_up()
         self.assertEqual(standby.site.store().request("GET", "secret", "hidden").status, 404)
+
+    def test_a_skipped_version_hides_its_predecessor_until_it_is_deleted(self):
+        origin, site = self.site(tls=False), self.site(tls=False)
+        source, copy = origin.store(), site.store()
+        # SSE-C needs HTTPS, which a trusted proxy can claim.
+        config, trusted = origin.config(1), '[s3]\ntrusted_proxies = ["127.0.0.1"]\n'
+        origin.stop()
+        config.write_text(config.read_text().replace("[s3]\n", trusted))
+        origin.start_all()
+        secret = SSE_C | {"x-forwarded-proto": "https"}
+        source.create_bucket("secret", "Enabled")
+        keys = "listed", "fed", "retried", "null"
+        old = {key: source.put("secret", key, b"old") for key in keys}
+        skipped = {"listed": source.put("secret", "listed", b"data", secret)}
+        proxy = SourceProxy(origin.create_key("--standby"), site)
+        self.addCleanup(proxy.close)
+        standby = Standby(site, proxy.store)
+        standby.run("start", "--no-identities", "--wait")
+        skipped["fed"] = source.put("secret", "fed", b"data", secret)
+        with proxy.applying(respond(lambda request: request.key == "retried", DENIED)):
+            skipped["retried"] = source.put("secret", "retried", b"data", secret)
+            standby.wait("it fails", lambda status: status["failed"])
+        standby.wait("the retry skips it", lambda status: status["skipped"] == 3)
+        source.set_versioning("secret", "Suspended")
+        source.put("secret", "null", b"replaced")
+        standby.catch_up()
+        source.put("secret", "null", b"data", secret)
+        skipped["null"] = "null"
+
+        def check_hidden():
+            standby.catch_up()
+            for key, version in old.items():
+                self.assertEqual(copy.request("GET", "secret", key).status, 404, key)
+                reply = copy.call("GET", "secret", key, query={"versionId": version})
+                self.assertEqual(reply.body, b"old")
+            status = standby.status()
+            self.assertEqual((status["skipped"], status["retained_versions"]), (4, 1))
+
+        check_hidden()
+        standby.run("resume", "--compare")
+        check_hidden()
+        for key, version in skipped.items():
+            source.delete("secret", key, version)
+        standby.catch_up()
+        assert_same_bucket(source, copy, "secret")
+
+        source.configure("secret", "lifecycle", EXPIRE_NONCURRENT)
+        source.put("secret", "null", b"data", secret)
+        standby.catch_up()
+        standby.run("promote", "--yes")
+        self.assertIn("newest version was skipped", standby.run("problems").stdout)
+        self.assertIn(b"Disabled", copy.call("GET", "secret", query={"lifecycle": ""}).body)
+        copy.delete("secret", "null", "null")
+        self.assertEqual(copy.call("GET", "secret", "null").body, b"old")
 
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
@@ -417,6 +471,18 @@ class FromMinio(ProxiedStandby):
             self.standby.wait("the repair fails", lambda status: status["failed"])
         self.assert_recovers("repair")
 
+    def test_an_archived_version_hides_its_predecessor_until_it_is_restored_or_deleted(self):
+        keys = "deleted", "restored"
+        self.create("archive", *keys, versioning="Enabled")
+        reply = error_reply(403, "InvalidObjectState")
+        with self.proxy.applying(respond(lambda r: r.is_download and r.bucket == "archive", reply)):
+            archived = [self.source.put("archive", key, b"new") for key in keys]
+            self.standby.catch_up()
+            for key in keys:
+                self.assertEqual(self.copy.request("GET", "archive", key).status, 404)
+            self.source.delete("archive", "deleted", archived[0])
+        self.assert_follows("archive")
+
     def test_listings_are_followed_and_only_denied_versions_are_removed(self):
         self.source.create_bucket("flat")
         for key in ("deleted", "hidden", "replaced"):
@@ -431,7 +497,8 @@ class FromMinio(ProxiedStandby):
             self.source.put_parts("versions", "parts", {1: data(1, 5 * MIB), 2: b"end"})
             self.assert_follows("flat")
         assert_same_bucket(self.source, self.copy, "versions")
-        self.assertEqual(self.standby.status()["retained_versions"], 3)
+        retained = [self.standby.bucket(name)["retained_versions"] for name in ("flat", "versions")]
+        self.assertEqual(retained, [2, 1])
         self.standby.run("pause")
         self.standby.run("verify", "--level=bytes")  # when it ends, the last pass has stopped
         with self.proxy.applying(rewrite(lambda r: r.is_listing, as_before_an_overwrite)):
@@ -439,7 +506,8 @@ class FromMinio(ProxiedStandby):
         self.standby.run("resume")
 
         self.source.call("DELETE", "flat", headers={"x-minio-force-delete": "true"})
-        self.standby.wait("its versions are retained", lambda s: s["retained_versions"] == 5)
+        flat = functools.partial(self.standby.bucket, "flat")
+        wait_for("its versions are retained", lambda: flat()["retained_versions"] == 4, TIMEOUT)
         self.assertEqual(self.keys("flat"), [])
 
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "importer/copy/placeholder.h"
 #include "importer/copy/staged_copy.h"
 #include "importer/copy/version_data.h"
 #include "importer/copy/version_tasks.h"
@@ -108,7 +109,8 @@ class VersionPair {
     PREDA_CO_CHECK(co_await find_local());
     if (!present_ && !local_) co_return TaskResult{kDone};
     if (!present_) co_return finding(kChanged, "is here, but not at the source");
-    if (!local_) co_return finding(kChanged, "is at the source, but not here");
+    if (!local_ || (local_->is_delete_marker && !present_->version.is_delete_marker))
+      co_return finding(kChanged, "is at the source, but not here");
     accept_later_copy();
     std::string detail = content_difference();
     if (detail.empty()) detail = attribute_difference();
@@ -128,31 +130,52 @@ class VersionPair {
     const std::optional<Error> cause = as_source_error(error);
     if (!cause || cause->code != ErrorCode::Corruption || name_.version_id == kNullVersionId)
       co_return false;
-    if (local_ && local_data_ != LocalData::damaged) co_return false;
+    if (has_local_object() && local_data_ != LocalData::damaged) co_return false;
     PREDA_CO_TRY(const bool has_copy, co_await has_retained_copy());
     co_return !has_copy;
   }
 
-  // After sync() has found a version that cannot be copied. A null version that it has replaced
-  // must not stay, because it would get the new version's readers.
+  // After sync() has found a version that cannot be copied. The version before it must not stay
+  // current, because it would get the new version's readers.
   Task<Result<TaskResult>> skip(std::string reason) {
     TaskResult result{kSkipped, std::move(reason)};
     const SourceVersion& version = task_.version;
     const SourceVersion only_name{
         .key = version.key, .version_id = version.version_id, .is_delete_marker = true};
-    if (name_.version_id != kNullVersionId || !check_importable(only_name)) co_return result;
-    PREDA_CO_CHECK(co_await find_local());
-    if (!local_ || local_->is_delete_marker) co_return result;
-    const bool is_other = (!version.etag.empty() && local_->etag != version.etag) ||
-                          local_->size_bytes != version.size_bytes;
-    // Only other services archive a version that could be copied earlier.
-    if (is_retry() ? !scope_.context().source_bucket.is_origin : !is_other) co_return result;
+    if (!check_importable(only_name)) co_return result;
+    VersionTask skipped = task_;
+    if (present_ && scope_.context().source_bucket.is_origin) {
+      skipped.version = present_->version;
+      skipped.position = present_->position;
+    }
     present_.reset();
-    const SyncRequest& sync = *task_.sync;
-    const std::int64_t time_ms = removal_ms().value_or(std::max(sync.after_ms + 1, sync.last_ms));
-    PREDA_CO_CHECK(co_await retain_local(time_ms));
-    result.is_removal_late = time_ms != sync.first_ms;
+    slot_.release();
+    PREDA_CO_CHECK(co_await find_local());
+    SyncRequest& sync = *skipped.sync;
+    std::optional<std::int64_t> marker_ms;
+    if (has_local_object()) {
+      if (!is_replaced_by_skipped()) co_return result;
+      sync.last_ms = removal_ms().value_or(std::max(sync.after_ms + 1, sync.last_ms));
+      result.is_removal_late = sync.last_ms != sync.first_ms;
+    } else if (local_) {
+      marker_ms = local_->last_modified_ms;
+    }
+    PREDA_CO_TRY(const bool is_stored, co_await store_placeholder(scope_, skipped, marker_ms));
+    if (!is_stored && has_local_object()) {
+      PREDA_CO_CHECK(co_await retain_local(sync.last_ms));
+    }
     co_return result;
+  }
+
+  // A HEAD returns the exact position, also of a damaged version.
+  Task<Result<TaskResult>> skip_damaged() {
+    present_.reset();
+    slot_.release();
+    PREDA_CO_CHECK(co_await fetch_present(false));
+    const std::string reason =
+        "the version is damaged at the source. If it is repaired there, run "
+        "`predastore standby resume --compare`";
+    co_return co_await skip(reason);
   }
 
  private:
@@ -160,6 +183,17 @@ class VersionPair {
   enum class LocalData : std::uint8_t { trusted, unreachable, damaged };
 
   bool needs_repair() const { return local_data_ != LocalData::trusted; }
+
+  bool has_local_object() const { return local_ && !local_->is_delete_marker; }
+
+  bool is_replaced_by_skipped() const {
+    if (name_.version_id != kNullVersionId) return false;
+    // Only other services archive a version that could be copied earlier.
+    if (is_retry()) return scope_.context().source_bucket.is_origin;
+    const SourceVersion& version = task_.version;
+    return (!version.etag.empty() && local_->etag != version.etag) ||
+           local_->size_bytes != version.size_bytes;
+  }
 
   // A metadata restore at the source brings back deleted versions, but not their data.
   Task<Result<bool>> has_retained_copy() {
@@ -173,7 +207,7 @@ class VersionPair {
                    co_await scope_.local().meta.fetch(query, scope_.deadline()));
       for (const meta::pb::RetainedVersion& version : page.versions()) {
         PREDA_CO_TRY(const ObjectRecord record, meta::from_message(version.object()));
-        if (record.version_id == name_.version_id) co_return true;
+        if (record.version_id == name_.version_id && !record.is_delete_marker) co_return true;
       }
       query.set_cursor(page.cursor());
     } while (!query.cursor().empty());
@@ -403,10 +437,7 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     const std::optional<Error> cause = as_source_error(result.error());
     if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
-    if (is_lost)
-      co_return TaskResult{kSkipped,
-                           "the version is damaged at the source. If it is repaired there, run "
-                           "`predastore standby resume --compare`"};
+    if (is_lost) co_return co_await pair.skip_damaged();
     if (!is_replaced_at_source(result.error())) co_return result;
   }
   co_return TaskResult{kFailed,

@@ -32,13 +32,9 @@ std::string position_of(Rank rank) {
   return position;
 }
 
-// The id of another Predastore is a position, and needs no alias row if it stays one.
 Rank natural_rank(const SourceVersion& version) {
-  const auto own = meta::position::from_id(version.version_id);
-  if (own &&
-      std::abs(meta::position::time_ms_of(*own) - version.last_modified_ms) < kIdTimeToleranceMs)
-    return rank_of(*own);
-  return rank_of(meta::position::make(version.last_modified_ms, "\x80"));
+  const auto own = position_in_id(version);
+  return rank_of(own ? *own : meta::position::make(version.last_modified_ms, "\x80"));
 }
 
 // Times do not order versions: they tie, and AWS dates a multipart object by its start. Moves each
@@ -71,7 +67,20 @@ bool is_same_listing(const SourceVersion& left, const SourceVersion& right) {
          left.size_bytes == right.size_bytes && left.last_modified_ms == right.last_modified_ms;
 }
 
+// See store_placeholder(). It keeps its position, which the version gets if it can be copied.
+bool is_placeholder(const SourceVersion& local, const SourceVersion& source) {
+  return local.is_delete_marker && local.last_modified_ms == source.last_modified_ms;
+}
+
 }  // namespace
+
+std::optional<std::string> position_in_id(const SourceVersion& version) {
+  auto own = meta::position::from_id(version.version_id);
+  if (own &&
+      std::abs(meta::position::time_ms_of(*own) - version.last_modified_ms) >= kIdTimeToleranceMs)
+    own.reset();
+  return own;
+}
 
 std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
                                   const std::vector<LocalVersion>& local, bool checks) {
@@ -88,16 +97,18 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
   for (auto version = source.rbegin(); version != source.rend(); ++version) {
     const auto found = unlisted.extract(version->version_id);
     const Rank rank = found ? rank_of(found.mapped()->position) : 0;
-    is_present.push_back(rank > lower && rank - lower > ranks.size() - gap_begin &&
-                         is_same_listing(found.mapped()->version, *version));
+    const bool is_in_order = rank > lower && rank - lower > ranks.size() - gap_begin;
+    is_present.push_back(is_in_order && is_same_listing(found.mapped()->version, *version));
+    const bool keeps_rank =
+        is_present.back() || (is_in_order && is_placeholder(found.mapped()->version, *version));
     if (found && version->is_delete_marker && !found.mapped()->version.is_delete_marker)
       taken.insert(rank);
-    if (is_present.back()) {
+    if (keeps_rank) {
       spread_between(lower, rank, std::span{ranks}.subspan(gap_begin));
       lower = rank;
       gap_begin = ranks.size() + 1;
     }
-    ranks.push_back(is_present.back() ? rank : natural_rank(*version));
+    ranks.push_back(keeps_rank ? rank : natural_rank(*version));
   }
   spread_between(lower, ~Rank{0}, std::span{ranks}.subspan(gap_begin));
   for (const auto& [id, each] : unlisted) taken.insert(rank_of(each->position));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,9 @@ struct LocalVersion {
 // copies, newest first; and with `checks`, one for each object that is already here.
 std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
                                   const std::vector<LocalVersion>& local, bool checks);
+
+// The id of another Predastore is a position, and needs no alias row if it stays one.
+std::optional<std::string> position_in_id(const SourceVersion& version);
 
 // The version that `task` deletes here, or null. While versioning is suspended, that includes a
 // null version that a delete marker replaces.

@@ -63,6 +63,20 @@ TEST(KeyPlan, the_order_follows_the_source_through_ties_deletions_and_interrupte
   }
 }
 
+TEST(KeyPlan, a_placeholder_keeps_its_position_when_its_neighbours_change) {
+  std::vector<SourceVersion> source{{"k", "skipped", 1000, "e"}, {"k", "old", 1000, "e"}};
+  KeyModel local;
+  std::vector<VersionTask> first = plan_key(source, {}, false);
+  first.front().version.is_delete_marker = true;
+  for (const VersionTask& task : first) local.execute(task);
+
+  source = {{"k", "new", 1000, "e"}, source.front()};
+  const std::vector<VersionTask> tasks = plan_key(source, local.listing(), false);
+  ASSERT_EQ(tasks.size(), 3U);  // the removal, and both copies
+  EXPECT_EQ(tasks[2].position, first.front().position);
+  EXPECT_GT(tasks[1].position, first.front().position);
+}
+
 TEST(KeyPlan, a_replaced_null_version_is_copied_and_only_objects_are_checked) {
   const SourceVersion marker{.key = "k", .version_id = "m", .is_delete_marker = true};
   std::vector<SourceVersion> source{{"k", "null", 3000, "old"}, {"k", "v", 2000, "e"}, marker};

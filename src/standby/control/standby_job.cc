@@ -150,7 +150,11 @@ class OperationRun {
       PREDA_CO_CHECK(co_await undeleter_.undelete(*bucket));
     }
     if (!snapshot_.stays_deleted(bucket->name)) {
-      PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms));
+      const auto followed = snapshot_.buckets.find(bucket->name);
+      const bool has_skipped =
+          followed != snapshot_.buckets.end() && followed->second.skipped.count() > 0;
+      PREDA_CO_CHECK(
+          co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms, has_skipped));
     }
     co_return co_await open(bucket);
   }

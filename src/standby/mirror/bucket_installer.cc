@@ -23,7 +23,7 @@ Task<Result<void>> BucketInstaller::install() {
   co_return co_await store_notes();
 }
 
-Task<Result<void>> BucketInstaller::install_for_promotion(bool was_rewound) {
+Task<Result<void>> BucketInstaller::install_for_promotion(Promotion promotion) {
   PREDA_CO_TRY(const auto identities, co_await context_.identities.latest(context_.deadline()));
   const std::string account = access::owning_account(*identities, state_.owner);
   std::string local_block;
@@ -34,7 +34,7 @@ Task<Result<void>> BucketInstaller::install_for_promotion(bool was_rewound) {
   PREDA_CO_CHECK(co_await write_notifications(identities));
   PREDA_CO_CHECK(co_await write_logging());
   PREDA_CO_CHECK(co_await write_replication(account));
-  PREDA_CO_CHECK(co_await write_lifecycle(was_rewound));
+  PREDA_CO_CHECK(co_await write_lifecycle(promotion));
   co_return co_await store_notes();
 }
 
@@ -117,17 +117,21 @@ Task<Result<void>> BucketInstaller::write_limits() {
   co_return note_rejection(importer::kRetentionSetting, locked.error());
 }
 
-Task<Result<void>> BucketInstaller::write_lifecycle(bool was_rewound) {
+Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
   const std::string* stored = document(meta::kLifecycleDocument);
   if (stored == nullptr) co_return Result<void>{};
   PREDA_CO_TRY(lifecycle::Configuration configuration, lifecycle::decode(*stored));
   for (lifecycle::Rule& rule : configuration.rules) {
-    if (!was_rewound || !rule.is_enabled || rule.filter.tags.empty()) continue;
-    rule.is_enabled = false;
+    const char* reason = nullptr;
+    if (promotion.was_rewound && !rule.filter.tags.empty())
+      reason = "it selects by tags and tags are not rewound. Check the tags";
+    if (promotion.has_skipped && bucket_.was_versioned() && rule.noncurrent_expiration)
+      reason =
+          "it could delete the last data of a key whose newest version was skipped. Check the "
+          "delete markers of the skipped versions";
+    if (reason == nullptr || !std::exchange(rule.is_enabled, false)) continue;
     state_.lose(meta::kLifecycleDocument,
-                fmt::format("rule {:?} is disabled, because it selects by tags and tags are not "
-                            "rewound. Check the tags, and enable it",
-                            rule.id));
+                fmt::format("rule {:?} is disabled, because {}, and enable it", rule.id, reason));
   }
   meta::LifecycleClient client{context_.meta};
   meta::LifecycleRulesChange rules = lifecycle::rules_change(bucket_.name, configuration);

@@ -12,12 +12,17 @@ namespace predastore::standby {
 // valid here becomes a note, so the source cannot make a rewind or a promotion fail.
 class BucketInstaller {
  public:
+  struct Promotion {
+    bool was_rewound = false;
+    bool has_skipped = false;  // versions of this bucket
+  };
+
   BucketInstaller(const MirrorContext& context, BucketRecord bucket, BucketState state)
       : context_(context), bucket_(std::move(bucket)), state_(std::move(state)) {}
 
   // Without the settings that would delete, refuse or send something.
   Task<Result<void>> install();
-  Task<Result<void>> install_for_promotion(bool was_rewound);
+  Task<Result<void>> install_for_promotion(Promotion promotion);
 
  private:
   Task<Result<void>> write_settings(std::string local_block);
@@ -26,7 +31,7 @@ class BucketInstaller {
   void fit_versioning();
   Task<Result<void>> fit_encryption();
   Task<Result<void>> write_limits();
-  Task<Result<void>> write_lifecycle(bool was_rewound);
+  Task<Result<void>> write_lifecycle(Promotion promotion);
   Task<Result<void>> write_notifications(access::AccessStatePtr identities);
   Task<Result<void>> write_logging();
   Task<Result<void>> write_replication(std::string account);

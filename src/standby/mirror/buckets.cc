@@ -258,11 +258,12 @@ Task<Result<void>> rewind_settings(MirrorContext context, BucketRecord bucket, s
 }
 
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
-                                    std::int64_t rewound_to_ms) {
+                                    std::int64_t rewound_to_ms, bool has_skipped) {
   PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, rewound_to_ms));
   if (!state) co_return Result<void>{};
   BucketInstaller installer{context, std::move(bucket), *std::move(state)};
-  co_return co_await installer.install_for_promotion(rewound_to_ms != 0);
+  const BucketInstaller::Promotion promotion{rewound_to_ms != 0, has_skipped};
+  co_return co_await installer.install_for_promotion(promotion);
 }
 
 }  // namespace predastore::standby

@@ -141,7 +141,7 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
 Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms);
 // After promote_identities(), and before the bucket opens: installs the deferred settings.
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
-                                    std::int64_t rewound_to_ms);
+                                    std::int64_t rewound_to_ms, bool has_skipped = false);
 // For a stop: removes the mirrored identities. Accounts that own something become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 
