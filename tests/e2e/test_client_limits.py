@@ -66,6 +66,7 @@ class ClientLimits(OneServerTest):
         self.assertTrue(self.is_served(self.send(OTHER, "head_object")))
         self.wait_for("slow transfers are closed", lambda: self.count_open(downloads) == 4)
         self.wait_for("it is served", lambda: self.is_served(self.send(GREEDY, "head_object")))
+        self.assertEqual(self.count_open(downloads), 4)
         self.wait_for("the log names the address", lambda: f'"remote":"{GREEDY}"' in self.log())
 
     def test_stalled_uploads_count_but_loopback_and_proxies_are_exempt(self) -> None:

@@ -83,6 +83,7 @@ class Questions {
     auto answer = co_await fetch(node);
     --pending_;
     if (answer) {
+      options_.connect_timeout = kConnectTimeout;
       ask_more(nodes_in(*answer));  // some may have joined since the configuration was written
       views_.push_back({node.id, *std::move(answer)});
     } else {
