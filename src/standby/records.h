@@ -148,6 +148,7 @@ struct BucketProgress {
 
   ProblemList failed{};  // they are retried, and hold the time
   ProblemList skipped{};
+  bool has_ever_skipped = false;  // a rewind or a promotion can bring the placeholders back
   std::uint64_t versions_copied = 0;
   std::uint64_t bytes_copied = 0;
   std::string error{};  // why the bucket cannot continue; it is retried
@@ -157,7 +158,7 @@ BOOST_DESCRIBE_STRUCT(BucketProgress, (),
                       (verify_id, generation, source_cluster, source_incarnation, is_deleted,
                        complete_until_ms, first_complete_ms, is_idle, settled_ms, era, sequence,
                        round_ms, pass, checked_ms, failed, skipped, versions_copied, bytes_copied,
-                       error))
+                       error, has_ever_skipped))
 
 // The last comparison of a bucket for `standby verify`.
 struct Verification {

@@ -432,22 +432,22 @@ class Encrypted(SiteTest):
             status = standby.status()
             self.assertEqual((status["skipped"], status["retained_versions"]), (4, 1))
 
+        source.configure("secret", "lifecycle", EXPIRE_NONCURRENT)
         check_hidden()
         standby.run("resume", "--compare")
         check_hidden()
+        hidden_ms = standby.catch_up()
         for key, version in skipped.items():
             source.delete("secret", key, version)
         standby.catch_up()
         assert_same_bucket(source, copy, "secret")
 
-        source.configure("secret", "lifecycle", EXPIRE_NONCURRENT)
-        source.put("secret", "null", b"data", secret)
-        standby.catch_up()
-        standby.run("promote", "--yes")
+        # The markers return, although no version is listed as skipped any more.
+        standby.run("promote", "--to", iso(hidden_ms), "--yes")
         self.assertIn("newest version was skipped", standby.run("problems").stdout)
         self.assertIn(b"Disabled", copy.call("GET", "secret", query={"lifecycle": ""}).body)
-        copy.delete("secret", "null", "null")
-        self.assertEqual(copy.call("GET", "secret", "null").body, b"old")
+        copy.delete("secret", "fed", skipped["fed"])
+        self.assertEqual(copy.call("GET", "secret", "fed").body, b"old")
 
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")

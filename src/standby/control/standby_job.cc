@@ -152,7 +152,7 @@ class OperationRun {
     if (!snapshot_.stays_deleted(bucket->name)) {
       const auto followed = snapshot_.buckets.find(bucket->name);
       const bool has_skipped =
-          followed != snapshot_.buckets.end() && followed->second.skipped.count() > 0;
+          followed != snapshot_.buckets.end() && followed->second.has_ever_skipped;
       PREDA_CO_CHECK(
           co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms, has_skipped));
     }

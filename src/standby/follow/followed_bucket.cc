@@ -76,6 +76,7 @@ void FollowedBucket::note(const importer::VersionTask& task, const importer::Tas
   std::erase_if(progress.skipped.listed, is_same);
   const bool has_failed = result.outcome == importer::kFailed;
   if (!has_failed && result.outcome != importer::kSkipped) return;
+  if (!has_failed) progress.has_ever_skipped = true;
   if (is_repair || awaits_repair) problem.detail.insert(0, kFailedRepairPrefix);
   ProblemList& list = has_failed ? progress.failed : progress.skipped;
   if (try_to_list(list, std::move(problem))) return;

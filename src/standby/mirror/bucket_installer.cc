@@ -128,7 +128,7 @@ Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
     if (promotion.has_skipped && bucket_.was_versioned() && rule.noncurrent_expiration)
       reason =
           "it could delete the last data of a key whose newest version was skipped. Check the "
-          "delete markers of the skipped versions";
+          "bucket's delete markers";
     if (reason == nullptr || !std::exchange(rule.is_enabled, false)) continue;
     state_.lose(meta::kLifecycleDocument,
                 fmt::format("rule {:?} is disabled, because {}, and enable it", rule.id, reason));

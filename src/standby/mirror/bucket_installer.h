@@ -14,7 +14,7 @@ class BucketInstaller {
  public:
   struct Promotion {
     bool was_rewound = false;
-    bool has_skipped = false;  // versions of this bucket
+    bool has_skipped = false;  // versions of this bucket, at any time
   };
 
   BucketInstaller(const MirrorContext& context, BucketRecord bucket, BucketState state)
