@@ -30,7 +30,7 @@ DEFAULT_ENCRYPTION = (
 
 
 class Destination(ImportTest):
-    # Without a limit, the free space in a plan follows whatever else uses the file system.
+    # Without a fixed capacity, the reported free space depends on other users of the file system.
     cluster_options = {"drive_capacity": "1GiB"}
 
     def test_a_bucket_that_holds_objects_is_rejected_and_unchanged(self) -> None:
