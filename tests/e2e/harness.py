@@ -5,8 +5,6 @@ The clusters are made by `predastore demo --detach` and driven by its other comm
 loopback, on ports that were free a moment before, in a network of the test's own whose packets are those of an Ethernet.
 """
 import contextlib
-import ctypes
-import functools
 import hashlib
 import json
 import os
@@ -14,7 +12,6 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -23,13 +20,13 @@ import time
 import unittest
 
 import outcomes
+from network import ADMIN_BELOW, CLUSTER_BELOW, CONSOLE_BELOW, enter_ethernet, free_s3_port
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release")).absolute()
 BINARY = BUILD / os.environ.get("PREDASTORE_PROGRAM", "predastore")
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
-CLUSTER_BELOW, ADMIN_BELOW, CONSOLE_BELOW = 1300, 1200, 1021  # of the S3 port, as docs/reference/configuration.md says
 
 # Clients and servers live west of UTC, and under decimal commas where the build could make such a locale. The unit tests live east
 # of it (tests/surroundings.cmake).
@@ -60,45 +57,6 @@ def wait_for(what, condition, seconds):
         if time.monotonic() > end:
             raise AssertionError(f"{what}: not within {seconds} s")
         time.sleep(0.2)
-
-
-# ---- the network ----
-
-@functools.cache
-def enter_ethernet():
-    """Gives this process and its children a network of their own where packets are at most 1500 bytes, as on real ones: the usual
-    loopback device takes 64 KiB, and hides what is wrong with larger packets. PREDASTORE_NETWORK=host leaves it out, =loopback has
-    that device in the network of its own."""
-    wanted = os.environ.get("PREDASTORE_NETWORK")
-    if wanted == "host":
-        return
-    new_network = 0x40000000  # CLONE_NEWNET
-    if ctypes.CDLL(None, use_errno=True).unshare(new_network) != 0:
-        log(f"NOT ON AN ETHERNET: no network namespace ({os.strerror(ctypes.get_errno())}), so packets of 64 KiB are possible")
-        return
-    subprocess.run(["ip", "link", "set", "lo", "up", "mtu", "65536" if wanted == "loopback" else "1500"], check=True)
-
-
-# ---- ports ----
-
-def _is_free(kind, port):
-    with socket.socket(socket.AF_INET, kind) as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True
-
-
-def free_s3_port(count):
-    """A port p so that the S3, cluster, admin and console ports of `count` nodes are free, below the ephemeral range."""
-    start = 12000 + (os.getpid() * 97) % 15000
-    for offset in range(0, 15000, 40):
-        port = 12000 + (start - 12000 + offset) % 15000
-        if all(_is_free(socket.SOCK_STREAM, port + i) and _is_free(socket.SOCK_STREAM, port - ADMIN_BELOW + i) and
-               _is_free(socket.SOCK_STREAM, port - CONSOLE_BELOW + i) and _is_free(socket.SOCK_DGRAM, port - CLUSTER_BELOW + i) for i in range(count)):
-            return port
-    raise outcomes.SetupFailure("no free ports")
 
 
 # ---- bytes that can be made again and need no memory ----
