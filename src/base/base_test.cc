@@ -1,5 +1,8 @@
 #include <gtest/gtest.h>
 
+#include <memory>
+#include <type_traits>
+
 #include "base/buffer.h"
 #include "base/codec.h"
 #include "base/result.h"
@@ -24,6 +27,27 @@ TEST(Result, try_passes_values_on_and_errors_out) {
   ASSERT_FALSE(failed.has_value());
   EXPECT_EQ(failed.error().code, ErrorCode::InvalidArgument);
   EXPECT_EQ(failed.error().to_string(), "InvalidArgument: odd");
+}
+
+TEST(Result, assignments_between_values_and_errors_release_each_value_once) {
+  static_assert(!std::is_copy_constructible_v<Result<std::unique_ptr<int>>>);
+  using Shared = Result<std::shared_ptr<int>>;
+  const auto value = std::make_shared<int>(7);
+  const Error error = make_error(ErrorCode::Io, std::string(100, 'x'));
+  for (const bool starts_with_value : {false, true}) {
+    for (const bool gets_value : {false, true}) {
+      Shared copied = starts_with_value ? Shared{value} : Shared{error};
+      Shared moved = copied;
+      Shared source = gets_value ? Shared{value} : Shared{error};
+      copied = source;
+      moved = std::move(source);
+      copied = std::as_const(copied);
+      EXPECT_EQ(value.use_count(), gets_value ? 3 : 1);
+      for (const Shared* result : {&copied, &moved})
+        EXPECT_TRUE(gets_value ? **result == value : result->error().detail == error.detail);
+    }
+  }
+  EXPECT_EQ(value.use_count(), 1);
 }
 
 TEST(Buffer, slices_share_the_memory_of_the_whole) {

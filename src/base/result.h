@@ -1,9 +1,10 @@
 #pragma once
 
+#include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "base/assert.h"
 
@@ -42,53 +43,108 @@ inline Error make_error(ErrorCode code, std::string detail = {}) {
   return Error{code, std::move(detail)};
 }
 
+namespace result_detail {
+
+// Almost every call has an error path. Inlining these there costs build time and code size.
+template <class E>
+[[gnu::noinline]] void move_error(E* to, E& from) noexcept {
+  ::new (to) E(std::move(from));
+}
+template <class E>
+[[gnu::noinline]] void destroy_error(E& error) noexcept {
+  error.~E();
+}
+
+struct Nothing {};
+
+}  // namespace result_detail
+
 // A value or an Error; member names are those of std::expected, which gcc 12 lacks in C++20.
+// It is a plain union, because std::variant instantiates dozens of functions for each T.
 template <class T, class E = Error>
 class [[nodiscard]] Result {
  public:
   using value_type = T;
 
-  Result(T value)
-      : state_(std::in_place_index<0>, std::move(value)) {}  // NOLINT: implicit by design
-  Result(E error) : state_(std::in_place_index<1>, std::move(error)) {}            // NOLINT
-  Result(decltype(E::code) code) : state_(std::in_place_index<1>, E{code, {}}) {}  // NOLINT
+  // Implicit by design.
+  Result(T value) : value_(std::move(value)), has_value_(true) {}
+  Result(E&& error) noexcept { result_detail::move_error(&error_, error); }
+  Result(const E& error) : error_(error) {}
+  Result(decltype(E::code) code) : error_{code, {}} {}
 
-  bool has_value() const { return state_.index() == 0; }
-  explicit operator bool() const { return has_value(); }
+  Result(Result&& other) noexcept { move_from(other); }
+  Result(const Result& other)
+    requires std::is_copy_constructible_v<T>
+      : has_value_(other.has_value_) {
+    if (has_value_)
+      ::new (&value_) T(other.value_);
+    else
+      ::new (&error_) E(other.error_);
+  }
+  Result& operator=(Result&& other) noexcept {
+    if (this != &other) {
+      destroy();
+      move_from(other);
+    }
+    return *this;
+  }
+  Result& operator=(const Result& other)
+    requires std::is_copy_constructible_v<T>
+  {
+    return *this = Result(other);
+  }
+  ~Result() { destroy(); }
+
+  bool has_value() const { return has_value_; }
+  explicit operator bool() const { return has_value_; }
 
   T& value() & {
-    PREDA_ASSERT(has_value());
-    return *std::get_if<0>(&state_);
+    PREDA_ASSERT(has_value_);
+    return value_;
   }
   const T& value() const& {
-    PREDA_ASSERT(has_value());
-    return *std::get_if<0>(&state_);
+    PREDA_ASSERT(has_value_);
+    return value_;
   }
-  T&& value() && {
-    PREDA_ASSERT(has_value());
-    return std::move(*std::get_if<0>(&state_));
-  }
+  T&& value() && { return std::move(value()); }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
-  T&& operator*() && { return std::move(*this).value(); }
+  T&& operator*() && { return std::move(value()); }
   T* operator->() { return &value(); }
   const T* operator->() const { return &value(); }
 
   E& error() & {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
+    PREDA_ASSERT(!has_value_);
+    return error_;
   }
   const E& error() const& {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
+    PREDA_ASSERT(!has_value_);
+    return error_;
   }
-  E&& error() && {
-    PREDA_ASSERT(!has_value());
-    return std::move(*std::get_if<1>(&state_));
-  }
+  E&& error() && { return std::move(error()); }
 
  private:
-  std::variant<T, E> state_;
+  // No member of the union may be alive.
+  void move_from(Result& other) noexcept {
+    has_value_ = other.has_value_;
+    if (has_value_)
+      ::new (&value_) T(std::move(other.value_));
+    else
+      result_detail::move_error(&error_, other.error_);
+  }
+
+  void destroy() noexcept {
+    if (has_value_)
+      value_.~T();
+    else
+      result_detail::destroy_error(error_);
+  }
+
+  union {
+    T value_;
+    E error_;
+  };
+  bool has_value_ = false;
 };
 
 template <class E>
@@ -96,30 +152,23 @@ class [[nodiscard]] Result<void, E> {
  public:
   using value_type = void;
 
-  Result() = default;
-  Result(E error) : state_(std::move(error)) {}            // NOLINT: implicit by design
-  Result(decltype(E::code) code) : state_(E{code, {}}) {}  // NOLINT
+  Result() noexcept : state_(result_detail::Nothing{}) {}
+  // Implicit by design.
+  Result(E&& error) noexcept : state_(std::move(error)) {}
+  Result(const E& error) : state_(error) {}
+  Result(decltype(E::code) code) : state_(code) {}
 
-  bool has_value() const { return state_.index() == 0; }
+  bool has_value() const { return state_.has_value(); }
   explicit operator bool() const { return has_value(); }
   void value() const { PREDA_ASSERT(has_value()); }
   void operator*() const { value(); }
 
-  E& error() & {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  const E& error() const& {
-    PREDA_ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
-  }
-  E&& error() && {
-    PREDA_ASSERT(!has_value());
-    return std::move(*std::get_if<1>(&state_));
-  }
+  E& error() & { return state_.error(); }
+  const E& error() const& { return state_.error(); }
+  E&& error() && { return std::move(state_.error()); }
 
  private:
-  std::variant<std::monostate, E> state_;
+  Result<result_detail::Nothing, E> state_;
 };
 
 }  // namespace predastore
