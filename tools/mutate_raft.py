@@ -234,6 +234,7 @@ class Builder:
             return None, done.stderr
         words = shlex.split(self.link_command)
         words[words.index("-o") + 1] = str(program)
+        words = [word for word in words if "/predastore_raft.dir/" not in word]
         # In front of the archive: what is defined already is not taken from it.
         first = next(i for i, word in enumerate(words) if word.endswith(".o"))
         words[first:first] = map(str, (self.objects | {mutation.file: compiled}).values())

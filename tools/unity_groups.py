@@ -18,13 +18,15 @@ import sys
 from collections.abc import Iterable
 
 # Larger units save little more, and make a change to one file slow to recompile.
-LINES_MAX = 5000
+LINES_MAX = 7200
+# This header-only library costs as much as thousands of our lines, so its users share their units.
+COSTLY_INCLUDE = "<CLI/CLI.hpp>"
 
 TYPE = re.compile(
     r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?([\w:]+)")
 ALIAS = re.compile(r"using (?:(\w+) =|.*\b(\w+);)")
 TEST = re.compile(r"(?:TEST\w*|TYPED_TEST\w*|INSTANTIATE_\w+)\(")
-DECLARATOR = re.compile(r"([\w:~]+)(?:\(|\{|\[| =|;|$)")
+DECLARATOR = re.compile(r"(?<![\w:~])([\w:~]+)(?:\(|\{|\[| =|;|$)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.M | re.S)
 INCLUDE = re.compile(r'^#include (["<][^">]+[">])', re.M)
@@ -62,15 +64,20 @@ def read_header(path: pathlib.Path) -> tuple[Names, list[str]]:
     return defined_names(text), INCLUDE.findall(text)
 
 
+@functools.cache
+def find_header(src: pathlib.Path, name: str) -> pathlib.Path | None:
+    return src / name if (src / name).is_file() else None
+
+
 def project_headers(src: pathlib.Path, includes: Iterable[str]) -> list[pathlib.Path]:
     """The headers below `src` that `includes` reach, directly or not."""
-    pending, found = list(includes), set()
+    pending, found = list(includes), {}
     while pending:
-        path = src / pending.pop()[1:-1]
-        if path not in found and path.is_file():
-            found.add(path)
+        name = pending.pop()[1:-1]
+        if name not in found and (path := find_header(src, name)):
+            found[name] = path
             pending += read_header(path)[1]
-    return sorted(found)
+    return [found[name] for name in sorted(found)]
 
 
 class Source:
@@ -81,19 +88,26 @@ class Source:
         self.includes: list[str] = INCLUDE.findall(text)
         self.defined = defined_names(text)
         self.included: Names = {}
+        self.is_costly = COSTLY_INCLUDE in self.includes
         for header in project_headers(src, self.includes):
-            self.included.update(read_header(header)[0])
+            names, includes = read_header(header)
+            self.included.update(names)
+            self.is_costly |= COSTLY_INCLUDE in includes
         local = defined_names("\n".join(ANONYMOUS_NAMESPACE.findall(text)))
         # A macro would also replace members, qualified names and the names of test fixtures.
         fixed = set(re.findall(r"(?:\.|->|::|TEST_[FP]\()(\w+)", text))
         self.renamable = local.keys() - fixed - self.included.keys()
+        self.exported = (self.defined.keys() & self.included.keys()) - local.keys()
 
     def collisions(self, other: "Source") -> set[str]:
         """The names of this file that `other` also defines or brings into scope."""
-        visible = {name: line for name, line in other.included.items() if name not in self.included}
-        visible.update(other.defined)
-        return {name for name, line in self.defined.items()
-                if name in visible and (line is None or visible[name] != line)}
+        visible = {name: other.included[name]
+                   for name in self.defined.keys() & other.included.keys()
+                   if name not in self.included} | other.defined
+        # Overloads that headers declare are already distinct for the linker.
+        shared = (self.defined.keys() & visible.keys()) - (self.exported & other.exported)
+        return {name for name in shared
+                if self.defined[name] is None or visible[name] != self.defined[name]}
 
     def can_join(self, other: "Source") -> bool:
         collisions = self.collisions(other) | other.collisions(self)
@@ -137,8 +151,8 @@ class Unit:
 
 def units_of(src: pathlib.Path, files: Iterable[pathlib.Path]) -> list[Unit]:
     units: list[Unit] = []
-    for path in files:
-        source = Source(src, path)
+    sources = [Source(src, path) for path in files]
+    for source in sorted(sources, key=lambda source: not source.is_costly):
         unit = next((unit for unit in units if unit.accepts(source)), None)
         if unit:
             unit.sources.append(source)

@@ -100,7 +100,7 @@ Result<Options> checked(Words& words) {
   return options;
 }
 
-int run(Words& words) {
+int run_benchmark(Words& words) {
   PREDA_TRY_EXIT(kExitUsage, auto options, checked(words));
   ProductionHost host(1);
   Runner runner(host.environment(), options);
@@ -197,7 +197,7 @@ void add_command(CLI::App& root, std::function<int()>* command) {
       "    predastore bench list --objects 100000 --size 0 --output json\n\n"
       "SEE ALSO\n"
       "  predastore demo, docs/reference/performance.md");
-  app->callback([words, command] { *command = [words] { return run(*words); }; });
+  app->callback([words, command] { *command = [words] { return run_benchmark(*words); }; });
 }
 
 }  // namespace predastore::cli::bench

@@ -1,0 +1,20 @@
+# Generates the Protocol Buffers messages of src/meta. Their code is compiled without our warnings, and included as system headers.
+block()
+  set(directory ${CMAKE_BINARY_DIR}/generated)
+  set(names records feed replication standby commands queries access)
+  list(TRANSFORM names REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/src/meta/\\1.proto" OUTPUT_VARIABLE inputs)
+  list(TRANSFORM names REPLACE "(.+)" "${directory}/meta/\\1.pb.cc" OUTPUT_VARIABLE sources)
+  list(TRANSFORM names REPLACE "(.+)" "${directory}/meta/\\1.pb.h" OUTPUT_VARIABLE headers)
+  file(MAKE_DIRECTORY ${directory})
+  add_custom_command(OUTPUT ${sources} ${headers} DEPENDS ${inputs} COMMENT "Generating the metadata messages" VERBATIM
+                     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --cpp_out=${directory} ${inputs})
+
+  add_library(predastore_message_headers INTERFACE ${headers})
+  target_include_directories(predastore_message_headers SYSTEM INTERFACE ${directory})
+  target_link_libraries(predastore_message_headers INTERFACE protobuf::libprotobuf)
+
+  add_library(predastore_meta_messages STATIC ${sources})
+  target_link_libraries(predastore_meta_messages PUBLIC predastore_message_headers predastore_base)
+  target_compile_options(predastore_meta_messages PRIVATE -w)
+  predastore_precompile(predastore_meta_messages hot metadata)
+endblock()
