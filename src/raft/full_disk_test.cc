@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "env/testing/seed_sample.h"
 #include "raft/testing/test_cluster.h"
 
 namespace predastore::raft {
@@ -162,7 +163,7 @@ TEST(FullDisk, entries_that_only_the_new_leader_stores_do_not_block_reads) {
 }
 
 TEST(FullDisk, no_read_is_stale_while_disks_fill_and_voters_crash) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (std::uint64_t seed = 1; seed <= last_seed(1, 20); ++seed) {
     SCOPED_TRACE(seed);
     FullDisks cluster(3, seed);
     for (int step = 0; step < 40; ++step) {

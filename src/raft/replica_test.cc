@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/codec.h"
+#include "env/testing/seed_sample.h"
 #include "raft/message_codec.h"
 #include "raft/peer_link.h"
 #include "raft/testing/test_cluster.h"
@@ -570,7 +571,7 @@ TEST(Replica, random_faults_lose_nothing_and_no_read_is_stale) {
   std::size_t reads = 0;
   // PREDASTORE_RAFT_SEEDS=1000 for a soak.
   const char* text = std::getenv("PREDASTORE_RAFT_SEEDS");
-  const std::uint64_t seeds = text == nullptr ? 25 : std::strtoull(text, nullptr, 10);
+  const std::uint64_t seeds = text == nullptr ? last_seed(1, 25) : std::strtoull(text, nullptr, 10);
   const char* from = std::getenv("PREDASTORE_RAFT_SEED");
   const std::uint64_t first_seed = from == nullptr ? 1 : std::strtoull(from, nullptr, 10);
   for (std::uint64_t seed = first_seed; seed < first_seed + seeds && !HasFailure(); ++seed) {

@@ -2,6 +2,7 @@
 // build/release/predasim with tests/sim/drives.toml runs any number of them.
 #include <gtest/gtest.h>
 
+#include "env/testing/seed_sample.h"
 #include "sim/simulation.h"
 #include "telemetry/log.h"
 
@@ -28,17 +29,17 @@ class DriveSimulation : public ::testing::Test {
 
 TEST_F(DriveSimulation, one_node_keeps_its_promises_while_a_drive_is_impaired) {
   std::uint64_t puts = 0;
-  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+  for (std::uint64_t seed = 1; seed <= last_seed(1, 4); ++seed) {
     const RunResult result = simulate(seed, scenario_of(1, 3 + seed % 2, {2, 1}));
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
     EXPECT_GT(result.fault_count, 0U);
     puts += result.counts.puts;
   }
-  EXPECT_GT(puts, 100U);
+  EXPECT_GT(puts, for_seeds_run(100U));
 }
 
 TEST_F(DriveSimulation, with_two_parity_shards_two_drives_may_be_impaired) {
-  for (std::uint64_t seed = 11; seed <= 12; ++seed) {
+  for (std::uint64_t seed = 11; seed <= last_seed(11, 12); ++seed) {
     const RunResult result = simulate(seed, scenario_of(1, 5, {3, 2}));
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
   }

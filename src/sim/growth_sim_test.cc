@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "env/testing/seed_sample.h"
 #include "sim/scenario.h"
 #include "telemetry/log.h"
 
@@ -57,7 +58,7 @@ class GrowthSimulation : public ::testing::Test {
     return steps;
   }
   static void expect_good(const Scenario& scenario, std::uint64_t first, std::uint64_t last) {
-    for (std::uint64_t seed = first; seed <= last; ++seed) {
+    for (std::uint64_t seed = first; seed <= last_seed(first, last); ++seed) {
       const RunResult result = simulate(seed, scenario);
       ASSERT_FALSE(result.failure.has_value()) << *result.failure;
       EXPECT_GT(result.counts.reads, 0U);
@@ -93,7 +94,7 @@ TEST_F(GrowthSimulation, all_machines_are_exchanged) {
 
 // The clients know what was acknowledged, and read it all the time.
 TEST_F(GrowthSimulation, changes_in_any_order_lose_nothing) {
-  for (std::uint64_t seed = 81; seed <= 84; ++seed) {
+  for (std::uint64_t seed = 81; seed <= last_seed(81, 84); ++seed) {
     const std::vector<std::string> steps = random_steps(seed);
     Scenario drawn = scenario({});
     for (const std::string& step : steps) drawn.steps.push_back(parse_step(step).value());

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "env/testing/seed_sample.h"
 #include "kv/checkpoint.h"
 #include "raft/replica.h"
 #include "sim/cluster.h"
@@ -369,10 +370,10 @@ TEST(SimulatedVoters, acknowledged_entries_stay_and_reads_are_linearizable) {
     follower_read_count += outcome.follower_read_count;
     installs += outcome.installs;
   }
-  EXPECT_GT(acknowledged, 1000u);
-  EXPECT_GT(read_count, 1000u);
-  EXPECT_GT(follower_read_count, 500u);
-  EXPECT_GT(installs, 5u);
+  EXPECT_GT(acknowledged, for_seeds_run(1000u));
+  EXPECT_GT(read_count, for_seeds_run(1000u));
+  EXPECT_GT(follower_read_count, for_seeds_run(500u));
+  EXPECT_GT(installs, for_seeds_run(5u));
 }
 
 // Five voters with a leader and without faults but those that a test makes.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "env/testing/seed_sample.h"
 #include "sim/scenario.h"
 #include "telemetry/log.h"
 
@@ -18,7 +19,7 @@ TEST_F(Simulation, clusters_under_drawn_faults_keep_their_promises) {
   Scenario scenario;
   scenario.busy = 15s;
   Clients::Counts sum;
-  for (std::uint64_t seed = 1001; seed <= 1006; ++seed) {
+  for (std::uint64_t seed = 1001; seed <= last_seed(1001, 1006); ++seed) {
     const RunResult result = simulate(seed, scenario);
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
     sum.puts += result.counts.puts;
@@ -27,11 +28,11 @@ TEST_F(Simulation, clusters_under_drawn_faults_keep_their_promises) {
     sum.deletes += result.counts.deletes;
     sum.lists += result.counts.lists;
   }
-  EXPECT_GT(sum.puts, 100u);
-  EXPECT_GT(sum.reads, 100u);
-  EXPECT_GT(sum.uploads, 20u);
-  EXPECT_GT(sum.deletes, 20u);
-  EXPECT_GT(sum.lists, 20u);
+  EXPECT_GT(sum.puts, for_seeds_run(100u));
+  EXPECT_GT(sum.reads, for_seeds_run(100u));
+  EXPECT_GT(sum.uploads, for_seeds_run(20u));
+  EXPECT_GT(sum.deletes, for_seeds_run(20u));
+  EXPECT_GT(sum.lists, for_seeds_run(20u));
 }
 
 TEST_F(Simulation, a_seed_run_twice_gives_the_same_history) {
@@ -58,7 +59,7 @@ TEST_F(Simulation, without_faults_everything_succeeds) {
 
 // Clients come in on each loop, and the loops share the node.
 TEST_F(Simulation, nodes_with_several_event_loops_keep_their_promises) {
-  for (std::uint64_t seed = 3001; seed <= 3004; ++seed) {
+  for (std::uint64_t seed = 3001; seed <= last_seed(3001, 3004); ++seed) {
     SimRandom random{seed};
     Scenario scenario;
     scenario.busy = 12s;
@@ -82,7 +83,7 @@ TEST_F(Simulation, replicas_that_are_wiped_come_back_as_others) {
   scenario.faults->power = true;
   scenario.faults->all_down = true;
   scenario.faults->longest = 3s;
-  for (std::uint64_t seed = 2001; seed <= 2004; ++seed) {
+  for (std::uint64_t seed = 2001; seed <= last_seed(2001, 2004); ++seed) {
     const RunResult result = simulate(seed, scenario);
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
     EXPECT_GT(result.fault_count, 3u);
@@ -97,16 +98,16 @@ TEST_F(Simulation, versions_and_locks_survive_crashes_and_a_wrong_clock) {
   scenario.faults = FaultMix{};
   scenario.faults->kill = scenario.faults->power = scenario.faults->all_down = true;
   VersionClients::Counts sum;
-  for (std::uint64_t seed = 4001; seed <= 4003; ++seed) {
+  for (std::uint64_t seed = 4001; seed <= last_seed(4001, 4003); ++seed) {
     const RunResult result = simulate(seed, scenario);
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;
     sum.reads += result.version_counts.reads;
     sum.deletes += result.version_counts.deletes;
     sum.locked += result.version_counts.locked;
   }
-  EXPECT_GT(sum.reads, 20u);
-  EXPECT_GT(sum.deletes, 10u);
-  EXPECT_GT(sum.locked, 10u);
+  EXPECT_GT(sum.reads, for_seeds_run(20u));
+  EXPECT_GT(sum.deletes, for_seeds_run(10u));
+  EXPECT_GT(sum.locked, for_seeds_run(10u));
 }
 
 // The checks can fail: on disks that say they synced and did not, something acknowledged is lost.

@@ -10,6 +10,7 @@
 
 #include <cstdlib>
 
+#include "env/testing/seed_sample.h"
 #include "raft/testing/one_node.h"
 
 namespace predastore::raft {
@@ -224,7 +225,7 @@ class CopiesSimulation {
 
 TEST(CopiesSim, no_acknowledged_write_is_lost_and_status_keeps_its_promise) {
   const char* const setting = std::getenv("PREDASTORE_COPIES_SEEDS");
-  const std::string range = setting != nullptr ? setting : "1..30";
+  const std::string range = setting != nullptr ? setting : "1.." + std::to_string(last_seed(1, 30));
   const std::uint64_t last = std::stoull(range.substr(range.rfind('.') + 1));
   int strikes = 0;
   for (std::uint64_t seed = std::stoull(range); seed <= last; ++seed) {
@@ -233,7 +234,7 @@ TEST(CopiesSim, no_acknowledged_write_is_lost_and_status_keeps_its_promise) {
     ASSERT_FALSE(HasFailure()) << "seed " << seed << "\n" << simulation.history();
     strikes += simulation.strikes();
   }
-  EXPECT_TRUE(setting != nullptr || strikes > 100) << strikes;
+  EXPECT_TRUE(setting != nullptr || strikes > for_seeds_run(100)) << strikes;
 }
 
 TEST(CopiesSim, a_seed_run_twice_gives_the_same_history) {

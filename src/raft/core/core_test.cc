@@ -6,6 +6,7 @@
 #include <random>
 #include <utility>
 
+#include "env/testing/seed_sample.h"
 #include "raft/testing/core_cluster.h"
 
 namespace predastore::raft {
@@ -303,26 +304,26 @@ void run_random(std::size_t voter_count, unsigned seed, int steps, Coverage& cov
 
 TEST(RaftCore, random_histories_of_three_voters_keep_the_invariants) {
   Coverage coverage;
-  for (unsigned seed = 1; seed <= 400 && !HasFatalFailure(); ++seed) {
+  for (unsigned seed = 1; seed <= last_seed(1, 400) && !HasFatalFailure(); ++seed) {
     SCOPED_TRACE(seed);
     run_random(3, seed, 12000, coverage);
   }
   // The faults leave something to be wrong about.
-  EXPECT_GT(coverage.committed, 4000u);
-  EXPECT_GT(coverage.reads, 400);
-  EXPECT_GT(coverage.terms, 1200u);
+  EXPECT_GT(coverage.committed, for_seeds_run(4000u));
+  EXPECT_GT(coverage.reads, for_seeds_run(400));
+  EXPECT_GT(coverage.terms, for_seeds_run(1200u));
 }
 
 TEST(RaftCore, random_histories_of_five_voters_keep_the_invariants) {
   Coverage coverage;
-  for (unsigned seed = 1; seed <= 100 && !HasFatalFailure(); ++seed) {
+  for (unsigned seed = 1; seed <= last_seed(1, 100) && !HasFatalFailure(); ++seed) {
     SCOPED_TRACE(seed);
     run_random(5, seed, 12000, coverage);
   }
   // The faults leave something to be wrong about.
-  EXPECT_GT(coverage.committed, 1000u);
-  EXPECT_GT(coverage.reads, 100);
-  EXPECT_GT(coverage.terms, 300u);
+  EXPECT_GT(coverage.committed, for_seeds_run(1000u));
+  EXPECT_GT(coverage.reads, for_seeds_run(100));
+  EXPECT_GT(coverage.terms, for_seeds_run(300u));
 }
 
 TEST(TermLog, random_operations_equal_a_vector) {

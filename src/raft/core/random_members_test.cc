@@ -3,6 +3,7 @@
 
 #include <iostream>
 
+#include "env/testing/seed_sample.h"
 #include "raft/testing/core_cluster.h"
 
 namespace predastore::raft {
@@ -160,16 +161,16 @@ class RandomMembers {
 
 TEST(RaftMembership, random_histories_with_changes_snapshots_and_lost_disks_keep_the_invariants) {
   Coverage coverage;
-  for (unsigned seed = 1; seed <= 400 && !HasFatalFailure(); ++seed) {
+  for (unsigned seed = 1; seed <= last_seed(1, 400) && !HasFatalFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomMembers(seed, coverage).run(12000);
   }
   std::cout << coverage.committed << " committed, " << coverage.changes << " changes, "
             << coverage.snapshots << " snapshots, " << coverage.wiped << " wiped" << std::endl;
-  EXPECT_GT(coverage.committed, 3000u);
-  EXPECT_GT(coverage.changes, 300);
-  EXPECT_GT(coverage.snapshots, 50);
-  EXPECT_GT(coverage.wiped, 20);
+  EXPECT_GT(coverage.committed, for_seeds_run(3000u));
+  EXPECT_GT(coverage.changes, for_seeds_run(300));
+  EXPECT_GT(coverage.snapshots, for_seeds_run(50));
+  EXPECT_GT(coverage.wiped, for_seeds_run(20));
 }
 
 }  // namespace

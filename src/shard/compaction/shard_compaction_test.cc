@@ -2,6 +2,7 @@
 // it is cut off.
 #include <map>
 
+#include "env/testing/seed_sample.h"
 #include "shard/testing/crash_workload.h"
 #include "shard/testing/index_checks.h"
 
@@ -162,13 +163,13 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& remo
 
 TEST(ShardCompaction, nothing_is_lost_or_raised_wherever_power_is_cut) {
   std::size_t removed = 0;
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  for (std::uint64_t seed = 1; seed <= last_seed(1, 3); ++seed) {
     for (std::uint64_t operation = 0; operation < 80; ++operation) {
       cut_power_at(operation, seed * 977 + operation, removed);
       if (::testing::Test::HasFailure()) FAIL() << "seed " << seed << " operation " << operation;
     }
   }
-  EXPECT_GT(removed, 200U);  // it did test something
+  EXPECT_GT(removed, for_seeds_run(200U));  // it did test something
 }
 
 // A drive of which every other shard was removed, and a rate. How long giving the space back takes,

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "env/testing/seed_sample.h"
 #include "shard/testing/drive_set_support.h"
 
 namespace predastore::shard {
@@ -429,7 +430,7 @@ class DriveModel {
 };
 
 TEST(DriveSetModel, random_operations_with_failing_and_lost_drives_agree_with_a_map) {
-  for (std::uint64_t seed = 1; seed <= 12 && !::testing::Test::HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= last_seed(1, 12) && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     DriveModel model{seed};
     model.run(250);

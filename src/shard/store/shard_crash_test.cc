@@ -1,5 +1,6 @@
 // Power is cut at every single write, sync, creation and removal of a busy drive; blocks that were
 // not synced are kept or lost each by itself.
+#include "env/testing/seed_sample.h"
 #include "shard/testing/crash_workload.h"
 #include "shard/testing/index_checks.h"
 
@@ -47,13 +48,13 @@ void cut_power_at(std::uint64_t operation, std::uint64_t seed, std::size_t& ackn
 
 TEST(ShardCrash, acknowledged_shards_survive_and_others_are_whole_or_absent) {
   std::size_t acknowledged = 0;
-  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+  for (std::uint64_t seed = 1; seed <= last_seed(1, 6); ++seed) {
     for (std::uint64_t operation = 0; operation < 60; ++operation) {
       cut_power_at(operation, seed * 1001 + operation / 2, acknowledged);
       if (::testing::Test::HasFailure()) FAIL() << "seed " << seed << " operation " << operation;
     }
   }
-  EXPECT_GT(acknowledged, 1000U);  // it did test something
+  EXPECT_GT(acknowledged, for_seeds_run(1000U));  // it did test something
 }
 
 // One operation fails, once; the drive goes on, and what it answers must be true even if power is
