@@ -5,7 +5,9 @@ The files in tools/lint_exempt.txt are not checked. Those in tools/warnings_exem
 from clang's warnings only. Compiler flags come from a configured build tree. Units that passed are
 recorded in $XDG_CACHE_HOME/predastore, and no clone checks them again until an input changes.
 
-  tools/lint.py [--build DIR] [FILE...]     without files: all of src/ and bench/
+  tools/lint.py [--build DIR] [--changed | FILE...]     by default all of src/ and bench/
+
+--changed checks the files that differ from the commit in tools/lint_base.txt.
 """
 import argparse
 import concurrent.futures
@@ -38,6 +40,8 @@ DISABLED_WARNINGS = """
 FINDING = re.compile(r"^(\S+?):\d+:\d+: (?:error|warning): .*\[([\w.+#-]+)[^]]*\]$", re.M)
 COMPILE_ERROR = "clang-diagnostic-error"
 
+UnitWithFlags = tuple[Unit, list[str]]
+
 
 def flags_by_target(build: pathlib.Path) -> dict[str, list[str]]:
     """The flags of one file of each target: a unity build has no command for each source file."""
@@ -61,7 +65,7 @@ class Linter:
         self.passed = cache / "predastore" / "lint-passed"
         self.passed.mkdir(parents=True, exist_ok=True)
 
-    def units(self, names: list[str]) -> list[tuple[Unit, list[str]]]:
+    def units(self, names: list[str]) -> list[UnitWithFlags]:
         """Groups files by folder. Each fuzzer and benchmark is a program, so it stays alone."""
         groups: dict[tuple[str, str], list[pathlib.Path]] = {}
         for name in names:
@@ -74,10 +78,18 @@ class Linter:
         return [(unit, self.flags[target]) for (target, _), paths in groups.items()
                 for unit in units_of(ROOT / "src", paths)]
 
+    def all_units(self) -> list[UnitWithFlags]:
+        """An exempt source file is added if only such files include a header that is not exempt."""
+        units = self.units(sorted(name for name in self.files if name.endswith(".cc")))
+        reached = {path for unit, _ in units for path in inputs_of(unit)}
+        if others := {name for name in self.files if ROOT / name not in reached}:
+            exempt = sorted(project_files("src/*.cc") - self.files)
+            units += units_covering(others, [self.units([name])[0] for name in exempt])
+        return units
+
     def marker(self, unit: Unit, flags: list[str]) -> pathlib.Path:
         """Its name covers everything that affects the findings, and no path of this clone."""
-        inputs = [*(source.path for source in unit.sources),
-                  *project_headers(unit.src, unit.includes())]
+        inputs = inputs_of(unit)
         if any(b'.pb.h"' in path.read_bytes() for path in inputs):
             inputs += sorted(unit.src.rglob("*.proto"))
         relative_flags = repr(flags).replace(str(self.build), "BUILD").replace(str(ROOT), "ROOT")
@@ -113,6 +125,43 @@ class Linter:
         return check == COMPILE_ERROR or os.path.relpath(ROOT / path, ROOT) in files
 
 
+def git_lines(*words: str) -> set[str]:
+    done = subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=True)
+    return set(done.stdout.splitlines())
+
+
+def changed_files() -> set[str] | None:
+    """Includes files that have lost an exemption. None means that any file may have findings.
+
+    A clone cannot know which of its commits are new, so the base is recorded in the tree."""
+    base = (ROOT / "tools" / "lint_base.txt").read_text().split()[-1]
+    try:
+        changed = git_lines("diff", "--name-only", "-M100%", "--diff-filter=r", base, "--")
+        changed |= git_lines("ls-files", "--others", "--exclude-standard")
+        for name in ("lint_exempt.txt", "warnings_exempt.txt"):
+            changed |= git_lines("show", f"{base}:tools/{name}") - exempt_files(name)
+    except subprocess.CalledProcessError:
+        print(f"lint: this clone lacks the base commit {base}, so all files are checked")
+        return None
+    return None if ".clang-tidy" in changed else changed
+
+
+def units_covering(names: set[str], units: list[UnitWithFlags]) -> list[UnitWithFlags]:
+    """The units of these source files, and one that includes each of these headers."""
+    pending = {ROOT / name for name in names}
+    selected = []
+    for unit, flags in sorted(units, key=lambda job: pending.isdisjoint(
+            source.path for source in job[0].sources)):
+        if not pending.isdisjoint(inputs := inputs_of(unit)):
+            selected.append((unit, flags))
+            pending.difference_update(inputs)
+    return selected
+
+
+def inputs_of(unit: Unit) -> list[pathlib.Path]:
+    return [*(source.path for source in unit.sources), *project_headers(unit.src, unit.includes())]
+
+
 def tool_versions() -> str:
     """The versions of clang-tidy and of the packages that provide system headers."""
     command = ["dpkg-query", "--show", TIDY, "lib*-dev"]
@@ -124,19 +173,23 @@ def tool_versions() -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release")
+    parser.add_argument("--changed", action="store_true")
     parser.add_argument("files", nargs="*")
     options = parser.parse_args()
     if shutil.which(TIDY) is None:
         sys.exit(f"lint: {TIDY} not found. Run scripts/install_dependencies --test.")
     linter = Linter(options.build)
-    sources = options.files or sorted(name for name in linter.files if name.endswith(".cc"))
-    units = linter.units(sources)
+    units = linter.units(options.files) if options.files else linter.all_units()
+    if options.changed and (changed := changed_files()) is not None:
+        total, units = len(units), units_covering(changed & linter.files, units)
+        if len(units) > total / 4:
+            print(f"lint: {len(units)} of {total} units have changed. See tools/lint_base.txt")
     unchecked = [job for job in units if not linter.marker(*job).exists()]
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = pool.map(lambda job: linter.check(*job), unchecked)
         findings = sorted({finding for result in results for finding in result})
     print(*findings, sep="\n")
-    print(f"lint: {len(sources)} files in {len(units)} units "
+    print(f"lint: {sum(len(unit.sources) for unit, _ in units)} files in {len(units)} units "
           f"({len(units) - len(unchecked)} cached), {len(findings)} findings")
     return 1 if findings else 0
 

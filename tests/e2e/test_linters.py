@@ -35,8 +35,17 @@ class LinterTest(unittest.TestCase):
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
 
-    def passes(self, tool):
-        done = subprocess.run([sys.executable, self.root / "tools" / tool], text=True, check=False,
+    def git(self, *words):
+        identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"]
+        return subprocess.check_output(["git", *identity, *words], cwd=self.root, text=True)
+
+    def commit(self):
+        self.git("add", "--force", "src", ".clang-tidy", "tools/*_exempt.txt")
+        self.git("commit", "--allow-empty", "--no-gpg-sign", "--message=change")
+
+    def passes(self, tool, *options):
+        done = subprocess.run([sys.executable, self.root / "tools" / tool, *options],
+                              text=True, check=False,
                               env={**os.environ, "XDG_CACHE_HOME": str(self.base / "cache")},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.findings = done.stdout
@@ -67,6 +76,48 @@ class ClangTidy(LinterTest):
         self.write("src/base/a.h", "inline int one() { int unused; return 1; }\n")
         self.assertFalse(self.passes("lint.py"))
         self.assertIn("a.h:1:", self.findings)
+
+
+class ChangedFiles(LinterTest):
+    FINDING = "inline int one() { int unused; return 1; }\n"
+
+    def setUp(self):
+        super().setUp()
+        self.write("src/base/a.h", "")
+        self.write("src/base/a.cc", '#include "base/a.h"\n')
+        self.write("src/base/old.h", "")
+        self.write("src/base/old.cc", '#include "base/old.h"\nint two() { int x; return 2; }\n')
+        self.write("src/base/unchanged_test.cc", self.FINDING)
+        self.write("tools/lint_exempt.txt", "src/base/old.cc\n")
+        self.commit()
+        self.write("tools/lint_base.txt", self.git("rev-parse", "HEAD"))
+        self.assertTrue(self.passes("lint.py", "--changed"), self.findings)
+
+    def expect_finding(self, name):
+        self.assertFalse(self.passes("lint.py", "--changed"), self.findings)
+        self.assertIn(f"{name}:", self.findings)
+
+    def test_a_header_is_checked_after_any_number_of_later_commits(self):
+        self.write("src/base/a.h", self.FINDING)
+        for _ in range(60):
+            self.commit()
+        self.expect_finding("a.h")
+
+    def test_a_header_is_checked_if_only_an_exempt_file_includes_it(self):
+        self.write("src/base/old.h", self.FINDING)
+        self.expect_finding("old.h")
+
+    def test_an_untracked_file_is_checked(self):
+        self.write("src/base/new.cc", self.FINDING)
+        self.expect_finding("new.cc")
+
+    def test_a_file_that_loses_its_exemption_is_checked(self):
+        self.write("tools/lint_exempt.txt", "")
+        self.expect_finding("old.cc")
+
+    def test_all_files_are_checked_without_the_base_commit(self):
+        self.write("tools/lint_base.txt", "1" * 40)
+        self.expect_finding("unchanged_test.cc")
 
 
 class Python(LinterTest):
