@@ -31,13 +31,15 @@ class Unreadable(DataLoss):
 
 @contextlib.contextmanager
 def timing():
-    """Classifies the enclosed assertions as bounds that a busy machine can miss."""
+    """Classifies the enclosed assertions as bounds that a busy machine can miss. They do not
+    apply under `scripts/test --stalls`."""
     try:
         yield
     except DataLoss:
         raise
     except AssertionError as error:
-        raise TimingFailure(str(error)) from error
+        if not os.environ.get("TEST_STALLS") or data_losses(error):
+            raise TimingFailure(str(error)) from error
 
 
 @contextlib.contextmanager

@@ -2,17 +2,18 @@
 """The job runner of scripts/test and scripts/soak, in a small repository with its own manifest."""
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 import textwrap
-import unittest
+import unittest.mock
 
 import harness
 
 sys.path.insert(0, str(harness.ROOT / "tools"))
-from ci import rotation  # noqa: E402
+from ci import privileges, rotation, stalls  # noqa: E402
 from ci.manifest import Job  # noqa: E402
 
 MANIFEST = """
@@ -66,10 +67,10 @@ class PipelineTest(unittest.TestCase):
     def declare(self, jobs):
         self.write("tests/jobs.toml", MANIFEST + textwrap.dedent(jobs))
 
-    def start(self, *words):
-        return subprocess.Popen([sys.executable, "-B", "-m", "ci.pipeline", *words], cwd=self.root,
-                                env=self.environment, text=True, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT)
+    def start(self, *words, prefix=()):
+        return subprocess.Popen([*prefix, sys.executable, "-B", "-m", "ci.pipeline", *words],
+                                cwd=self.root, env=self.environment, text=True,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def finish(self, process, code):
         self.output, _ = process.communicate(timeout=300)
@@ -101,7 +102,7 @@ class Verdicts(PipelineTest):
             env.PREDASTORE_BUILD = "{harness.BUILD}"
             reports = true
             {more}""")
-        self.script("test", code=code)
+        self.script("test", "--all", code=code)
         return len((self.root / "attempts").read_text())
 
     def test_lost_shards_fail_the_run_even_inside_a_timing_block(self):
@@ -164,20 +165,20 @@ class Verdicts(PipelineTest):
         path = self.root / "sample.py"
         path.write_text(path.read_text().replace(
             "harness.main()", "try: harness.main()\nexcept SystemExit: pass"))
-        self.script("test", code=1)
+        self.script("test", "--all", code=1)
         self.assertIn("a test lost data", self.output)
         path.write_text(path.read_text().replace("DataLoss", "Unreadable"))
-        self.script("test")
+        self.script("test", "--all")
 
     def test_a_case_can_be_left_to_another_job(self):
         self.run_sample("Sample.test_sample = None", code=0)
         path = self.root / "sample.py"
         path.write_text(path.read_text().replace(
             "harness.main()", "    def test_slow(self): self.skipTest('slow')\nharness.main()"))
-        self.script("test", code=1)
+        self.script("test", "--all", code=1)
         with (self.root / "tests/jobs.toml").open("a") as manifest:
             manifest.write('leaves = { "*.test_slow" = "sample/other" }')
-        self.script("test")
+        self.script("test", "--all")
 
 
 class ManifestChecks(PipelineTest):
@@ -187,10 +188,10 @@ class ManifestChecks(PipelineTest):
             with self.subTest(name):
                 path = self.write(name, "")
                 self.declare("[required.sample.a]")
-                self.script("test", code=2)
+                self.script("test", "--all", code=2)
                 self.assertIn(f"no job runs {name}", self.output)
                 self.declare(f'[required.sample.a]\nfiles = ["{name}"]')
-                self.script("test")
+                self.script("test", "--all")
                 path.unlink()
 
     def test_mistakes_are_named(self):
@@ -205,12 +206,12 @@ class ManifestChecks(PipelineTest):
             "[required.sample.a]\nfiles = ['gone.py']": "test files do not exist",
             "[required.sample.a]\nneeds = ['build']": "not a step",
             "[required.sample.a]\nleaves = { x = 'sample/b' }": "not another job",
-            "[required.sample.a]\ncpu = 120": "2.0 CPU minutes, above its limit of 1",
+            "[required.sample.a]\ncpu = 120": "2.0 CPU minutes, above their limit of 1",
             "[required.sample.a": "Expected",
         }.items():
             with self.subTest(entry):
                 self.declare(entry)
-                self.script("test", code=2)
+                self.script("test", "--all", code=2)
                 self.assertIn(message, self.output)
                 self.assertEqual(self.names(), [])
 
@@ -234,13 +235,6 @@ class Scheduling(PipelineTest):
         [soak.sample.third]
     """
 
-    def test_by_default_only_the_required_tier_runs(self):
-        self.declare(self.TIERS)
-        self.script("test")
-        self.assertEqual(self.ran(), [("first", "1")])
-        self.assertRegex(self.output, r"not run \(extended tier.*\n  sample/second sample/long\n")
-        self.assertTrue(self.output.endswith("\n1 passed, 0 failed, 0 skipped\n"))
-
     def test_extended_jobs_run_if_they_fit_and_the_others_are_named(self):
         self.declare(self.TIERS)
         self.script("test", "--minutes", "30")
@@ -263,7 +257,7 @@ class Scheduling(PipelineTest):
         self.write("log", "[ RUN      ] A.a\nfinding\n[  FAILED  ] A.a\n"
                    + "[ RUN      ] A.b\nnoise\n[       OK ] A.b\n" * 200)
         self.declare("[required.sample.a]\ncommand = 'cat log; exit 1'")
-        self.script("test", code=1)
+        self.script("test", "--all", code=1)
         self.assertIn("\nfinding\n", self.output)
         self.assertNotIn("noise", self.output)
 
@@ -287,7 +281,7 @@ class Scheduling(PipelineTest):
             b = { needs = ["build/true"] }
             c = { needs = ["build/true"] }
         """)
-        self.script("test", code=1)
+        self.script("test", "--all", code=1)
         self.assertCountEqual(self.names(), ["b", "c"])
         self.assertIn("not run (build/false failed):\n  sample/a\n", self.output)
         self.assertRegex((self.root / "build/nice").read_text(), r"\A(1[4-9]\n){2}\Z")
@@ -298,7 +292,7 @@ class Scheduling(PipelineTest):
             command = "echo {name} 1 >>build/ran; sleep 0.3; echo {name} 2 >>build/ran"
             alone = {str(name == "b").lower()}
         """ for name in "abc"))
-        self.script("test")
+        self.script("test", "--all")
         self.assertEqual("".join(self.names()), "aabbcc")
 
     def test_a_detached_server_is_ended_and_its_cpu_time_counts(self):
@@ -306,7 +300,7 @@ class Scheduling(PipelineTest):
                    "open('pid', 'w').write(str(os.getpid()))\ntime.sleep(1000)")
         self.declare("[required.sample.a]\n"
                      "command = 'setsid -f python3 server.py; until [ -s pid ]; do sleep 1; done'")
-        self.script("test")
+        self.script("test", "--all")
         self.assertFalse(pathlib.Path("/proc", (self.root / "pid").read_text()).exists())
         self.assertRegex(self.output, r"sample/a .*CPU +[2-9] s")
 
@@ -315,12 +309,87 @@ class Scheduling(PipelineTest):
             self.write(f"bin/{name}", "#!/bin/sh").chmod(0o755)
         self.environment["PATH"] = f"{self.root}/bin:{os.environ['PATH']}"
         self.declare("[required.sample.a]\ncommand = 'micromamba; ! command -v private-client'")
-        self.script("test")
+        self.script("test", "--all")
 
     def test_repeat_runs_a_job_again_after_one_round_without_load(self):
         self.declare(self.TIERS)
         self.script("test", "--repeat", "2", "sample/second")
         self.assertEqual(self.names(), ["second"] * 3)
+
+
+class BasicTier(PipelineTest):
+    def setUp(self):
+        super().setUp()
+        self.root.chmod(0o755)
+        self.write("build/ran", "").chmod(0o666)
+        (self.root / "build").chmod(0o777)
+
+    def test_by_default_only_the_basic_tier_runs(self):
+        self.declare(Scheduling.TIERS + "[basic.sample.zero]")
+        self.script("test")
+        self.assertEqual(self.ran(), [("zero", "1")])
+        self.assertRegex(self.output, r"\n1 passed, 0 failed, 0 skipped\n.*adds 1 required.*\n\Z")
+        self.write("build/ran", "").chmod(0o666)
+        self.script("test", "--all")
+        self.assertCountEqual(self.names(), ["zero", "first", "second"])
+
+    def test_its_jobs_have_no_privileges_and_no_settings_of_the_user(self):
+        self.environment |= {"https_proxy": "x", "AWS_PROFILE": "x"}
+        self.declare("""
+            [basic.sample.a]
+            command = 'touch ~/a; test -z "$https_proxy$AWS_PROFILE"; ! unshare --net true'
+        """)
+        for mode in (0o755, 0o700):
+            self.root.chmod(mode)
+            self.script("test", "--all")
+            self.assertTrue((self.root / "build/jobs/test/sample/a/a").exists())
+
+    def test_all_targets_compile_in_one_step_before_the_first_job(self):
+        self.declare("""
+            [steps]
+            build = { cpu = 0, lane = "compiler", command = "sleep 1; echo {subject} >>build/ran" }
+            [basic.sample]
+            a = { needs = ["build/x"] }
+            b = { needs = ["build/y"] }
+            c = {}
+        """)
+        self.script("test")
+        first, *jobs = self.ran()
+        self.assertEqual((first, len(jobs)), (("x", "y"), 3))
+
+    def test_it_runs_outside_a_git_repository(self):
+        shutil.rmtree(self.root / ".git")
+        self.declare("[basic.sample.a]")
+        self.script("test")
+
+    def test_all_names_missing_privileges_before_it_starts_anything(self):
+        self.declare("[basic.sample.a]")
+        self.finish(self.start("test", "--all", prefix=privileges.WITHOUT_CAPABILITIES), 2)
+        self.assertIn("needs network namespaces, mounts", self.output)
+        self.assertEqual(self.ran(), [])
+
+
+class Stalls(PipelineTest):
+    def test_a_server_of_the_job_is_suspended_and_resumed(self):
+        self.write("server", "trap exit CONT; while :; do sleep 0.1; done")
+        self.declare("[required.sample.a]\ncommand = 'exec -a predastore bash server'")
+        stranger = self.enterContext(
+            subprocess.Popen(["predastore", "server"], executable="bash", cwd=self.root))
+        self.addCleanup(stranger.kill)
+        self.script("test", "--stalls", "sample/a")
+        self.assertIsNone(stranger.poll())
+
+    def test_a_server_that_the_test_pauses_during_a_stall_stays_paused(self):
+        server = self.enterContext(subprocess.Popen(["sleep", "1000"]))
+        self.addCleanup(server.kill)
+
+        def pause(_):
+            os.waitpid(server.pid, os.WUNTRACED)
+            os.kill(server.pid, signal.SIGSTOP)
+
+        with unittest.mock.patch("time.sleep", pause):
+            stalls.stall(server.pid)
+        self.assertEqual(stalls.process_status(server.pid)["State"], "T (stopped)")
 
 
 class Rotation(PipelineTest):

@@ -3,6 +3,7 @@ import dataclasses
 import json
 import math
 import pathlib
+import textwrap
 import time
 
 from ci.manifest import Job
@@ -60,7 +61,7 @@ class Journal:
     def announce(self, step: Job) -> None:
         """Names the first step of each kind, which may take minutes."""
         if not any(name.partition("/")[0] == step.kind for name in self.results):
-            self.print(f"started {step.name:<36}{step.command}")
+            self.print(f"started {step.name:<36}{textwrap.shorten(step.command, 60)}")
 
     def print(self, line: str) -> None:
         print(f"[{minutes(time.monotonic() - self.start):>6}] {line}")

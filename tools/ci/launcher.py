@@ -7,17 +7,19 @@ import subprocess
 import sys
 import time
 
-from ci.manifest import Job
+from ci import privileges
+from ci.manifest import Job, UsageError
 from ci.verdict import Judge, Result
 
 SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
 # Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-# Debian has no package of micromamba, which scripts/conda_prefix needs.
-BORROWED_PROGRAMS = ("micromamba",)
+# Debian has no package of micromamba, which scripts/conda_prefix needs. The build accepts any
+# Node.js.
+BORROWED_PROGRAMS = ("micromamba", "node", "npm")
 # Left over in a shell, these would silently change what a job tests.
 REMOVED_PREFIXES = ("PREDASTORE_", "GTEST_", "ASAN_", "LSAN_", "TSAN_", "UBSAN_", "PYTHON",
-                    "VIRTUAL_ENV")
+                    "VIRTUAL_ENV", "AWS_", "MINIO_", "TEST_STALLS")
 KEPT_VARIABLES = ("PREDASTORE_KEEP", "PREDASTORE_THREADS", "PREDASTORE_RELEASE",
                   "PREDASTORE_SCREENSHOTS")
 
@@ -35,14 +37,28 @@ def job_environment(directory: pathlib.Path, seed: int) -> dict[str, str]:
                         "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "1"}
 
 
+def without_user_settings(environment: dict[str, str], home: pathlib.Path) -> dict[str, str]:
+    """A basic job needs no proxy, and must neither read nor change the user's configuration."""
+    kept = {name: value for name, value in environment.items()
+            if not name.startswith("XDG_") and not name.lower().endswith("_proxy")}
+    return kept | {"HOME": str(home)}
+
+
 class Launcher:
-    def __init__(self, root: pathlib.Path, directory: pathlib.Path, seed: int) -> None:
+    def __init__(self, root: pathlib.Path, directory: pathlib.Path, seed: int,
+                 stalled_tiers: tuple[str, ...]) -> None:
         self.root, self.directory = root, directory
         self.environment = job_environment(directory, seed)
         self.judge = Judge(root)
+        self.seed, self.stalled_tiers = seed, stalled_tiers
 
     def log_of(self, name: str) -> pathlib.Path:
         return self.directory / name / "log"
+
+    def run_on_terminal(self, step: Job) -> None:
+        if subprocess.run(["bash", "-ec", step.command], cwd=self.root, env=self.environment,
+                          check=False).returncode != 0:
+            raise UsageError(f"`{step.command}` failed")
 
     def start(self, job: Job) -> "Process":
         log = self.log_of(job.name)
@@ -50,12 +66,18 @@ class Launcher:
         log.parent.mkdir(parents=True)
         reports = {"TEST_REPORTS": str(log.parent), "GTEST_OUTPUT": f"json:{log.parent}/",
                    "PREDASTORE_TEST_REPORT": str(log.parent / "e2e.json")}
+        environment, command = self.environment | reports | job.env, ["bash", "-ec", job.command]
+        if job.tier in self.stalled_tiers:
+            environment["TEST_STALLS"] = f"{self.seed} {job.name}"
+        if job.tier == "basic":
+            environment = without_user_settings(environment, home=log.parent)
+            command = privileges.without_privileges(command, log.parent)
         # Steps precede jobs in a lane, because other jobs wait for them.
         niceness = 0 if not job.lane else 19 if job.tier else 14
         with log.open("ab") as output:
             child = subprocess.Popen(
-                [sys.executable, SUPERVISOR, str(niceness), "bash", "-ec", job.command],
-                cwd=self.root, env=self.environment | reports | job.env, start_new_session=True,
+                [sys.executable, SUPERVISOR, str(niceness), *command],
+                cwd=self.root, env=environment, start_new_session=True,
                 stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT)
         return Process(job, child, log, self.judge)
 

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 PATH = "tests/jobs.toml"
-TIERS = ("required", "extended", "soak")
+MANDATORY_TIERS = ("basic", "required")
+TIERS = (*MANDATORY_TIERS, "extended", "soak")
 TEST_FILES = ("tests/**/test_*.py", "tests/sim/*.toml", "src/**/*_test.cc", "src/**/*_fuzz.cc")
 TYPE_NAMES: dict[Any, str] = {str: "a string", float: "a number", bool: "true or false",
                               list[str]: "a list of strings", dict[str, str]: "a table of strings"}
@@ -110,11 +111,23 @@ class Manifest:
         for tier in TIERS:
             for kind, entries in document.get(tier, {}).items():
                 self._add_jobs(tier, kind, document["kinds"].get(kind), entries)
+        self._templates: dict[str, Any] = document.get("steps", {})
         for job in self.jobs.values():
-            self._add_steps(job, document.get("steps", {}))
+            self._add_steps(job, self._templates)
 
-    def tier(self, tier: str) -> list[Job]:
-        return [job for job in self.jobs.values() if job.tier == tier]
+    def tier(self, *tiers: str) -> list[Job]:
+        return [job for job in self.jobs.values() if job.tier in tiers]
+
+    def with_common_steps(self, jobs: list[Job]) -> list[Job]:
+        """Makes each job wait for the steps of all. The steps of one kind are combined, so that
+        their targets compile concurrently."""
+        subjects: dict[str, list[str]] = {}
+        for name in sorted({name for job in jobs for name in job.needs}):
+            kind, _, subject = name.partition("/")
+            subjects.setdefault(kind, []).append(subject)
+        for kind, words in subjects.items():
+            self.steps[kind] = create_job(kind, self._templates[kind], {"subject": " ".join(words)})
+        return [dataclasses.replace(job, needs=list(subjects)) for job in jobs]
 
     def select(self, patterns: Iterable[str]) -> list[Job]:
         """A pattern matches the name, kind, tier or test file of a job. None selects all jobs."""
@@ -154,11 +167,11 @@ class Manifest:
         tests = {path for pattern in TEST_FILES for path in self.root.glob(pattern)}
         for path in sorted(tests - covered):
             yield f"no job runs {path.relative_to(self.root)}. Add an entry with its cost and paths"
-        minutes = self.cpu_seconds(self.tier("required")) / 60
+        minutes = self.cpu_seconds(self.tier(*MANDATORY_TIERS)) / 60
         if minutes > (limit := self.settings["required_cpu_minutes_max"]):
-            yield (f"the required tier declares {minutes:.1f} CPU minutes, above its limit of "
-                   f"{limit}. Move a fault scenario to the simulator, or a job that protects "
-                   "neither data nor access to the extended tier")
+            yield (f"the basic and required tiers declare {minutes:.1f} CPU minutes, above their "
+                   f"limit of {limit}. Move a fault scenario to the simulator, or a job that "
+                   "protects neither data nor access to the extended tier")
 
     def _matches(self, job: Job, pattern: str) -> bool:
         if pattern.endswith((".py", ".cc", ".toml")):
@@ -169,6 +182,8 @@ class Manifest:
                   entries: dict[str, Any]) -> None:
         if defaults is None:
             raise ManifestError(f"[{tier}.{kind}] has no table [kinds.{kind}]")
+        needs = self.settings.get("needs", {}).get(tier, [])
+        defaults = defaults | {"needs": defaults.get("needs", []) + needs}
         for key, entry in entries.items():
             name = f"{kind}/{key}"
             if name in self.jobs or not isinstance(entry, dict):

@@ -16,7 +16,7 @@ import time
 from collections.abc import Iterator
 
 from ci import manifest as manifests
-from ci import rotation
+from ci import privileges, rotation
 from ci.journal import Journal, latest_seed, minutes
 from ci.launcher import Launcher
 from ci.manifest import Job, Manifest, ManifestError, UsageError
@@ -26,9 +26,10 @@ from ci.verdict import Result
 
 CORES = len(os.sched_getaffinity(0))
 FIXED_SEED = 1
+ALL_MINUTES = 60
 EXIT_FAILED, EXIT_USAGE, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 2, 3, 130
 DESCRIPTIONS = {
-    "test": "Build Predastore and run the required jobs of tests/jobs.toml, with fixed seeds.",
+    "test": "Build Predastore and run the basic tests, which need no privileges.",
     "soak": "Run all jobs of tests/jobs.toml, with new seeds. Exit with 3 if jobs remain.",
 }
 
@@ -49,13 +50,15 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog=f"scripts/{program}", description=DESCRIPTIONS[program],
         epilog=f"Missing packages are installed first. Logs are written to build/jobs/{program}. "
-               "The end-to-end tests need root. See docs/internals/testing.md.")
+               "Jobs outside the basic tier may need root. See docs/internals/testing.md.")
     parser.add_argument("jobs", nargs="*", metavar="JOB",
                         help="run only these: a job (e2e/heal), a pattern ('*/raft'), a kind "
                              "(unit), a tier (extended) or a file (tests/e2e/test_heal.py)")
     parser.add_argument("--list", action="store_true", help="list all or the given jobs")
     parser.add_argument("--seed", type=natural, metavar="N",
-                        help="set the first seed of simulations and fuzzers")
+                        help="set the first seed of simulations, fuzzers and stalls")
+    parser.add_argument("--stalls", action="store_true",
+                        help="suspend servers for two seconds at seeded times, to expose races")
     if program == "soak":
         parser.add_argument("--resume", action="store_true",
                             help="omit the jobs that passed with this seed (default: the last one)")
@@ -63,22 +66,29 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
                             help="start only jobs that are expected to end within N minutes")
         return parser.parse_intermixed_args(arguments)
     mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--minutes", type=positive, metavar="N",
-                      help="complete the required jobs, then run extended jobs until minute N")
+    mode.add_argument("--all", action="store_true",
+                      help="run what CI runs, as root: all basic and required jobs, then extended "
+                           f"jobs until minute {ALL_MINUTES}")
     mode.add_argument("--quick", action="store_true",
-                      help="run the style checks, the fast unit tests and two end-to-end files")
+                      help="run the basic tests and the style checks")
     mode.add_argument("--repeat", type=natural, metavar="N",
                       help="run each JOB once, then N times while all cores are busy")
+    parser.add_argument("--minutes", type=positive, metavar="N",
+                        help="like --all, with extended jobs until minute N")
     parser.add_argument("--since", metavar="COMMIT",
-                        help="with --minutes: prefer jobs whose paths changed since COMMIT "
+                        help="with --all: prefer jobs whose paths changed since COMMIT "
                              f"(default: in the last {rotation.RECENT_COMMITS} commits)")
     options = parser.parse_intermixed_args(arguments)
+    if options.all:
+        options.minutes = options.minutes or ALL_MINUTES
+    if options.minutes and options.quick:
+        parser.error("--minutes cannot be combined with --quick")
     if options.repeat and not options.jobs:
         parser.error("--repeat needs a job, for example: --repeat 10 e2e/heal")
     if options.jobs and (options.minutes or options.quick):
-        parser.error("--minutes and --quick select their own jobs")
+        parser.error("--all, --minutes and --quick select their own jobs")
     if options.since and not options.minutes:
-        parser.error("--since needs --minutes")
+        parser.error("--since needs --all")
     return options
 
 
@@ -126,37 +136,42 @@ class Run:
             raise UsageError("scripts/test or scripts/soak is already running in this checkout. "
                              "Wait for it, or use another worktree") from None
         seed = soak_seed(directory, options) if program == "soak" else options.seed or FIXED_SEED
-        commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
+        commit = "unknown"  # in a source archive
+        with contextlib.suppress(UsageError):
+            commit = rotation.git(manifest.root, "describe", "--always", "--dirty", "--exclude=*")
         self.journal = Journal(directory, seed, commit)
-        self.launcher = Launcher(manifest.root, directory, self.journal.seed)
+        stalled = manifests.TIERS if options.stalls else ("basic",) if program == "soak" else ()
+        self.launcher = Launcher(manifest.root, directory, seed, stalled)
         self.scheduler = Scheduler(manifest, self.launcher, self.journal, CORES)
         self.deadline = self.journal.start + 60 * (options.minutes or math.inf)
         print(f"{program}: commit {commit}, seed {self.journal.seed}, logs in {directory}")
 
+    def install_on_terminal(self) -> None:
+        """Steps have no terminal, on which sudo could ask for a password."""
+        steps = {step.name: step for job in self.jobs for step in self.manifest.steps_of(job)}
+        for step in steps.values():
+            if step.lane == "installer":
+                self.launcher.run_on_terminal(step)
+
     def test(self) -> None:
         if self.options.repeat:
             self.repeat()
-        elif self.options.jobs:
-            self.scheduler.run(longest_first(self.jobs))
-        else:
+        elif self.options.minutes:
             self.run_tiers()
+        elif all(job.tier == "basic" for job in self.jobs):
+            self.scheduler.run(longest_first(self.manifest.with_common_steps(self.jobs)))
+        else:
+            self.scheduler.run(longest_first(self.jobs))
 
     def run_tiers(self) -> None:
-        history = self.options.minutes and rotation.load_history(self.manifest.root,
-                                                                 self.options.since)
-        self.omit("soak", "soak tier; scripts/soak runs it")
-        self.scheduler.run(longest_first(self.manifest.tier("required")))
-        if not history:
-            self.omit("extended", "extended tier; --minutes adds it")
-            return
+        history = rotation.load_history(self.manifest.root, self.options.since)
+        for job in self.manifest.tier("soak"):
+            self.journal.record(job, Result("not run", "soak tier; scripts/soak runs it"))
+        self.scheduler.run(longest_first(self.manifest.tier(*manifests.MANDATORY_TIERS)))
         print(f"The required tier ended after {minutes(time.monotonic() - self.journal.start)}.")
         self.scheduler.run(rotation.order_jobs(self.manifest.tier("extended"), history,
                                                self.deadline - time.monotonic(), CORES),
                            self.deadline)
-
-    def omit(self, tier: str, reason: str) -> None:
-        for job in self.manifest.tier(tier):
-            self.journal.record(job, Result("not run", reason))
 
     def repeat(self) -> None:
         # The load would starve the builds, so a first round without load precedes it.
@@ -204,12 +219,22 @@ def execute(program: str, options: argparse.Namespace) -> int:
     if options.list:
         list_jobs(program, manifest, options)
         return 0
+    is_default = program == "test" and not options.jobs and not options.minutes
+    if is_default:
+        options.jobs = ["basic"]
+    elif not options.jobs:
+        privileges.require_privileges()
     run, is_interrupted = Run(program, manifest, options), False
     try:
+        if os.geteuid() != 0:
+            run.install_on_terminal()
         run.soak() if program == "soak" else run.test()
     except KeyboardInterrupt:
         is_interrupted = True
     passed = print_summary(manifest, run.jobs, run.journal, run.launcher, program == "soak")
+    if is_default:
+        print(f"As root, scripts/test --all adds {len(manifest.tier('required'))} required jobs "
+              f"and up to {len(manifest.tier('extended'))} extended jobs.")
     if program == "soak" and run.unfinished():
         words = shlex.join(["--resume", "--seed", str(run.journal.seed), *options.jobs])
         print(f"To run the jobs that have not passed: scripts/soak {words}")
@@ -229,7 +254,8 @@ def main(program: str, *arguments: str) -> int:
     except UsageError as error:
         print(f"{program}: {error}", file=sys.stderr)
     except PermissionError as error:
-        print(f"{program}: cannot write {error.filename}. Run as root", file=sys.stderr)
+        print(f"{program}: cannot write {error.filename}. If root has built this checkout, run "
+              "`sudo chown -R $USER build`", file=sys.stderr)
     return EXIT_USAGE
 
 

@@ -11,13 +11,15 @@ import time
 
 from ci.journal import Journal
 from ci.launcher import Launcher, Process
-from ci.manifest import Job, Manifest
+from ci.manifest import MANDATORY_TIERS, Job, Manifest
 from ci.verdict import Result
 
 # A job starts only if it would meet the deadline on a machine that is this much slower.
 SLOWDOWN_EXPECTED = 1.5
 # A job has failed, and probably hangs, after the longer of these two times.
 TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR = 1200, 4
+# Basic jobs share the ports of the host, and must fit into 4 GiB.
+BASIC_JOBS_MAX = 4
 
 
 class Scheduler:
@@ -32,7 +34,7 @@ class Scheduler:
         # Retries ignore the deadline: a failure must not go unreported for lack of time.
         for job in jobs:
             if (may_retry and self.journal.results[job.name].is_retryable
-                    and job.name not in self.journal.inherited):
+                    and job.tier != "basic" and job.name not in self.journal.inherited):
                 self.journal.retried.append(job.name)
                 self.run_once([job], math.inf)
 
@@ -67,6 +69,9 @@ class Scheduler:
         return False
 
     def is_ready(self, job: Job) -> bool:
+        tiers = [process.job.tier for process in self.running.values()]
+        if job.tier == "basic" and tiers.count("basic") >= BASIC_JOBS_MAX:
+            return False
         return (all(self.status_of(self.manifest.steps[name]) == "passed" for name in job.needs)
                 and not (job.lane and any(each.job.lane == job.lane
                                           for each in self.running.values())))
@@ -89,7 +94,7 @@ class Scheduler:
             if not self.is_ready(job):
                 waiting.append(job)
                 # Later jobs must not starve its steps. All required jobs run, in whichever order.
-                if job.tier != "required":
+                if job.tier not in MANDATORY_TIERS:
                     free, for_steps = max(free - for_steps, 0), 0
             elif job.load(self.cores) > free and self.load() > 0:
                 free = 0

@@ -4,6 +4,7 @@
 
 Test servers detach from their test. As their subreaper, this process adopts them, so that they
 count towards the job's CPU time and cannot outlive it. SIGTERM stops the command.
+If TEST_STALLS holds a seed, stalls.py runs beside the command.
 """
 import contextlib
 import ctypes
@@ -15,6 +16,7 @@ import sys
 import time
 
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
+STALLS = str(pathlib.Path(__file__).with_name("stalls.py"))
 GRACE_SECONDS = 3  # lets ninja delete incomplete files
 
 
@@ -56,6 +58,8 @@ def main(niceness: int, command: list[str]) -> int:
         lower_priority(niceness)
     try:
         child = subprocess.Popen(command)
+        if seed := os.environ.get("TEST_STALLS"):
+            os.posix_spawn(sys.executable, [sys.executable, STALLS, seed], os.environ)
         while (ended := os.wait())[0] != child.pid:
             pass
         code = child.returncode = os.waitstatus_to_exitcode(ended[1])

@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""The configuration of the build: missing libraries, memory limits and the order of objects."""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest.mock
+
+import harness
+
+sys.path.insert(0, str(harness.ROOT / "tools"))
+import compile_jobs  # noqa: E402
+
+
+class Build(unittest.TestCase):
+    def setUp(self):
+        self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def jobs_with(self, files):
+        for name, text in files.items():
+            (self.base / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.base / name).write_text(f"{text}\n")
+        with (unittest.mock.patch("os.sched_getaffinity", return_value=range(16)),
+              unittest.mock.patch("os.sysconf", return_value=1 << 20)):
+            return compile_jobs.job_count(self.base)
+
+    def test_the_memory_limit_of_a_parent_cgroup_limits_the_compilers(self):
+        self.assertEqual(self.jobs_with({"proc/self/cgroup": "0::/a/b",
+                                         "sys/fs/cgroup/a/b/memory.max": "max"}), 16)
+        self.assertEqual(self.jobs_with({"sys/fs/cgroup/a/memory.max": 8 * harness.GIB}), 3)
+
+    def test_a_small_container_with_cgroup_v1_gets_one_compiler(self):
+        self.assertEqual(self.jobs_with({
+            "proc/self/cgroup": "3:cpu,cpuacct:/docker/a\n2:memory:/docker/a",
+            "sys/fs/cgroup/memory/memory.limit_in_bytes": 2 * harness.GIB}), 1)
+
+    def test_one_message_names_all_missing_libraries(self):
+        done = subprocess.run(
+            ["cmake", "-S", harness.ROOT, "-B", self.base, "-DCMAKE_IGNORE_PATH=/usr/include"],
+            env=os.environ | {"PKG_CONFIG_LIBDIR": str(self.base)}, capture_output=True, text=True)
+        self.assertEqual(done.stderr.count("CMake Error"), 1, done.stderr)
+        for package in ("libisal-dev", "libcli11-dev", "librocksdb-dev"):
+            self.assertIn(f"(Debian: {package})", done.stderr)
+
+    def test_optimized_copies_of_inline_functions_are_linked_first(self):
+        for program in ("predastore", "test_repair", "checked_test_repair"):
+            commands = subprocess.check_output(
+                ["ninja", "-C", harness.BUILD, "-t", "commands", program], text=True)
+            level_of = {name: level for level, name in re.findall(
+                r"(?m)^.* -O(\w) .* -o (\S+\.o) ", commands) if not name.endswith("/main.cc.o")}
+            levels = [level_of.get(word, "") for word in commands.splitlines()[-1].split()]
+            self.assertRegex("".join(levels), r"^2+[^2]+$", program)
+
+
+if __name__ == "__main__":
+    harness.main()
