@@ -3,11 +3,11 @@
 # See docs/guides/containers.md.
 ARG BASE=docker.io/library/debian:bookworm-slim
 
-# scripts/test also uses this stage, on systems other than Debian.
+# scripts/quickstart and scripts/test also use this stage, on systems other than Debian.
 FROM ${BASE} AS toolchain
 WORKDIR /src
 COPY scripts/install_dependencies scripts/
-RUN apt-get -qq update && scripts/install_dependencies
+RUN scripts/install_dependencies --basic
 
 FROM toolchain AS build
 COPY . .

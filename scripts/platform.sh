@@ -14,19 +14,43 @@ container_engine() {
   fi
 }
 
+# Prints the --user with which a container creates files that belong to the caller. A rootless engine maps the caller to root.
+container_user() {
+  if "$engine" info | grep -E '^ *rootless(: true)?$' >/dev/null; then echo 0:0; else echo "$(id -u):$(id -g)"; fi
+}
+
+# prepare_toolchain OPTION... builds the toolchain image with $engine, and sets `toolchain` to the command prefix that runs a
+# program in it. The container's build directory is build/container.
+prepare_toolchain() {
+  "$engine" build --target toolchain --tag predastore-toolchain .
+  mkdir -p build/container/home
+  # git rejects a repository that belongs to another user unless it is marked as safe.
+  toolchain=("$engine" run --rm --init --security-opt label=disable "$@"
+    --env HOME=/src/build/home --env CCACHE_DIR=/src/build/ccache --env XDG_CACHE_HOME=/src/build/cache
+    --volume "$PWD:/src" --volume "$PWD/build/container:/src/build" --volume /tmp --volume /var/tmp
+    predastore-toolchain sh -c 'git config --global safe.directory /src && exec "$@"' sh)
+}
+
+# Succeeds if these arguments of run_jobs start no job outside the basic tier.
+is_basic_run() {
+  case " $* " in *" --list "* | *" --help "* | *" -h "*) return 0 ;; esac
+  local pattern='^test( (basic|--stalls|--(seed|repeat)[= ][0-9]+))*$'
+  [[ "$*" =~ $pattern ]]
+}
+
 # run_jobs SCRIPT [ARGUMENT...] replaces the shell with the job runner of scripts/test or scripts/soak.
 run_jobs() {
-  local engine
+  local engine toolchain
   engine=$(container_engine)
   if [ -n "$engine" ]; then
-    echo "$1: using a privileged container, because the tests create namespaces, mounts and loop devices" >&2
-    "$engine" build --target toolchain --tag predastore-toolchain .
-    mkdir -p build/container
-    # git rejects a repository that belongs to another user unless it is marked as safe.
-    exec "$engine" run --rm --init --privileged --env CCACHE_DIR=/src/build/ccache --env XDG_CACHE_HOME=/src/build/cache \
-      --volume "$PWD:/src" --volume "$PWD/build/container:/src/build" --volume /tmp --volume /var/tmp \
-      predastore-toolchain sh -c 'git config --global safe.directory /src && exec "scripts/$0" "$@"' "$@"
+    if is_basic_run "$@"; then
+      prepare_toolchain --user "$(container_user)"
+    else
+      echo "$1: using a privileged container, because these tests may create namespaces, mounts and loop devices" >&2
+      prepare_toolchain --privileged
+    fi
+    exec "${toolchain[@]}" "scripts/$1" "${@:2}"
   fi
-  { /usr/bin/python3 -c 'import ctypes, tomllib' && git --version; } >/dev/null 2>&1 || scripts/install_dependencies
+  { /usr/bin/python3 -c 'import ctypes, tomllib' && git --version; } >/dev/null 2>&1 || scripts/install_dependencies --basic
   PYTHONPATH=tools exec /usr/bin/python3 -B -u -m ci.pipeline "$@"
 }

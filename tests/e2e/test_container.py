@@ -23,7 +23,13 @@ shift
 case $command in
   build) exec nsenter --net={network} podman build --pull-never --isolation=chroot \\
            --volume={cache}:/root/.cache/ccache "$@" ;;
-  run) exec podman run {cgroup} "$@" ;;
+  run) case "$*" in
+         *scripts/build) exec nsenter --net={network} podman run {cgroup} --network=host \\
+                           --volume={cache}:/src/build/ccache "$@" ;;
+         *scripts/test) exec podman run {cgroup} --network=none \\
+                          --volume={cache}:/src/build/ccache "$@" ;;
+         *) exec podman run {cgroup} "$@" ;;
+       esac ;;
   *) exec podman "$command" "$@" ;;
 esac
 """
@@ -46,9 +52,7 @@ class Dockerfile(unittest.TestCase):
             # The official image has no package lists either.
             output("tar", "-C", root, "-cf", base / "debian.tar", "--exclude=*.deb",
                    "--exclude=./var/lib/apt/lists/*", ".")
-            # ccache hashes LANG, so the host's entries match only if it is the same.
-            language = [f"--change=ENV=LANG={os.environ['LANG']}"] if "LANG" in os.environ else []
-            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin", *language,
+            podman("import", "--change=ENV=PATH=/usr/sbin:/usr/bin",
                    "--change=ENV=NODE_EXTRA_CA_CERTS=/host-ca.pem", base / "debian.tar", BASE)
         output("git", "clone", "--quiet", harness.ROOT, cls.clone)
         engine.write_text(ENGINE.format(network=HOST_NETWORK,
@@ -58,14 +62,50 @@ class Dockerfile(unittest.TestCase):
         cls.environment = {**os.environ, "PREDASTORE_ENGINE": str(engine)}
         harness.enter_ethernet()
 
-    def test_quickstart_builds_the_image_and_runs_a_cluster(self):
-        printed = output(self.clone / "scripts/quickstart", "--once", env=self.environment)
-        self.assertIn("HEALTHY", printed)
-        self.assertEqual(podman("ps", "--all", "--quiet"), "")
+    def test_the_image_builds_and_runs(self):
+        engine = self.environment["PREDASTORE_ENGINE"]
+        output(engine, "build", "--tag", "predastore", self.clone)
+        self.assertIn("predastore ", output(engine, "run", "--rm", "predastore", "version"))
 
-    def test_the_test_script_starts_in_the_toolchain_image(self):
-        printed = output(self.clone / "scripts/test", "--help", env=self.environment)
-        self.assertIn("usage: scripts/test", printed)
+    def test_quickstart_leaves_a_program_on_linux(self):
+        self.check_quickstart(self.environment)
+
+    def test_quickstart_leaves_a_wrapper_on_other_kernels(self):
+        home = self.clone.parent / "home"
+        home.mkdir()
+        (home / "uname").write_text("#!/bin/sh\necho Darwin\n")
+        (home / "uname").chmod(0o755)
+        self.check_quickstart(self.environment | {"HOME": str(home),
+                                                  "PATH": f"{home}:{os.environ['PATH']}"})
+
+    def test_the_basic_tier_passes_without_privileges(self):
+        output(self.clone / "scripts/quickstart", "--once", env=self.environment)  # needs npm
+        self.assertIn(" 0 failed", output(self.clone / "scripts/test", env=self.environment))
+
+    def check_quickstart(self, environment):
+        """Continues with the README's next section."""
+        printed = output(self.clone / "scripts/quickstart", "--once", env=environment)
+        self.assertIn("HEALTHY", printed)
+        program = self.clone / "build/release/predastore"
+        options = {"cwd": self.clone, "env": environment, "stdin": subprocess.DEVNULL}
+        with subprocess.Popen([program, "server", "./s3"], stdout=subprocess.PIPE, text=True,
+                              **options) as server:
+            try:
+                line = next(line for line in server.stdout if "export " in line)
+                keys = dict(word.split("=", 1) for word in line.split() if "=" in word)
+                containers.wait_until_ready("127.0.0.1:9000")
+                s3 = containers.s3_client("127.0.0.1:9000", keys["AWS_ACCESS_KEY_ID"],
+                                          keys["AWS_SECRET_ACCESS_KEY"])
+                s3.create_bucket(Bucket="first")
+                ledger = harness.Ledger()
+                ledger.put(s3, "first", "a", harness.Pattern(1, harness.MIB))
+                ledger.verify(s3)
+                self.assertIn("1 of 1 nodes up", output(program, "status", "--wait=60", **options))
+            finally:
+                server.terminate()
+        self.assertTrue(harness.find_files(self.clone / "s3", "*.shard"))
+        shutil.rmtree(self.clone / "s3")
+        self.assertEqual(podman("ps", "--all", "--quiet"), "")
 
 
 @unittest.skipUnless(containers.IS_SOAK, containers.SOAK_ONLY)
