@@ -4,12 +4,15 @@
 As a program, stores a new one using the build in PREDASTORE_BUILD:
 
   golden.py created|grown ARCHIVE    one machine with three drives
+  golden.py recovered ARCHIVE        the same after `meta recover`, with a backup and a journal
   golden.py cluster ARCHIVE          four nodes in three zones, with two drives each
+  golden.py join ARCHIVE             one node and an unused join token; requires datefudge
 """
 import contextlib
 import datetime
 import json
 import pathlib
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -21,6 +24,8 @@ import disks
 import harness
 from iam_clients import allow, client
 from import_support import Importer
+from joined_cluster import address_options
+from lost_metadata import wait_for_recovery_point
 from operator_lab.machine import Machine
 from s3_store import Store
 
@@ -30,11 +35,21 @@ MACHINE_ROOT = pathlib.Path("/run/predastore-golden")  # Drive paths are stored 
 BUCKET = "golden"
 VERSIONED_BUCKET, IMPORTED_BUCKET, USER = "versioned", "imported", "reader"
 ZONES = {"n1": "a", "n2": "b", "n3": "c", "n4": "c"}
+ANY_DRIVE = "any 1 drive; no node"
+CHECKPOINT_TOO_NEW = "a checkpoint has changes that only the journal should have; run this again"
+CENTURY_DAYS = 36_500
 RETAIN_UNTIL = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
 # No stored object matches, so the age of the archive does not matter.
 LIFECYCLE_RULES = [{"ID": "expire", "Status": "Enabled", "Filter": {"Prefix": "tmp/"},
                     "Expiration": {"Days": 7},
                     "NoncurrentVersionExpiration": {"NoncurrentDays": 3}}]
+
+
+def pack(archive, root, names, manifest):
+    (root / "manifest.json").write_text(json.dumps(manifest))
+    excluded = [f"--exclude={name}" for name in ("reserve", "server.log", "server.pid")]
+    subprocess.run(["tar", "-cJf", archive, *excluded, "-C", root, *names, "manifest.json"],
+                   check=True)
 
 
 def unpack(name, target):
@@ -44,8 +59,25 @@ def unpack(name, target):
     return json.loads((target / "manifest.json").read_text())
 
 
-def extend_certificates(root, ca_dir):
-    """Makes the stored certificates valid for a year from now. Uses openssl rather than
+def objects_of(ledger):
+    """The form of a ledger in a manifest."""
+    return {"\n".join(name): entry for name, entry in ledger.objects.items()}
+
+
+def ledger_of(objects):
+    ledger = harness.Ledger()
+    for name, entry in objects.items():
+        ledger.note(*name.split("\n"), *entry)
+    return ledger
+
+
+def checkpoint_times_ms(root):
+    """From the file names that docs/internals/formats/journal.md describes."""
+    return {int(file.name.split("-")[8]) for file in harness.find_files(root, "psj1-e-*")}
+
+
+def extend_certificates(root, ca_dir, days=365):
+    """Makes the stored certificates valid for `days` from now. Uses openssl rather than
     `cert renew`, so that keys and extensions stay as the old release wrote them."""
     extended = {}
     for file in [*root.rglob("node.pem"), *root.rglob("operator.pem")]:
@@ -55,7 +87,7 @@ def extend_certificates(root, ca_dir):
             request = subprocess.check_output(
                 [*x509, "-x509toreq", "-key", file.with_suffix(".key")], input=stored)
             extended[stored] = subprocess.check_output(
-                [*x509, "-req", "-days", "365", "-set_serial", str(uuid.uuid4().int >> 1),
+                [*x509, "-req", "-days", str(days), "-set_serial", str(uuid.uuid4().int >> 1),
                  "-CA", ca_dir / "ca.pem", "-CAkey", ca_dir / "ca.key"], input=request)
         file.write_bytes(extended[stored])
 
@@ -112,17 +144,56 @@ def store_machine(archive, is_grown):
         machine.wait_healthy()
         while len(machine.points) < 3:
             machine.run("drive", "add", machine.add_disk(), "--config", machine.config)
-        machine.wait_healthy(rs="2+1", **({} if is_grown else {"may_fail": "any 1 drive; no node"}))
+        machine.wait_healthy(rs="2+1", **({} if is_grown else {"may_fail": ANY_DRIVE}))
         s3, ledger = machine.boto3(), harness.Ledger()
         s3.create_bucket(Bucket=BUCKET)
         for size in (0, 1, 5000, 9000, 20_000, 65_536, 65_537, 66_000, 67_000, 68_000):
             ledger.put(s3, BUCKET, f"size-{size}", harness.Pattern("golden", size))
         ledger.delete(s3, BUCKET, "size-9000")
         machine.stop()
-        objects = {"\n".join(name): entry for name, entry in ledger.objects.items()}
-        (machine.root / "manifest.json").write_text(json.dumps({"objects": objects}))
-        subprocess.run(["tar", "-cJf", archive, "-C", machine.root, "mnt", "manifest.json"],
-                       check=True)
+        pack(archive, machine.root, ["mnt"], {"objects": objects_of(ledger)})
+
+
+def store_recovered_machine(archive):
+    """Also stores two earlier states of the metadata directory: `replaced` from before the
+    recovery, and `outdated` from after it."""
+    with contextlib.closing(GoldenMachine(3)) as machine:
+        def run(*words):
+            machine.run(*words, "--config", machine.config)
+
+        def start():
+            machine.start()
+            machine.wait_healthy(may_fail=ANY_DRIVE)
+
+        def stop_and_copy(name):
+            machine.stop()
+            shutil.copytree(machine.points[0] / "data/meta", machine.root / name)
+
+        def put(prefix):
+            for size in (100, 9000):
+                ledger.put(s3, BUCKET, f"{prefix}-{size}", harness.Pattern(prefix, size))
+
+        start()
+        run("cluster", "set", "--encryption", "on")  # also encrypts the journal
+        s3, ledger = machine.boto3(), harness.Ledger()
+        s3.create_bucket(Bucket=BUCKET)
+        put("early")
+        stop_and_copy("replaced")
+        run("meta", "recover", "--yes")
+        start()
+        stop_and_copy("outdated")
+        start()
+        run("meta", "backup", machine.root / "backup")
+        manifest = {"backup": objects_of(ledger)}
+        wait_for_recovery_point(machine.wait_healthy)
+        checkpoints = checkpoint_times_ms(machine.root / "mnt")
+        put("late")
+        ledger.delete(s3, BUCKET, "early-100")
+        wait_for_recovery_point(machine.wait_healthy)
+        machine.stop()
+        assert checkpoint_times_ms(machine.root / "mnt") <= checkpoints, CHECKPOINT_TOO_NEW
+        pack(archive, machine.root, ["mnt", "replaced", "outdated", "backup"],
+             manifest | {"objects": objects_of(ledger)})
 
 
 def list_versions(s3):
@@ -196,30 +267,36 @@ def import_bucket(cluster, ledger):
 
 
 def put_during_outages(cluster, ledger):
-    """Stores a chunk with a substitute in zone c, and one that awaits repair."""
+    """Stores a chunk with a substitute in zone c, and one that awaits conversion."""
     def is_down(number):
         done = cluster.run("node", "ls", "--output", "json", "--dir", cluster.dir, check=False)
         return any(node["name"] == f"n{number}" and not node["up"]
                    for node in json.loads(done.stdout or "{}").get("nodes", []))
 
     s3 = cluster.boto3()
-    for number, key, pending in ((2, "substituted", 0), (4, "awaits-repair", 1)):
+    for number, key, counter in ((2, "substituted", "misplaced_chunks"),
+                                 (4, "narrowed", "conversion_pending")):
         cluster.kill(number)
         harness.wait_for(f"n{number} is down", lambda number=number: is_down(number), 60)
         ledger.put(s3, BUCKET, key, harness.Pattern("golden", 9000))
-        assert cluster.status()[1]["repair_pending"] == pending, cluster.status()
+        harness.wait_for(f"{counter} is 1",
+                         lambda counter=counter: cluster.status()[1][counter] == 1, 60)
+
+
+def create_cluster(**options):
+    with unittest.mock.patch.object(harness, "free_s3_port", return_value=S3_PORT):
+        return contextlib.closing(harness.Cluster(name="cluster", **options))
 
 
 def store_cluster(archive):
-    with unittest.mock.patch.object(harness, "free_s3_port", return_value=S3_PORT):
-        cluster = harness.Cluster(drives=2, name="cluster")
-    with contextlib.closing(cluster):
+    with create_cluster(drives=2) as cluster:
         def query(*words):
             return json.loads(cluster.run(*words, "--output", "json", "--dir", cluster.dir).stdout)
 
         cluster.demo("add", timeout=180)  # n4 does not vote, so two nodes can be down
         cluster.nodes += 1
         query("cluster", "set", "--upgrade", "hold", "--inline-max", 4096)
+        query("class", "set", "STANDARD_IA", "--rs", "1+2")
         for node, zone in ZONES.items():
             staged = query("ring", "assign", node, "--zone", zone)["staged"]
         query("ring", "apply", "--sum", staged["sum"])
@@ -235,17 +312,34 @@ def store_cluster(archive):
         cluster.wait_healthy()
         put_during_outages(cluster, ledger)
         cluster.stop()
-        manifest["objects"] = {"\n".join(name): entry for name, entry in ledger.objects.items()}
-        (cluster.base / "manifest.json").write_text(json.dumps(manifest))
-        excluded = [f"--exclude={name}" for name in ("reserve", "server.log", "server.pid")]
-        subprocess.run(["tar", "-cJf", archive, *excluded, "-C", cluster.base, "cluster",
-                        "manifest.json"], check=True)
+        pack(archive, cluster.base, ["cluster"], manifest | {"objects": objects_of(ledger)})
 
+
+def store_join_token(archive):
+    """A token is valid for at most a year, so `node token` runs with its clock a century ahead."""
+    with create_cluster(nodes=1, rs="1+0") as cluster:
+        ledger = harness.Ledger()
+        cluster.boto3().create_bucket(Bucket=BUCKET)
+        ledger.put(cluster.boto3(), BUCKET, "key", harness.Pattern("golden", 100))
+        cluster.stop()
+        extend_certificates(cluster.dir, cluster.dir, CENTURY_DAYS + 1)
+        cluster.start_all()
+        subprocess.run(["datefudge", f"+{CENTURY_DAYS} days", harness.BINARY, "node", "token", "n2",
+                        *map(str, address_options(S3_PORT + 1)), "--out", cluster.base / "token",
+                        "--dir", cluster.dir], check=True, timeout=60)
+        cluster.stop()
+        pack(archive, cluster.base, ["cluster", "token"], {"objects": objects_of(ledger)})
+
+
+GENERATORS = {
+    "created": lambda archive: store_machine(archive, is_grown=False),
+    "grown": lambda archive: store_machine(archive, is_grown=True),
+    "recovered": store_recovered_machine,
+    "cluster": store_cluster,
+    "join": store_join_token,
+}
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3 or sys.argv[1] not in ("created", "grown", "cluster"):
+    if len(sys.argv) != 3 or sys.argv[1] not in GENERATORS:
         sys.exit(__doc__)
-    if sys.argv[1] == "cluster":
-        store_cluster(sys.argv[2])
-    else:
-        store_machine(sys.argv[2], is_grown=sys.argv[1] == "grown")
+    GENERATORS[sys.argv[1]](sys.argv[2])

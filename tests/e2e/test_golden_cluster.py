@@ -4,11 +4,13 @@ and after the upgrade to the newest feature level."""
 import fcntl
 import json
 import os
+import pathlib
 import shutil
 import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import golden
@@ -16,7 +18,7 @@ import harness
 from harness import wait_for
 from iam_clients import client, outcome
 from import_support import Importer
-from lost_metadata import lose_metadata, restore_cluster, wait_for_recovery_point
+from lost_metadata import lose_metadata, restore_cluster, run_restore, wait_for_recovery_point
 from s3_store import Store
 
 IN_OWN_NETWORK = "PREDASTORE_OWN_NETWORK"
@@ -38,7 +40,7 @@ def enter_own_network():
 class StoredCluster(harness.Cluster):
     def __init__(self, archive, certificates_expire, nodes):
         self.nodes, self.tls, self.s3_port = nodes, False, golden.S3_PORT
-        self.base = harness.pathlib.Path(harness.tempfile.mkdtemp(prefix="predastore-e2e-"))
+        self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.manifest = golden.unpack(archive, self.base)
         if certificates_expire:
@@ -191,9 +193,7 @@ class FifthRelease(GoldenCluster):
         self.check_everything("at the newest level, after a restart")
         # One object was stored on n1 and n3 only, so this needs the repaired shard.
         self.cluster.kill(1)
-        ledger = harness.Ledger()
-        for name, (sha256, size) in self.cluster.manifest["objects"].items():
-            ledger.note(*name.split("\n"), sha256, size)
+        ledger = golden.ledger_of(self.cluster.manifest["objects"])
         ledger.verify(self.cluster.boto3(4), "without n1")
         self.cluster.start(1)
         self.cluster.wait_healthy()
@@ -205,6 +205,57 @@ class FifthRelease(GoldenCluster):
         self.check_everything("after a restore from the drives")
         ledger.verify(self.cluster.boto3(4), "after a restore from the drives")
         self.is_done = True
+
+
+class Level18(FifthRelease):
+    """The outage left a conversion row and a misplacement row."""
+    archive, stored_level = "cluster_130ee9f.tar.xz", 18
+
+    def placement(self, key):
+        """The scheme and the zones of the object's only chunk, or None during an election."""
+        done = self.cluster.run("bucket", "placement", golden.BUCKET, key, "--output", "json",
+                                "--dir", self.cluster.dir, check=False)
+        if done.returncode != 0:
+            return None
+        (chunk,) = json.loads(done.stdout)["chunks"]
+        return chunk["rs"], sorted(shard["zone"] for shard in chunk["shards"])
+
+    def test_this_build_opens_it_and_reads_everything(self):
+        self.assertEqual(self.level(), self.stored_level)
+        for key in ("narrowed", "substituted"):
+            wait_for(f"the {key} chunk has a shard in each zone",
+                     lambda key=key: self.placement(key) == ("2+1", ["a", "b", "c"]), 180)
+        done = {"state": "healthy", "conversion_pending": 0, "misplaced_chunks": 0}
+        wait_for("both rows are removed",
+                 lambda: done.items() <= self.cluster.status()[1].items(), 180)
+        self.check_everything("after the conversion")
+        self.complete_the_upload()
+        self.cluster.boto3().put_object(Bucket=golden.BUCKET, Key="cold", Body=bytes(9000),
+                                        StorageClass="STANDARD_IA")
+        scheme, _ = wait_for("the placement is shown", lambda: self.placement("cold"), 60)
+        self.assertEqual(scheme, "1+2")
+        self.is_done = True
+
+
+class Membership(unittest.TestCase):
+    def test_a_node_joins_with_a_stored_token(self):
+        cluster = StoredCluster("join_130ee9f.tar.xz", certificates_expire=True, nodes=1)
+        self.addCleanup(cluster.close)
+        cluster.run("node", "join", "--token", cluster.base / "token", "--data", cluster.dir / "n2")
+        cluster.nodes += 1
+        cluster.start_all()
+        ledger = golden.ledger_of(cluster.manifest["objects"])
+        ledger.verify(cluster.boto3(2), "through the new node")
+
+    def test_the_members_file_names_a_node_that_the_configuration_lacks(self):
+        base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        golden.unpack(FifthRelease.archive, base)
+        node = base / "cluster/n1"
+        golden.extend_certificates(node, node.parent)
+        shutil.rmtree(node / "data/meta")
+        config = node / "predastore.toml"
+        self.assertNotIn('"n4"', config.read_text())
+        self.assertRegex(run_restore(config, "--dry-run").stdout, "failed to reach .*n4")
 
 
 if __name__ == "__main__":
