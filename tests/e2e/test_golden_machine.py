@@ -1,24 +1,24 @@
 #!/usr/bin/env python3
 """This build opens one machine with three drives as release 0.2.0 stored it, and then tolerates the
-loss of any drive without manual steps."""
+loss of any drive without manual steps. It also restores a machine that 130ee9f stored."""
+import shutil
 import subprocess
 import unittest
 
 import golden
 import harness
 from disks import Disk
+from golden import ANY_DRIVE
 
-ANY_DRIVE = "any 1 drive; no node"
 STORED_LEVEL = 5
 
 
-class StoredMachine(unittest.TestCase):
+class MachineTest(unittest.TestCase):
     def unpack(self, archive):
         self.machine = golden.GoldenMachine(drives=3)
         self.addCleanup(self.machine.close)
-        self.ledger = harness.Ledger()
-        for name, entry in golden.unpack(archive, self.machine.root)["objects"].items():
-            self.ledger.note(*name.split("\n"), *entry)
+        self.manifest = golden.unpack(archive, self.machine.root)
+        self.ledger = golden.ledger_of(self.manifest["objects"])
         golden.extend_certificates(self.machine.root / "mnt", self.machine.points[0])
 
     def start_and_verify(self, when):
@@ -32,6 +32,8 @@ class StoredMachine(unittest.TestCase):
         self.ledger.put(s3, golden.BUCKET, when, harness.Pattern(when, 100 * harness.KIB))
         return status
 
+
+class StoredMachine(MachineTest):
     def replace_disk(self, point):
         self.machine.kill()
         self.machine.exchange(point, Disk(self.machine.root)).discard()
@@ -79,6 +81,57 @@ class StoredMachine(unittest.TestCase):
         self.start_and_verify("after the upgrade")
         self.machine.wait_healthy(may_fail=ANY_DRIVE)
         self.replace_disk(self.machine.points[0])
+
+
+class RecoveredMachine(MachineTest):
+    """Stored by `golden.py recovered`."""
+
+    def setUp(self):
+        self.unpack("machine_130ee9f.tar.xz")
+        self.meta = self.machine.points[0] / "data/meta"
+
+    def command(self, *words):
+        return self.machine.run(*words, "--config", self.machine.config).stdout
+
+    def lose_metadata(self):
+        for copy in [self.meta, *self.machine.root.glob("mnt/*/metadata/copy")]:
+            shutil.rmtree(copy)
+
+    def assert_rejected(self, snapshot, message):
+        self.lose_metadata()
+        shutil.copytree(self.machine.root / snapshot, self.meta)
+        self.assertFalse(self.machine.try_start())
+        self.assertIn(message, self.machine.log_file.read_text())
+
+    def test_the_encrypted_journal_restores_changes_after_the_checkpoint(self):
+        self.lose_metadata()
+        for fragment in harness.find_files(self.machine.root / "mnt", "psj1-*.0"):
+            fragment.unlink()  # so that the restore needs parity
+        self.command("meta", "restore", "--from-drives", "--yes")
+        self.start_and_verify("after a restore from the drives")
+
+    def test_the_backup_restores_the_objects_of_its_time(self):
+        self.lose_metadata()
+        self.command("meta", "restore", self.machine.root / "backup", "--yes")
+        self.ledger = golden.ledger_of(self.manifest["backup"])
+        self.start_and_verify("after the restore of the backup")
+
+    def test_a_replica_of_the_replaced_group_is_rejected(self):
+        self.assert_rejected("replaced", "a metadata recovery has replaced")
+
+    def test_the_commit_marks_reveal_a_rollback(self):
+        self.assert_rejected("outdated", "recorded as committed")
+
+    def test_the_standby_copy_matches_its_checksums(self):
+        self.assertIn("state verified", self.command("fsck"))
+
+    def test_the_drive_map_prevents_writes_beneath_an_unmounted_disk(self):
+        point = self.machine.points[2]
+        self.machine.detach(point)
+        self.machine.start()
+        harness.wait_for("the node reports the mount point",
+                         lambda: "nothing is mounted" in self.machine.log_file.read_text(), 120)
+        self.assertEqual(list(point.iterdir()), [])
 
 
 if __name__ == "__main__":
