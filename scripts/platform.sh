@@ -38,9 +38,8 @@ is_basic_run() {
   [[ "$*" =~ $pattern ]]
 }
 
-# run_jobs SCRIPT [ARGUMENT...] replaces the shell with the job runner of scripts/test or scripts/soak.
+# run_jobs SCRIPT [ARGUMENT...] runs the job runner of scripts/test or scripts/soak, and exits.
 run_jobs() {
-  local engine toolchain
   engine=$(container_engine)
   if [ -n "$engine" ]; then
     if is_basic_run "$@"; then
@@ -48,8 +47,11 @@ run_jobs() {
     else
       echo "$1: using a privileged container, because these tests may create namespaces, mounts and loop devices" >&2
       prepare_toolchain --privileged
+      # Later runs without privileges must be able to replace the files.
+      trap '"${toolchain[@]}" chown -R "$(container_user)" build' EXIT
     fi
-    exec "${toolchain[@]}" "scripts/$1" "${@:2}"
+    "${toolchain[@]}" "scripts/$1" "${@:2}"
+    exit
   fi
   { /usr/bin/python3 -c 'import ctypes, tomllib' && git --version; } >/dev/null 2>&1 || scripts/install_dependencies --basic
   PYTHONPATH=tools exec /usr/bin/python3 -B -u -m ci.pipeline "$@"

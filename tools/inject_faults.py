@@ -12,7 +12,7 @@ import shutil
 import subprocess
 import sys
 
-from ci.manifest import Manifest
+from ci.manifest import MANDATORY_TIERS, Manifest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CLONE = ROOT / "build" / "faults"
@@ -73,7 +73,7 @@ def is_detected(fault: Fault) -> bool:
 
 
 def check_faults() -> None:
-    required = {job.name for job in Manifest(ROOT).tier("required")}
+    required = {job.name for job in Manifest(ROOT).tier(*MANDATORY_TIERS)}
     for name, fault in FAULTS.items():
         if fault.job not in required:
             sys.exit(f"inject_faults: {name}: {fault.job} is not a required job")

@@ -176,6 +176,8 @@ class Manifest:
     def _matches(self, job: Job, pattern: str) -> bool:
         if pattern.endswith((".py", ".cc", ".toml")):
             return any(path.match(pattern) for each in job.files for path in self.root.glob(each))
+        if pattern == "required":
+            return job.tier in MANDATORY_TIERS
         return fnmatch.fnmatchcase(job.name, pattern) or pattern in (job.kind, job.tier)
 
     def _add_jobs(self, tier: str, kind: str, defaults: dict[str, Any] | None,

@@ -222,7 +222,7 @@ def execute(program: str, options: argparse.Namespace) -> int:
     is_default = program == "test" and not options.jobs and not options.minutes
     if is_default:
         options.jobs = ["basic"]
-    elif not options.jobs:
+    elif not options.jobs or {"required", "extended", "soak"} & set(options.jobs):
         privileges.require_privileges()
     run, is_interrupted = Run(program, manifest, options), False
     try:
