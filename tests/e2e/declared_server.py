@@ -11,6 +11,7 @@ import boto3
 from botocore.config import Config
 
 import harness
+from observe import Observer
 
 ACCESS_KEY, SECRET_KEY = "dev", 'pass "word" \\ 123'
 ROOT_KEY = {"PREDASTORE_ROOT_ACCESS_KEY": ACCESS_KEY, "PREDASTORE_ROOT_SECRET_KEY": SECRET_KEY}
@@ -47,7 +48,7 @@ def kill(process):
     process.wait()
 
 
-class DeclaredServerTest(unittest.TestCase):
+class DeclaredServerTest(Observer, unittest.TestCase):
     def setUp(self):
         harness.enter_ethernet()
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
@@ -64,8 +65,11 @@ class DeclaredServerTest(unittest.TestCase):
         return subprocess.run(command, env=environment(variables), cwd=self.base, text=True,
                               capture_output=True, timeout=120, check=False)
 
-    def log(self, name="server"):
-        return (self.base / f"{name}.log").read_text()
+    def read_log(self, node=None):
+        """`node` is the name that was passed to spawn()."""
+        return (self.base / f"{node or 'server'}.log").read_text(errors="replace")
+
+    log = read_log
 
     def wait_for(self, what, condition):
         try:

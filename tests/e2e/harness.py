@@ -21,6 +21,7 @@ import unittest
 
 import outcomes
 from network import ADMIN_BELOW, CLUSTER_BELOW, CONSOLE_BELOW, enter_ethernet, free_s3_port
+from observe import Observer, may_fail_on_separate_disks, wait_for  # noqa: F401
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release")).absolute()
@@ -38,25 +39,6 @@ if LOCALES.is_dir():
 
 def log(*words):
     print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
-
-
-def may_fail_on_separate_disks(status: dict[str, object]) -> str:
-    """The `may_fail` of a status, for tests whose drives are directories of one file system."""
-    text = str(status.get("may_fail", ""))
-    _, marker, rest = text.partition("(on separate disks: ")
-    return rest.removesuffix(")") if marker else text
-
-
-def wait_for(what, condition, seconds):
-    """Polls until `condition` gives something true, and returns it. The time is a bound for a cluster that hangs, never a measure."""
-    end = time.monotonic() + seconds
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > end:
-            raise AssertionError(f"{what}: not within {seconds} s")
-        time.sleep(0.2)
 
 
 # ---- bytes that can be made again and need no memory ----
@@ -149,7 +131,20 @@ def sha256_of_tree(directory):
 
 # ---- the cluster ----
 
-class Cluster:
+class ConfigObserver(Observer):
+    """Observes the cluster that a configuration file names."""
+
+    def __init__(self, config, should_respond=lambda name: True, **process_options):
+        self.config, self.should_respond, self.process_options = config, should_respond, process_options
+
+    def run_admin(self, *words):
+        return subprocess.run([BINARY, *map(str, words), "--config", self.config], capture_output=True, text=True,
+                              timeout=120, **self.process_options)
+
+
+class Cluster(Observer):
+    paused = frozenset()
+
     def __init__(self, nodes=3, rs="2+1", drive_capacity=None, name="demo", tls=False, drives=None, settings=None):
         enter_ethernet()
         self.nodes = nodes
@@ -190,46 +185,54 @@ class Cluster:
         return dict(word.split("=", 1) for word in text[len("export "):].split())
 
     def kill(self, number):
+        """Returns when the process has exited."""
         self.demo("kill", number)
+        self.paused -= {number}
+
+    def kill_all(self):
+        """Kills all nodes at the same moment, and returns when they have exited."""
+        kill_processes(self.pids().values())
 
     def start(self, number):
         self.demo("start", number, timeout=180)
 
     def pause(self, number):
         self.demo("pause", number)
+        self.paused |= {number}
 
     def resume(self, number):
         self.demo("resume", number)
+        self.paused -= {number}
 
     def stop(self):
         self.demo("stop", timeout=120)
+        self.paused = frozenset()
 
     def start_all(self):
         self.demo("--detach", timeout=180)
 
+    def run_admin(self, *words):
+        return self.run(*words, "--dir", self.dir, check=False)
+
+    def through(self, number):
+        """Observes the cluster with the configuration and certificate of one node."""
+        return ConfigObserver(self.config(number), self.should_respond)
+
     def status(self):
-        """(exit code, the parsed JSON)"""
-        done = self.run("status", "--output", "json", "--dir", self.dir, check=False)
+        """(exit code, JSON) of one poll, which may be incomplete. Tests use expect_status()."""
+        done = self.run_admin("status", "--output", "json")
         return done.returncode, json.loads(done.stdout)
 
     def query(self, *words):
         return json.loads(self.run(*words, "--output", "json", "--dir", self.dir).stdout)
 
-    def jobs(self, kind):
-        """Oldest first. The cluster starts jobs of other kinds at any time."""
-        return [job for job in self.query("job", "ls")["jobs"] if job["kind"] == kind]
-
-    def wait_healthy(self, seconds=180):
-        last = [None]
-
-        def healthy():
-            code, last[0] = self.status()
-            return code == 0 and last[0]["state"] == "healthy"
-        try:
-            wait_for("the cluster is healthy", healthy, seconds)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; status: {json.dumps(last[0])}") from None
-        return last[0]
+    def watch_job(self, kind):
+        """Runs `job watch` on the newest job of this kind, which must succeed, and returns the job."""
+        number = self.jobs(kind)[-1]["id"]
+        self.run("job", "watch", number, "--dir", self.dir, timeout=300)
+        job = self.job(number)
+        assert job["state"] == "done", job
+        return job
 
     # -- processes and files --
 
@@ -243,6 +246,10 @@ class Cluster:
             return False
         return "server" in command  # a process that ended and waits for its parent has none
 
+    def should_respond(self, name):
+        number = name.removeprefix("n")
+        return number.isdigit() and int(number) not in self.paused and self.is_running(int(number))
+
     def pids(self):
         return {number: self.pid(number) for number in range(1, self.nodes + 1)}
 
@@ -251,6 +258,10 @@ class Cluster:
 
     def log_file(self, number):
         return self.dir / f"n{number}" / "server.log"
+
+    def read_log(self, node=None):
+        numbers = [node] if node else range(1, self.nodes + 1)
+        return "".join(self.log_file(number).read_text(errors="replace") for number in numbers)
 
     def endpoint(self, number=1):
         return f"{'https' if self.tls else 'http'}://127.0.0.1:{self.s3_port + number - 1}"
@@ -307,6 +318,17 @@ class Cluster:
                     shutil.copy(self.log_file(number), kept / f"n{number}.log")
             log(f"logs of the servers: {kept}")
         shutil.rmtree(self.base, ignore_errors=True)
+
+
+def kill_processes(pids):
+    """Waits for the exits: a killed server keeps its locks and ports until its last thread ends."""
+    def has_exited(pid):
+        status = read_process_file(f"/proc/{pid}/status")
+        return not status or ("\nState:\tZ" in status and "\nThreads:\t1\n" in status)
+
+    for pid in pids:
+        os.kill(pid, signal.SIGKILL)
+    wait_for("the killed processes exit", lambda: all(map(has_exited, pids)))
 
 
 def read_process_file(path):

@@ -14,6 +14,7 @@ import tempfile
 import time
 
 import harness
+from observe import Observer
 
 S3, CLUSTER, ADMIN = 9000, 7700, 7800
 
@@ -26,6 +27,7 @@ class Network:
     def __init__(self, count):
         harness.enter_ethernet()
         self.count = count
+        self.disconnected = set()
         self.holders, self.programs, self.wires = [], [], []
         self.addresses = {i: f"10.77.0.{i}" for i in range(1, count + 1)}
         ip("link", "add", "switch", "mtu", 1500, "type", "bridge", "mcast_snooping", 0)
@@ -57,6 +59,7 @@ class Network:
 
     def pull_cable(self, i):
         ip("link", "set", f"cable{i}", "down")
+        self.disconnected.add(i)
 
     def drop(self, sender, receiver):
         """What `sender` sends to `receiver` is lost; the other direction works."""
@@ -71,6 +74,7 @@ class Network:
                                f"add rule bridge narrow{i} way oifname cable{i} meta length > {payload} drop"], check=True)
 
     def heal(self):
+        self.disconnected.clear()
         for i in range(1, self.count + 1):
             ip("link", "set", f"cable{i}", "up")
             self.on(i, "nft", "add table inet cut; delete table inet cut")
@@ -125,7 +129,7 @@ class Network:
         subprocess.run(["ip", "link", "delete", "switch"], check=False)
 
 
-class Cluster:
+class Cluster(Observer):
     """One node a host. Has what harness.Cluster.boto3 needs."""
     tls = False
 
@@ -196,21 +200,22 @@ root_key_file = "root_key.toml"
 
     boto3 = harness.Cluster.boto3
 
-    def status(self, i=1):
-        import json
-        done = self.run("status", "--output", "json", "--config", self.config(i), check=False)
-        return done.returncode, json.loads(done.stdout)
+    def run_admin(self, *words):
+        return self.run(*words, "--config", self.config(1), check=False)
 
-    wait_healthy = harness.Cluster.wait_healthy
+    def should_respond(self, name):
+        i = int(name.removeprefix("n"))
+        return self.servers[i].poll() is None and i not in self.network.disconnected
 
     def use_bulk_transport(self, transport: str) -> None:
         """Returns when every node has applied the setting."""
         self.run("cluster", "set", "--bulk-transport", transport, "--config", self.config(1))
-        harness.wait_for(f"all nodes use {transport}", lambda: all(
-            node.get("bulk_transport") == transport for node in self.status()[1]["nodes"]), 60)
+        self.wait_for_status(lambda status: all(
+            node.get("bulk_transport") == transport for node in status["nodes"]))
 
-    def log_of(self, i):
-        return (self.base / f"n{i}.log").read_text(errors="replace")
+    def read_log(self, node=None):
+        numbers = [node] if node else self.servers
+        return "".join((self.base / f"n{i}.log").read_text(errors="replace") for i in numbers)
 
     def cpu_seconds(self, i):
         fields = pathlib.Path(f"/proc/{self.servers[i].pid}/stat").read_text().rsplit(") ", 1)[1].split()

@@ -4,12 +4,12 @@
 The node directories are named like those of a demo, so that `--dir` selects the cluster and
 `demo start`, `kill` and `pause` can stand in for a service manager.
 """
-import json
 import os
 import pathlib
 import tempfile
 
 import harness
+from observe import node_of
 
 AUTOMATIC_NODES = 3  # Further nodes enter the ring only through `ring assign`.
 
@@ -58,9 +58,7 @@ class JoinedCluster(harness.Cluster):
         self.run("node", "join", "--token", token, "--data", self.dir / f"n{number}")
         self._configure_next_node()
         self.start(number)
-        harness.wait_for(f"n{number} is up", lambda: any(
-            node["name"] == f"n{number}" and node["up"]
-            for node in self.query("node", "ls")["nodes"]), 60)
+        self.wait_for_report("node ls", lambda listing: node_of(listing, number).get("up"))
         return number
 
     def assign(self, *numbers):
@@ -90,20 +88,11 @@ class JoinedCluster(harness.Cluster):
         config.write_text(text + self._settings)
 
     def wait_grown(self, rs):
-        def has_grown(number):
-            done = self.run("status", "--output", "json", "--config", self.config(number),
-                            check=False)
-            status = json.loads(done.stdout)
-            return done.returncode == 0 and status["rs"] == rs and (
-                self.nodes < AUTOMATIC_NODES or status["may_fail"] == "any 1 node")
-
-        harness.wait_for("all nodes are in the ring", lambda: len(
-            self.query("ring", "show")["current"]["slots"]) == self.nodes, 120)
+        self.wait_for_report("ring show", lambda ring: len(ring["current"]["slots"]) == self.nodes)
+        redundancy = {"may_fail": "any 1 node"} if self.nodes >= AUTOMATIC_NODES else {}
         for number in range(1, self.nodes + 1):
-            harness.wait_for(f"n{number} reports a healthy cluster with {rs}",
-                             lambda number=number: has_grown(number), 120)
-        harness.wait_for("all jobs are done", lambda: all(
-            job["state"] == "done" for job in self.query("job", "ls")["jobs"]), 120)
+            self.through(number).wait_for_status(state="healthy", rs=rs, **redundancy)
+        self.wait_for_jobs()
 
 
 class JoinedClusterTest(harness.ClusterTest):

@@ -35,9 +35,6 @@ class LifecycleTest(JoinedClusterTest):
         return [entry["VersionId"]
                 for entry in listing.get("Versions", []) + listing.get("DeleteMarkers", [])]
 
-    def warnings(self):
-        return " ".join(self.cluster.status()[1]["warnings"])
-
     def live_bytes(self):
-        return sum(drive["live_bytes"] for node in self.cluster.status()[1]["nodes"]
+        return sum(drive["live_bytes"] for node in self.cluster.expect_status()["nodes"]
                    for drive in node["drives"])

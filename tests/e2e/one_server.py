@@ -9,7 +9,7 @@ from botocore.config import Config
 
 import harness
 from console_client import Browser
-from declared_server import ACCESS_KEY, ROOT_KEY, SECRET_KEY, DeclaredServerTest, fetch, kill
+from declared_server import ACCESS_KEY, ROOT_KEY, SECRET_KEY, DeclaredServerTest, kill
 
 Key = dict[str, str]  # an AccessKey or Credentials structure
 ROOT: Key = {"AccessKeyId": ACCESS_KEY, "SecretAccessKey": SECRET_KEY}
@@ -39,7 +39,7 @@ class OneServerTest(DeclaredServerTest):
         self.stop()
         command = [harness.BINARY, "server", "data", *map(str, words), "--s3-port", str(self.port)]
         self.server = self.spawn(command, ROOT_KEY | {"PREDASTORE_BUCKETS": "data"} | variables)
-        self.wait_for("S3 is ready", lambda: fetch(f"127.0.0.1:{self.port}", "/-/health")[0] == 200)
+        self.wait_for_probe(1, "health")
         self.s3, self.iam = self.client("s3"), self.client("iam")
 
     def stop(self) -> None:
@@ -55,13 +55,16 @@ class OneServerTest(DeclaredServerTest):
     def query(self, *words: object) -> Any:
         return json.loads(self.cli(*words, "--output", "json", check=False).stdout)
 
-    def problems(self) -> str:
-        return "\n".join(problem["text"] for problem in self.query("status")["problems"])
+    def run_admin(self, *words: object) -> subprocess.CompletedProcess[str]:
+        return self.cli(*words, check=False)
+
+    def endpoint(self, number: int = 1) -> str:
+        return f"http://127.0.0.1:{self.port}"
 
     def client(self, service: str, key: Key = ROOT) -> Any:
         return boto3.client(
             service,
-            endpoint_url=f"http://127.0.0.1:{self.port}",
+            endpoint_url=self.endpoint(),
             region_name="us-east-1",
             aws_access_key_id=key["AccessKeyId"],
             aws_secret_access_key=key["SecretAccessKey"],

@@ -12,6 +12,7 @@ from typing import Any
 
 import harness
 from joined_cluster import JoinedCluster
+from observe import Incomplete
 from s3_store import Store
 
 TIMEOUT = 180
@@ -123,19 +124,14 @@ class Standby:
 
     def wait(self, what: str, condition: Callable[[Status], object]) -> Status:
         """Also waits out a failover."""
-        last = ""
 
-        def holds() -> object:
-            nonlocal last
+        def poll() -> Status:
             done = self.run("status", "--json", code=None)
-            last = done.stdout or done.stderr
-            return done.returncode == 0 and condition(json.loads(last))
+            if done.returncode != 0:
+                raise Incomplete(done.stdout + done.stderr)
+            return json.loads(done.stdout)
 
-        try:
-            harness.wait_for(what, holds, TIMEOUT)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; status: {last}") from None
-        return json.loads(last)
+        return harness.wait_for(what, poll, TIMEOUT, until=condition)
 
     def catch_up(self) -> int:
         """Waits until all changes so far are copied, and returns the complete time."""

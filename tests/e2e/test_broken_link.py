@@ -37,16 +37,14 @@ class BrokenLink(unittest.TestCase):
     def client(self, node):
         return self.cluster.boto3(node, config={"retries": {"max_attempts": 0}})
 
-    def is_link_reported(self):
-        return any("cannot reach node" in reason for reason in self.cluster.status()[1]["reasons"])
-
     def test_new_objects_are_readable_through_every_node(self):
         follower = self.leader % 3 + 1
         third = follower % 3 + 1
         # Two connections to each node, so that both event loops read.
         readers = [(node, self.client(node)) for node in (self.leader, follower, third) * 2]
         self.network.drop(self.leader, follower)
-        harness.wait_for("status reports the broken link", self.is_link_reported, 60)
+        self.cluster.wait_for_status(lambda status: "cannot reach node" in str(status["reasons"]),
+                                     partial=True, seconds=60)
         for number, writer in enumerate((self.leader, follower) * 3):
             ledger = harness.Ledger()
             ledger.put(self.cluster.boto3(writer), BUCKET, f"k{number}", Pattern(number, 300 * KIB))

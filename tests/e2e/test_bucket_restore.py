@@ -42,9 +42,6 @@ class BucketRestore(JoinedClusterTest):
         return {version["VersionId"]
                 for version in self.s3.list_object_versions(Bucket=bucket)["Versions"]}
 
-    def job(self, number):
-        return next(job for job in self.cluster.query("job", "ls")["jobs"] if job["id"] == number)
-
     def test_a_dry_run_lists_what_the_job_then_changes(self):
         bucket = self.bucket()
         upload = {"Bucket": bucket, "Key": "a/parts"}
@@ -106,22 +103,22 @@ class BucketRestore(JoinedClusterTest):
         expected[keys[-1]] = self.contents(bucket)[keys[-1]]
         overlapping = self.command("bucket", "restore", bucket, "--at", at, "--prefix", "k0")
         self.assertIn(f"job {number} is already restoring", overlapping.stderr)
-        wait_for("the job restores a key", lambda: self.job(number)["items_done"] > 0, 120)
+        wait_for("the job restores a key", lambda: self.cluster.job(number)["items_done"] > 0, 120)
 
-        leader = int(self.cluster.status()[1]["leader"].removeprefix("n"))
+        leader = self.cluster.leader()
         self.cluster.kill(leader)
         wait_for("a new leader lifts the rate limit",
                  lambda: self.command("job", "rate", 0).returncode == 0, 120)
         wait_for("the job waits for the node",
-                 lambda: f"node n{leader}" in self.job(number)["detail"], 120)
+                 lambda: f"node n{leader}" in self.cluster.job(number)["detail"], 120)
         self.cluster.start(leader)
         self.assertEqual(self.command("job", "watch", number).returncode, 0)
         self.cluster.wait_healthy()
-        self.assertGreater(self.job(number)["claims"], 1)
+        self.assertGreater(self.cluster.job(number)["claims"], 1)
         self.assertEqual(self.contents(bucket), expected)
 
     def test_invalid_requests_start_no_job(self):
-        jobs, bucket = self.cluster.query("job", "ls")["jobs"], self.bucket()
+        jobs, bucket = self.cluster.jobs(), self.bucket()
 
         def expect_error(message, at=None, name=bucket, prefix=""):
             done = self.command("bucket", "restore", name, "--at", at or now().isoformat(),
@@ -139,7 +136,7 @@ class BucketRestore(JoinedClusterTest):
         expect_error("is in the future", "9999-01-01T00:00:00Z")
         expect_error("did not exist at", "2001-01-01T00:00:00Z")
         expect_error("the prefix is longer", prefix="p" * 1025)
-        self.assertEqual(len(self.cluster.query("job", "ls")["jobs"]), len(jobs))
+        self.assertEqual(len(self.cluster.jobs()), len(jobs))
 
 
 if __name__ == "__main__":

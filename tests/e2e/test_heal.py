@@ -23,12 +23,6 @@ class HealTest(JoinedClusterTest):
         for i in range(first, first + count):
             ledger.put(self.cluster.boto3(1), bucket, f"object/{i:03}", Pattern(i, 130 * KIB + i))
 
-    def status_when(self, what, condition):
-        def look():
-            status = self.heal("status")
-            return status if condition(status) else None
-        return harness.wait_for(what, look, 180)
-
 
 class Heal(HealTest):
     def test_what_a_node_missed_is_healed_by_all_and_no_more_than_that(self):
@@ -37,7 +31,7 @@ class Heal(HealTest):
         self.put_all(ledger, bucket, 0, 20)
         self.cluster.kill(3)
         self.put_all(ledger, bucket, 20, 40)
-        away = self.status_when("the chunks are known to lack a shard", lambda s: s["chunks_left"] == 40)
+        away = self.cluster.wait_for_report("heal status", chunks_left=40)
         self.assertIn(away["state"], ("waiting", "healing", "unknown"))
         paused = self.heal("pause")
         self.assertEqual(paused["state"], "paused")
@@ -45,14 +39,15 @@ class Heal(HealTest):
         text = self.cluster.run("heal", "status", "--dir", self.cluster.dir).stdout
         self.assertIn("paused", text)
         self.assertIn("40 chunks", text)
-        self.assertEqual(self.heal("status")["chunks_left"], 40)  # a pause outlives what changes
+        self.assertEqual(self.cluster.report("heal status")["chunks_left"], 40)  # a pause outlives what changes
         self.cluster.run("heal", "rate", 256 * KIB, "--dir", self.cluster.dir)
         self.heal("resume")
-        self.status_when("some are healed", lambda s: 0 < s["chunks_done"] and s["chunks_left"] > 0 and s["bytes_per_second"] > 0
-                         and 0 < s["percent"] < 100 and "seconds_left" in s and s["limit_bytes_per_second"] == 256 * KIB)
+        self.cluster.wait_for_report(
+            "heal status", lambda s: 0 < s["chunks_done"] and s["chunks_left"] > 0 and s["bytes_per_second"] > 0
+            and 0 < s["percent"] < 100 and "seconds_left" in s, limit_bytes_per_second=256 * KIB)
         self.cluster.run("heal", "rate", 0, "--dir", self.cluster.dir)
         # What a node has repaired is what it said last, a moment ago.
-        done = self.status_when("all are healed", lambda s: s["state"] == "idle" and sum(node["chunks_repaired"] for node in s["nodes"]) >= 40)
+        done = self.cluster.wait_for_repair(40)
         self.assertEqual((done["percent"], done["chunks_left"], done["damaged"]), (100, 0, []))
         repaired = {node["name"]: node["chunks_repaired"] for node in done["nodes"]}
         harness.log(f"chunks repaired by each node: {repaired}")
@@ -73,8 +68,7 @@ class Wiped(HealTest):
             shutil.rmtree(path)
             path.mkdir()
         self.cluster.start(2)
-        self.status_when("all is there again", lambda s: s["state"] == "idle" and
-                         sum(node["chunks_repaired"] for node in s["nodes"]) >= 30)
+        self.cluster.wait_for_repair(30)
         self.cluster.wait_healthy()
         self.cluster.kill(1)
         ledger.verify(self.cluster.boto3(2), "through the node that was wiped")
@@ -106,7 +100,7 @@ class BeyondParity(HealTest):
             self.fail("an object with two damaged shards of three was served")
         harness.wait_for("the object cannot be read", read_fails, 60)
         self.heal("start")
-        status = self.status_when("the damage is named", lambda s: s["chunks_unrepairable"] == 1)
+        status = self.cluster.wait_for_report("heal status", chunks_unrepairable=1)
         self.assertEqual(len(status["damaged"]), 1, status)
         self.assertLess(status["damaged"][0]["shards_good"], status["damaged"][0]["shards_needed"])
         self.assertEqual((status["damaged"][0]["bucket"], status["damaged"][0]["key"]), (bucket, "object/000"))
@@ -137,12 +131,8 @@ class Scrub(JoinedClusterTest):
         self.assertGreater(flipped, 5)
         self.cluster.start(2)
 
-        def repaired():
-            status = json.loads(self.cluster.run("heal", "status", "--output", "json", "--dir", self.cluster.dir).stdout)
-            return status["state"] == "idle" and sum(node["chunks_repaired"] for node in status["nodes"])
-        count = harness.wait_for("what scrub found is repaired, and nobody has read it", repaired, 240)
-        harness.log(f"{flipped} bytes flipped, {count} chunks repaired")
-        harness.wait_for("it has come to the end", lambda: repaired() >= min(flipped, 6) and repaired(), 240)
+        heal = self.cluster.wait_for_repair(6, seconds=480)  # No client has read the objects.
+        harness.log(f"{flipped} bytes flipped, {sum(node['chunks_repaired'] for node in heal['nodes'])} chunks repaired")
         self.cluster.wait_healthy()
         self.cluster.kill(1)
         ledger.verify(self.cluster.boto3(2), "without another node")

@@ -6,7 +6,6 @@ import shutil
 import time
 import unittest
 import urllib.error
-import urllib.request
 
 import harness
 import hosts
@@ -46,24 +45,12 @@ class Hosts(unittest.TestCase):
         type(self).failed = True
         harness.log(self._testMethodName)
 
-    def leader(self):
-        return int(self.cluster.status()[1]["leader"][1:])
-
     def put(self, through, size):
         """Seconds until it was acknowledged. Errors are errors: an SDK would hide them."""
         type(self).count += 1
         begun = time.monotonic()
         self.ledger.put(self.cluster.boto3(through), "hosts", f"{self.count}", harness.Pattern(self.count, size))
         return time.monotonic() - begun
-
-    def health(self, i):
-        try:
-            with urllib.request.urlopen(f"{self.cluster.endpoint(i)}/-/health", timeout=10) as answer:
-                return answer.status
-        except urllib.error.HTTPError as error:
-            return error.code
-        except OSError:
-            return 0
 
     def test_a_idle_nodes_use_no_processor(self):
         self.put(1, harness.MIB)
@@ -76,9 +63,9 @@ class Hosts(unittest.TestCase):
             self.assertLess(used, 0.10)  # 2 % on a quiet machine; the fault was 50
 
     def test_b_a_cable_is_pulled(self):
-        away = self.leader() % 3 + 1
+        away = self.cluster.leader() % 3 + 1
         near = away % 3 + 1
-        self.assertEqual(self.health(away), 200)
+        self.assertEqual(self.cluster.probe(away, "health"), 200)
         self.network.pull_cable(away)
         for size in (1000, harness.MIB, 1000, harness.MIB):
             took = self.put(near, size)
@@ -86,16 +73,11 @@ class Hosts(unittest.TestCase):
             with timing():
                 self.assertLess(took, ANSWER_MAX)
 
-        def available_status():
-            """The status is unavailable while one of the other hosts stalls for 1.5 s."""
-            code, status = self.cluster.status(near)
-            return status["state"] != "unavailable" and (code, status)
-        code, status = harness.wait_for("the two connected hosts respond", available_status, 60)
-        self.assertEqual((code, status["state"]), (10, "degraded"), status)
-        self.assertIn('"event":"lost the connection to a node"', self.cluster.log_of(near))
+        self.cluster.expect_status(state="degraded")
+        self.cluster.expect_log('"event":"lost the connection to a node"', near)
 
     def test_c_one_direction_fails(self):
-        leader = self.leader()
+        leader = self.cluster.leader()
         follower = leader % 3 + 1
         for sender, receiver in ((leader, follower), (follower, leader)):
             with self.subTest(sender=sender, receiver=receiver):
@@ -106,11 +88,9 @@ class Hosts(unittest.TestCase):
                     with timing():
                         self.assertLess(took, ANSWER_MAX)
 
-                def is_named():
-                    code, status = self.cluster.status()
-                    return code == 10 and any("cannot reach node" in reason for reason in status["reasons"])
-                harness.wait_for("status names the path", is_named, 30)
-                self.assertEqual(self.health(follower), 200)  # it serves through the third
+                self.cluster.wait_for_status(lambda status: "cannot reach node" in str(status["reasons"]),
+                                             state="degraded", partial=True, seconds=30)
+                self.assertEqual(self.cluster.probe(follower, "health"), 200)  # it serves through the third
                 self.network.heal()
                 self.cluster.wait_healthy()
 
@@ -137,7 +117,7 @@ class Hosts(unittest.TestCase):
                     self.assertLess(took, ANSWER_MAX)
 
     def test_e_a_host_comes_back_with_another_address(self):
-        moved = self.leader() % 3 + 1
+        moved = self.cluster.leader() % 3 + 1
         self.cluster.kill(moved)
         old = self.network.addresses[moved]
         self.network.change_address(moved, "10.77.0.77")

@@ -86,9 +86,8 @@ class Iam(harness.ClusterTest):
         self.iam.update_access_key(UserName="caller", AccessKeyId=key["AccessKeyId"],
                                    Status="Inactive")
         self.assertEqual(outcome(s3.list_buckets), "400 InvalidToken")
-        logs = "".join(self.cluster.log_file(node).read_text() for node in (1, 2, 3))
         for secret in (key["SecretAccessKey"], credentials["SessionToken"]):
-            self.assertNotIn(secret, logs)
+            self.cluster.expect_not_logged(secret)
 
     def test_sessions_stay_valid_while_users_are_added_and_a_node_restarts(self):
         role, sts = self.role("busy"), client(self.cluster, "sts", node=2)

@@ -85,7 +85,7 @@ class Lifecycle(LifecycleTest):
         for bucket in (deleted, other):
             self.set_rules(bucket, rule(Expiration={"Days": 1}))
             self.put(bucket)
-        self.assertIn("lifecycle is paused", self.warnings())
+        self.assertIn("lifecycle is paused", self.cluster.warnings())
         plan = self.cluster.run("lifecycle", "dry-run", other, "--days", 2, "--dir",
                                 self.cluster.dir).stdout
         self.assertRegex(plan, r"expire .* null +rule +k\n1 actions")

@@ -18,7 +18,7 @@ class LifecycleFailover(LifecycleTest):
         wait_for("the job starts deleting", lambda: len(self.keys(bucket)) < count, TIMEOUT)
         job = self.cluster.jobs("lifecycle")[-1]
         self.assertEqual((job["kind"], job["state"]), ("lifecycle", "running"))
-        status = self.cluster.status()[1]
+        status = self.cluster.expect_status()
         self.assertGreater(status["lifecycle"]["buckets_due"], 0)
         leader = int(status["leader"][1:])
         self.cluster.kill(leader)
@@ -41,7 +41,7 @@ class LifecycleFailover(LifecycleTest):
             shutil.rmtree(self.cluster.dir / f"n{number}" / "data" / "meta")
         self.cluster.run("meta", "restore", backup, "--config", self.cluster.config(1), "--yes")
         self.cluster.start_all()
-        wait_for("status warns", lambda: "lifecycle is off after" in self.warnings(), TIMEOUT)
+        self.cluster.wait_for_warning("lifecycle is off after")
         self.assertEqual(self.cluster.query("lifecycle", "status")["state"], "paused-by-recovery")
         self.assertEqual(len(self.cluster.query("lifecycle", "dry-run", bucket)["actions"]), 1)
         self.assertEqual(self.keys(bucket), ["k"])

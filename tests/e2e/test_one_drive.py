@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """One node with one drive is a cluster (1+0): it serves, says that nothing may fail, and never calls a lost object absent."""
-import json
 import shutil
 
 import harness
@@ -21,13 +20,12 @@ class OneDrive(JoinedClusterTest):
         status = self.cluster.wait_healthy()
         self.assertEqual((status["rs"], status["failures_left"]), ("1+0", 0))
         self.assertIn(SENTENCE, status["warnings"])
-        self.assertIn(SENTENCE, self.cluster.log_file(1).read_text())
+        self.cluster.expect_log(SENTENCE, 1)
         self.cluster.kill(1)
         self.cluster.start(1)
         ledger.verify(self.s3, "after it was killed")
-        log = self.cluster.log_file(1)  # A background task logs it, independently of requests.
-        harness.wait_for("it is said again", lambda: log.read_text().count(SENTENCE) >= 2, 60)
-        self.assertEqual(log.read_text().count(SENTENCE), 2, "it is said at every start")
+        log = self.cluster.expect_log(SENTENCE, count=2)
+        self.assertEqual(log.count(SENTENCE), 2, "it is said at every start")
 
     def test_2_more_data_shards_without_parity_are_refused(self):
         elsewhere = self.cluster.base / "wide"
@@ -62,10 +60,8 @@ class OneDrive(JoinedClusterTest):
         self.assertEqual(self.s3.get_object(Bucket=bucket, Key="small")["Body"].read(), b"with the metadata")
         self.assertEqual([entry["Key"] for entry in self.s3.list_objects_v2(Bucket=bucket)["Contents"]], ["large", "small"])
 
-        def is_named():
-            text = self.cluster.run("heal", "status", "--output", "json", "--dir", self.cluster.dir).stdout
-            return [entry for entry in json.loads(text)["damaged"] if (entry.get("bucket"), entry.get("key")) == (bucket, "large")]
-        harness.wait_for("heal status names it", is_named, 180)
+        self.cluster.wait_for_report("heal status", lambda heal: any(
+            (entry.get("bucket"), entry.get("key")) == (bucket, "large") for entry in heal["damaged"]))
         self.assertEqual(answer(), 500)
         # It can be written again, and it can be deleted.
         self.s3.put_object(Bucket=bucket, Key="large", Body=b"new" * 100000)

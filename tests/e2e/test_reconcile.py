@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """What nobody reads: orphans of interrupted uploads go, shards that a drive lost are found and made again without any read, and a
 drive that was put back to an earlier state is noticed. Write epochs are a second here."""
-import json
 import re
 import shutil
 import ssl
@@ -36,16 +35,13 @@ class Reconcile(JoinedClusterTest):
         for index in range(40):
             cls.ledger.put(cls.s3, BUCKET, f"k-{index:02}", Pattern(index, [20 * KIB, 300 * KIB, 3 * MIB][index % 3]))
 
-    def node(self, number):
-        return next(node for node in self.cluster.status()[1]["nodes"] if node["name"] == f"n{number}")
-
     def upkeep(self, number):
-        return wait_for(f"n{number} responds", lambda: self.node(number).get("upkeep"), 120)
+        return self.cluster.node_status(number)["upkeep"]
 
     def follows(self, number):
-        nodes = self.cluster.status()[1]["nodes"]
+        nodes = self.cluster.expect_status()["nodes"]
         furthest = max(node["applied_index"] for node in nodes)
-        return furthest - self.node(number)["applied_index"] <= 3
+        return furthest - self.cluster.node_status(number)["applied_index"] <= 3
 
     def metric(self, number, name):
         node = self.cluster.dir / f"n{number}"
@@ -84,9 +80,8 @@ class Reconcile(JoinedClusterTest):
         self.cluster.wait_healthy()
         wait_for("orphans are swept where the process has run on",
                  lambda: all(self.metric(number, "predastore_sweep_removed_total") > 0 for number in (2, 3)), 120)
-        epoch = self.cluster.status()[1]["write_epoch"]
-        wait_for("whatever there was is old enough, and garbage is done",
-                 lambda: self.cluster.status()[1]["write_epoch"] > epoch + 14 and self.cluster.status()[1]["garbage_pending"] == 0, 180)
+        epoch = self.cluster.expect_status()["write_epoch"]
+        self.cluster.wait_for_status(lambda status: status["write_epoch"] > epoch + 14, garbage_pending=0)
         sweeps = {number: self.upkeep(number)["sweeps"] for number in (1, 2, 3)}
         wait_for("two more sweeps of all", lambda: all(self.upkeep(number)["sweeps"] > sweeps[number] + 1 for number in sweeps), 120)
         self.cluster.stop()
@@ -135,15 +130,14 @@ class Reconcile(JoinedClusterTest):
         self.ledger.put(self.s3, BUCKET, "k-01", Pattern("overwritten", 500 * KIB))
         # A node that was started again may take seconds to hear the leader, and tells nobody how far its drives are till then.
         wait_for("node 2 follows the leader again", lambda: self.follows(2), 120)
-        state = json.loads(self.cluster.run("cluster", "show", "--output", "json", "--dir", self.cluster.dir).stdout)
-        wait_for("the epochs that record how far the drives are",
-                 lambda: self.cluster.status()[1]["write_epoch"] > state["write_epoch"] + 3, 120)
+        epoch = self.cluster.report("cluster show")["write_epoch"]
+        # These epochs record the progress of the drives.
+        self.cluster.wait_for_status(lambda status: status["write_epoch"] > epoch + 3)
         self.cluster.kill(2)
         shutil.rmtree(drives)
         shutil.copytree(old, drives)
         self.cluster.start(2)
-        wait_for("node 2 has found that its drive is behind",
-                 lambda: "detected a rolled-back drive" in self.cluster.log_file(2).read_text(), 120)
+        self.cluster.expect_log("detected a rolled-back drive", 2)
         found = wait_for("reconcile has found what is gone", lambda: self.upkeep(2).get("missing_shards"), 120)
         harness.log(f"{found} shards missing")
         self.assertGreaterEqual(found, 20)

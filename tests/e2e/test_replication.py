@@ -8,6 +8,7 @@ from botocore.exceptions import ClientError
 import harness
 import notification_lab
 from iam_clients import outcome
+from observe import matches
 from one_server import DENIED, ROOT, Key, OneServerTest, policy, statement
 from replication_rules import DISABLED, ENABLED, put_rules, rule, target_url
 
@@ -32,10 +33,9 @@ class Replication(OneServerTest):
         return [each["Key"] for each in self.s3.list_objects_v2(Bucket="copy").get("Contents", [])]
 
     def wait_until(self, **wanted: object) -> None:
-        def is_reached() -> bool:
-            return wanted.items() <= self.query("replication", "status")["destinations"][0].items()
-
-        self.wait_for(f"the destination has {wanted}", is_reached)
+        self.wait_for_report(
+            "replication status", lambda status: matches(status["destinations"][0], **wanted)
+        )
 
     def assert_fails(self, text: str, *words: object) -> None:
         done = self.cli(*words, check=False)
@@ -56,8 +56,8 @@ class Replication(OneServerTest):
         self.assertIn("1.0 MiB/s", self.cli("replication", "limit", "--rate", "1MiB").stdout)
         self.start()
         self.put("new")
-        self.assertEqual(self.query("replication", "status")["bytes_per_second"], 1 << 20)
-        self.wait_for("a warning", lambda: "bucket data to target dr is paused" in self.problems())
+        self.assertEqual(self.report("replication status")["bytes_per_second"], 1 << 20)
+        self.wait_for_problem("bucket data to target dr is paused")
         self.assert_fails("1 equal, 1 pending or failed", "replication", "verify", "data")
         self.assertEqual((self.status_of("new"), self.replicas()), ("PENDING", ["existing"]))
         self.cli("replication", "resume", "data")
@@ -96,7 +96,7 @@ class Replication(OneServerTest):
         )
         table = self.cli("replication", "status", "data").stdout
         self.assertRegex(table, r"(?i)failed +dr/copy +bad\\u\{202e\}.*\nskipped .* encrypted")
-        self.wait_for("a warning", lambda: "1 failed, 1 skipped" in self.problems())
+        self.wait_for_problem("1 failed, 1 skipped")
 
         def view(name: str, *actions: str) -> Any:
             browser = self.console(self.user(name, statement("Allow", actions)))
@@ -186,7 +186,7 @@ class Replication(OneServerTest):
         self.s3.delete_bucket(Bucket="data")
         self.wait_until(bucket_deleted=True, pending=1)
         self.cli("target", "discard", "dr", "--bucket", "data", "--rules", "--force")
-        self.assertEqual(self.query("replication", "status")["destinations"], [])
+        self.assertEqual(self.report("replication status")["destinations"], [])
         self.assertEqual(self.replicas(), ["key"])
 
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """What is on the disks is enough: clean stops, all processes killed at once, local indexes that are lost."""
 import os
-import select
 import shutil
 import signal
 import socket
@@ -80,15 +79,10 @@ class Restart(JoinedClusterTest):
         for thread in threads:
             thread.start()
         wait_for("some objects", lambda: len(acknowledged.objects) > 40, 120)
-        pids = self.cluster.pids().values()
-        processes = [self.enterContext(open(os.pidfd_open(pid), "rb")) for pid in pids]
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
+        self.cluster.kill_all()
         stop.set()
         for thread in threads:
             thread.join()
-        # Until its last thread ends, a killed server counts as running or keeps its locks.
-        wait_for("all have ended", lambda: select.select(processes, [], [], 0)[0] == processes, 60)
         self.cluster.start_all()
         for node in (1, 2, 3):
             acknowledged.verify(self.cluster.boto3(node), "after all processes were killed")

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """A metadata backup stays usable after an automatic migration has rewritten every object."""
-import json
 import pathlib
 import shutil
 import subprocess
@@ -13,28 +12,29 @@ import botocore.config
 
 import harness
 from harness import BINARY, KIB, Ledger, Pattern, wait_for
+from observe import Observer
 
 
-class RestoreAfterGrowth(unittest.TestCase):
+class RestoreAfterGrowth(Observer, unittest.TestCase):
     def setUp(self):
         self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.drives = [self.base / name for name in "abc"]
         self.config = self.drives[0] / "predastore.toml"
         self.port = harness.free_s3_port(1)
 
-    def command(self, *words, check=True):
+    def run_admin(self, *words):
         return subprocess.run([BINARY, *words, "--config", self.config], text=True, timeout=120,
-                              stdout=subprocess.PIPE, check=check).stdout
+                              capture_output=True, check=False)
 
-    def status(self):
-        return json.loads(self.command("status", "--output", "json", check=False) or "{}")
+    def command(self, *words):
+        done = self.run_admin(*words)
+        self.assertEqual(done.returncode, 0, done)
 
     def start(self, drives):
         self.server = subprocess.Popen([BINARY, "server", *drives, "--s3-port", str(self.port)])
         self.addCleanup(self.server.wait)
         self.addCleanup(self.server.kill)
-        wait_for("the node starts",
-                 lambda: self.status().get("state") in ("healthy", "degraded"), 120)
+        self.wait_for_status(lambda status: status["state"] != "unavailable")
 
     def stop(self):
         self.server.terminate()
@@ -49,7 +49,7 @@ class RestoreAfterGrowth(unittest.TestCase):
 
     def is_striped(self):
         """With 2+1 and no shard of the previous scheme left, all drives hold the same amount."""
-        drives = json.loads(self.command("drive", "ls", "--output", "json"))["drives"]
+        drives = self.report("drive ls")["drives"]
         sizes = {drive["live_bytes"] for drive in drives}
         return len(drives) == 3 and len(sizes) == 1 and 0 not in sizes
 
@@ -59,8 +59,8 @@ class RestoreAfterGrowth(unittest.TestCase):
             shutil.rmtree(drive / "metadata" / "copy", ignore_errors=True)
         self.command("meta", "restore", self.base / "backup", "--yes")
         self.start(self.drives)
-        wait_for("the restore completes", lambda: self.status()["state"] == "healthy", 180)
-        self.assertIn("1 nodes have scanned", " ".join(self.status()["warnings"]))
+        self.wait_healthy()
+        self.assertIn("1 nodes have scanned", self.warnings())
         wait_for("all drives hold their shards", self.is_striped, 180)
 
     def test_objects_are_readable_and_redundant_after_the_restore(self):

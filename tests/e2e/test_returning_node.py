@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Two of five nodes are taken for lost, and removed with what only they had. One of the machines comes back: it joins as a new node
 with the drives of the old one, and everything reads again."""
-import json
 import unittest
 
 import harness
@@ -59,8 +58,7 @@ class ReturningNode(JoinedClusterTest):
         self.cluster.wait_healthy()
         ledger.verify(self.cluster.boto3(1), "after the node came back")
         # It has no share of the ring: its shards have gone to the others, and it can go again.
-        preview = lambda: json.loads(self.command("ring", "show", "--output", "json").stdout)["preview"]
-        harness.wait_for("its shards are where they belong", lambda: preview()["shards"]["n6"]["before"] == 0, 120)
+        self.cluster.wait_for_report("ring show", lambda ring: ring["preview"]["shards"]["n6"]["before"] == 0)
         self.cluster.kill(6)
         ledger.verify(self.cluster.boto3(2), "without it")
 

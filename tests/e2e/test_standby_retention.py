@@ -5,7 +5,7 @@ import os
 import shutil
 
 import harness
-from harness import KIB, MIB, wait_for
+from harness import KIB, MIB
 from standby_lab import TIMEOUT, Site, SiteTest, Standby, iso
 
 ENCRYPTED = {"x-amz-server-side-encryption": "AES256"}
@@ -38,14 +38,8 @@ class Retention(SiteTest):
             shutil.rmtree(drive)
             drive.mkdir()
         site.start(number)
-
-        def is_repaired() -> bool:
-            status = site.query("heal", "status")
-            repaired = sum(node["chunks_repaired"] for node in status["nodes"])
-            return status["state"] == "idle" and repaired >= chunks
-
         site.wait_healthy()
-        wait_for("the retained chunks are repaired", is_repaired, TIMEOUT)
+        site.wait_for_repair(chunks)
 
     def test_retained_versions_survive_upkeep_and_node_failures(self) -> None:
         objects = {"empty": b"", "inline": os.urandom(KIB), "chunk": os.urandom(300 * KIB)}
