@@ -13,6 +13,7 @@ import unittest
 import harness
 import outcomes
 from installed import run
+from observe import Observer
 
 SYSTEMD = "/lib/systemd/systemd"
 NAMESPACES = ["--mount", "--pid", "--net", "--ipc", "--uts", "--cgroup"]
@@ -72,7 +73,7 @@ def replace_units(root):
     (root / "usr/sbin/policy-rc.d").unlink(missing_ok=True)
 
 
-class Machine:
+class Machine(Observer):
     """Runs until the end of `test`."""
 
     def __init__(self, test, root):
@@ -99,6 +100,11 @@ class Machine:
 
     def run(self, *words):
         return run("nsenter", "--target", self.pid, *NAMESPACES, *RESTRICTED, *words)
+
+    def run_admin(self, *words):
+        command = ["nsenter", "--target", self.pid, *NAMESPACES, *RESTRICTED, "predastore", *words]
+        return subprocess.run([*map(str, command)], capture_output=True, text=True, timeout=120,
+                              check=False)
 
     def power_off(self):
         self.process.kill()

@@ -103,7 +103,8 @@ class BrokerTest(OneServerTest):
         self.assertEqual(self.broker.read(self.destination), [])
         self.expect(None, self.url)
         self.assertIn(b"s3:TestEvent", self.broker.read(self.destination)[0])
-        self.assertNotIn("wrong-secret", self.log() + self.cli("target", "ls").stdout)
+        self.expect_not_logged("wrong-secret")
+        self.assertNotIn("wrong-secret", self.cli("target", "ls").stdout)
 
     def test_the_system_cas_are_the_default(self) -> None:
         self.start(SSL_CERT_FILE=self.broker.dir / "ca.pem")
@@ -174,9 +175,9 @@ class BrokerTest(OneServerTest):
                 self.wait_for(f"the {phase} hangs", self.has_unread_input)
                 self.put(phase)
                 self.server.terminate()
-                self.assertEqual(self.server.wait(120), 0, self.log())
+                self.assertEqual(self.server.wait(120), 0, self.log_tail())
                 with outcomes.timing():
-                    self.assertNotIn("shutdown timed out", self.log())
+                    self.expect_not_logged("shutdown timed out")
                     self.assertLess(time.monotonic() - started, 12)
                 self.start()
         self.assertEqual(self.keys(), ["handshake", "handshake", "publish", "publish"])

@@ -69,8 +69,6 @@ class DeclaredServerTest(Observer, unittest.TestCase):
         """`node` is the name that was passed to spawn()."""
         return (self.base / f"{node or 'server'}.log").read_text(errors="replace")
 
-    log = read_log
-
     def wait_for(self, what, condition):
         try:
             harness.wait_for(what, condition, 120)

@@ -80,7 +80,7 @@ class Scenario(JoinedClusterTest):
 
         kills: dict[Gate, tuple[str, Callable[[Request], list[int]]]] = {
             Gate(is_third_part): ("the node that copies a part", lambda held: [held.node]),
-            Gate(after_downloads(300)): ("the leader", lambda _: [self.leader()]),
+            Gate(after_downloads(300)): ("the leader", lambda _: [self.cluster.leader()]),
             Gate(after_downloads(600)): ("all nodes", lambda _: [1, 2, 3]),
         }
         with self.proxy.applying(*kills):
@@ -98,10 +98,6 @@ class Scenario(JoinedClusterTest):
                 if len(victims) == 1:
                     self.wait_for_download(other_gates=list(kills))
                 self.cluster.start_all()
-
-    def leader(self) -> int:
-        name = wait_for("a leader", lambda: self.cluster.status()[1].get("leader"), TIMEOUT)
-        return int(name[1:])
 
     def wait_for_download(self, other_gates: list[Gate]) -> None:
         before = len(self.proxy.downloads())

@@ -1,13 +1,11 @@
 """Helpers for the tests of master keys."""
 
-import json
 import shutil
 import subprocess
 from typing import Any
 
 import botocore.exceptions
 
-import harness
 from joined_cluster import JoinedClusterTest
 
 
@@ -23,16 +21,6 @@ class KmsTest(JoinedClusterTest):
     def versions(self, name: str = "default") -> list[dict[str, Any]]:
         keys = self.cluster.query("kms", "key", "ls")["keys"]
         return next((key["versions"] for key in keys if key["name"] == name), [])
-
-    def problems(self) -> dict[str, dict[str, Any]]:
-        return {problem["code"]: problem for problem in self.cluster.status()[1]["problems"]}
-
-    def wait_rotated(self) -> None:
-        def is_done() -> bool:
-            done = self.cli("kms", "status", "--output", "json", check=False)
-            return done.returncode == 0 and not json.loads(done.stdout)["rotations"]
-
-        harness.wait_for("the rotation jobs are done", is_done, 180)
 
     def get_status(self, number: int, bucket: str, key: str) -> int:
         try:

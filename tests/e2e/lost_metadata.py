@@ -59,11 +59,8 @@ def restore_cluster(cluster: harness.Cluster) -> None:
         assert done.returncode == 0 or "failed to reach" in done.stdout, done.stdout
         return done.returncode == 0
 
-    def names_command() -> bool:
-        return "meta restore --from-drives" in cluster.log_file(2).read_text()
-
     try:
-        harness.wait_for("a waiting node names the command", names_command, 120)
+        cluster.expect_log("meta restore --from-drives", 2)
         harness.wait_for("the restore reaches all nodes", is_restored, 120)
     finally:
         for process in waiting:

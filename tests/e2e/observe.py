@@ -179,12 +179,12 @@ class Observer:
         seconds: float = TIMEOUT_SECONDS,
         **fields: object,
     ) -> Json:
-        def poll() -> Any:
+        def poll() -> Json:
             done = self.run_admin(*command.split(), "--output", "json")
             if done.returncode == EXIT_UNREACHABLE or "TimedOut" in done.stderr:
                 raise Incomplete(done.stderr)
             assert done.returncode == 0, done
-            return json.loads(done.stdout)
+            return dict(json.loads(done.stdout))
 
         what = f"`{command}` reports {fields or 'the expected contents'}"
         return self._wait(what, poll, seconds, lambda found: matches(found, condition, **fields))

@@ -5,6 +5,7 @@ import urllib.parse
 from typing import Any
 
 import harness
+from observe import Incomplete, matches
 from s3_store import Store
 
 TIMEOUT = 180
@@ -73,20 +74,19 @@ class Pair:
 
     def wait(self, text: str = "", **wanted: object) -> Status:
         """Until the status contains `text`, and the destination has these fields."""
-        last = ""
 
-        def found() -> Status | None:
-            nonlocal last
+        def poll() -> str:
             done = self.run("replication", "status", self.name, "--json", check=False)
-            last = done.stdout or done.stderr
-            destinations = json.loads(done.stdout or "{}").get("destinations", [])
-            matching = (each for each in destinations if wanted.items() <= each.items())
-            return next(matching, None) if text in last else None
+            if not done.stdout:
+                raise Incomplete(done.stderr)
+            return done.stdout
 
-        try:
-            return harness.wait_for(f"the replication has {text} {wanted}", found, TIMEOUT)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; status: {last}") from None
+        def matching(printed: str) -> list[Status]:
+            destinations = json.loads(printed)["destinations"] if text in printed else []
+            return [each for each in destinations if matches(each, **wanted)]
+
+        what = f"the replication has {text} {wanted}"
+        return matching(harness.wait_for(what, poll, TIMEOUT, until=matching))[0]
 
     def differences(self) -> dict[str, str]:
         done = self.run("replication", "verify", self.name, "--json", check=False)

@@ -93,7 +93,8 @@ class AccessCommands(DeclaredServerTest):
         self.assertIn("already exists", self.cli("key import old --secret-env APP_SECRET", code=1))
 
         keys = self.cli("key ls")
-        self.assertNotIn(APP_SECRET, keys + self.log())
+        self.assertNotIn(APP_SECRET, keys)
+        self.expect_not_logged(APP_SECRET)
         for option in ("--user", "--read", "--policy", "--expires"):
             self.cli("key create", option, "", code=2)
         self.cli("key create --policy /dev/null", code=2)
@@ -226,7 +227,7 @@ class AccessCommands(DeclaredServerTest):
         self.assertEqual(self.rights(s3, "logs"), "")
         self.assertEqual(self.cli("apply a.toml"), "updated group staff\n")
         self.assertEqual(self.rights(s3, "logs"), "lg")
-        self.assertNotIn(APP_SECRET, self.log())
+        self.expect_not_logged(APP_SECRET)
 
         kill(server)
         self.write_as_windows("a.toml", MANIFEST.replace('"staff"', '"missing"'))
@@ -234,7 +235,7 @@ class AccessCommands(DeclaredServerTest):
         self.assertEqual(rejected.returncode, 1, rejected.stderr)
         self.assertRegex(rejected.stderr, "user app: .*group missing")
         self.serve(PREDASTORE_APPLY="a.toml")  # a cluster with data still starts
-        self.wait_for("the error is logged", lambda: "group missing" in self.log())
+        self.expect_log("group missing")
 
 
 class FirstNodeDown(harness.ClusterTest):

@@ -304,8 +304,7 @@ class Activity(JoinedClusterTest):
                               status["reasons"] + status["warnings"])
         down = next(each for each in status["problems"] if each["code"] == "node_down")
         self.assertEqual((down["node"], down["severity"]), ("n3", "error"))
-        harness.wait_for("the CLI gives the advice", lambda: down["command"] in self.cluster.run(
-            "status", "--dir", self.cluster.dir, check=False).stdout, TIMEOUT)
+        self.cluster.wait_for_status_text(down["command"])
         harness.wait_for("the shard is reported as down",
                          lambda: states() == {**intact, "n3": ("node_down", False)}, TIMEOUT)
         harness.wait_for("activity lacks only n3", lambda: self.ask(

@@ -124,7 +124,7 @@ class Audit(DeclaredServerTest):
         for number in range(20):
             self.assertEqual(fetch(self.address, f"/data/{number}")[0], 403)
         self.wait_for("the file has all lines", lambda: self.file.read_text().count("\n") == 20)
-        self.wait_for("the outage is logged", lambda: "HTTP status 503" in self.log())
+        self.expect_log("HTTP status 503")
         collector.status = 204
         self.wait_for("the webhook has all lines", lambda: collector.text.count("\n") == 20)
         self.assertCountEqual(collector.text.splitlines(), self.file.read_text().splitlines())
@@ -132,7 +132,7 @@ class Audit(DeclaredServerTest):
         fetch(self.address, "/data/lost")
         self.wait_for("the loss is counted", lambda: (
             "\npredastore_audit_lines_lost_total 1\n" in fetch(self.metrics, "/metrics")[1]))
-        self.assertNotIn("t0ken", self.log())
+        self.expect_not_logged("t0ken")
 
     def test_the_server_does_not_start_without_its_audit_file(self):
         self.variables["PREDASTORE_AUDIT_LOG"] = self.base / "missing" / "audit.log"

@@ -37,10 +37,9 @@ class BackupTest(harness.ClusterTest):
 
     def wait_looked_through(self):
         """All nodes have compared their drives with the restored metadata."""
-        def note():
-            return next((line for line in self.cluster.status()[1]["warnings"] if "restored from a backup" in line
-                         and "3 nodes have scanned" in line), None)
-        return wait_for("the drives are looked through", note, 300)
+        return self.cluster.wait_for_status(lambda status: any(
+            "restored from a backup" in line and "3 nodes have scanned" in line
+            for line in status["warnings"]), seconds=300)["warnings"]
 
 
 class Restore(BackupTest):
@@ -157,7 +156,7 @@ class ManyObjects(BackupTest):
         begin = time.monotonic()
         self.bench("--keep", "--requests", 1)
         log(f"{MANY} objects in {time.monotonic() - begin:.0f} s")
-        self.assertEqual(self.cluster.status()[1]["objects"], MANY)
+        self.cluster.expect_status(objects=MANY)
         backup, begin = self.cluster.base / "many.backup", time.monotonic()
         said = self.ask("meta", "backup", backup, timeout=1800).stdout
         log(f"backup in {time.monotonic() - begin:.1f} s: {said}")

@@ -126,8 +126,8 @@ class BrokenTargets(TargetTest):
         self.assertIn("Check that the endpoint is an S3 service", last["problem"])
         self.assertEqual((last["made_ms"], last["key"]), (0, ""))
         self.assertEqual(self.metric("predastore_backup_failing"), 1)
-        code, status = self.cluster.status()
-        self.assertNotEqual(code, 0)
+        status = self.cluster.expect_status()
+        self.assertNotEqual(status["state"], "healthy")
         self.assertIn("backup", " ".join(status["reasons"]))
 
 

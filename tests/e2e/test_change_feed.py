@@ -59,8 +59,7 @@ class ChangeFeed(harness.ClusterTest):
 
     def test_a_reader_loses_nothing_while_it_reconnects(self):
         """minio/minio#3424. The node of the reader is the leader, and is killed."""
-        name = wait_for("a leader", lambda: self.cluster.status()[1].get("leader"), TIMEOUT)
-        leader = int(name[1:])
+        leader = self.cluster.leader()
         dying, other = Store.of(self.cluster, leader), Store.of(self.cluster, leader % 3 + 1)
         words = ("watch", self.name, "--json", "--endpoint", f"{dying.endpoint},{other.endpoint}")
         output = self.spawn(harness.BINARY, *words, env=self.cluster.client_env())

@@ -109,22 +109,13 @@ class WithCluster(harness.ClusterTest):
         self.assertEqual(ring["current"]["vnodes"], 64)
 
     def test_status_for_people_and_for_programs(self):
-        # Each call polls the nodes again, and reports one that takes over 1.5 s as down.
-        def healthy_output(*options):
-            done = self.cluster.run("status", *options, check=False)
-            self.assertIn(done.returncode, (0, 10, 11), done)  # healthy, degraded, unavailable
-            return done.returncode == 0 and done.stdout
-
-        table = harness.wait_for("a healthy status",
-                                 lambda: healthy_output("--dir", self.cluster.dir), 180)
-        self.assertIn("HEALTHY", table)
+        table = self.cluster.wait_for_status_text("HEALTHY")
         self.assertRegex(table, r"leader n[123], term \d+")
         status = self.cluster.wait_healthy()
         for key in ("state", "nodes", "leader", "term", "readable", "failures_left", "repair_pending"):
             self.assertIn(key, status)
         config = self.cluster.dir / "n2" / "predastore.toml"
-        harness.wait_for("n2 reports a healthy status",
-                         lambda: healthy_output("--config", config, "--output", "json"), 180)
+        self.cluster.through(2).wait_healthy()
         self.assertEqual(self.cluster.run("config", "check", config).returncode, 0)
         text = config.read_text()
         for right, wrong, complaint in ((f'cluster = "127.0.0.1:{self.cluster.s3_port - harness.CLUSTER_BELOW}"',
@@ -142,7 +133,7 @@ class WithCluster(harness.ClusterTest):
         self.addCleanup(config.write_text, text)
         config.write_text(text + '[log]\nlevel = "error"\n')
         os.kill(self.cluster.pid(3), signal.SIGHUP)
-        harness.wait_for("SIGHUP is heard", lambda: "received a reload request" in log.read_text(), 10)
+        self.cluster.expect_log("received a reload request", 3)
         time.sleep(0.5)
         quiet = log.stat().st_size
         self.cluster.boto3(3).list_buckets()

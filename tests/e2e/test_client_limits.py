@@ -67,7 +67,7 @@ class ClientLimits(OneServerTest):
         self.wait_for("slow transfers are closed", lambda: self.count_open(downloads) == 4)
         self.wait_for("it is served", lambda: self.is_served(self.send(GREEDY, "head_object")))
         self.assertEqual(self.count_open(downloads), 4)
-        self.wait_for("the log names the address", lambda: f'"remote":"{GREEDY}"' in self.log())
+        self.expect_log(f'"remote":"{GREEDY}"')
 
     def test_stalled_uploads_count_but_loopback_and_proxies_are_exempt(self) -> None:
         # The port must stay far from full: it would also close uploads on reserved connections.

@@ -492,10 +492,9 @@ class ConsoleApi(JoinedClusterTest):
                 ("predastore:SignOut", 204),
             ],
         )
-        self.assertNotIn(
-            next(iter(self.root.cookies.values())),
-            log.read_text() + self.cluster.log_file(1).read_text(),
-        )
+        cookie = next(iter(self.root.cookies.values()))
+        self.assertNotIn(cookie, log.read_text())
+        self.cluster.expect_not_logged(cookie, 1)
 
     def test_without_a_quorum_an_open_session_reads_only_the_status(self) -> None:
         # Runs last, because it leaves two nodes stopped.

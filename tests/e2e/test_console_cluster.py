@@ -51,8 +51,7 @@ class Operations(ConsoleTest):
         for number in range(16):
             cls.ledger.put(cls.s3, "data", f"file-{number}", Pattern(number, MIB // 2))
         cls.cluster.wait_healthy()
-        wait_for("the change of zones is complete", lambda: all(
-            job["state"] == "done" for job in run_command(cls.cluster, "job", "ls")["jobs"]), 180)
+        cls.cluster.wait_for_jobs()
 
     def states(self):
         return {node["name"]: node["state"] for node in self.command("node", "ls")["nodes"]}

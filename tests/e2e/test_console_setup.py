@@ -28,13 +28,13 @@ class ConsolePort(DeclaredServerTest):
         process = self.spawn(
             [harness.BINARY, "server", name, *words], ROOT_KEY | (variables or {}), name
         )
-        self.wait_for(f"{name} serves", lambda: '"event":"serve"' in self.log(name))
+        self.expect_log('"event":"serve"', name)
         return process
 
     def test_new_servers_on_one_host_print_separate_consoles(self) -> None:
         for name, s3_port, port in (("first", "9000", 7979), ("second", "9100", 8079)):
             self.serve("--s3-port", s3_port, name=name)
-            self.assertIn(f"console: http://127.0.0.1:{port}\n", self.log(name))
+            self.expect_log(f"console: http://127.0.0.1:{port}\n", name)
             Browser(f"http://127.0.0.1:{port}/").sign_in(ACCESS_KEY, SECRET_KEY)
 
     def test_only_the_console_flag_changes_an_existing_configuration(self) -> None:
@@ -58,7 +58,8 @@ class ConsolePort(DeclaredServerTest):
         with socket.create_server(("127.0.0.1", 7979)):
             self.serve()
         self.assertRegex(
-            self.log(), r"failed to start the console.*--console.*port 7979: Address already in use"
+            self.expect_log("failed to start the console"),
+            r"failed to start the console.*--console.*port 7979: Address already in use",
         )
         self.assertEqual(s3_client("127.0.0.1:9000").list_buckets()["Buckets"], [])
 

@@ -28,7 +28,8 @@ class DeadNode(JoinedClusterTest):
             self.assertNotEqual(self.cli(*words, check=False).returncode, 0, words)
         settings = self.cluster.query("cluster", "set", "--drive-speed", "1GiB")
         self.assertEqual(settings["drive_bytes_per_second"], 1 << 30)
-        self.assertGreater(self.cluster.expect_status()["drive_rebuild_seconds"], 0)
+        status = self.cluster.wait_for_status(lambda status: "drive_rebuild_seconds" in status)
+        self.assertGreater(status["drive_rebuild_seconds"], 0)
 
         self.cluster.wait_healthy()
         self.cluster.kill(4)

@@ -158,11 +158,8 @@ class FullDrives(WithDrives):
         harness.log(f"three drives took {taken} objects, the fourth brought room for {more}")
         self.ledger.verify(self.s3, "on four drives")
 
-        def is_only_full():
-            status = self.cluster.status()[1]
-            return status["drive_failures_left"] == 1 and all(
-                reason.startswith("new objects are rejected") for reason in status["reasons"])
-        harness.wait_for("all data is redundant", is_only_full, 180)
+        self.cluster.wait_for_status(lambda status: all(
+            reason.startswith("new objects are rejected") for reason in status["reasons"]), drive_failures_left=1)
 
 
 class DyingDrive(DrivesThatObey, WithDrives):

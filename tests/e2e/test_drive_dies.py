@@ -23,11 +23,8 @@ class ADriveDies(JoinedClusterTest):
     cluster_options = {"drives": 2, "settings": SETTINGS}
 
     def drive(self):
-        """The second drive of node 2. The status omits it while that node stalls for 1.5 s."""
-        def look():
-            node = next(each for each in self.cluster.status()[1]["nodes"] if each["name"] == "n2")
-            return [drive for drive in node.get("drives", []) if drive["place"] == "drives/1"]
-        return harness.wait_for("n2 responds", look, 60)[0]
+        """The second drive of node 2."""
+        return next(drive for drive in self.cluster.node_status(2)["drives"] if drive["place"] == "drives/1")
 
     def files(self):
         return sorted((self.cluster.dir / "n2/data/drives/1/shards").glob("*.shard"))
@@ -81,10 +78,7 @@ class ADriveDies(JoinedClusterTest):
         self.assertEqual(status["failures_left"], 1)
         self.assertTrue(any("is marked as lost" in text for text in status["warnings"]), status["warnings"])
 
-        def healthy_text():
-            done = self.cluster.run("status", "--dir", self.cluster.dir, check=False)
-            return done.returncode == 0 and done.stdout
-        self.assertRegex(harness.wait_for("all nodes respond", healthy_text, 60), r"drives/1 +lost")
+        self.assertRegex(self.cluster.wait_for_status_text("HEALTHY"), r"drives/1 +lost")
         for gone, others in ((3, (1, 2)), (1, (2, 3))):
             self.cluster.kill(gone)
             for number in others:

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Disks of one machine are added, swapped, unmounted and rolled back. No object is lost."""
-import json
 import os
 import shutil
 import subprocess
@@ -15,18 +14,9 @@ BUCKET = "kept"
 PRIVATE_MOUNTS = "PREDASTORE_TEST_PRIVATE_MOUNTS"
 
 
-class Disks(unittest.TestCase):
-    tls = False
-    boto3 = harness.Cluster.boto3
-    endpoint = test_server_directory.ServerDirectory.endpoint
-    serve = test_server_directory.ServerDirectory.serve
-    end = test_server_directory.ServerDirectory.end
-    read_keys = test_server_directory.ServerDirectory.read_keys
-    first_answer = test_server_directory.ServerDirectory.first_answer
-    status = test_server_directory.ServerDirectory.status
-
+class Disks(test_server_directory.DirectoryTest):
     def setUp(self):
-        test_server_directory.ServerDirectory.setUp(self)
+        super().setUp()
         self.directories = [self.directory, self.base / "b", self.base / "c"]
         self.ledger = Ledger()
 
@@ -49,10 +39,7 @@ class Disks(unittest.TestCase):
             self.ledger.put(client, BUCKET, key, Pattern(key, 200 * KIB))
 
     def wait_redundant(self):
-        def is_redundant():
-            status = self.status()
-            return status.get("state") == "healthy" and "any 1 drive;" in status["may_fail"]
-        harness.wait_for("any drive may fail", is_redundant, 120)
+        self.wait_for_status(lambda status: "any 1 drive;" in status["may_fail"], state="healthy")
 
     def drive(self, *words):
         command = [BINARY, "drive", *words, "--config", self.directory / "predastore.toml"]
@@ -61,14 +48,11 @@ class Disks(unittest.TestCase):
         return done.stderr
 
     def states(self):
-        return [drive["state"] for drive in self.status()["nodes"][0]["drives"]]
+        return [drive["state"] for drive in self.expect_status()["nodes"][0]["drives"]]
 
     def assert_degraded_by_one_drive(self):
         config = self.directories[2] / "metadata/node/predastore.toml"
-        done = subprocess.run([BINARY, "status", "--config", config, "--output", "json"],
-                              capture_output=True, text=True, timeout=120, check=False)
-        status = json.loads(done.stdout)
-        self.assertEqual(status["state"], "degraded", status)
+        status = harness.ConfigObserver(config).expect_status(state="degraded")
         working = [drive for drive in status["nodes"][0]["drives"] if drive["state"] != "failed"]
         self.assertEqual([drive["reconciled"] for drive in working], [True, True])
 

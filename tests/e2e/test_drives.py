@@ -30,37 +30,26 @@ class Drives(JoinedClusterTest):
     def drive(self, node, number):
         return self.cluster.dir / f"n{node}" / "data" / "drives" / str(number)
 
-    def drives_of(self, node):
-        """The status lists no drives for a node that stalls for 1.5 s."""
-        def look():
-            nodes = self.cluster.status()[1]["nodes"]
-            return next(entry for entry in nodes if entry["name"] == f"n{node}").get("drives")
-        return harness.wait_for(f"n{node} responds", look, 60)
-
     def size_of(self, directory):
         return sum(file.stat().st_size for file in (directory / "shards").glob("*.shard"))
 
     def start_and_fail(self, node):
         """What the node says when it refuses to start."""
         done = self.cluster.demo("start", node, check=False, timeout=180)
-        log = (self.cluster.dir / f"n{node}" / "server.log").read_text()
         self.assertFalse(self.cluster.is_running(node), done.stdout)
-        return done.stderr + log[-4000:]
+        return done.stderr + self.cluster.log_tail(node)
 
     def test_1_shards_are_on_both_drives_and_status_shows_them(self):
         self.cluster.wait_healthy()
         for node in (1, 2, 3):
             sizes = [self.size_of(self.drive(node, number)) for number in (0, 1)]
             self.assertGreater(min(sizes), 0.1 * sum(sizes), sizes)
-            drives = self.drives_of(node)
+            drives = self.cluster.node_status(node)["drives"]
             self.assertEqual([drive["place"] for drive in drives], ["drives/0", "drives/1"])
             self.assertEqual({drive["state"] for drive in drives}, {"ok"}, drives)
             self.assertEqual(len({drive["id"] for drive in drives}), 2)
 
-        def healthy_text():
-            done = self.cluster.run("status", "--dir", self.cluster.dir, check=False)
-            return done.returncode == 0 and done.stdout
-        self.assertIn("drives/1", harness.wait_for("all nodes respond", healthy_text, 60))
+        self.assertIn("drives/1", self.cluster.wait_for_status_text("HEALTHY"))
         self.ledger.verify(self.s3, "from two drives a node")
 
     def test_2_swapped_drives_work_and_foreign_ones_are_refused_by_name(self):
@@ -87,12 +76,12 @@ class Drives(JoinedClusterTest):
         self.ledger.verify(self.cluster.boto3(2), "after the drives were put back")
 
     def test_3_a_wiped_drive_is_a_new_one_and_everything_is_read(self):
-        before = {drive["place"]: drive["id"] for drive in self.drives_of(1)}
+        before = {drive["place"]: drive["id"] for drive in self.cluster.node_status(1)["drives"]}
         self.cluster.kill(1)
         shutil.rmtree(self.drive(1, 1))
         self.cluster.start(1)
         self.s3 = self.cluster.boto3(2)
-        now = {drive["place"]: drive["id"] for drive in self.drives_of(1)}
+        now = {drive["place"]: drive["id"] for drive in self.cluster.node_status(1)["drives"]}
         self.assertEqual(now["drives/0"], before["drives/0"])
         self.assertNotEqual(now["drives/1"], before["drives/1"])
         listed = (self.cluster.dir / "n1" / "data" / "drives.list").read_text()
@@ -106,7 +95,7 @@ class Drives(JoinedClusterTest):
 
     def test_4_what_the_wiped_drive_held_is_made_again_without_a_read(self):
         def reconciled():
-            return all(drive["reconciled"] for drive in self.drives_of(1))
+            return all(drive["reconciled"] for drive in self.cluster.node_status(1)["drives"])
         harness.wait_for("the drive is compared with the metadata", reconciled, 180)
         self.cluster.wait_healthy()
         self.cluster.kill(2)

@@ -87,16 +87,6 @@ class EncryptedUpkeep(harness.ClusterTest):
     def shard_files(self, number: int) -> list[Path]:
         return sorted((self.cluster.dir / f"n{number}").glob("data/drives/*/shards/*.shard"))
 
-    def wait_repaired(self, count: int) -> None:
-        def is_repaired() -> bool:
-            status = self.query("heal", "status")
-            return bool(
-                status["state"] == "idle"
-                and sum(node["chunks_repaired"] for node in status["nodes"]) >= count
-            )
-
-        wait_for(f"{count} chunks are repaired", is_repaired, TIMEOUT)
-
     def scrub(self) -> None:
         self.cluster.kill(2)
         self.cluster.start(2)  # seals its shard files, which the scrub then reads
@@ -106,7 +96,7 @@ class EncryptedUpkeep(harness.ClusterTest):
         content[20 * KIB] ^= 0x10
         path.write_bytes(content)
         self.cluster.start(2)
-        self.wait_repaired(1)
+        self.cluster.wait_for_repair(1)
 
     def heal(self) -> None:
         self.cluster.kill(3)
@@ -114,7 +104,7 @@ class EncryptedUpkeep(harness.ClusterTest):
             shutil.rmtree(drive)
             drive.mkdir()
         self.cluster.start(3)
-        self.wait_repaired(3)
+        self.cluster.wait_for_repair(3)
 
     def rename(self, source: str, key: str) -> None:
         """Debian's boto3 predates RenameObject."""
@@ -158,7 +148,7 @@ class EncryptedUpkeep(harness.ClusterTest):
             self.assertEqual(self.schemes(key), {"1+2"}, key)
 
     def files_with(self, needles: list[bytes]) -> Iterator[str]:
-        for path in sorted(self.cluster.base.rglob("*")):
+        for path in harness.find_files(self.cluster.base):
             if path.is_file():
                 content = path.read_bytes()
                 if any(needle in content for needle in needles):

@@ -59,9 +59,7 @@ class DrivesThatObey(JoinedClusterTest):
 
 class FailingDrives(DrivesThatObey):
     def drive(self, node, place):
-        code, status = self.cluster.status()
-        entry = next(entry for entry in status["nodes"] if entry["name"] == f"n{node}")
-        return next((drive for drive in entry.get("drives", []) if drive["place"] == place), {})
+        return next((drive for drive in self.cluster.node_status(node)["drives"] if drive["place"] == place), {})
 
     def serve(self, seconds, number):
         """Eight clients write and read small objects at a node. The longest time in which none of them was served, and what failed.
@@ -136,7 +134,7 @@ class LeaderWithoutDisk(DrivesThatObey):
         """When another node than `without` began to lead after `since`, by the servers' logs; in seconds after it."""
         found = []
         for number in (1, 2, 3):
-            for line in self.cluster.log_file(number).read_text().splitlines():
+            for line in self.cluster.read_log(number).splitlines():
                 if number == without or '"role":"leader"' not in line:
                     continue
                 at = datetime.datetime.fromisoformat(json.loads(line)["time"].replace("Z", "+00:00")).timestamp()
@@ -145,7 +143,7 @@ class LeaderWithoutDisk(DrivesThatObey):
         return min(found, default=None)
 
     def check_leader(self, kind):
-        number = int(self.cluster.status()[1]["leader"].removeprefix("n"))
+        number = self.cluster.leader()
         client = self.cluster.boto3(number % 3 + 1)
         begun = time.time()
         self.order(f"{kind} {self.cluster.dir}/n{number}/data/meta/")
@@ -165,7 +163,7 @@ class LeaderWithoutDisk(DrivesThatObey):
     def test_a_want_of_memory_ends_nothing_for_good(self):
         """Every call to the leader's files fails with ENOMEM for some seconds. Then it goes on, without a restart."""
         self.s3.create_bucket(Bucket="memory")
-        number, pids = int(self.cluster.status()[1]["leader"].removeprefix("n")), self.cluster.pids()
+        number, pids = self.cluster.leader(), self.cluster.pids()
         self.order(f"nomem {self.cluster.dir}/n{number}/data/")
         other = self.cluster.boto3(number % 3 + 1)
 

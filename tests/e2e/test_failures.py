@@ -41,13 +41,6 @@ class OneNodeDown(JoinedClusterTest):
                 return False
         wait_for(f"PUT {key}", attempt, 60)
 
-    def available_status(self):
-        """With one node down, the status is unavailable while another one stalls for 1.5 s."""
-        def look():
-            code, status = self.cluster.status()
-            return status["state"] != "unavailable" and (code, status)
-        return wait_for("the two running nodes respond", look, 60)
-
     def while_it_is_down(self, number, how):
         client = self.client(self.other(number))
         for index, size in enumerate([1, 100 * KIB, 2 * MIB, 33 * MIB] + [20 * KIB] * 10):
@@ -55,11 +48,7 @@ class OneNodeDown(JoinedClusterTest):
         self.ledger.put(client, BUCKET, "before-005", Pattern((how, number, "again"), 300 * KIB))  # overwritten
         self.assertGreater(self.ledger.verify(client, f"with node {number} {how}"), 50)
         self.ledger.verify(self.client(self.other(self.other(number))), f"with node {number} {how}, through the third")
-        code, status = self.available_status()
-        self.assertEqual(code, 10, status)
-        self.assertEqual(status["state"], "degraded")
-        self.assertTrue(status["readable"])
-        self.assertEqual(status["failures_left"], 0)
+        status = self.cluster.expect_status(state="degraded", readable=True, failures_left=0)
         self.assertEqual([n["state"] for n in status["nodes"] if n["name"] == f"n{number}"], ["down"])
         self.assertGreater(status["conversion_pending"], 0)
         self.assertIsNotNone(status["leader"])
@@ -67,8 +56,7 @@ class OneNodeDown(JoinedClusterTest):
     def after_it_is_back(self, number):
         status = self.cluster.wait_healthy()
         self.assertEqual((status["failures_left"], status["repair_pending"]), (1, 0))
-        wait_for("all objects are converted",
-                 lambda: self.cluster.status()[1]["conversion_pending"] == 0, 120)
+        self.cluster.wait_for_status(conversion_pending=0)
         self.ledger.verify(self.client(number), f"through node {number}, which is back")
 
     def test_each_node_killed_in_turn(self):
@@ -134,8 +122,7 @@ class OneNodeDown(JoinedClusterTest):
             with self.assertRaises(botocore.exceptions.ClientError) as error:
                 client.put_object(Bucket=BUCKET, Key="never", Body=b"x")
             self.assertIn(error.exception.response["ResponseMetadata"]["HTTPStatusCode"], (500, 503))
-            code, status = self.cluster.status()
-            self.assertEqual((code, status["state"], status["readable"]), (11, "unavailable", False))
+            self.cluster.expect_status(state="unavailable", readable=False, partial=True)
         finally:
             self.cluster.start(2)
             self.cluster.start(3)

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """A cluster begins with one machine and grows while clients work: `cluster init`, then `node token` and `node join` for each further
 machine, and no file is edited. Machines are killed in between. Nothing is lost, and in the end any one of them may fail."""
-import json
 import os
 import pathlib
 import re
@@ -16,6 +15,7 @@ import unittest
 
 import harness
 from harness import BINARY, KIB, MIB, Ledger, Pattern
+from observe import Observer, node_of
 
 IS_SOAK = bool(os.environ.get("PREDASTORE_SOAK"))
 
@@ -27,7 +27,7 @@ def why_not():
     return None if done.returncode == 0 else f"no network namespaces here: {done.stderr.strip()}"
 
 
-class Machines:
+class Machines(Observer):
     """One node a host. Has what harness.Cluster.boto3 needs."""
     tls = False
     boto3 = harness.Cluster.boto3
@@ -45,17 +45,11 @@ class Machines:
             raise AssertionError(f"n{i}: predastore {' '.join(map(str, words))}: exit {done.returncode}\n{done.stdout}{done.stderr}")
         return done
 
-    def ask(self, *words):
-        """The answer as JSON. A node that is busy or starts is asked again."""
-        last = [None]
+    def run_admin(self, *words):
+        return self.on(1, *words, "--config", self.directory(1) / "predastore.toml", check=False)
 
-        def answer():
-            last[0] = self.on(1, *words, "--output", "json", "--config", self.directory(1) / "predastore.toml", check=False)
-            return last[0].stdout
-        try:
-            return json.loads(harness.wait_for("an answer", answer, 120))
-        except AssertionError as error:
-            raise AssertionError(f"{error}: {last[0]}") from None
+    def should_respond(self, name):
+        return name in [f"n{i}" for i, server in self.servers.items() if server.poll() is None]
 
     def start(self, i):
         with open(self.base / f"n{i}.log", "ab") as out:
@@ -77,10 +71,7 @@ class Machines:
         with open(self.directory(1) / "predastore.toml", "a", encoding="utf-8") as config:
             config.write("[epochs]\nwrite_epoch_seconds = 1\n")
         self.start(1)
-        self.wait_until_served()
-
-    def wait_until_served(self):
-        harness.wait_for("the first node serves", lambda: self.ask("status")["state"] != "unavailable", 60)
+        self.wait_for_status(lambda status: status["state"] != "unavailable")
 
     def join(self, i):
         token = self.on(1, "node", "token", f"n{i}", "--host", self.network.addresses[i], "--config", self.directory(1) / "predastore.toml")
@@ -97,19 +88,6 @@ class Machines:
         for text in f"console: http://{host}:7979\n", tunnel, "allow_http":
             assert text in output, output
 
-    def wait_until(self, what, is_so, seconds=300):
-        """`is_so` gets the status as JSON."""
-        last = [None]
-
-        def look():
-            last[0] = self.ask("status")
-            return is_so(last[0])
-        try:
-            harness.wait_for(what, look, seconds)
-        except AssertionError as error:
-            raise AssertionError(f"{error}; {json.dumps(last[0])}; {self.ask('job', 'ls')}") from None
-        return last[0]
-
     def close(self, failed):
         for server in self.servers.values():
             if server.poll() is None:
@@ -119,6 +97,7 @@ class Machines:
                 server.wait(30)
             except subprocess.TimeoutExpired:
                 server.kill()
+                server.wait()
         if failed or os.environ.get("PREDASTORE_KEEP"):
             kept = harness.BUILD / "e2e-logs" / f"first-nodes-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
@@ -177,7 +156,7 @@ class FirstNodes(unittest.TestCase):
         self.addCleanup(lambda: self.machines.close(sys.exc_info()[0] is not None or bool(self._outcome and not self._outcome.success)))
 
     def rs_of(self, bucket):
-        return self.machines.ask("bucket", "show", bucket)["rs"]
+        return self.machines.report(f"bucket show {bucket}")["rs"]
 
     def test_a_cluster_grows_from_one_machine_while_clients_work(self):
         machines, ledger = self.machines, Ledger()
@@ -197,13 +176,13 @@ class FirstNodes(unittest.TestCase):
         harness.wait_for("the scheme follows", lambda: self.rs_of("grows") == "1+1", 300)
         machines.kill(1)  # while objects follow; it has the only vote
         machines.start(1)
-        machines.wait_until_served()
+        machines.wait_for_status(lambda status: status["state"] != "unavailable")
         machines.join(3)
         harness.wait_for("the scheme follows", lambda: self.rs_of("grows") == "2+1", 300)
         machines.kill(2)
         machines.start(2)
 
-        machines.wait_until("objects have followed", self.is_over, 600)
+        machines.wait_for_status(self.is_over, seconds=600)
         for worker in workers:
             worker.finish()
             self.assertGreater(worker.done, 10)
@@ -217,7 +196,7 @@ class FirstNodes(unittest.TestCase):
             self.grow_to_five(ledger)
 
     def is_over(self, status):
-        nodes, jobs = self.machines.ask("node", "ls")["nodes"], self.machines.ask("job", "ls")["jobs"]
+        nodes, jobs = self.machines.report("node ls")["nodes"], self.machines.jobs()
         return status["state"] == "healthy" and all(job["state"] == "done" for job in jobs) and sum(bool(node.get("voter")) for node in nodes) == 3
 
     def lose_metadata(self, number, ledger):
@@ -225,28 +204,27 @@ class FirstNodes(unittest.TestCase):
         self.machines.kill(number)
         shutil.rmtree(self.machines.directory(number) / "data" / "meta")
         self.machines.start(number)
-        self.machines.wait_until("it votes again", self.is_over)
+        self.machines.wait_for_status(self.is_over, seconds=300)
         harness.log(f"{ledger.verify(self.machines.boto3(number), 'with new metadata')} objects with new metadata")
 
     def take_each_away(self, count, ledger):
         machines = self.machines
-        machines.wait_until("a node may fail", lambda status: status["state"] == "healthy" and status["failures_left"] == 1, 600)
+        machines.wait_for_status(state="healthy", failures_left=1, seconds=600)
         for gone in range(1, count + 1):
             machines.kill(gone)
             harness.log(f"{ledger.verify(machines.boto3(gone % count + 1), f'without n{gone}')} objects without n{gone}")
             machines.start(gone)
-            machines.wait_until(f"n{gone} is back", lambda status: status["state"] == "healthy", 300)
+            machines.wait_healthy(300)
 
     def grow_to_five(self, ledger):
         machines, config = self.machines, self.machines.directory(1) / "predastore.toml"
         for i in (4, 5):
             machines.join(i)
-            harness.wait_for("it is up", lambda i=i: [node for node in machines.ask("node", "ls")["nodes"]
-                                                      if node["name"] == f"n{i}" and node["up"]], 60)
-            staged = machines.ask("ring", "assign", f"n{i}")
+            machines.wait_for_report("node ls", lambda listing, i=i: node_of(listing, i).get("up"))
+            staged = machines.report(f"ring assign n{i}")  # Staging is idempotent.
             machines.on(1, "ring", "apply", "--sum", staged["staged"]["sum"], "--config", config)
-        machines.wait_until("the rebalance has ended", lambda status: status["state"] == "healthy" and all(
-            job["state"] == "done" for job in machines.ask("job", "ls")["jobs"]), 600)
+        machines.wait_for_jobs(seconds=600)
+        machines.wait_healthy(600)
         self.take_each_away(5, ledger)
 
 

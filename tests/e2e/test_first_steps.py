@@ -23,7 +23,7 @@ class FirstSteps(DeclaredServerTest):
         """Starts a server with the variables of the container image."""
         self.variables = {"PREDASTORE_DIR": str(self.base / "data")} | variables
         process = self.spawn([harness.BINARY, "server", *words], ROOT_KEY | self.variables)
-        self.wait_for("the server serves", lambda: '"event":"serve"' in self.log())
+        self.expect_log('"event":"serve"')
         return process
 
     def cli(self, *words: str, code: int = 0) -> subprocess.CompletedProcess[str]:
@@ -143,12 +143,12 @@ class FirstSteps(DeclaredServerTest):
         server = self.serve(
             PREDASTORE_TLS_CERTIFICATE_FILE="s3.pem", PREDASTORE_TLS_KEY_FILE="s3.key"
         )
-        self.assertIn(f"S3: https://{S3}\n", self.log())
+        self.expect_log(f"S3: https://{S3}\n")
         self.cli("health", "--wait", "60")
         self.cli("health", f"https://{S3}", code=1)  # the CA is unknown
         kill(server)
         self.serve()
-        self.assertIn(f"S3: http://{S3}\nconsole: http://127.0.0.1:7979\n", self.log())
+        self.expect_log(f"S3: http://{S3}\nconsole: http://127.0.0.1:7979\n")
 
     def test_a_browser_is_sent_from_the_s3_port_to_the_console(self) -> None:
         self.serve(PREDASTORE_BUCKETS="docs")
@@ -174,7 +174,7 @@ class FirstSteps(DeclaredServerTest):
     def test_links_through_a_tunnel_name_the_advertised_address(self) -> None:
         subprocess.run(["ip", "address", "replace", "10.0.0.1/32", "dev", "lo"], check=True)
         self.serve("--host", "10.0.0.1")
-        self.assertIn("ssh -L 7979:10.0.0.1:7979", self.log())
+        self.expect_log("ssh -L 7979:10.0.0.1:7979")
         local = "http://localhost:7979"
         tunnel = {"Host": "localhost:7979", "Origin": local, "Referer": local}
         browser = Browser("http://10.0.0.1:7979/", headers=tunnel).sign_in(ACCESS_KEY, SECRET_KEY)

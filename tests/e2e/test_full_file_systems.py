@@ -176,7 +176,7 @@ class ThreeNodesKeptFull(JoinedClusterTest):
             self.assertEqual([self.put_status(client, ledger, size) for size in sizes], [200, 200])
 
         def is_log_full():
-            logs = [self.cluster.log_file(number).read_text() for number in pids]
+            logs = [self.cluster.read_log(number) for number in pids]
             full = [log for log in logs if re.search(r"NoSpace: write \S+/raft", log)]
             return len(full) > len(logs) / 2
 

@@ -21,15 +21,8 @@ class Grow(harness.ClusterTest):
         done = self.cluster.demo("add", timeout=120)
         harness.log(done.stdout.strip().replace("\n", " | "))
 
-    def wait_for_job(self):
-        job = self.cluster.jobs("rebalance")[-1]
-        self.cluster.run("job", "watch", job["id"], "--dir", self.cluster.dir, timeout=300)
-        ended = [each for each in self.ask("job", "ls")["jobs"] if each["id"] == job["id"]][0]
-        self.assertEqual(ended["state"], "done", ended)
-        return ended
-
     def shards(self, word="before"):
-        preview = self.ask("ring", "show")["preview"]
+        preview = self.cluster.report("ring show")["preview"]
         return {name: counts[word] for name, counts in preview["shards"].items()}
 
     def assert_balanced(self, counts, nodes):
@@ -38,7 +31,7 @@ class Grow(harness.ClusterTest):
             self.assertLess(abs(counts[name] - expected), 0.10 * expected + 3, counts)
 
     def assert_settled(self):
-        preview = self.ask("ring", "show")["preview"]
+        preview = self.cluster.report("ring show")["preview"]
         self.assertEqual(preview["shards_moving"], 0, preview)
         return preview
 
@@ -53,7 +46,7 @@ class Grow(harness.ClusterTest):
             for _ in range(2):
                 before = self.shards()
                 self.add()
-                job = self.wait_for_job()
+                job = self.cluster.watch_job("rebalance")
                 had_to = max(1, sum(max(0, count - before.get(name, 0)) for name, count in self.shards().items()))
                 harness.log(f"{job['items_done']} shards moved, {job['bytes_done'] / MIB:.1f} MiB; shards per node {self.shards()}")
                 # The load writes meanwhile, and what it replaces counts in neither.
@@ -62,28 +55,28 @@ class Grow(harness.ClusterTest):
             self.assert_balanced(self.shards(), ["n1", "n2", "n3", "n4", "n5"])
             self.assertEqual(load.errors, [])
 
-            ring = self.ask("ring", "show")["current"]
+            ring = self.cluster.report("ring show")["current"]
             plan = self.ask("node", "drain", "n4", "--dry-run")
             self.assertFalse(plan["refused"], plan)
             self.assertGreaterEqual(plan["moves"]["shards"], self.shards()["n4"] // 2)  # the load replaces some
-            self.assertEqual(self.ask("ring", "show")["current"], ring)
+            self.assertEqual(self.cluster.report("ring show")["current"], ring)
             # Taken back at once: the node has its place again. A job that somebody paused goes on.
             self.ask("node", "drain", "n4")
             self.cluster.run("job", "pause", self.cluster.jobs("rebalance")[-1]["id"], "--dir", self.cluster.dir, check=False)
             self.ask("node", "activate", "n4")
-            self.assertEqual({slot["name"] for slot in self.ask("ring", "show")["current"]["slots"]}, {"n1", "n2", "n3", "n4", "n5"})
-            self.wait_for_job()
+            self.assertEqual({slot["name"] for slot in self.cluster.report("ring show")["current"]["slots"]}, {"n1", "n2", "n3", "n4", "n5"})
+            self.cluster.watch_job("rebalance")
 
             self.cluster.run("node", "drain", "n4", "--dir", self.cluster.dir)
             early = self.cluster.run("node", "remove", "n2", "--dir", self.cluster.dir, check=False)
             self.assertNotEqual(early.returncode, 0, "a node that was not drained")
-            self.wait_for_job()
+            self.cluster.watch_job("rebalance")
             self.assertEqual(self.shards().get("n4", 0), 0)
         finally:
             load.stop()
         self.assertEqual(load.errors, [])
         self.cluster.run("node", "remove", "n4", "--dir", self.cluster.dir)
-        self.wait_for_job()
+        self.cluster.watch_job("rebalance")
         ledger.verify(self.s3, "without the node that was drained")
         self.cluster.kill(4)
 
@@ -96,23 +89,23 @@ class Grow(harness.ClusterTest):
         self.assertIn("--lose-data", lossy.stderr)
         self.cluster.start(3)
         harness.wait_for("node 5 alone is down", lambda: [
-            node["name"] for node in self.ask("node", "ls")["nodes"] if not node["up"] and node["state"] != "departed"] == ["n5"], 60)
+            node["name"] for node in self.cluster.report("node ls")["nodes"] if not node["up"] and node["state"] != "departed"] == ["n5"], 60)
         self.cluster.run("node", "remove", "n5", "--dead", "--dir", self.cluster.dir)
         repeated = self.ask("node", "remove", "n5", "--dead")  # as after a lost answer
         self.assertEqual(repeated["state"], "departed")
-        self.wait_for_job()
+        self.cluster.watch_job("rebalance")
         narrow = self.cluster.run("node", "drain", "n2", "--dir", self.cluster.dir, check=False)
         self.assertNotEqual(narrow.returncode, 0)
         self.assertIn("nodes", narrow.stderr)
-        harness.wait_for("what was on the dead node is healed", lambda: self.ask("heal", "status")["state"] == "idle", 240)
+        self.cluster.wait_for_report("heal status", state="idle", seconds=240)
         preview = self.assert_settled()
         self.assertEqual(set(preview["shards"]), {"n1", "n2", "n3"})
         self.cluster.wait_healthy(240)
         for number in (1, 2, 3):
             ledger.verify(self.cluster.boto3(number), f"through node {number} at the end")
         load.ledger.verify(self.cluster.boto3(1), "of the load")
-        self.assertEqual(self.cluster.status()[1]["repair_pending"], 0)
-        states = {node["name"]: node["state"] for node in self.ask("node", "ls")["nodes"]}
+        self.cluster.expect_status(repair_pending=0)
+        states = {node["name"]: node["state"] for node in self.cluster.report("node ls")["nodes"]}
         self.assertEqual(states, {"n1": "active", "n2": "active", "n3": "active", "n4": "departed", "n5": "departed"})
 
 

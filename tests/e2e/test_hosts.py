@@ -217,11 +217,9 @@ class Hosts(harness.ClusterTest):
         self.assertIn("another process with the identity of this node", said)
         self.assertNotIn('"serve"', said)
         self.assertTrue(all(self.cluster.is_running(number) for number in (1, 2, 3)))
-        code, status = self.cluster.status()
-        self.assertEqual((code, status["state"]), (0, "healthy"), status)
+        status = self.cluster.expect_status(state="healthy")
         self.assertRegex(json.dumps(status["warnings"]), "identity of node n1 was rejected")
-        harness.wait_for("the first one says so too",
-                         lambda: "rejected another process with the identity of this node" in self.cluster.log_file(1).read_text(), 10)
+        self.cluster.expect_log("rejected another process with the identity of this node", 1)
         # A restart is no copy, and is not kept waiting as one.
         self.cluster.kill(1)
         self.cluster.start(1)

@@ -136,7 +136,7 @@ class Https(harness.ClusterTest):
         # Back to what the other tests trust, from files that went bad on the way.
         for node in (1, 2):
             (self.cluster.dir / f"n{node}" / "s3.key").write_text("no key")
-            harness.wait_for("the bad pair is seen", lambda: "failed to load the new S3 certificate" in self.cluster.log_file(node).read_text(), 30)
+            self.cluster.expect_log("failed to load the new S3 certificate", node)
             self.assertTrue(self.handshake(node, new_ca))  # the last good one stays
             self.install(node, *self.old[node])
             harness.wait_for("and so is the good one", lambda: self.handshake(node, old_ca), 30)

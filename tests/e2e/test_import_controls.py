@@ -29,8 +29,7 @@ class Controls(ImportPairTest):
         return openapi.Client(self.cluster.s3_port - harness.ADMIN_BELOW, tls)
 
     def import_problems(self) -> list[dict[str, Any]]:
-        status = self.cluster.query("status")
-        self.assertEqual(status["state"], "healthy")
+        status = self.cluster.expect_status(state="healthy")
         return [each for each in status["problems"] if each["code"] == "import"]
 
     def test_a_paused_or_cancelled_job_is_reported_until_it_is_resumed(self) -> None:
@@ -126,7 +125,8 @@ class Controls(ImportPairTest):
         names = {"bucket": "restarted", "page": "0"}
         self.assertEqual(openapi.check_answers(self.admin(), document, names), [])
         responses = self.admin().ask("GET", "/v1/imports")[1]
-        self.assertNotIn(self.source.secret_key, responses + self.cluster.log_file(1).read_text())
+        self.assertNotIn(self.source.secret_key, responses)
+        self.cluster.expect_not_logged(self.source.secret_key)
 
 
 if __name__ == "__main__":

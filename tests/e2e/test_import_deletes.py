@@ -139,7 +139,7 @@ class Deletes(ImportTest):
         self.importer.run("start", bucket, "--wait")
         self.source.delete(bucket, "k5")
         self.importer.run("finish", code=1)
-        leader = int(wait_for("a leader", lambda: self.cluster.status()[1]["leader"], TIMEOUT)[1:])
+        leader = self.cluster.leader()
         self.copy = Store.of(self.cluster, leader % 3 + 1)
         self.addCleanup(self.cluster.start_all)
 

@@ -100,7 +100,7 @@ class FromMinio(IamTest):
         repeated = self.import_items(*arguments, code=1)
         self.assertEqual({item["outcome"] for item in repeated.values()}, {"unchanged", "omitted"})
         self.assertEqual(self.identities(), imported)
-        self.assertNotIn(SECRET, self.cluster.log_file(1).read_text())
+        self.cluster.expect_not_logged(SECRET, 1)
 
     def differences(self) -> dict[str, list[str]]:
         """The requests of each key that only MinIO allows. Fails if only Predastore allows one."""

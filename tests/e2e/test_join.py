@@ -16,16 +16,10 @@ class Growing(harness.ClusterTest):
         return json.loads(self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir).stdout)
 
     def names(self):
-        return {node["name"]: node["state"] for node in self.ask("node", "ls")["nodes"]}
-
-    def wait_for_job(self):
-        job = self.cluster.jobs("rebalance")[-1]
-        self.cluster.run("job", "watch", job["id"], "--dir", self.cluster.dir, timeout=300)
-        ended = [each for each in self.ask("job", "ls")["jobs"] if each["id"] == job["id"]][0]
-        self.assertEqual(ended["state"], "done", ended)
+        return {node["name"]: node["state"] for node in self.cluster.report("node ls")["nodes"]}
 
     def assert_all_hold_the_same(self, nodes):
-        preview = self.ask("ring", "show")["preview"]
+        preview = self.cluster.report("ring show")["preview"]
         self.assertEqual(preview["shards_moving"], 0, preview)
         held = {name: counts["after"] for name, counts in preview["shards"].items()}
         self.assertEqual(set(held), set(nodes))
@@ -86,14 +80,14 @@ class Join(Growing):
         self.cluster.nodes += 1
         self.cluster.start(4)
         harness.wait_for("the others see it", lambda: [
-            node for node in self.ask("node", "ls")["nodes"] if node["name"] == "n4" and node["up"]], 60)
+            node for node in self.cluster.report("node ls")["nodes"] if node["name"] == "n4" and node["up"]], 60)
         # As the message of `join` says, from the new machine.
         config = home / "predastore.toml"
         os.environ["PREDASTORE_OPERATOR"] = str(self.cluster.dir / "operator.pem")
         self.addCleanup(os.environ.pop, "PREDASTORE_OPERATOR")
         staged = json.loads(self.cluster.run("ring", "assign", "n4", "--output", "json", "--config", config).stdout)
         self.cluster.run("ring", "apply", "--version", staged["staged"]["version"], "--config", config)
-        self.wait_for_job()
+        self.cluster.watch_job("rebalance")
         self.assert_all_hold_the_same(["n1", "n2", "n3", "n4"])
         for number in range(1, 5):
             ledger.verify(self.cluster.boto3(number), f"through node {number}")
@@ -113,8 +107,8 @@ class Join(Growing):
         self.assertEqual(self.names()["n9"], "active")
         self.assertEqual(self.cluster.wait_healthy()["failures_left"], 1)  # a node that is to join is not missed
         # Nodes hear of each other in time.
-        shows = lambda: re.search(r"n9 .* unused", self.cluster.run("status", "--dir", self.cluster.dir).stdout)
-        harness.wait_for("status shows the node that is to join", shows, 60)
+        harness.wait_for("status shows the node that is to join", lambda: self.cluster.status_text("healthy"),
+                         until=re.compile("n9 .* unused").search)
         self.cluster.run("node", "remove", "n9", "--dead", "--dir", self.cluster.dir)
         home = self.cluster.base / "late"
         late = self.join(path.read_text(), home, check=False)
@@ -133,7 +127,7 @@ class WithHttps(Growing):
         self.cluster.nodes += 1
         added = self.cluster.demo("add", timeout=120)
         self.assertIn(self.cluster.endpoint(4), added.stdout)
-        self.wait_for_job()
+        self.cluster.watch_job("rebalance")
         self.assert_all_hold_the_same(["n1", "n2", "n3", "n4"])
         ledger.verify(self.cluster.boto3(4), "over HTTPS, through the node that was added")
 

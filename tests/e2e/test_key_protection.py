@@ -24,9 +24,6 @@ class KeyTest(OneServerTest):
         self.assertNotEqual(done.returncode, 0, done.stdout)
         self.assertIn(message, done.stderr)
 
-    def wait_for_problem(self, text: str) -> None:
-        self.wait_for(f"status reports {text!r}", lambda: text in self.problems())
-
 
 class Vault(KeyTest):
     def setUp(self) -> None:
@@ -48,8 +45,7 @@ class Vault(KeyTest):
         del self.vault.versions[1:]
         self.start(**self.vault.variables())
         self.wait_for_problem("cannot use Vault to decrypt with master key default:2")
-        self.assertEqual(self.query("status")["state"], "degraded")
-        self.assertFalse(self.query("status")["readable"])
+        self.expect_status(state="degraded", readable=False)
 
     def test_only_a_lost_version_can_be_retired_while_it_wraps_keys(self) -> None:
         self.start_with_object()
@@ -60,7 +56,7 @@ class Vault(KeyTest):
         self.cli("kms", "rotate", "--provider", "keyring")
         self.assert_rejected("pass --force", "kms", "retire", "default", "1", "--yes")
         self.cli("kms", "retire", "default", "1", "--yes", "--force")
-        self.wait_for("the alert ends", lambda: self.query("status")["readable"])
+        self.wait_for_status(readable=True)
         self.vault.versions[:] = versions
         self.wait_for("the object returns", lambda: self.get() == 200)
 

@@ -4,7 +4,6 @@ restores a metadata backup that needs one of them."""
 
 import contextlib
 import itertools
-import json
 import threading
 from collections.abc import Iterator
 
@@ -48,7 +47,7 @@ class Rotation(KmsTest):
         leader = int(self.cluster.wait_healthy()["leader"].removeprefix("n"))
         self.cli("kms", "rotate")
         self.cluster.kill(leader)
-        self.wait_rotated()
+        self.cluster.wait_for_report("kms status", rotations=[])
         self.cluster.start(leader)
 
     def test_objects_survive_rotations_kills_and_a_restore(self) -> None:
@@ -68,9 +67,7 @@ class Rotation(KmsTest):
             harness.wait_for("writes succeed", lambda: len(new.objects) >= 8, 120)
         self.cluster.wait_healthy()
         self.assertEqual([each["bucket_keys"] for each in self.versions()][:2], [0, 0])
-        jobs = [
-            job for job in self.cluster.query("job", "ls")["jobs"] if job["kind"] == "key-rotation"
-        ]
+        jobs = self.cluster.jobs("key-rotation")
         self.assertEqual([(job["state"], job["bytes_done"]) for job in jobs], [("done", 0)] * 2)
         self.cli("kms", "retire", "default", 1, "--yes")
         self.cli("kms", "retire", "default", 2, "--yes", "--force")
@@ -83,10 +80,7 @@ class Rotation(KmsTest):
         self.assertEqual(self.get_status(1, BUCKETS[0], "old"), 503)
         with self.assertRaisesRegex(botocore.exceptions.ClientError, "ServiceUnavailable"):
             self.s3.put_object(Bucket=BUCKETS[0], Key="plain", Body=b"never stored in plaintext")
-        problem = harness.wait_for(
-            "status names the key", lambda: self.problems().get("key_missing"), 60
-        )
-        self.assertIn("default:1", problem["text"])
+        self.cluster.wait_for_problem("default:1", code="key_missing")
 
         harness.wait_for(
             "the import succeeds",
@@ -100,12 +94,8 @@ class Rotation(KmsTest):
                 60,
             )
         old.verify(self.cluster.boto3(3), "after the restore")
-        self.assertEqual(
-            json.loads(self.cli("kms", "status", "--output", "json").stdout)["keys"][0]["versions"][
-                0
-            ]["bucket_keys"],
-            len(BUCKETS),
-        )
+        (key, *_) = self.cluster.report("kms status")["keys"]
+        self.assertEqual(key["versions"][0]["bucket_keys"], len(BUCKETS))
 
 
 if __name__ == "__main__":

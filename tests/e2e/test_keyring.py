@@ -34,14 +34,12 @@ class OneMachine(DeclaredServerTest):
         if self.server:
             kill(self.server)
 
-    def cli(self, *words: str) -> subprocess.CompletedProcess[str]:
+    def run_admin(self, *words: str) -> subprocess.CompletedProcess[str]:
         return self.execute([BINARY, *words, "--config", "a/predastore.toml"], {})
 
     def keyrings(self) -> set[str]:
-        """Unlike rglob(), os.walk() skips a directory that the server has just deleted."""
-        return {os.path.relpath(os.path.join(directory, name), self.base)
-                for directory, _, names in os.walk(self.base)
-                for name in names if name.startswith("keyring") and name != "keyring.paths"}
+        paths = harness.find_files(self.base, "keyring*")
+        return {str(path.relative_to(self.base)) for path in paths if path.name != "keyring.paths"}
 
     def test_the_keyring_survives_the_loss_of_each_drive_in_turn(self) -> None:
         self.start("a", "b", "c")
@@ -53,7 +51,7 @@ class OneMachine(DeclaredServerTest):
         keys = keys_in(self.base / "a/keyring")
         self.assertEqual(len(keys), 1)
         for drive in "abc":
-            self.wait_for("a drive may fail", lambda: "any 1 drive;" in self.cli("status").stdout)
+            self.wait_for_status_text("any 1 drive;")
             self.stop()
             shutil.rmtree(self.base / drive)
             (self.base / drive).mkdir()
@@ -66,7 +64,7 @@ class OneMachine(DeclaredServerTest):
         self.start("a")
         put_objects(self.ledger, self.s3, "files")
         self.s3.put_object(Bucket="files", Key="plain", Body=b"plain")
-        self.assertEqual(self.cli("cluster", "set", "--encryption", "on").returncode, 0)
+        self.assertEqual(self.run_admin("cluster", "set", "--encryption", "on").returncode, 0)
         self.stop()
         (self.base / "a/keyring").rename(self.base / "saved")
         self.start("a")
@@ -78,8 +76,8 @@ class OneMachine(DeclaredServerTest):
                                 outcome(self.s3.put_object, Bucket="later", Key="new", Body=b"x")):
             self.assertEqual(status, 503)
             self.assertIn("master key default", message)
-        self.assertIn("already", self.cli("kms", "init").stderr)
-        self.assertIn("lacks master key default:1", self.cli("status").stdout)
+        self.assertIn("already", self.run_admin("kms", "init").stderr)
+        self.assertIn("lacks master key default:1", self.status_text())
         self.assertEqual(self.keyrings(), set())
 
         (self.base / "saved").rename(self.base / "a/keyring")
@@ -91,7 +89,7 @@ class OneMachine(DeclaredServerTest):
         self.start("a", "b", "--keyring", "keyring")
         put_objects(self.ledger, self.s3, "files")
         self.start("a", "b")
-        self.assertEqual(self.cli("kms", "rotate").returncode, 0)
+        self.assertEqual(self.run_admin("kms", "rotate").returncode, 0)
         self.ledger.verify(self.s3)
         self.assertEqual(self.keyrings(), {"keyring"})
         self.assertEqual(len(keys_in(self.base / "keyring")), 2)
@@ -102,7 +100,7 @@ class OneMachine(DeclaredServerTest):
         first = keys_in(self.base / "a/keyring")
         self.start("a", "b", "--keyring", "moved")
         self.ledger.verify(self.s3)
-        self.assertEqual(self.cli("kms", "rotate").returncode, 0)
+        self.assertEqual(self.run_admin("kms", "rotate").returncode, 0)
         self.assertLess(first, keys_in(self.base / "moved"))
         self.assertEqual([keys_in(self.base / path) for path in self.keyrings()], [first, first])
 
@@ -117,10 +115,10 @@ class OneMachine(DeclaredServerTest):
         provide(text)
         self.start("a", "b", "--keyring", "keyring")
         put_objects(self.ledger, self.s3, "files")
-        self.assertIn("is read-only and has no unused key", self.cli("kms", "rotate").stderr)
+        self.assertIn("is read-only and has no unused key", self.run_admin("kms", "rotate").stderr)
         text += f"key default {random_key()}\n"
         provide(text)
-        self.assertEqual(self.cli("kms", "rotate").returncode, 0)
+        self.assertEqual(self.run_admin("kms", "rotate").returncode, 0)
         self.start("a", "b")
         self.ledger.verify(self.s3)
         self.assertEqual((keyring.read_text(), self.keyrings()), (text, {"keyring"}))
@@ -132,8 +130,8 @@ class OneMachine(DeclaredServerTest):
         status, message = outcome(self.s3.put_object, **request)
         self.assertEqual(status, 503)
         self.assertIn("failed to create the first master key", message)
-        self.assertIn("failed to write the keyring", self.cli("kms", "status").stdout)
-        self.wait_for("the failure is logged", lambda: "failed to write the keyring" in self.log())
+        self.assertIn("failed to write the keyring", self.run_admin("kms", "status").stdout)
+        self.expect_log("failed to write the keyring")
 
         (self.base / "keys").mkdir()
         self.wait_for("encryption works", lambda: outcome(self.s3.put_object, **request)[0] == 200)

@@ -2,7 +2,6 @@
 """The nodes of a cluster fetch master keys from each other, and keep them only in keyrings."""
 import base64
 import contextlib
-import json
 import os
 import pathlib
 
@@ -74,10 +73,9 @@ class ThreeNodes(JoinedClusterTest):
         self.cluster.kill(2)
         self.keyring(2).write_text(FOREIGN_KEYRING)
         self.cluster.start(2)
-        harness.wait_for("status reports the keyring",
-                         lambda: "another cluster" in json.dumps(self.cluster.status()[1]), 120)
+        self.cluster.wait_for_status(lambda status: "another cluster" in str(status))
         self.ledger.verify(self.cluster.boto3(2))
-        self.assertNotEqual(self.cluster.status()[1]["state"], "healthy")
+        self.assertNotEqual(self.cluster.expect_status()["state"], "healthy")
         self.assertEqual(self.keyring(2).read_text(), FOREIGN_KEYRING)
         self.keyring(2).unlink()
         self.wait_for_keys(2, keys)

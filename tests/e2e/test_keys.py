@@ -79,11 +79,9 @@ class Keys(harness.ClusterTest):
             for secret in secrets:
                 self.assertNotIn(secret, text)
         self.answers(key)
-        for node in (1, 2, 3):
-            log = self.cluster.log_file(node).read_text()
-            for secret in secrets:
-                self.assertNotIn(secret, log)
-        self.assertIn("created an access key", self.cluster.log_file(1).read_text())
+        self.cluster.expect_log("created an access key", 1)
+        for secret in secrets:
+            self.cluster.expect_not_logged(secret)
 
     def test_the_first_key_can_be_disabled_and_stays_so_when_nodes_start_again(self):
         first = self.cluster.env["AWS_ACCESS_KEY_ID"], self.cluster.env["AWS_SECRET_ACCESS_KEY"]

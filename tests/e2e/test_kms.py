@@ -50,29 +50,25 @@ class Commands(KmsTest):
     def test_status_warns_until_each_used_version_is_exported(self) -> None:
         self.put_with_new_key("warned")
         for version in (1, 2):
-            problem = self.problems()["keyring_export"]
-            self.assertIn(f"warned:{version}", problem["text"])
-            self.assertEqual(problem["severity"], "warning")
+            warning = self.cluster.problems(code="keyring_export", severity="warning")
+            self.assertIn(f"warned:{version}", warning)
             self.assert_rejected("No such file", "kms", "export", self.cluster.base / "none/file")
-            self.assertIn("keyring_export", self.problems())
+            self.assertTrue(self.cluster.problems(code="keyring_export"))
             export = self.cluster.base / f"warned-{version}"
             self.cli("kms", "export", export)
             self.assertEqual(export.stat().st_mode & 0o777, 0o600)
-            self.assertNotIn("keyring_export", self.problems())
+            self.assertEqual(self.cluster.problems(code="keyring_export"), "")
             self.assert_rejected("the file exists", "kms", "export", export)
             self.cli("kms", "rotate", "warned")
-        harness.wait_for(
-            "the warning names all nodes",  # It omits those that do not respond within a second.
-            lambda: "n1, n2, n3" in self.problems().get("keyring_on_drive", {}).get("text", ""),
-            60,
-        )
+        # The warning omits nodes that do not respond within a second.
+        self.cluster.wait_for_problem("n1, n2, n3", code="keyring_on_drive")
 
     def test_retire_keeps_a_version_that_something_needs(self) -> None:
         ledger = self.put_with_new_key("retired")
         self.assert_rejected("current version", "kms", "retire", "retired", 1, "--yes", "--force")
         self.assert_rejected("does not exist", "kms", "retire", "retired", 7, "--yes")
         self.cli("kms", "rotate", "retired")
-        self.wait_rotated()
+        self.cluster.wait_for_report("kms status", rotations=[])
         self.assert_rejected("never exported", "kms", "retire", "retired", 1, "--yes")
         self.cli("kms", "export", self.cluster.base / "before-retire")
         self.assert_rejected("with --yes", "kms", "retire", "retired", 1)
@@ -140,12 +136,12 @@ class Commands(KmsTest):
             )
 
         self.assertEqual(json.loads(import_text(text).stdout)["added"], 0)
-        cluster_id = self.cluster.status()[1]["cluster_id"]
+        cluster_id = self.cluster.expect_status()["cluster_id"]
         self.assertIn("another cluster", import_text(text.replace(cluster_id, "0" * 32)).stderr)
-        logs = "".join(self.cluster.log_file(number).read_text() for number in (1, 2, 3))
         keys = [line.split()[2] for line in text.splitlines() if line.startswith("key ")]
         self.assertTrue(keys)
-        self.assertEqual([key for key in keys if key in logs], [])
+        for key in keys:
+            self.cluster.expect_not_logged(key)
 
     def test_console_sessions_cannot_reach_key_material(self) -> None:
         root = console_client.Browser(f"http://127.0.0.1:{self.cluster.s3_port - 1021}/")

@@ -30,18 +30,14 @@ class Lanes(JoinedClusterTest):
         self.ports = [self.cluster.s3_port + node - 1 - harness.CLUSTER_BELOW for node in NODES]
 
     def wait_for_lane(self, transport: str) -> None:
-        harness.wait_for(f"all nodes use {transport}", lambda: all(
-            node.get("bulk_transport") == transport
-            for node in self.cluster.status()[1]["nodes"]), 90)
+        self.cluster.wait_for_status(lambda status: all(
+            node.get("bulk_transport") == transport for node in status["nodes"]))
 
     def switch(self, transport: str) -> None:
         done = self.cluster.run("cluster", "set", "--bulk-transport", transport,
                                 "--dir", self.cluster.dir)
         self.assertEqual(RISK in done.stderr, transport == UNENCRYPTED)
         self.wait_for_lane(transport)
-
-    def status_text(self) -> str:
-        return self.cluster.run("status", "--dir", self.cluster.dir, check=False).stdout
 
     def restart(self, node: int, **variables: str) -> None:
         self.cluster.kill(node)
@@ -82,13 +78,13 @@ class Lanes(JoinedClusterTest):
 
     def test_a_init_selects_the_lane_and_no_restart_downgrades_it(self) -> None:
         self.wait_for_lane(UNENCRYPTED)
-        self.assertRegex(self.status_text(), f"NOT ENCRYPTED: .*{RISK}")
+        self.assertRegex(self.cluster.status_text(), f"NOT ENCRYPTED: .*{RISK}")
         self.switch("tcp")
         self.restart(1)
         self.restart(3, PREDASTORE_BULK_TRANSPORT=UNENCRYPTED)
         self.wait_for_lane("tcp")
         self.assertEqual(self.cluster.query("cluster", "show")["bulk_transport"], "tcp")
-        self.assertNotIn(RISK, self.status_text())
+        self.assertNotIn(RISK, self.cluster.status_text())
 
     def test_b_only_the_unencrypted_lane_exposes_data(self) -> None:
         self.require_private_network()
@@ -101,7 +97,7 @@ class Lanes(JoinedClusterTest):
     def test_c_status_suggests_tcp_when_quic_loses_packets(self) -> None:
         def has_hint() -> bool:
             self.ledger.put(self.s3, self.name, "lossy", Pattern(0, 2 * MIB))
-            return "cluster set --bulk-transport tcp" in self.status_text()
+            return "cluster set --bulk-transport tcp" in self.cluster.status_text()
 
         self.switch("quic")
         with self.packet_rule("udp", "meta length > 1000 numgen inc mod 20 == 0 drop"):
@@ -173,8 +169,8 @@ class Lanes(JoinedClusterTest):
 class LaneVariable(JoinedClusterTest):
     def test_the_variable_affects_only_its_own_node(self) -> None:
         def unencrypted_nodes() -> list[int]:
-            return sorted(int(node["name"][1:]) for node in self.cluster.status()[1]["nodes"]
-                          if node.get("bulk_unencrypted"))
+            nodes = self.cluster.expect_status()["nodes"]
+            return sorted(int(node["name"][1:]) for node in nodes if node.get("bulk_unencrypted"))
 
         name, ledger, enabled = self.bucket(), harness.Ledger(), []
         for node in (3, 2, 1):

@@ -85,7 +85,8 @@ class Lifecycle(LifecycleTest):
         for bucket in (deleted, other):
             self.set_rules(bucket, rule(Expiration={"Days": 1}))
             self.put(bucket)
-        self.assertIn("lifecycle is paused", self.cluster.warnings())
+        status = self.cluster.wait_for_status(lambda status: "lifecycle" in status)
+        self.assertIn("lifecycle is paused", " ".join(status["warnings"]))
         plan = self.cluster.run("lifecycle", "dry-run", other, "--days", 2, "--dir",
                                 self.cluster.dir).stdout
         self.assertRegex(plan, r"expire .* null +rule +k\n1 actions")

@@ -18,7 +18,7 @@ class LifecycleFailover(LifecycleTest):
         wait_for("the job starts deleting", lambda: len(self.keys(bucket)) < count, TIMEOUT)
         job = self.cluster.jobs("lifecycle")[-1]
         self.assertEqual((job["kind"], job["state"]), ("lifecycle", "running"))
-        status = self.cluster.expect_status()
+        status = self.cluster.wait_for_status(lambda status: "lifecycle" in status)
         self.assertGreater(status["lifecycle"]["buckets_due"], 0)
         leader = int(status["leader"][1:])
         self.cluster.kill(leader)

@@ -10,7 +10,7 @@ import time
 import unittest
 
 import harness
-from harness import KIB, log, wait_for
+from harness import KIB, log
 from joined_cluster import JoinedClusterTest
 from linearizability import EMPTY, Operation, contradiction
 
@@ -208,9 +208,8 @@ class Clients:
 
 
 def leader_of(cluster):
-    """The number of the node that leads, or None."""
-    _, status = cluster.status()
-    name = status.get("leader")
+    """The number of the node that leads, or None. Does not wait, so that faults can overlap."""
+    name = cluster.expect_status(partial=True).get("leader")
     return int(name[1:]) if name and name[1:].isdigit() else None
 
 
@@ -259,7 +258,7 @@ class Failover(JoinedClusterTest):
         self.s3.create_bucket(Bucket=BUCKET)
         stalls = []
         for _ in range(3):
-            leader = wait_for("a leader", lambda: leader_of(self.cluster), 60)
+            leader = self.cluster.leader()
             client = self.cluster.boto3(leader % 3 + 1, config={"retries": {"total_max_attempts": 1}, "read_timeout": 30})
             stalls.append(self.longest_stall(client, leader))
             self.cluster.start(leader)

@@ -101,7 +101,7 @@ class Loops(harness.ClusterTest):
                 writer.result()
         self.assertGreater(ledger.verify(self.cluster.boto3(2)), 60)
         for number in (1, 2, 3):
-            text = self.cluster.log_file(number).read_text()
+            text = self.cluster.expect_log('"event":"serve"', number)
             self.assertNotIn("assertion", text.lower())
 
 

@@ -3,11 +3,9 @@
 
 Every object is verified after each step. Runs only with PREDASTORE_SOAK=1 (scripts/soak).
 """
-import json
 import os
 import subprocess
 import unittest
-from typing import Any
 
 import harness
 from harness import KIB, MIB, Ledger, Pattern
@@ -53,14 +51,9 @@ class ManyNodes(JoinedClusterTest):
         self.ledger = Ledger()
         self.running = set(range(1, AUTOMATIC_NODES + 1))
 
-    def query(self, *words: object) -> dict[str, Any]:
-        """The JSON output of a command, whatever its exit code; empty if there is none."""
-        done = self.cluster.run(*words, "--output", "json", "--dir", self.cluster.dir, check=False)
-        return json.loads(done.stdout or "{}")
-
     def voters(self) -> set[int]:
         """The voters that respond to the leader."""
-        members = self.query("meta", "ls").get("members", [])
+        members = self.cluster.report("meta ls")["members"]
         return {int(each["name"][1:]) for each in members if each["votes"] and each["heard"]}
 
     def shards(self) -> dict[int, int]:
@@ -95,8 +88,9 @@ class ManyNodes(JoinedClusterTest):
 
     def wait_settled(self) -> None:
         def has_no_active_job() -> bool:
-            states = {job["state"] for job in self.cluster.query("job", "ls")["jobs"]}
-            self.assertNotIn("failed", states, self.cluster.query("job", "ls"))
+            jobs = self.cluster.jobs()
+            states = {job["state"] for job in jobs}
+            self.assertNotIn("failed", states, jobs)
             return states <= {"done"}
 
         harness.wait_for("all jobs are done", has_no_active_job, TIMEOUT_SECONDS)
@@ -108,10 +102,9 @@ class ManyNodes(JoinedClusterTest):
     def grow_and_fill(self) -> None:
         self.join(NODES - AUTOMATIC_NODES)
         self.wait_settled()
-        harness.wait_for(f"the default scheme is {SCHEME}",
-                         lambda: self.query("status").get("rs") == SCHEME, TIMEOUT_SECONDS)
+        self.cluster.wait_for_status(rs=SCHEME, seconds=TIMEOUT_SECONDS)
         self.s3.create_bucket(Bucket=BUCKET)
-        self.assertEqual(self.query("bucket", "show", BUCKET)["rs"], SCHEME)
+        self.assertEqual(self.cluster.report(f"bucket show {BUCKET}")["rs"], SCHEME)
         self.write("first", 300)
         self.ledger.put(self.s3, BUCKET, "large", Pattern("large", 70 * MIB + 1))
         self.assertEqual(set(self.shards()), self.running)
@@ -134,9 +127,9 @@ class ManyNodes(JoinedClusterTest):
         """The cluster rebuilds the dead nodes and replaces their votes unattended."""
         total = sum(self.shards().values())
         self.cluster.query("cluster", "set", "--rebuild-after", "1s")
-        harness.wait_for("the dead nodes are rebuilt", lambda: sum(
-            node.get("rebuild_state") == "rebuilt"
-            for node in self.query("status").get("nodes", [])) == len(dead), TIMEOUT_SECONDS)
+        self.cluster.wait_for_status(lambda status: len(dead) == sum(
+            node.get("rebuild_state") == "rebuilt" for node in status["nodes"]),
+            seconds=TIMEOUT_SECONDS)
         self.cluster.query("cluster", "set", "--rebuild-after", "1h")
         self.assert_all_shards_on_running_nodes(total)
         self.verify("after the heal")

@@ -13,14 +13,8 @@ class Members(JoinedClusterTest):
     def ask(self, *words, **options):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
-    def listing(self):
-        """`meta ls` fails during an election, and a leader that stalls for a second causes one."""
-        command = ("meta", "ls", "--output", "json")
-        return json.loads(harness.wait_for(
-            "a leader lists the members", lambda: self.ask(*command, check=False).stdout, 120))
-
     def members(self):
-        return self.listing()["members"]
+        return self.cluster.report("meta ls")["members"]
 
     def of(self, name):
         return [member for member in self.members() if member["name"] == name]
@@ -136,8 +130,7 @@ class Fourth(Members):
         self.ask("meta", "promote", "n4")
         self.assertEqual(self.names_of_voters(), ["n1", "n2", "n3", "n4"])
         self.ask("meta", "demote", "n4")  # three are to vote from now on
-        job = self.cluster.jobs("rebalance")[-1]
-        self.ask("job", "watch", job["id"], timeout=300)
+        self.cluster.watch_job("rebalance")
         self.cluster.wait_healthy()
 
         self.cluster.kill(3)
@@ -170,7 +163,7 @@ class Recovered(Members):
             ledger.put(self.s3, bucket, f"before/{i}", Pattern(i, 9 * KIB))
         harness.wait_for("n1 has it all", lambda: self.of("n1") and self.of("n1")[0]["stored_index"] >= max(
             member["stored_index"] for member in self.members()), 60)
-        group = self.listing()["group"]
+        group = self.cluster.report("meta ls")["group"]
         config = self.cluster.dir / "n1" / "predastore.toml"
         running = self.cluster.run("meta", "recover", "--config", config, "--yes", check=False)
         self.assertNotEqual(running.returncode, 0, "a node that runs")
@@ -182,13 +175,12 @@ class Recovered(Members):
         self.cluster.demo("start", 1, timeout=180, check=False)
         self.cluster.demo("start", 2, timeout=180, check=False)
         harness.wait_for("the new group is there", lambda: self.names_of_voters() == ["n1"], 120)
-        self.assertNotEqual(self.listing()["group"], group)
+        self.assertNotEqual(self.cluster.report("meta ls")["group"], group)
         ledger.put(self.cluster.boto3(2), bucket, "after", Pattern(1000, 90 * KIB))
         self.cluster.demo("start", 3, timeout=180, check=False)
-        harness.wait_for("the third host is refused, and says why",
-                         lambda: "a metadata recovery has replaced" in self.cluster.log_file(3).read_text(), 120)
+        self.cluster.expect_log("a metadata recovery has replaced", 3)
         harness.wait_for("its process has ended", lambda: not self.cluster.is_running(3), 60)
-        self.assertRegex(json.dumps(self.cluster.status()[1]["reasons"]), "node n3 is down")
+        self.assertRegex(json.dumps(self.cluster.expect_status()["reasons"]), "node n3 is down")
         shutil.move(self.data(3) / "meta", self.data(3) / "meta.old")
         self.cluster.demo("start", 3, timeout=180, check=False)
         harness.wait_for("three vote without another word", lambda: self.names_of_voters() == ["n1", "n2", "n3"], 180)

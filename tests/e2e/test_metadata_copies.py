@@ -10,32 +10,17 @@ import unittest
 import harness
 import test_server_directory
 from harness import KIB, MIB, Ledger, Pattern
+from observe import only_a_drive_may_fail
 from test_failing_drives import DrivesThatObey
 
 BUCKET = "kept"
 SIZES = [100, 20 * KIB, 300 * KIB, 3 * MIB]
 
 
-class Directories(unittest.TestCase):
-    tls = False
-    boto3 = harness.Cluster.boto3
-    setUp = test_server_directory.ServerDirectory.setUp
-    endpoint = test_server_directory.ServerDirectory.endpoint
-    serve = test_server_directory.ServerDirectory.serve
-    end = test_server_directory.ServerDirectory.end
-    read_keys = test_server_directory.ServerDirectory.read_keys
-    first_answer = test_server_directory.ServerDirectory.first_answer
-    status = test_server_directory.ServerDirectory.status
-
+class Directories(test_server_directory.DirectoryTest):
     def write(self, what):
         for index in range(8):
             self.ledger.put(self.boto3(), BUCKET, f"{what}-{index}", Pattern(f"{what} {index}", SIZES[index % len(SIZES)]))
-
-    def wait_safe(self):
-        def is_safe():
-            status = self.status()
-            return status.get("state") == "healthy" and harness.may_fail_on_separate_disks(status) == "any 1 drive; no node"
-        harness.wait_for("any drive may fail", is_safe, 240)
 
     def start_again(self, where):
         self.process = self.serve()
@@ -55,13 +40,13 @@ class Directories(unittest.TestCase):
         self.first_answer()
         self.boto3().create_bucket(Bucket=BUCKET)
         self.write("before")
-        self.wait_safe()
+        self.wait_for_status(only_a_drive_may_fail, state="healthy", seconds=240)
         self.write("later")
 
         self.kill()
         first.rename(self.base / "old")
         self.start_again("without the first directory")
-        self.wait_safe()
+        self.wait_for_status(only_a_drive_may_fail, state="healthy", seconds=240)
 
         # Now the metadata lies on another one. That one goes for good: nothing can be made in its place.
         self.kill()
@@ -75,7 +60,7 @@ class Directories(unittest.TestCase):
         metadata.unlink()
         (self.base / "other").rename(metadata)
         self.start_again("with an old drive")
-        self.wait_safe()
+        self.wait_for_status(only_a_drive_may_fail, state="healthy", seconds=240)
 
         # The first directory cannot be used at all. Another one has the keys.
         self.kill()
@@ -96,10 +81,8 @@ class Demo(harness.ClusterTest):
             for index in range(8):
                 ledger.put(self.s3, BUCKET, f"{what}-{index}", Pattern(f"{what} {index}", SIZES[index % len(SIZES)]))
 
-        def wait_safe():
-            harness.wait_for("any drive may fail", lambda: re.match("any 1 drive; no node", harness.may_fail_on_separate_disks(self.cluster.status()[1])), 240)
         write("before")
-        wait_safe()
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
         write("later")
         self.cluster.kill(1)
         for path in data.iterdir():  # all but the other two drives
@@ -107,14 +90,14 @@ class Demo(harness.ClusterTest):
                 shutil.rmtree(path) if path.is_dir() else path.unlink()
         shutil.rmtree(data / "drives/0")
         self.cluster.start(1)
-        harness.wait_for("it serves", lambda: self.cluster.status()[1].get("readable"), 60)
+        self.cluster.wait_for_status(readable=True)
         ledger.verify(self.s3, "with an empty drive")
         write("afterwards")
-        wait_safe()
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
         self.cluster.wait_healthy()
         self.cluster.kill(1)
         self.cluster.start(1)
-        harness.wait_for("it serves", lambda: self.cluster.status()[1].get("readable"), 60)
+        self.cluster.wait_for_status(readable=True)
         ledger.verify(self.s3, "after another start")
 
     def refuse(self, *words):
@@ -138,12 +121,10 @@ class Demo(harness.ClusterTest):
             for key in keys:
                 self.cluster.boto3().put_object(Bucket="names", Key=key, Body=b"x")
 
-        def has_copy():
-            return re.match("any 1 drive; no node", harness.may_fail_on_separate_disks(self.cluster.status()[1]))
         self.s3.create_bucket(Bucket="names")
         put("a")
         self.cluster.run("meta", "backup", backup, "--config", config)
-        harness.wait_for("a copy is there", has_copy, 240)
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
         put("b")
         self.assertIn("another process uses it", self.refuse(*recover))
 
@@ -154,12 +135,13 @@ class Demo(harness.ClusterTest):
         self.assertIn("move these directories aside first", said)
         self.cluster.start(1)
         self.assertEqual(self.names(), ["a", "b"])
-        harness.wait_for("a copy is there", has_copy, 240)
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
         put("c")
 
         # Two of three drives go, with the metadata that is in use.
         self.cluster.kill(1)
-        kept = re.findall('"synchronized a metadata copy","drive":"(.*?)"', self.cluster.log_file(1).read_text())[-1]
+        log = self.cluster.expect_log("synchronized a metadata copy")
+        kept = re.findall('"synchronized a metadata copy","drive":"(.*?)"', log)[-1]
         for path in data.glob("drives/*"):
             if str(path) != kept:
                 shutil.rmtree(path)
@@ -200,7 +182,7 @@ class DriveFails(DrivesThatObey):
         cls.s3.create_bucket(Bucket=BUCKET)
         for index in range(8):
             cls.ledger.put(cls.s3, BUCKET, f"k{index}", Pattern(index, SIZES[index % len(SIZES)]))
-        harness.wait_for("any drive may fail", lambda: harness.may_fail_on_separate_disks(cls.cluster.status()[1]) == "any 1 drive; no node", 60)
+        cls.cluster.wait_for_status(only_a_drive_may_fail)
         cls.ledger.put(cls.s3, BUCKET, "last", Pattern("last", 100))
         cls.order_drive(cls.kind, cls.kind)
 

@@ -264,7 +264,8 @@ class Access(OneServerTest):
         self.assertIn("503 SlowDown", (app.send("GET groups").outcome for _ in range(200)))
 
         def added() -> list[str]:
-            return [line for line in self.log("audit").split("\n")[:-1] if "MinioAddUser" in line]
+            lines = self.read_log("audit").split("\n")[:-1]
+            return [line for line in lines if "MinioAddUser" in line]
 
         self.wait_for("the audit lines are written", lambda: len(added()) == 2)
         allowed, denied = sorted(map(json.loads, added()), key=lambda line: line["status"])
@@ -274,7 +275,8 @@ class Access(OneServerTest):
             [("iam:CreateUser", f"{ARN}:user/app"), ("iam:CreateAccessKey", f"{ARN}:user/app")],
         )
         self.assertEqual((denied["api"], denied["decision"]), ("minio-admin", "denied"))
-        self.assertNotIn("app-secret", self.log("audit") + self.log())
+        self.expect_not_logged("app-secret", "audit")
+        self.expect_not_logged("app-secret")
 
 
 if __name__ == "__main__":

@@ -367,8 +367,7 @@ class MinioProfile(harness.ClusterTest):
         self.assertEqual(len(self.keys()), 2)
 
     def test_without_the_leader(self):
-        name = harness.wait_for("a leader", lambda: self.cluster.status()[1]["leader"], 60)
-        leader = int(name.removeprefix("n"))
+        leader = self.cluster.leader()
         self.cluster.kill(leader)
         self.addCleanup(self.cluster.start, leader)
         store = Store.of(self.cluster, leader % 3 + 1).replace(region="local")

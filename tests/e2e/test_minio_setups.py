@@ -18,6 +18,7 @@ import installed
 import minio_server
 import outcomes
 from containers import http_get, output, podman
+from observe import Observer
 
 sys.path.append(sysconfig.get_path("purelib", "venv", {"base": harness.ROOT / "build" / "venv"}))
 with outcomes.setup("import minio-py (scripts/install_dependencies --test)"):
@@ -46,7 +47,7 @@ def bucket_names(client):
 
 @minio_server.needs_minio
 @unittest.skipIf(installed.why_not(), installed.why_not())
-class Setups(unittest.TestCase):
+class Setups(Observer, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.base = containers.set_up_podman(cls)
@@ -72,7 +73,7 @@ class Setups(unittest.TestCase):
         done = subprocess.run(["podman", "healthcheck", "run", "s3"], capture_output=True,
                               timeout=180, check=False)
         if done.returncode > 1:
-            self.fail(f"{done.stderr}\n{self.log()}")
+            self.fail(f"{done.stderr}\n{self.log_tail()}")
         return done.returncode == 0
 
     def remove(self):
@@ -80,7 +81,7 @@ class Setups(unittest.TestCase):
         self.assertEqual(podman("inspect", "--format={{.State.ExitCode}}", "s3"), "0")
         podman("rm", "s3")
 
-    def log(self):
+    def read_log(self, node=None):
         return installed.run("podman", "logs", "s3")
 
     def run_mc(self, script, key=KEY):
@@ -101,7 +102,7 @@ class Setups(unittest.TestCase):
         self.assert_stores(client, "media", "/avatars/1.png")
         self.assertEqual(http_get(client.presigned_get_object("media", "avatars/1.png")), DATA)
         self.assertIsNotNone(http_get("http://127.0.0.1:9101/session"))
-        self.assertIn("started with the MinIO profile", self.log())
+        self.expect_log("started with the MinIO profile")
         self.assertRaisesRegex(minio.S3Error, "InvalidAccessKeyId",
                                sdk(DEFAULT_KEY, 9100).list_buckets)
 
@@ -152,7 +153,7 @@ class Setups(unittest.TestCase):
         self.start("--volume=ci:/data", self.image)
         self.run_mc("mc mb store/cache; mc anonymous set public store/cache", DEFAULT_KEY)
         self.assert_stores(sdk(DEFAULT_KEY), "cache")
-        self.assertRegex(self.log(), '"warn".*default key')
+        self.assertRegex(self.expect_log("default key"), '"warn".*default key')
         self.remove()
         self.start(*ROOT, "--volume=ci:/data", self.image)
         self.assertEqual(sdk().get_object("cache", "file").read(), DATA)
@@ -218,9 +219,8 @@ class Setups(unittest.TestCase):
             response = urllib3.PoolManager().request("OPTIONS", f"{URL}/files/file", headers={
                 "Origin": origin, "Access-Control-Request-Method": "PUT"})
             self.assertEqual(response.headers.get("Access-Control-Allow-Origin"), allowed)
-        log = self.log()
-        self.assertIn('"ignored MinIO variables","names":"MINIO_SCANNER_SPEED"', log)
-        self.assertNotIn(secret, log)
+        self.expect_log('"ignored MinIO variables","names":"MINIO_SCANNER_SPEED"')
+        self.expect_not_logged(secret)
 
     def test_volumes_that_cannot_be_served_are_left_unchanged(self):
         old = minio_server.MinioServer()

@@ -57,11 +57,11 @@ class MinioStartup(DeclaredServerTest):
         # With its admin port taken, the node initializes the cluster but stores no key.
         with socket.create_server(("127.0.0.1", self.port - 1200)):
             first = self.spawn([BINARY, "server"], self.local | MINIO_KEY)
-            self.wait_for("the cluster exists",
-                          lambda: "created a master key" in self.log() or first.poll() is not None)
+            self.wait_for("the cluster exists", lambda: (
+                "created a master key" in self.read_log() or first.poll() is not None))
             kill(first)
         self.assertTrue((self.base / "volume/predastore.toml").exists())
-        self.assertNotIn("MinIO profile", self.log())
+        self.expect_not_logged("MinIO profile")
         second = self.serve(MINIO_KEY)
         self.assertEqual(self.buckets(), ["uploads"])
         self.assertTrue(self.has_profile())
@@ -81,7 +81,7 @@ class MinioStartup(DeclaredServerTest):
         self.assertFalse(self.has_profile())
         self.assertEqual(self.buckets(), [])
         self.assertNotIn("app-key", self.command("kms", "key", "ls"))
-        self.wait_for("the warning", lambda: '"setting":"MINIO_KMS_SECRET_KEY"' in self.log())
+        self.expect_log('"setting":"MINIO_KMS_SECRET_KEY"')
 
     def test_only_the_image_has_a_default_key(self):
         server = self.serve({})
@@ -122,11 +122,11 @@ class MinioStartup(DeclaredServerTest):
             self.assertIn("only `mc ready local`", done.stderr)
             self.assertNotIn("hunter22", done.stderr)
         ready = self.spawn([mc, "ready", "local"], self.local, "mc")
-        self.wait_for("mc waits", lambda: "waiting" in self.log("mc"))
+        self.expect_log("waiting", "mc")
         self.serve(MINIO_KEY | {"MINIO_KMS_SECRET_KEY": "hunter22"})
         self.assertEqual(ready.wait(120), 0)
-        self.assertIn("MINIO_KMS_SECRET_KEY: must be NAME:KEY", self.log())
-        self.assertNotIn("hunter22", self.log())
+        self.expect_log("MINIO_KMS_SECRET_KEY: must be NAME:KEY")
+        self.expect_not_logged("hunter22")
 
     def test_unusable_setups_are_rejected_before_any_write(self):
         for path in ("plain/uploads", "filled/uploads", "upper/Uploads", "own/keyring", "certs"):

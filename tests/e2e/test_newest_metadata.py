@@ -2,34 +2,17 @@
 """A node that grows online gets metadata copies, and no start or command prefers older metadata."""
 import shutil
 import subprocess
-import unittest
 
 import harness
 import test_server_directory
+from observe import only_a_drive_may_fail
 
 
-class GrownNode(unittest.TestCase):
-    tls = False
-    boto3 = harness.Cluster.boto3
-    setUp = test_server_directory.ServerDirectory.setUp
-    endpoint = test_server_directory.ServerDirectory.endpoint
-    serve = test_server_directory.ServerDirectory.serve
-    end = test_server_directory.ServerDirectory.end
-    read_keys = test_server_directory.ServerDirectory.read_keys
-    first_answer = test_server_directory.ServerDirectory.first_answer
-    status = test_server_directory.ServerDirectory.status
-
+class GrownNode(test_server_directory.DirectoryTest):
     def command(self, *words, succeeds=True):
-        done = subprocess.run(
-            [harness.BINARY, *words, "--config", self.directory / "predastore.toml"],
-            capture_output=True, text=True, timeout=120, check=False)
+        done = self.run_admin(*words)
         self.assertEqual(done.returncode == 0, succeeds, done)
         return done.stdout + done.stderr
-
-    def wait_redundant(self):
-        harness.wait_for("any drive may fail",
-                         lambda: harness.may_fail_on_separate_disks(self.status())
-                         == "any 1 drive; no node", 120)
 
     def start(self):
         self.process = self.serve()
@@ -42,7 +25,7 @@ class GrownNode(unittest.TestCase):
         self.first_answer()
         for name in "bc":
             self.command("drive", "add", self.base / name)
-        self.wait_redundant()
+        self.wait_for_status(only_a_drive_may_fail)
         self.boto3().create_bucket(Bucket="early")
         self.command("meta", "backup", self.base / "backup")
         self.end(self.process)
@@ -53,7 +36,7 @@ class GrownNode(unittest.TestCase):
         table.write_bytes(table.read_bytes()[::-1])
         self.assertIn("checksum mismatch", self.command("fsck", succeeds=False))
         self.assertEqual(self.start(), ["early"])
-        self.wait_redundant()
+        self.wait_for_status(only_a_drive_may_fail)
         self.boto3().create_bucket(Bucket="late")
         self.end(self.process)
         self.assertIn("state verified", self.command("fsck"))
@@ -80,7 +63,7 @@ class GrownNode(unittest.TestCase):
             client.put_object(Bucket="early", Key=str(index), Body=b"")
         for name in "bc":
             self.command("drive", "add", self.base / name)
-        self.wait_redundant()
+        self.wait_for_status(only_a_drive_may_fail)
         client.create_bucket(Bucket="grown")
         self.end(self.process)
         shutil.rmtree(self.directory)

@@ -30,6 +30,10 @@ def history(receiver: Receiver, key: str) -> list[int | None]:
     return [each["s3"]["object"].get("size") for each in receiver.records() if key_of(each) == key]
 
 
+def is_drained(status: dict[str, Any]) -> bool:
+    return status.get("notifications", {}).get("pending") == 0
+
+
 class OneNode(OneServerTest):
     LONG_KEYS = tuple(f"{index:03}".ljust(1000, "k") for index in range(80))  # more than 64 KiB
 
@@ -45,20 +49,9 @@ class OneNode(OneServerTest):
         for key in keys:
             self.s3.put_object(Bucket="data", Key=key, Body=b"x")
 
-    def status(self) -> dict[str, Any]:
-        """The status lacks the notifications if their check takes more than 1.5 s."""
-
-        def complete_status() -> dict[str, Any]:
-            status = self.query("status")
-            return status if "notifications" in status else {}
-
-        return harness.wait_for("the status has the notifications", complete_status, 120)
-
     def state(self) -> dict[str, Any]:
-        return self.status()["notifications"]
-
-    def wait_drained(self) -> None:
-        self.wait_for("no event is pending", lambda: self.state()["pending"] == 0)
+        """The status lacks the notifications if their check takes more than 1.5 s."""
+        return self.wait_for_status(lambda status: "notifications" in status)["notifications"]
 
     def wait_for_error(self, text: str) -> None:
         self.wait_for(f"the error {text}", lambda: text in (self.state().get("last_error") or ""))
@@ -84,7 +77,7 @@ class OneNode(OneServerTest):
     def test_a_stall_is_visible_and_a_deleted_bucket_is_still_delivered(self) -> None:
         self.receiver.url += "/hidden-path?hidden-query"
         self.subscribe()
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         self.receiver.status = 404
         self.put("key")
         self.s3.delete_object(Bucket="data", Key="key")
@@ -92,26 +85,29 @@ class OneNode(OneServerTest):
         self.wait_for_error("HTTP 404")
         self.assertEqual(self.state()["pending"], 2)
         self.assertGreater(self.state()["oldest_age_ms"], 0)
-        self.wait_for("it is shown", lambda: "HTTP 404" in self.cli("status", check=False).stdout)
-        self.assertNotIn("hidden-", json.dumps(self.status()) + self.log())
+        self.wait_for_status_text("HTTP 404")
+        status = self.wait_for_status(lambda status: "notifications" in status)
+        self.assertNotIn("hidden-", json.dumps(status))
+        self.expect_not_logged("hidden-")
         self.receiver.status = 204
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         self.assertEqual(history(self.receiver, "key"), [1, None])
         self.assertIsNone(self.state().get("last_error"))
 
     def test_a_full_backlog_counts_its_gap(self) -> None:
         self.subscribe()
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         self.cli("bucket", "set", "data", "--backlog-limit", "64KiB")
         self.receiver.stop()
         self.put(*self.LONG_KEYS)
         lost = self.state()["lost"]
         self.assertIn(lost, range(1, 40))
         self.receiver.start()
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         self.assertLessEqual(set(self.LONG_KEYS[lost:]), set(self.receiver.keys()))
         self.assertEqual(self.state()["lost"], lost)
-        self.assertIn("notifications_gap", json.dumps(self.status()))
+        status = self.wait_for_status(lambda status: "notifications" in status)
+        self.assertIn("notifications_gap", json.dumps(status))
 
     def test_a_full_backlog_refuses_writes_if_the_operator_chose_that(self) -> None:
         self.subscribe()
@@ -120,7 +116,7 @@ class OneNode(OneServerTest):
         statuses = {key: status_of_put(self.s3, "data", key) for key in self.LONG_KEYS}
         self.assertEqual(set(statuses.values()), {200, 503})
         self.receiver.start()
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         stored = [each["Key"] for each in self.s3.list_objects_v2(Bucket="data")["Contents"]]
         self.assertEqual(stored, [key for key, status in statuses.items() if status == 200])
         self.assertCountEqual(self.receiver.keys(), stored)
@@ -151,9 +147,9 @@ class OneNode(OneServerTest):
         put_rules(self.s3, "data", rule(added["arn"]))
         self.receiver.status = lambda request: 413 if b"too-large" in request.body else 200
         self.put("too-large", "größe")
-        self.wait_drained()
+        self.wait_for_status(is_drained)
         self.assertEqual((self.receiver.keys(), self.state()["rejected"]), (["größe"], 1))
-        self.wait_for("the log entry", lambda: "target rejected an event" in self.log())
+        self.expect_log("target rejected an event")
         key = base64.b64decode(added["signing_secret"].removeprefix("whsec_"))
         for request in self.receiver.requests:
             timestamp = request.headers["webhook-timestamp"]
@@ -188,12 +184,6 @@ class ClusterDeliveryTest(harness.ClusterTest):
         arn = add_target(self.cluster.query, self.name, self.receiver.url)
         put_rules(self.s3, self.name, rule(arn))
 
-    def wait_drained(self) -> None:
-        def is_drained() -> bool:
-            return self.cluster.status()[1].get("notifications", {}).get("pending") == 0
-
-        harness.wait_for("no event is pending", is_drained, 120)
-
 
 class Failover(ClusterDeliveryTest):
     def test_the_next_leader_continues_in_order(self) -> None:
@@ -204,7 +194,7 @@ class Failover(ClusterDeliveryTest):
         self.receiver.wait_for_records(4)
         self.cluster.kill(int(self.cluster.wait_healthy()["leader"].removeprefix("n")))
         self.receiver.status = 200
-        self.wait_drained()
+        self.cluster.wait_for_status(is_drained)
         for key in "ab":
             self.assertEqual(history(self.receiver, key), [1, 2, 3, 4, 5])
 
@@ -228,7 +218,7 @@ class BadDrives(ClusterDeliveryTest):
         with self.assertRaises(errors):
             s3.copy_object(Bucket=self.name, Key="copy", CopySource=f"{self.name}/key")
         s3.delete_object(Bucket=self.name, Key="key")
-        self.wait_drained()
+        self.cluster.wait_for_status(is_drained)
         self.assertEqual(history(self.receiver, "key"), [MIB, None])
         self.assertEqual(history(self.receiver, "copy"), [])
 
@@ -241,7 +231,7 @@ class BadDrives(ClusterDeliveryTest):
         self.assertEqual(status, 507)
         self.s3.delete_object(Bucket=self.name, Key="k0")
         self.receiver.start()
-        self.wait_drained()
+        self.cluster.wait_for_status(is_drained)
         self.assertCountEqual(self.receiver.keys(), [*stored, "k0"])
 
 

@@ -48,7 +48,7 @@ class Guide(OneServerTest):
         self.example = self.spawn([sys.executable, "example.py"], self.variables, "example")
 
     def printed(self) -> list[str]:
-        return re.findall(r"(?m)^(?:Object|Exists|Listing).*", self.log("example"))
+        return re.findall(r"(?m)^(?:Object|Exists|Listing).*", self.read_log("example"))
 
     def expect_lines(self, *lines: str) -> None:
         self.wait_for("the example prints its last line", lambda: lines[-1] in self.printed())

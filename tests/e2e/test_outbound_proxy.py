@@ -53,7 +53,7 @@ class ThroughProxy(DeclaredServerTest):
             f"BasicAuth node {PASSWORD}\n"
         )
         self.proxy = self.spawn(["tinyproxy", "-d", "-c", "proxy.conf"], {}, "proxy")
-        self.wait_for("the proxy listens", lambda: "Accepting connections" in self.log("proxy"))
+        self.expect_log("Accepting connections", "proxy")
         self.variables = ROOT_KEY | {
             "PREDASTORE_DIR": "data",
             "PREDASTORE_LISTEN": SERVER,
@@ -65,7 +65,7 @@ class ThroughProxy(DeclaredServerTest):
     def serve(self, variables: dict, name: str = "server") -> subprocess.Popen:
         server = self.spawn([harness.BINARY, "server"], variables, name)
         health = self.execute([harness.BINARY, "health", "--wait", "60"], variables)
-        self.assertEqual(health.returncode, 0, self.log(name))
+        self.assertEqual(health.returncode, 0, self.log_tail(name))
         return server
 
     def serve_remote(self, scheme: str) -> Store:
@@ -81,16 +81,21 @@ class ThroughProxy(DeclaredServerTest):
             store.put("photos", key, os.urandom(size))
         return store
 
-    def command(self, *words: str, code: int | None = 0) -> str:
+    def run_admin(self, *words: str) -> subprocess.CompletedProcess[str]:
         variables = {
             "PREDASTORE_DIR": "data",
             "PREDASTORE_SOURCE_ACCESS_KEY": ACCESS_KEY,
             "PREDASTORE_SOURCE_SECRET_KEY": SECRET_KEY,
         }
         done = self.execute([harness.BINARY, *words], variables)
+        self.assertNotIn(PASSWORD, done.stdout + done.stderr)
+        self.expect_not_logged(PASSWORD)
+        return done
+
+    def command(self, *words: str, code: int = 0) -> str:
+        done = self.run_admin(*words)
         printed = done.stdout + done.stderr
-        self.assertIn(code, (None, done.returncode), printed)
-        self.assertNotIn(PASSWORD, printed + self.log())
+        self.assertEqual(done.returncode, code, printed)
         return printed
 
     def import_photos(self, source: Store, local_name: str) -> None:
@@ -102,7 +107,7 @@ class ThroughProxy(DeclaredServerTest):
         source = self.serve_remote("https")
         server = self.serve(self.variables)
         self.import_photos(source, "proxied")
-        self.assertIn(f"CONNECT {REMOTE}", self.log("proxy"))
+        self.expect_log(f"CONNECT {REMOTE}", "proxy")
         kill(self.proxy)
         self.assertIn(HINT, self.command("import", "plan", source.endpoint, code=1))
         kill(server)
@@ -113,7 +118,7 @@ class ThroughProxy(DeclaredServerTest):
         remote = self.serve_remote("http")
         self.serve(self.variables)
         self.import_photos(remote, "proxied")
-        self.assertIn(f"GET {remote.endpoint}/photos/large", self.log("proxy"))
+        self.expect_log(f"GET {remote.endpoint}/photos/large", "proxy")
 
         remote.create_bucket("backups")
         (self.base / "key.toml").write_text(
@@ -121,8 +126,8 @@ class ThroughProxy(DeclaredServerTest):
         )
         target = ("--endpoint", remote.endpoint, "--bucket", "backups")
         self.command("meta", "schedule", *target, "--key-file", "key.toml")
-        self.wait_for("a verified backup", lambda: "stored a backup" in self.log())
-        self.assertIn(f"PUT {remote.endpoint}/backups/metadata-", self.log("proxy"))
+        self.expect_log("stored a backup")
+        self.expect_log(f"PUT {remote.endpoint}/backups/metadata-", "proxy")
 
         # The proxy's own error page must not be mistaken for the source's.
         closed_port = self.command("import", "plan", f"http://{WEB}", code=1)
@@ -156,9 +161,9 @@ class ThroughProxy(DeclaredServerTest):
         server = self.serve(self.variables)
         put = s3_client(SERVER).put_object(Bucket="uploads", Key="key", Body=b"content")
         self.assertEqual(put["ServerSideEncryption"], "AES256")
-        self.assertIn(vault.address.replace("https://", "CONNECT "), self.log("proxy"))
+        self.expect_log(vault.address.replace("https://", "CONNECT "), "proxy")
         kill(self.proxy)
-        self.wait_for("status names the proxy", lambda: HINT in self.command("status", code=None))
+        self.wait_for_status_text(HINT)
         kill(server)
         self.serve(self.variables | {"no_proxy": HOST})
         stored = s3_client(SERVER).get_object(Bucket="uploads", Key="key")
@@ -192,12 +197,12 @@ class ThroughProxy(DeclaredServerTest):
             RoleSessionName="test",
             WebIdentityToken=token.decode().replace("=", ""),
         )
-        self.wait_for("discovery was read", lambda: "names another issuer" in self.log())
+        self.expect_log("names another issuer")
         self.wait_for("the sign-in is audited", lambda: "AssumeRoleWithWebIdentity" in web.text)
         server.terminate()
         self.assertEqual(server.wait(60), 0)
         requests = web.text.count("POST /audit\n") + web.text.count("GET /.well-known/")
-        self.assertGreaterEqual(self.log("proxy").count(f"CONNECT {WEB}"), requests)
+        self.expect_log(f"CONNECT {WEB}", "proxy", count=requests)
 
 
 if __name__ == "__main__":

@@ -73,10 +73,6 @@ class Package(unittest.TestCase):
         def unit(name):
             return machine.run("systemctl", "show", "--value", "-p", name, "predastore").strip()
 
-        def wait_until_healthy():
-            command = ("sh", "-c", "predastore status || true")
-            harness.wait_for("healthy", lambda: "HEALTHY" in machine.run(*command), 90)
-
         # The Debian installer maps the host name to a loopback address.
         machine.run("sh", "-c", "echo 127.0.1.1 store1 > /etc/hosts")
         with self.assertRaisesRegex(AssertionError, "loopback address 127.0.1.1"):
@@ -103,15 +99,15 @@ class Package(unittest.TestCase):
                     "cd /etc/predastore; umask 077; predastore cert renew node.pem --days 1")
         for _ in range(6):
             machine.run("systemctl", "restart", "predastore")
-        wait_until_healthy()
-        self.assertNotIn("certificate", machine.run("predastore", "status"))
+        machine.wait_healthy()
+        self.assertNotIn("certificate", machine.status_text("healthy"))
 
         # After a crash, the address is missing for longer than systemd waits for readiness.
         machine.run("ip", "address", "del", "10.0.0.1/32", "dev", "lo")
         machine.run("systemctl", "kill", "--signal=KILL", "predastore")
         harness.wait_for("the node waits", lambda: "listen address" in unit("StatusText"), 90)
         machine.run("ip", "address", "add", "10.0.0.1/32", "dev", "lo")
-        wait_until_healthy()
+        machine.wait_healthy()
         self.assertEqual((unit("ActiveState"), unit("NRestarts")), ("active", "1"))
 
         machine.run("systemctl", "reload", "predastore")

@@ -12,7 +12,6 @@ import outcomes
 from installed import make_package, make_roots, run, why_not
 
 RELEASE = "fc19f5f"
-STATUS = "predastore status --output json 2>/dev/null || true"
 ADDRESS = "10.0.0.1"
 OBJECTS = {"inline": harness.Pattern(1, harness.KIB), "sharded": harness.Pattern(2, harness.MIB)}
 
@@ -34,13 +33,6 @@ class PackageUpgrade(unittest.TestCase):
     def install(self, package):
         return self.machine.run("apt-get", "--yes", "--no-install-recommends", "install", package)
 
-    def wait_for_status(self, condition):
-        def holds():
-            printed = self.machine.run("sh", "-c", STATUS)
-            return printed and condition(json.loads(printed))
-
-        harness.wait_for("the expected status", holds, 120)
-
     def aws(self, *words):
         return self.machine.run(
             "env", f"AWS_ACCESS_KEY_ID={self.key['access_key_id']}",
@@ -57,7 +49,7 @@ class PackageUpgrade(unittest.TestCase):
         machine.run("ip", "address", "add", f"{ADDRESS}/32", "dev", "lo")
         self.install("/tmp/old.deb")
         machine.run("predastore", "cluster", "init", "--host", ADDRESS)
-        self.wait_for_status(lambda status: status["state"] == "healthy")
+        machine.wait_healthy()
         self.key = json.loads(machine.run("predastore", "key", "create", "--output=json"))
         self.aws("s3", "mb", "s3://kept")
         for name, pattern in OBJECTS.items():
@@ -75,11 +67,11 @@ class PackageUpgrade(unittest.TestCase):
 
         machine.run("systemctl", "restart", "predastore")
         self.assertEqual(machine.run("systemctl", "is-enabled", "predastore"), "enabled\n")
-        self.wait_for_status(lambda status: status["state"] == "healthy")
+        machine.wait_healthy()
         self.assert_objects_are_intact()
 
         machine.run("predastore", "cluster", "set", "--upgrade", "now")
-        self.wait_for_status(lambda status: status["feature_level"] >= 8)
+        machine.wait_for_status(lambda status: status["feature_level"] >= 8)
         self.assert_objects_are_intact()
         self.aws("s3api", "put-bucket-versioning", "--bucket", "kept",
                  "--versioning-configuration", "Status=Enabled")

@@ -11,7 +11,7 @@ import unittest
 
 import harness
 import hosts
-from declared_server import ROOT_KEY, DeclaredServerTest, fetch, kill, s3_client
+from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
 
 POD = """
@@ -57,26 +57,23 @@ class Peers(DeclaredServerTest):
     def address(self, i):
         return f"{self.network.addresses[i]}:9000"
 
-    def query(self, *words):
-        done = self.execute(*self.in_pod(1, *words, "--output", "json"))
-        return json.loads(done.stdout or "{}")
+    def endpoint(self, i=1):
+        return f"http://{self.address(i)}"
 
-    def answer(self, *words):
-        """A read fails while no leader is known."""
-        return harness.wait_for(f"{words} succeeds", lambda: self.query(*words), 120)
+    def run_admin(self, *words):
+        return self.execute(*self.in_pod(1, *words))
+
+    def query(self, *words):
+        return json.loads(self.run_admin(*words, "--output", "json").stdout or "{}")
 
     def node_ids(self):
-        return {node["name"]: node["id"] for node in self.answer("node", "ls")["nodes"]
+        return {node["name"]: node["id"] for node in self.report("node ls")["nodes"]
                 if node["state"] != "departed"}
 
-    def wait_probe(self, path, *numbers):
-        self.wait_for(f"{path} succeeds on {numbers}", lambda: all(
-            fetch(self.address(i), path)[0] == 200 for i in numbers))
-
     def assert_waits(self, i):
-        self.wait_for(f"pod-{i} waits", lambda: "waiting for peers" in self.log(f"pod-{i}"))
+        self.expect_log("waiting for peers", f"pod-{i}")
         self.assertEqual(self.execute(*self.in_pod(i, "health", "--live")).returncode, 0)
-        self.assertEqual(fetch(self.address(i), "/-/ready")[0], 503)
+        self.assertEqual(self.probe(i, "ready"), 503)
         self.assertFalse((self.base / f"volume-{i}").exists())
 
     def write_objects(self):
@@ -89,7 +86,7 @@ class Peers(DeclaredServerTest):
         def is_balanced():
             preview = self.query("ring", "show").get("preview", {"shards": {}})
             return preview["shards"].get(f"pod-{i}", {}).get("before", 0) > 0 and all(
-                job["state"] == "done" for job in self.answer("job", "ls")["jobs"])
+                job["state"] == "done" for job in self.jobs())
         self.wait_for(f"pod-{i} holds data", is_balanced)
 
     def wait_has_spare_shard(self, bucket, key):
@@ -101,11 +98,12 @@ class Peers(DeclaredServerTest):
         self.start(1, 2)
         self.assert_waits(1)
         self.start(3)
-        self.wait_probe("/-/health", 1)
-        self.assertEqual(len(self.answer("ring", "show")["current"]["slots"]), 3)
-        self.wait_probe("/-/health", 2, 3)
+        self.wait_for_probe(1, "health")
+        self.assertEqual(len(self.report("ring show")["current"]["slots"]), 3)
+        for i in (2, 3):
+            self.wait_for_probe(i, "health")
         self.write_objects()
-        self.wait_for("the cluster is healthy", lambda: self.query("status")["state"] == "healthy")
+        self.wait_healthy()
         ids = self.node_ids()
 
         kill(self.pods[2])
@@ -115,24 +113,25 @@ class Peers(DeclaredServerTest):
         self.start(1)
         self.assert_waits(1)
         self.start(2, 3)
-        self.wait_probe("/-/ready", 1)
+        self.wait_for_probe(1, "ready")
         self.assertEqual(self.node_ids(), ids)
 
         # Reads now need the vote and the shards of the rebuilt node.
         kill(self.pods[2])
-        self.wait_probe("/-/health", 1, 3)
+        for i in (1, 3):
+            self.wait_for_probe(i, "health")
         self.ledger.verify(s3_client(self.address(1)))
 
     def scale_from_one_to_four(self):
         self.replicas = 1
         self.start(1)
-        self.wait_probe("/-/ready", 1)
+        self.wait_for_probe(1, "ready")
         self.write_objects()
         self.replicas = 4
         self.start(2, 3, 4)
         self.wait_for("all nodes are in the ring", lambda: len(
-            self.answer("ring", "show")["current"]["slots"]) == 4)
-        self.wait_probe("/-/health", 4)
+            self.report("ring show")["current"]["slots"]) == 4)
+        self.wait_for_probe(4, "health")
         self.ledger.verify(s3_client(self.address(4)))
 
     def test_one_replica_scales_to_four_and_rejoins_with_an_empty_volume_and_its_old_list(self):
@@ -148,18 +147,18 @@ class Peers(DeclaredServerTest):
         config = self.base / "volume-1" / "predastore.toml"
         self.wait_for("pod-1 has chosen its role", config.exists)
         self.assertIn("pod-2", config.read_text())
-        self.wait_probe("/-/health", 1)
+        self.wait_for_probe(1, "health")
         self.assertEqual(self.node_ids(), ids)
         self.ledger.verify(s3_client(self.address(1)))
 
     def test_a_node_with_another_secret_neither_joins_nor_starts(self):
         self.replicas = 1
         self.start(1)
-        self.wait_probe("/-/ready", 1)
+        self.wait_for_probe(1, "ready")
         self.replicas, self.secret = 2, "x" * 32
         self.start(2)
         self.assert_waits(2)
-        self.wait_for("the log names the cause", lambda: "CLUSTER_SECRET" in self.log("pod-2"))
+        self.expect_log("CLUSTER_SECRET", "pod-2")
         kill(self.pods[1])
         self.assertIn("Restore the original secret", self.execute(*self.in_pod(1, "server")).stderr)
 
@@ -178,7 +177,7 @@ class Peers(DeclaredServerTest):
         for i in (4, 3, 2, 1):
             self.wipe(i)
             self.start(i)
-            self.wait_probe("/-/ready", i)
+            self.wait_for_probe(i, "ready")
             self.ledger.verify(s3_client(self.address(i)))
 
 

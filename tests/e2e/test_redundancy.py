@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Writes and jobs keep a spare shard while one of three nodes is down or full."""
-import json
 import shutil
 
 import botocore.exceptions
@@ -17,26 +16,16 @@ class Redundancy(JoinedClusterTest):
 
     def setUp(self):
         self.cluster.start_all()
-        self.wait_converted()
+        self.cluster.wait_for_status(state="healthy", conversion_pending=0)
         self.ledger = Ledger()
         self.client = self.cluster.boto3(1, config=RETRIES)
 
     def cli(self, *words, **options):
         return self.cluster.run(*words, "--dir", self.cluster.dir, **options)
 
-    def wait_status(self, what, condition):
-        def look():
-            status = self.cluster.status()[1]
-            return status if status["leader"] and condition(status) else None
-        return wait_for(what, look, 120)
-
-    def wait_converted(self):
-        self.wait_status("the cluster is healthy and all objects are converted", lambda status: (
-            status["state"] == "healthy" and status["conversion_pending"] == 0))
-
     def stop_n3(self):
         self.cluster.kill(3)
-        self.wait_status("n3 is down", lambda status: status["nodes_up"] == 2)
+        self.cluster.wait_for_status(nodes_up=2)
 
     def put_objects(self, bucket, prefix):
         for index in range(4):
@@ -58,11 +47,11 @@ class Redundancy(JoinedClusterTest):
     def test_writes_and_a_migration_during_an_outage_survive_a_disk_failure(self):
         bucket = self.bucket("outage")
         self.put_objects(bucket, "before")
-        self.wait_converted()  # The gateway may still have avoided a node that just started.
+        # The gateway may still have avoided a node that just started.
+        self.cluster.wait_for_status(state="healthy", conversion_pending=0)
         self.stop_n3()
         self.put_objects(bucket, "during")
-        status = self.wait_status("the writes are queued for conversion",
-                                  lambda status: status["conversion_pending"] == 4)
+        status = self.cluster.wait_for_status(conversion_pending=4)
         self.assertEqual(status["repair_pending"], 0)
         self.assertIn("conversion_pending", [problem["code"] for problem in status["problems"]])
 
@@ -70,21 +59,18 @@ class Redundancy(JoinedClusterTest):
         self.cli("rs", "migrate", bucket)
 
         def reason():
-            jobs = json.loads(self.cli("job", "ls", "--output", "json").stdout)["jobs"]
-            return next((job["detail"] for job in jobs
+            return next((job["detail"] for job in self.cluster.jobs()
                          if job["argument"] == bucket and "node n3" in job["detail"]), None)
         self.assertRegex(wait_for("the migration names n3", reason, 120), "^waiting: ")
-        self.wait_status("status reports the job",
-                         lambda status: "(rs-migrate) is waiting" in str(status["warnings"]))
+        self.cluster.wait_for_warning("(rs-migrate) is waiting")
         self.assertIn("already doing this", self.cli("rs", "migrate", bucket, check=False).stderr)
 
         self.cluster.kill(2)
         shutil.rmtree(self.cluster.dir / "n2" / "data")
         self.cluster.start_all()
         self.ledger.verify(self.client, "after the loss of the disk of n2")
-        self.wait_converted()
-        wait_for("the migration is done", lambda: all(
-            job["state"] == "done" for job in self.cluster.jobs("rs-migrate")), 120)
+        self.cluster.wait_for_status(state="healthy", conversion_pending=0)
+        self.cluster.wait_for_jobs("rs-migrate")
         self.ledger.verify(self.cluster.boto3(3, config=RETRIES), "after the conversion")
 
     def test_the_operator_selects_what_a_write_does_during_an_outage(self):
@@ -99,7 +85,7 @@ class Redundancy(JoinedClusterTest):
         wait_for("uploads get 503", lambda: self.refusal(bucket) == 503, 60)
         self.set_policy("allow")
         wait_for("uploads succeed", lambda: self.refusal(bucket) is None, 60)
-        self.wait_status("the shard awaits repair", lambda status: status["repair_pending"] > 0)
+        self.cluster.wait_for_status(lambda status: status["repair_pending"] > 0)
 
     def test_a_full_node_causes_507_and_is_reported(self):
         bucket = self.bucket("full")
@@ -115,7 +101,7 @@ class Redundancy(JoinedClusterTest):
         # A drive keeps 64 MiB free.
         restart_with(text.replace("[storage]\n", '[storage]\ndrive_capacity_bytes = "64MiB"\n'))
         wait_for("uploads get 507", lambda: self.refusal(bucket) == 507, 60)
-        status = self.wait_status("the drive is full", lambda status: [
+        status = self.cluster.wait_for_status(lambda status: [
             drive["state"] for drive in status["nodes"][2]["drives"]] == ["full"])
         self.assertEqual(status["repair_pending"], 0)
         self.ledger.verify(self.client, "while n3 is full")

@@ -1,10 +1,8 @@
 #!/usr/bin/env python3
 """A cluster built with `cluster init` and `node join` is founded once, restores lost votes, and
 survives a rolling restart that waits for /-/ready."""
-import contextlib
 import http.client
 import io
-import json
 import pathlib
 import re
 import shutil
@@ -14,9 +12,10 @@ import unittest
 
 import harness
 from harness import BINARY, KIB, Ledger, Pattern, wait_for
+from observe import Observer
 
 
-class LoopbackMachines:
+class LoopbackMachines(Observer):
     """Node i listens on 127.0.0.i."""
     tls = False
     boto3 = harness.Cluster.boto3
@@ -64,21 +63,15 @@ class LoopbackMachines:
             self.servers[i].kill()
             self.servers.pop(i).wait()
 
-    def probe(self, i, name):
-        connection = http.client.HTTPConnection(f"127.0.0.{i}", 9000, timeout=30)
-        with contextlib.closing(connection), contextlib.suppress(OSError):
-            connection.request("GET", f"/-/{name}")
-            return connection.getresponse().status
-        return None
+    def run_admin(self, *words):
+        return self.admin(*words, check=False)
 
-    def wait_for_probe(self, i, name):
-        wait_for(f"/-/{name} of n{i}", lambda: self.probe(i, name) == 200, 120)
+    def read_log(self, node=None):
+        numbers = [node] if node else self.servers
+        return "".join((self.base / f"n{i}.log").read_text() for i in numbers)
 
-    def wait_until_redundant(self):
-        def is_redundant():
-            output = self.admin("status", "--output", "json", check=False).stdout
-            return json.loads(output)["failures_left"] == 1
-        wait_for("any node may fail", is_redundant, 180)
+    def should_respond(self, name):
+        return name in [f"n{i}" for i in self.servers]
 
     def close(self):
         self.kill(*self.servers)
@@ -97,14 +90,14 @@ class FirstNode(unittest.TestCase):
 
     def test_a_changed_root_secret_is_ignored_with_a_warning(self):
         machines = self.machines
-        log, key = machines.base / "n1.log", machines.home(1) / "root_key.toml"
+        key = machines.home(1) / "root_key.toml"
         machines.init("127.0.0.1")
         self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
         machines.kill(1)
-        self.assertNotIn("ignored the secret", log.read_text())
+        machines.expect_not_logged("ignored the secret", 1)
         key.write_text(key.read_text().replace(machines.env["AWS_SECRET_ACCESS_KEY"], "x" * 40))
         machines.start(1)
-        wait_for("the warning", lambda: "ignored the secret" in log.read_text(), 60)
+        machines.expect_log("ignored the secret", 1)
         self.assertEqual(machines.boto3(1).list_buckets()["Buckets"], [])
 
     def test_the_s3_port_is_open_when_status_is_healthy(self):
@@ -113,7 +106,7 @@ class FirstNode(unittest.TestCase):
         with (machines.home(1) / "predastore.toml").open("a") as config:
             config.write("\n[server]\nthreads = 16\n")  # delays the S3 port
         machines.spawn(1)
-        wait_for("healthy", lambda: machines.admin("status", check=False).returncode == 0, 120)
+        machines.wait_for_status(state="healthy", partial=True)
         self.assertEqual(machines.probe(1, "live"), 200)
 
     def test_no_token_names_a_wildcard_address(self):
@@ -138,7 +131,7 @@ class ThreeNodes(unittest.TestCase):
         machines.wait_for_probe(1, "ready")
         machines.join(2)
         machines.join(3)
-        machines.wait_until_redundant()
+        machines.wait_for_status(failures_left=1)
         machines.wait_for_probe(1, "ready")
         machines.boto3(1).create_bucket(Bucket="kept")
         machines.admin("bucket", "set", "kept", "--rs", "2+1")
@@ -149,25 +142,19 @@ class ThreeNodes(unittest.TestCase):
         self.machines.kill(down)
         self.machines.wait_for_probe(through, "health")
         self.ledger.verify(self.machines.boto3(through), f"without n{down}")
-        wait_for("status on the first machine reaches the remaining nodes",
-                 lambda: "2 of 3 nodes up" in self.machines.admin("status", check=False).stdout, 60)
+        self.machines.wait_for_status_text("2 of 3 nodes up")
         self.machines.start(down)
-        self.machines.wait_until_redundant()
+        self.machines.wait_for_status(failures_left=1)
 
     def assert_first_node_waits_and_rejoins(self):
         machines = self.machines
         machines.start(1)
-        self.assertIn("waiting for its leader", self.first_log_when_serving())
+        self.assertIn("waiting for its leader", machines.expect_log('"serve"', 1))
         self.assertEqual(machines.probe(1, "health"), 503)
         machines.start(2, 3)
-        machines.wait_until_redundant()
-        self.assertNotIn('"first":true', self.first_log_when_serving())
+        machines.wait_for_status(failures_left=1)
+        self.assertNotIn('"first":true', machines.expect_log('"serve"', 1))
         self.read_without(2, through=1)
-
-    def first_log_when_serving(self):
-        log = self.machines.base / "n1.log"
-        wait_for("n1 has logged its start", lambda: '"serve"' in log.read_text(), 60)
-        return log.read_text()
 
     def test_1_the_first_node_with_a_rolled_back_replica_does_not_elect_itself(self):
         machines = self.machines
@@ -190,7 +177,7 @@ class ThreeNodes(unittest.TestCase):
         self.machines.kill(3)
         shutil.rmtree(self.machines.home(3) / "data/meta")
         self.machines.start(3)
-        self.machines.wait_until_redundant()
+        self.machines.wait_for_status(failures_left=1)
         self.read_without(1, through=3)
 
     def test_4_a_node_is_ready_only_with_the_shards_that_it_missed(self):
@@ -207,7 +194,7 @@ class ThreeNodes(unittest.TestCase):
 
         def waits_for_repair():
             self.assertEqual(machines.probe(3, "ready"), 503)
-            return "waiting for repair" in (machines.base / "n3.log").read_text()
+            return "waiting for repair" in machines.read_log(3)
         wait_for("n3 finds its missing shards", waits_for_repair, 120)
         machines.admin("heal", "resume")
         machines.wait_for_probe(3, "ready")
@@ -232,8 +219,8 @@ class ThreeNodes(unittest.TestCase):
         def waits_for_upload():
             upload.send(remaining.read(2 * KIB))
             self.assertEqual(machines.probe(3, "ready"), 503)
-            return ("uploads in flight" in (machines.base / "n3.log").read_text()
-                    and "uploads in flight" in machines.admin("status", check=False).stdout)
+            return ("uploads in flight" in machines.read_log(3)
+                    and "uploads in flight" in machines.status_text())
         wait_for("n3 and status find the upload", waits_for_upload, 120)
         upload.send(remaining.read())
         self.assertEqual(upload.getresponse().status, 200)
@@ -246,7 +233,7 @@ class ThreeNodes(unittest.TestCase):
         machines.start(3)
         machines.wait_for_probe(3, "ready")  # a dead peer does not block readiness
         machines.start(2)
-        machines.wait_until_redundant()
+        machines.wait_for_status(failures_left=1)
 
     def test_6_the_first_node_restored_with_its_configuration_stops_and_then_rejoins(self):
         machines = self.machines
@@ -255,11 +242,11 @@ class ThreeNodes(unittest.TestCase):
         (machines.base / "snapshot").rename(machines.home(1))
         machines.spawn(1)
         self.assertGreater(machines.servers[1].wait(120), 0)
-        self.assertIn("has newer metadata", (machines.base / "n1.log").read_text())
+        machines.expect_log("has newer metadata", 1)
         machines.wait_for_probe(2, "health")
         self.ledger.verify(machines.boto3(2), "after the rollback of n1")
         machines.start(1)
-        machines.wait_until_redundant()
+        machines.wait_for_status(failures_left=1)
         self.read_without(2, through=1)
 
 

@@ -79,9 +79,6 @@ class Load(threading.Thread):
 class ThreeNodes(JoinedClusterTest):
     cluster_options = {"settings": "[epochs]\nwrite_epoch_seconds = 1"}
 
-    def status(self):
-        return self.cluster.status()[1]
-
     def assert_rejected(self, message, *words):
         before = snapshot(self.cluster.dir / "n1")
         done = run_restore(self.cluster.config(1), "--yes", *words)
@@ -98,10 +95,10 @@ class ThreeNodes(JoinedClusterTest):
         for seed in range(6):  # overwrites each key
             ledger.put(self.s3, bucket, f"key{seed % 3}", Pattern(seed, 256 * KIB))
         ledger.delete(self.s3, bucket, "key2")
-        wait_for("the garbage is collected", lambda: self.status()["garbage_pending"] == 0, 120)
+        cluster.wait_for_status(garbage_pending=0)
         self.assertEqual(run_restore(cluster.config(2), "--dry-run").returncode, 0)
         load = Load(cluster.boto3(2))
-        load.wait_until_protected(self.status)
+        load.wait_until_protected(cluster.expect_status)
 
         cluster.kill(1)
         self.assert_rejected("a replica already exists")
@@ -116,7 +113,7 @@ class ThreeNodes(JoinedClusterTest):
         self.assert_rejected("too few drives", "--drive", drive, "--without-node", "n3")
 
         restore_cluster(cluster)
-        self.assertIn("restored from the drives", " ".join(self.status()["warnings"]))
+        self.assertIn("restored from the drives", cluster.warnings())
         load.verify(self, cluster.boto3(3))
         ledger.verify(reader)
         self.assertEqual(outcome(reader.list_buckets), "403 AccessDenied")
@@ -124,16 +121,13 @@ class ThreeNodes(JoinedClusterTest):
 
 
 class TwoDrives(OneServerTest):
-    def status(self):
-        return self.query("status")
-
     def journal_files(self, pattern="*"):
         return sorted(harness.find_files(self.base, f"journal/psj1-{pattern}"), key=last_index)
 
     def put(self, key):
         """Returns the last entry of the segment that records the object."""
         self.s3.put_object(Bucket="data", Key=key, Body=key)
-        return wait_for_recovery_point(self.status)["index"]
+        return wait_for_recovery_point(self.expect_status)["index"]
 
     def keys(self):
         return [each["Key"] for each in self.s3.list_objects_v2(Bucket="data")["Contents"]]
@@ -169,7 +163,7 @@ class TwoDrives(OneServerTest):
         self.start("second")
         reader = self.client("s3", self.user("reader", statement("Allow", "s3:List*")))
         load = Load(self.s3)
-        load.wait_until_protected(self.status)
+        load.wait_until_protected(self.expect_status)
         self.stop()
         load.join()
         shutil.rmtree(self.base / "data")
@@ -179,13 +173,13 @@ class TwoDrives(OneServerTest):
 
         shutil.copytree(self.base / "second/metadata/node", self.base / "data", dirs_exist_ok=True)
         waiting = self.spawn(command, {})
-        self.wait_for("the log has advice", lambda: "meta restore --from-drives" in self.log())
+        self.expect_log("meta restore --from-drives")
         self.assertIn("is in use", run_restore(self.config, "--yes").stdout)
         kill(waiting)
         self.assert_unchanged(0, "recovery point +20", "--dry-run", "--yes")
         self.assert_unchanged(2, "repeat the command with --yes")
         self.restore()
-        self.wait_for("the drive is rebuilt", lambda: self.status()["state"] == "healthy")
+        self.wait_healthy()
         load.verify(self, self.s3)
         self.assertEqual(outcome(reader.list_objects_v2, Bucket="locked"), "ok")
 
@@ -195,10 +189,10 @@ class TwoDrives(OneServerTest):
         self.stop()
         self.journal_files("e-*")[-1].unlink()
         self.start("second")
-        self.wait_for("a checkpoint replaces it", lambda: "redundancy changed" in self.log())
+        self.expect_log("redundancy changed")
         before, gap, _ = [self.put(key) for key in ("second", "third", "fourth")]
         self.lose_metadata()
-        for keyring in self.base.rglob("keyring"):
+        for keyring in harness.find_files(self.base, "keyring"):
             keyring.rename(keyring.with_name("hidden"))
 
         with self.damaged(self.journal_files("e-*")):
@@ -237,10 +231,11 @@ class TwoDrives(OneServerTest):
         retire = ("kms", "retire", "default", 1, "--force", "--yes")
         self.wait_for("the key is retired", lambda: self.cli(*retire, check=False).returncode == 0)
         self.put("another-telling-name")
-        self.assertTrue(self.status()["journal"]["encrypted"])
+        status = self.wait_for_status(lambda status: "journal" in status)
+        self.assertTrue(status["journal"]["encrypted"])
         self.lose_metadata()
         self.assertFalse(any(b"telling" in path.read_bytes() for path in self.journal_files()))
-        for keyring in self.base.rglob("keyring"):
+        for keyring in harness.find_files(self.base, "keyring"):
             keyring.unlink()
         self.assert_unchanged(1, "master key default:2.*--keyring", "--yes")
         self.restore("--keyring", self.base / "exported")

@@ -20,7 +20,7 @@ class ReturningDisk(JoinedClusterTest):
         cluster.kill(1)
         data.rename(unmounted)
         cluster.start(1)
-        harness.wait_for("a leader is elected", lambda: cluster.status()[1].get("readable"), 60)
+        cluster.wait_for_status(readable=True, partial=True)  # Must not wait for n1 to rejoin.
         harness.wait_for("the new replica joins", condition, 120)
         cluster.kill(1)
         shutil.rmtree(data)

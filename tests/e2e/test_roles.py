@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Who may do what on the administration port: every route that is described, with every kind of certificate, over real connections."""
 import http.client
-import json
 import re
 import socket
 import ssl
@@ -123,19 +122,17 @@ class Roles(harness.ClusterTest):
 
     def test_a_certificate_is_renewed_while_its_node_runs(self):
         certificate = self.cluster.dir / "n2" / "node.pem"
-        warnings = lambda: "\n".join(self.cluster.status()[1]["warnings"])
-        self.assertNotIn("certificate", warnings())
+        self.assertNotIn("certificate", self.cluster.warnings())
         self.shorten(certificate)
-        harness.wait_for("status warns", lambda: "the certificate of node n2 (serial 4711) expires at" in warnings(), 20)
+        self.cluster.wait_for_warning("the certificate of node n2 (serial 4711) expires at", seconds=20)
         self.cluster.run("cert", "renew", certificate, "--dir", self.cluster.dir)
-        harness.wait_for("it is in use", lambda: "certificate" not in warnings(), 20)
+        harness.wait_for("it is in use", lambda: "certificate" not in self.cluster.warnings(), 20)
         # By itself where the authority's key is: when the node starts, and once an hour.
         self.cluster.kill(2)
         self.shorten(certificate)
         self.cluster.start(2)
-        self.assertNotIn("certificate", warnings())
-        log = self.cluster.log_file(2).read_text
-        harness.wait_for("it is logged", lambda: "renewed the node certificate" in log(), 20)
+        self.assertNotIn("certificate", self.cluster.warnings())
+        self.cluster.expect_log("renewed the node certificate", 2)
         self.cluster.wait_healthy()
 
     def test_silent_connections_do_not_stop_the_administration(self):
@@ -162,10 +159,8 @@ class Roles(harness.ClusterTest):
     def test_who_did_it_is_known(self):
         status, text = self.client(self.keys / "operator").ask("POST", "/v1/jobs", {"kind": "rebalance"})
         self.assertEqual(status, 200, text)
-        jobs = json.loads(self.cluster.run("job", "ls", "--output", "json", "--dir", self.cluster.dir).stdout)["jobs"]
-        self.assertIn("operator anna", [job.get("started_by") for job in jobs])
-        log = self.cluster.log_file(1).read_text
-        harness.wait_for("it is logged", lambda: '"by":"operator anna"' in log(), 20)
+        self.assertIn("operator anna", [job.get("started_by") for job in self.cluster.jobs()])
+        self.cluster.expect_log('"by":"operator anna"', 1)
 
     def test_another_node_does_not_answer_in_the_place_of_one(self):
         config = self.cluster.dir / "n1" / "mixed.toml"

@@ -146,7 +146,7 @@ class RsMigrate(harness.ClusterTest):
         self.cluster.wait_healthy(240)
         for number in (1, 3, 5):
             ledger.verify(self.cluster.boto3(number), f"through node {number} at the end")
-        self.assertEqual(self.cluster.status()[1]["repair_pending"], 0)
+        self.cluster.expect_status(repair_pending=0)
 
 
 if __name__ == "__main__":

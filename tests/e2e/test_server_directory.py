@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """`predastore server DIR`: an S3 server in one command. What it does with each thing that it may find in DIR, how long it takes to the
 first request, and how much memory."""
-import json
 import os
 import pathlib
 import re
@@ -14,12 +13,13 @@ import unittest
 
 import harness
 from harness import BINARY, KIB, MIB, Ledger, Pattern
+from observe import Observer
 from outcomes import timing
 
 SENTENCE = "nothing may fail: 1+0 has no redundancy"
 
 
-class ServerDirectory(unittest.TestCase):
+class DirectoryTest(Observer, unittest.TestCase):
     tls = False
     boto3 = harness.Cluster.boto3
 
@@ -34,6 +34,12 @@ class ServerDirectory(unittest.TestCase):
 
     def endpoint(self, number=1):
         return f"http://127.0.0.1:{self.port}"
+
+    def run_admin(self, *words):
+        return harness.ConfigObserver(self.directory / "predastore.toml").run_admin(*words)
+
+    def read_log(self, node=None):
+        return (self.base / "log").read_text()
 
     def refuse(self, *words, env=None):
         """What it says when it ends at once."""
@@ -60,17 +66,19 @@ class ServerDirectory(unittest.TestCase):
             if "export " in line:
                 self.env = dict(word.split("=", 1) for word in line.split()[1:])
                 return
-        self.fail(f"no keys: {(self.base / 'log').read_text()}")
+        self.fail(f"no keys: {self.log_tail()}")
 
     def first_answer(self):
         def answers():
             try:
                 return self.boto3().list_buckets()
             except Exception:
-                self.assertIsNone(self.process.poll(), (self.base / "log").read_text())
+                self.assertIsNone(self.process.poll(), self.log_tail())
                 return None
         return harness.wait_for("the first request", answers, 60)
 
+
+class ServerDirectory(DirectoryTest):
     def test_one_command_makes_a_server_that_keeps_its_data(self):
         begun = time.monotonic()
         self.process = self.serve("--s3-port", self.port)
@@ -102,14 +110,12 @@ class ServerDirectory(unittest.TestCase):
         self.process = self.serve()
         self.first_answer()
         self.assertEqual(self.boto3().get_object(Bucket="first", Key="large")["ContentLength"], 10 * MIB)
-        harness.wait_for("the node has verified its shards", lambda: self.status().get("state") == "healthy", 60)
-        config = self.directory / "predastore.toml"
-        status = subprocess.run([BINARY, "status", "--config", config], capture_output=True, text=True, timeout=60)
-        self.assertEqual(status.returncode, 0, status)
-        self.assertIn(SENTENCE, status.stdout)
+        self.wait_healthy()
+        self.assertIn(SENTENCE, self.status_text("healthy"))
+        self.expect_log(SENTENCE, count=2)
         said = self.end(self.process)
         self.assertNotIn(self.env["AWS_SECRET_ACCESS_KEY"], said)
-        self.assertEqual((self.base / "log").read_text().count(SENTENCE), 2)
+        self.assertEqual(self.expect_log(SENTENCE).count(SENTENCE), 2)
 
         # On other ports from now on.
         self.port = harness.free_s3_port(1) + 1
@@ -134,25 +140,13 @@ class ServerDirectory(unittest.TestCase):
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual([path.name for path in other.iterdir()], ["letter"])
 
-    def status(self):
-        done = subprocess.run([BINARY, "status", "--output", "json", "--config", self.directory / "predastore.toml"], capture_output=True, text=True, timeout=60)
-        return json.loads(done.stdout or "{}")
-
     def serve_until(self, scheme, ledger):
         """With all directories; until everything that is stored has this scheme."""
         self.process = self.serve("--s3-port", self.port)
         if not self.env:
             self.read_keys(self.process)
         self.first_answer()
-        last = [None]
-
-        def follows():
-            last[0] = self.status()
-            return last[0].get("state") == "healthy" and last[0]["rs"] == scheme and last[0]["drive_failures_left"] == (0 if scheme == "1+0" else 1)
-        try:
-            harness.wait_for(f"everything has {scheme}", follows, 240)
-        except AssertionError as error:
-            self.fail(f"{error}: {last[0]}; {(self.base / 'log').read_text()[-3000:]}")
+        self.wait_for_status(state="healthy", rs=scheme, drive_failures_left=0 if scheme == "1+0" else 1, seconds=240)
         ledger.verify(self.boto3(), f"with {scheme}")
 
     def test_each_further_directory_is_a_drive_and_the_scheme_follows(self):
@@ -180,7 +174,7 @@ class ServerDirectory(unittest.TestCase):
         self.directories = [self.directories[1], self.directories[0]]  # the order does not matter, nor does what is left out
         self.process = self.serve()
         self.first_answer()
-        harness.wait_for("the new drive has the lost shards", lambda: self.status().get("drive_failures_left") == 1, 240)
+        self.wait_for_status(drive_failures_left=1, seconds=240)
         self.assertIn("is a drive of a node whose configuration was not found", self.refuse(self.directories[0]))
 
     def test_three_directories_are_three_drives(self):
@@ -189,9 +183,9 @@ class ServerDirectory(unittest.TestCase):
         self.serve_until("2+1", ledger)
         self.boto3().create_bucket(Bucket="first")
         ledger.put(self.boto3(), "first", "large", Pattern(1, 9 * MIB))
-        drives = self.status()["nodes"][0]["drives"]
+        drives = self.expect_status()["nodes"][0]["drives"]
         self.assertEqual([drive["state"] for drive in drives], ["ok"] * 3)
-        self.assertNotIn(SENTENCE, (self.base / "log").read_text())
+        self.expect_not_logged(SENTENCE)
 
     def test_a_directory_or_a_configuration(self):
         self.assertIn("exclude each other", self.refuse(self.directory, "--config", "x.toml"))

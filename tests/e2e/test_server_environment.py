@@ -39,7 +39,7 @@ class ServerEnvironment(DeclaredServerTest):
     def serve(self, variables, program=(BINARY,)):
         process = self.spawn([*program, "server"], self.image | variables)
         health = self.execute([BINARY, "health", "--wait", "60"], self.image)
-        self.assertEqual(health.returncode, 0, health.stderr + self.log())
+        self.assertEqual(health.returncode, 0, health.stderr + self.log_tail())
         return process
 
     def test_a_minio_service_has_its_key_and_buckets_when_it_reports_ready(self):
@@ -62,10 +62,10 @@ class ServerEnvironment(DeclaredServerTest):
                          b"object")
         self.assertEqual(fetch(f"127.0.0.2:{self.port}", "/minio/health/ready"), (200, "ok\n"))
         self.assertEqual(len(list(self.base.glob("disk[1-4]"))), 4)
-        self.assertIn("MINIO_UPDATE", self.log())
+        self.expect_log("MINIO_UPDATE")
         self.assertEqual(fetch("127.0.0.1:9001", "/session")[0], 200)
-        self.assertIn('"did_you_mean":"PREDASTORE_DOMAINS"', self.log())
-        self.assertNotIn(SECRET_KEY, self.log())
+        self.expect_log('"did_you_mean":"PREDASTORE_DOMAINS"')
+        self.expect_not_logged(SECRET_KEY)
         self.assertFalse((self.base / "disk1/root_key.toml").exists())
 
     def test_changed_credentials_replace_the_old_ones_at_the_next_start(self):

@@ -127,8 +127,7 @@ class Drained(harness.ClusterTest):
         uploads = {key: SlowUpload(self.s3, key, pattern) for key, pattern in patterns.items()}
         self.drain("n4")
         self.drain("n5")
-        harness.wait_for("status names the drained nodes",
-                         lambda: "no new data goes to n4, n5" in self.command("status", check=False).stdout, 60)
+        self.cluster.wait_for_status_text("no new data goes to n4, n5")
         for key, upload in uploads.items():
             status, body = upload.end()
             self.assertEqual(status, 200, (key, body))
@@ -153,8 +152,7 @@ class Drained(harness.ClusterTest):
         self.assertEqual({status() for _ in range(20)}, {503})
         with timing():
             self.assertLess(time.monotonic() - began, 100, "each request was held for seconds")
-        harness.wait_for("the removed nodes do not count as fallbacks to QUIC",
-                         lambda: "transferred over TCP\n" in self.command("status", check=False).stdout, 90)
+        self.cluster.wait_for_status_text("transferred over TCP\n")  # Removed nodes do not count as fallbacks to QUIC.
 
 
 if __name__ == "__main__":

@@ -126,7 +126,7 @@ class SingleSignOn(harness.ClusterTest):
         altered = self.provider.id_token("ann").rpartition(".")[0] + "." + guest.rpartition(".")[2]
         for token in (altered, self.provider.id_token("ann", "EdDSA")):
             self.assertEqual(outcome(self.assume, token=token), "400 InvalidIdentityToken")
-        self.assertNotIn(guest, self.cluster.log_file(1).read_text())
+        self.cluster.expect_not_logged(guest, 1)
 
     def test_a_provider_with_an_untrusted_certificate_is_rejected(self):
         provider = Provider(self.addCleanup)

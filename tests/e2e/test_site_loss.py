@@ -10,7 +10,6 @@ import http.client
 import os
 import random
 import shutil
-import signal
 import subprocess
 import threading
 import unittest
@@ -45,16 +44,13 @@ class RemoteSite(Site):
         return done
 
     def kill_leader(self) -> int:
-        name = wait_for("a leader", lambda: self.status()[1].get("leader"), TIMEOUT)
-        number = int(name.removeprefix("n"))
+        number = self.leader()
         self.kill(number)
         return number
 
     def destroy(self) -> None:
-        for pid in self.pids().values():
-            os.kill(pid, signal.SIGKILL)
+        self.kill_all()
         for number in self.pids():
-            wait_for("the node exits", lambda n=number: not self.is_running(n), TIMEOUT)
             shutil.rmtree(self.dir / f"n{number}/data")
 
     def _configure_next_node(self) -> None:

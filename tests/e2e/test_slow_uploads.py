@@ -97,8 +97,7 @@ class SlowUploads(harness.ClusterTest):
                     put = functools.partial(try_put, ledger, client, f"{number}-{size}", size)
                     harness.wait_for(f"a fast PUT of {size} bytes succeeds", put, 10)
                 ledger.verify(client)
-            code, status = self.cluster.status()
-            self.assertEqual((code, status["state"]), (0, "healthy"), status)
+            self.cluster.expect_status(state="healthy")
 
             for upload in uploads:
                 upload.send_rest()

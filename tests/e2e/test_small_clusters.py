@@ -36,9 +36,6 @@ class SmallCluster(DrivesThatObey):
         for number in range(1, self.cluster.nodes + 1):
             self.ledger.verify(self.cluster.boto3(number), where)
 
-    def is_connected(self, status):
-        return status["nodes_up"] == self.cluster.nodes and not status["failing_paths"]
-
     def take_away(self, kind, node, place):
         path = self.directory(node, place)
         if kind == "gone":
@@ -47,8 +44,7 @@ class SmallCluster(DrivesThatObey):
             path.write_text("no directory")  # or the node would make it anew
             self.cluster.start(node)
             # Until its peer has reconnected, all drives of the node are missing, not just one.
-            harness.wait_for("the nodes reach each other",
-                             lambda: self.is_connected(self.cluster.status()[1]), 60)
+            self.cluster.expect_status(nodes_up=self.cluster.nodes)
         else:
             self.order(f"{kind} {path}/")
 
@@ -66,20 +62,15 @@ class SmallCluster(DrivesThatObey):
         self.write(what.replace(" ", "-").replace("/", "-"))
         self.verify(f"after {what}")
 
-        def status_if_named():
-            """A node that does not respond within 1.5 s counts as down, with all its drives."""
-            status = self.cluster.status()[1]
-            is_named = self.drives(status).get((node, place)) == "failed"
-            return is_named and self.is_connected(status) and status
-
-        status = harness.wait_for("the drive is named", status_if_named, 60)
+        status = self.cluster.wait_for_status(lambda status: self.drives(status).get((node, place)) == "failed",
+                                              nodes_up=self.cluster.nodes)
         self.assertTrue(status["readable"], status)
         self.assertEqual(status["drive_failures_left"], 0, status)
         self.replace(node, place)
         status = self.cluster.wait_healthy()
         self.assertEqual(status["drive_failures_left"], 1, status)
         self.verify(f"with a new drive after {what}")
-        harness.wait_for("the shards have moved back", lambda: all(job["state"] == "done" for job in self.cluster.jobs("rebalance")), 120)
+        self.cluster.wait_for_jobs("rebalance")
 
     def check_all(self):
         self.s3.create_bucket(Bucket=BUCKET)
@@ -87,8 +78,7 @@ class SmallCluster(DrivesThatObey):
         self.write("before", 9)
         status = self.cluster.wait_healthy()
         self.assertEqual((status["failures_left"], status["drive_failures_left"]), (0, 1))
-        harness.wait_for("the metadata is as safe as the objects",
-                         lambda: re.match(self.may_fail, harness.may_fail_on_separate_disks(self.cluster.status()[1])), 60)
+        self.cluster.wait_for_status(lambda status: re.match(self.may_fail, harness.may_fail_on_separate_disks(status)))
         drives, kinds = sorted(self.drives(status)), ("eio", "hang", "gone")
         for (node, place), kind in itertools.product(drives, kinds) if IS_SOAK else zip(drives, itertools.cycle(kinds)):
             self.check_loss(kind, node, place)

@@ -234,7 +234,7 @@ class Commands(SiteTest):
         paused = self.standby.query("pause")
         self.source.put("data", "b", b"2")
         self.rejects("the standby is paused. Run", "status", "--wait")
-        harness.wait_for("a warning", lambda: "standby is paused" in str(self.second.status()), 60)
+        self.second.wait_for_problem("standby is paused")
         self.assertEqual(metric(self.second, "paused"), 1)
         self.assertEqual(self.standby.status()["complete_until_ms"], paused["complete_until_ms"])
         job = self.second.jobs("standby")[-1]["id"]
@@ -321,7 +321,7 @@ class Commands(SiteTest):
             self.assertLess(time.monotonic(), deadline)
         os.kill(pid, signal.SIGSTOP)
         self.second.kill(1)
-        has_ended = last_event in self.second.log_file(1).read_text()
+        has_ended = last_event in self.second.read_log()
         harness.log(f"killed the node {'after' if has_ended else 'before'} it {last_event}")
         self.second.start(1)
 

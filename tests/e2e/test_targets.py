@@ -105,7 +105,7 @@ class OneNode(OneServerTest):
             self.fails(4, "does not exist", "target", verb, "new")
         self.assertEqual(self.query("target", "ls"), before)
         self.assertEqual(self.receiver.requests, [])
-        self.assertNotIn("notifications", self.query("status"))
+        self.assertNotIn("notifications", self.expect_status())
         self.cli("target", "rm", "app")
         self.assertEqual(self.names(), [])
 
@@ -118,9 +118,9 @@ class OneNode(OneServerTest):
         self.receiver.stop()
         put_rules(self.s3, "data", rule(arn_of("app")))
         self.put("a", "b")
-        self.wait_for("the failure is shown", lambda: "app is failing" in self.problems())
+        self.wait_for_problem("app is failing")
         self.fails(1, "failed to deliver", "target", "test", "app")
-        shown = [self.cli("status").stdout, self.cli("target", "ls").stdout]
+        shown = [self.status_text("healthy"), self.cli("target", "ls").stdout]
         self.assertRegex(shown[0], r"events +3 pending, the oldest for")
         self.assertRegex(shown[1], r"app +data +3 .* failing since")
         shown.append(json.dumps(self.query("target", "ls")))
@@ -134,11 +134,13 @@ class OneNode(OneServerTest):
         self.assertTrue(is_signed(moved.requests[-1], secret))
         basic = "Basic " + base64.b64encode(b"me:hidden/1").decode()
         self.assertEqual(moved.requests[-1].headers["authorization"], basic)
-        self.wait_for("no backlog", lambda: self.query("status")["notifications"]["pending"] == 0)
+        self.wait_for_status(lambda status: status.get("notifications", {}).get("pending") == 0)
         audit = self.base / "audit.json"
         self.wait_for("the audit line", lambda: "predastore:SetTarget" in audit.read_text())
-        for text in (*shown, added.replace(secret, ""), self.log(), audit.read_text()):
+        for text in (*shown, added.replace(secret, ""), audit.read_text()):
             self.assertNotRegex(text, "hidden|whsec_")
+        self.expect_not_logged("hidden")
+        self.expect_not_logged("whsec_")
 
         words = "target add app --replace --unset user,password --signing-secret-file - --dir data"
         command = [harness.BINARY, *words.split()]
@@ -155,7 +157,7 @@ class OneNode(OneServerTest):
         self.fails(1, "rules and 0 pending events of bucket data", "target", "rm", "app")
         self.receiver.status = lambda request: 500 if b"poison" in request.body else 200
         self.put("poison", "good")
-        self.wait_for("the failure is shown", lambda: "app is failing" in self.problems())
+        self.wait_for_problem("app is failing")
         self.fails(1, "key poison", "target", "discard", "app", "--oldest")
         done = self.cli("target", "discard", "app", "--oldest", "--force")
         self.assertIn("discarded 1 event of key poison", done.stdout)
@@ -281,9 +283,10 @@ class OneNode(OneServerTest):
         self.start(**variables, MINIO_NOTIFY_KAFKA_ENABLE="on")
         put_rules(self.s3, "data", minio_rule("MY_APP"))
         self.put("a")
-        self.assertIn(WEBHOOK + "ENDPOINT_BAD: must be", self.log())
-        self.assertIn("predastore target add NAME kafka://", self.log())
-        self.assertNotRegex(self.log(), "hidden|QUEUE_DIR")
+        self.expect_log(WEBHOOK + "ENDPOINT_BAD: must be")
+        self.expect_log("predastore target add NAME kafka://")
+        self.expect_not_logged("hidden")
+        self.expect_not_logged("QUEUE_DIR")
 
         self.receiver.start()
         self.start()
@@ -314,18 +317,17 @@ class DuringAnUpgrade(DeclaredServerTest):
         )
         self.spawn([harness.BINARY, "server", *machine.points, "--apply", "apply.toml"], variables)
 
-        def cli(*words: str) -> subprocess.CompletedProcess[str]:
-            return self.execute([harness.BINARY, *words, "--config", machine.config], {})
-
-        self.wait_for("the node is healthy", lambda: cli("status").returncode == 0)
+        node = harness.ConfigObserver(machine.config)
+        cli = node.run_admin
+        node.wait_healthy()
         self.assertEqual(cli("bucket", "show", "new").returncode, 0)
-        self.wait_for("the log names the target", lambda: "deferred a target" in self.log())
+        self.expect_log("deferred a target")
         warning = "wait for the upgrade"
-        self.wait_for("the status warns", lambda: warning in cli("status").stdout)
+        node.wait_for_status_text(warning)
         self.assertIn("requires level 16", cli("target", "add", "app", receiver.url).stderr)
         machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
         self.wait_for("the rule exists", lambda: " new " in cli("target", "ls").stdout)
-        self.wait_for("the warning ends", lambda: warning not in cli("status").stdout)
+        self.wait_for("the warning ends", lambda: warning not in node.status_text())
         self.assertEqual(cli("target", "test", "_").returncode, 0)
 
 
@@ -335,15 +337,13 @@ class ThreeNodes(harness.ClusterTest):
         receiver.status = 503
         put_rules(self.s3, self.bucket(), rule(add_target(cluster.query, "app", receiver.url)))
 
-        def failing(state: str) -> object:
-            status = cluster.status()[1]
-            error = status.get("notifications", {}).get("last_error", "")
-            return status["state"] == state and "503" in error and status
+        def is_failing(status: dict) -> bool:
+            return "503" in status.get("notifications", {}).get("last_error", "")
 
-        status = harness.wait_for("only a warning", lambda: failing("healthy"), 120)
+        status = cluster.wait_for_status(is_failing, state="healthy")
         leader = int(status["leader"].removeprefix("n"))
         cluster.kill(leader)
-        status = harness.wait_for("the state after failover", lambda: failing("degraded"), 120)
+        status = cluster.wait_for_status(is_failing, state="degraded")
         self.assertEqual(status["notifications"]["pending"], 1)
         moved = self.enterContext(Receiver())
         add_target(cluster.query, "app", moved.url, "--replace")

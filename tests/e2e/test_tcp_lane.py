@@ -40,19 +40,13 @@ class TcpLane(JoinedClusterTest):
         return sum(map(int, re.findall(r"bytes_(?:sent|received):(\d+)", details)))
 
     def wait_for_lanes(self, *lanes: str | None) -> dict:
-        def status_if_reached() -> dict | None:
-            status = self.cluster.status()[1]
-            found = tuple(node.get("bulk_transport") for node in status["nodes"])
-            return status if found == lanes else None
-        return harness.wait_for(f"the lanes are {lanes}", status_if_reached, 90)
+        return self.cluster.wait_for_status(
+            lambda status: tuple(node.get("bulk_transport") for node in status["nodes"]) == lanes)
 
     def switch(self, transport: str) -> None:
         shown = self.cluster.query("cluster", "set", "--bulk-transport", transport)
         self.assertEqual(shown["bulk_transport"], transport)
         self.wait_for_lanes(transport, transport, transport)
-
-    def status_text(self) -> str:
-        return self.cluster.run("status", "--dir", self.cluster.dir, check=False).stdout
 
     def wait_for_tcp_traffic(self) -> None:
         wanted = self.tcp_bytes() + 3 * OBJECT_BYTES
@@ -86,14 +80,14 @@ class TcpLane(JoinedClusterTest):
 
     def test_a_switching_under_load_fails_no_request(self) -> None:
         self.assertEqual(self.cluster.query("cluster", "show")["bulk_transport"], "quic")
-        self.assertIn("transferred over QUIC", self.status_text())
+        self.assertIn("transferred over QUIC", self.cluster.status_text())
         rejected = self.cluster.run("cluster", "set", "--bulk-transport", "udp",
                                     "--dir", self.cluster.dir, check=False)
         self.assertEqual(rejected.returncode, 2)
         with self.load(writes=True):
             self.switch("tcp")
             self.wait_for_tcp_traffic()
-            self.assertIn("transferred over TCP\n", self.status_text())
+            self.assertIn("transferred over TCP\n", self.cluster.status_text())
             self.switch("tcp-unencrypted")
             self.wait_for_tcp_traffic()
             self.switch("quic")
@@ -105,7 +99,7 @@ class TcpLane(JoinedClusterTest):
             self.cluster.query("cluster", "set", "--bulk-transport", "tcp")
             harness.wait_for("status names the port", lambda: re.search(
                 rf"node n2 cannot accept shard data over TCP: .*:{self.port(2)}",
-                self.status_text()), 60)
+                self.cluster.status_text()), 60)
             self.ledger.put(self.s3, self.name, "meanwhile", Pattern(1, OBJECT_BYTES))
             self.ledger.verify(self.s3)
         self.wait_for_lanes("tcp", "tcp", "tcp")

@@ -302,7 +302,7 @@ class Tenants(OneServerTest):
         self.s3.put_bucket_policy(Bucket="data", Policy=document)
         self.cli("account", "rm", "gone")
         self.start()
-        self.wait_for("status lists it", lambda: "policy of bucket data" in self.problems())
+        self.wait_for_problem("policy of bucket data")
         self.s3.put_bucket_policy(Bucket="data", Policy=document)  # unchanged
         self.s3.delete_bucket_policy(Bucket="data")
         self.wait_for("the warning ends", lambda: "never match" not in self.problems())
@@ -311,7 +311,7 @@ class Tenants(OneServerTest):
         for number in range(600):
             self.s3.create_bucket(Bucket=f"bucket-{number}")
         self.start()
-        self.wait_for("status reports them", lambda: "not checked yet" in self.problems())
+        self.wait_for_problem("not checked yet")
         self.wait_for("the scan ends", lambda: "not checked yet" not in self.problems())
 
     def test_a_policy_shows_the_current_names_of_its_principals(self) -> None:

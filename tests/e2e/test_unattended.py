@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Installations without an operator: certificate renewal, log rotation and host setup."""
-import json
 import os
 import pathlib
 import re
@@ -52,16 +51,12 @@ class Installation(unittest.TestCase):
         self.servers[number].kill()
         self.servers[number].wait()
 
-    def status(self, number):
-        return json.loads(self.admin(number, "status", "--output", "json", check=False).stdout)
+    def through(self, number):
+        def is_running(name):
+            return name in [f"n{i}" for i, server in self.servers.items() if server.poll() is None]
 
-    def wait_for_status(self, number, **fields):
-        try:
-            harness.wait_for(f"n{number} reports {fields}",
-                             lambda: fields.items() <= self.status(number).items(), 180)
-        except AssertionError as error:
-            error.add_note(self.admin(number, "status", check=False).stdout)
-            raise
+        return harness.ConfigObserver(f"n{number}/predastore.toml", is_running, cwd=self.base,
+                                      env=self.environment)
 
     def s3(self, number, path, *options):
         """With curl, which can sign with a shifted clock."""
@@ -94,18 +89,18 @@ class Certificates(Installation):
             self.cli("node", "join", "--token", "token", "--data", f"n{number}")
             self.start(number)
         (self.base / "n1/ca.key").unlink()
-        self.wait_for_status(1, state="healthy", failures_left=1)
+        self.through(1).wait_for_status(state="healthy", failures_left=1)
         # Nodes read the list of members that may renew every ten seconds, and at startup. The
         # clock must not jump by a year before they have done so.
         for number in (1, 2, 3):
             self.kill(number)
             self.start(number)
-        self.wait_for_status(1, state="healthy", failures_left=1)
+        self.through(1).wait_for_status(state="healthy", failures_left=1)
         body = "0123456789" * 5000
         self.s3(2, "bucket/object", "-X", "PUT", "--data-binary", body)
 
         self.set_day(366)  # while the nodes run
-        self.wait_for_status(1, state="healthy", failures_left=1)
+        self.through(1).wait_for_status(state="healthy", failures_left=1)
         self.assertEqual(self.s3(3, "bucket/object"), body)
 
         for number in (1, 2, 3):
@@ -113,7 +108,7 @@ class Certificates(Installation):
         self.set_day(1200)  # the renewals have expired too
         for number in (2, 3):
             self.start(number)
-        self.wait_for_status(2, readable=True, nodes_up=2)
+        self.through(2).wait_for_status(readable=True, nodes_up=2)
         self.assertEqual(self.s3(3, "bucket/object"), body)
         self.admin(2, "drive", "add", self.base / "drive")
         self.assertIn("operator", self.admin(2, "key", "create", check=False).stderr)
@@ -123,12 +118,10 @@ class Certificates(Installation):
         self.cli("cert", "renew", "n1/node.pem", "--dir", "n1", "--days", 10)
         (self.base / "n1/ca.key").unlink()
         self.start(1)
-        self.wait_for_status(1, state="healthy")
+        self.through(1).wait_for_status(state="healthy")
         self.admin(1, "cert", "revoke", serial)
-        self.wait_for_status(1, state="degraded")
-        status = self.admin(1, "status", check=False)
-        self.assertEqual(status.returncode, 10)
-        self.assertIn("renewal is overdue", status.stdout)
+        self.through(1).wait_for_status(state="degraded")
+        self.assertIn("renewal is overdue", self.through(1).status_text("degraded"))
 
     def test_renewal_preserves_the_owner_and_mode(self):
         certificate = self.base / "n1/node.pem"
@@ -150,7 +143,7 @@ class Certificates(Installation):
         self.assertIn("does not match", checked.stderr)
         self.config.write_text(text)
         self.start(1)
-        harness.wait_for("status warns", lambda: "S3 certificate" in str(self.status(1)), 60)
+        self.through(1).wait_for_status(lambda status: "S3 certificate" in str(status))
 
 
 class Hosts(Installation):
@@ -163,14 +156,14 @@ class Hosts(Installation):
                  "--out", "n1/node")
         shutil.copy(self.base / "ca/ca.pem", self.base / "n1")
         self.start(1)
-        self.wait_for_status(1, state="healthy")
+        self.through(1).wait_for_status(state="healthy")
         harness.wait_for("the node's certificate creates a key",
                          lambda: self.admin(1, "key", "create", check=False).returncode == 0, 30)
 
     def test_a_generated_setup_always_requires_an_operator(self):
         (self.base / "n1/operator.pem").unlink()
         self.start(1)
-        self.wait_for_status(1, state="healthy")
+        self.through(1).wait_for_status(state="healthy")
 
         def is_denied():
             done = self.admin(1, "key", "create", check=False)
@@ -188,7 +181,7 @@ class Hosts(Installation):
 
     def test_a_new_node_can_reuse_the_address_of_a_registered_node(self):
         self.start(1)
-        self.wait_for_status(1, state="healthy")
+        self.through(1).wait_for_status(state="healthy")
         for name in ("old", "new"):
             self.admin(1, "node", "token", name, "--host", "127.0.0.2", "--out", name, *self.ports)
         self.cli("node", "join", "--token", "new", "--data", "n2")

@@ -54,13 +54,10 @@ class Vault(KmsTest):
 
     def wait_for_vault(self) -> None:
         """After an outage, a rotation is rejected until every node has reached Vault again."""
-
-        def is_reached() -> bool:
-            problems = self.cluster.status()[1]["problems"]
-            return not any("cannot use Vault" in each["text"] for each in problems)
-
         self.cluster.wait_healthy()
-        harness.wait_for("all nodes can use Vault", is_reached, 120)
+        self.cluster.wait_for_status(
+            lambda status: all("cannot use Vault" not in p["text"] for p in status["problems"])
+        )
 
     def wait_for_get(self, number: int, status: int) -> None:
         harness.wait_for(
@@ -68,15 +65,6 @@ class Vault(KmsTest):
             lambda: self.get_status(number, "data", "old") == status,
             120,
         )
-
-    def wait_for_problem(self, text: str) -> None:
-        def is_reported() -> bool:
-            return any(
-                each["code"] == "key_provider" and text in each["text"]
-                for each in self.cluster.status()[1]["problems"]
-            )
-
-        harness.wait_for(f"status reports {text}", is_reported, 120)
 
     def test_rotation_moves_bucket_keys_to_a_new_transit_version(self) -> None:
         self.cli("kms", "rotate", "--watch")
@@ -105,7 +93,7 @@ class Vault(KmsTest):
                 )
             self.assertNotIn(self.vault.address, str(raised.exception))
             self.s3.put_object(Bucket="data", Key="plain", Body=b"needs no key")
-            self.wait_for_problem("timed out")
+            self.cluster.wait_for_problem("timed out", code="key_provider")
         self.wait_for_get(1, 200)
         self.assertEqual(self.get_status(1, "data", "new"), 404)
         self.ledger.verify(self.s3)
@@ -133,24 +121,24 @@ class Vault(KmsTest):
         self.wait_for_get(1, 200)
         with self.vault.sealed():
             self.assertEqual(self.get_status(1, "data", "old"), 200)
-            self.wait_for_problem("Vault is sealed")
+            self.cluster.wait_for_problem("Vault is sealed", code="key_provider")
             self.wait_for_get(1, 503)
         self.wait_for_get(1, 200)
 
     def test_a_revoked_token_affects_one_node_and_is_replaced_without_a_restart(self) -> None:
         token = self.token_file(2).read_text().strip()
         self.vault.call("auth/token/revoke", token=token)
-        self.wait_for_problem("node n2 cannot use Vault")
+        self.cluster.wait_for_problem("node n2 cannot use Vault", code="key_provider")
         self.wait_for_get(2, 503)
         self.assertEqual(self.get_status(3, "data", "old"), 200)
-        self.assertNotIn(token, self.cluster.log_file(2).read_text())
+        self.cluster.expect_not_logged(token, 2)
         self.vault.write_token(self.token_file(2))
         self.wait_for_get(2, 200)
 
     def test_a_restore_from_the_drives_unwraps_its_key_with_vault(self) -> None:
         self.cli("cluster", "set", "--encryption", "on")
         self.addCleanup(self.cli, "cluster", "set", "--encryption", "off")
-        self.assertTrue(wait_for_recovery_point(lambda: self.cluster.status()[1])["encrypted"])
+        self.assertTrue(wait_for_recovery_point(self.cluster.expect_status)["encrypted"])
 
         def dry_run() -> str:
             return run_restore(self.cluster.config(1), "--dry-run").stdout
@@ -223,7 +211,7 @@ class Variables(DeclaredServerTest):
         }
         self.spawn([harness.BINARY, "server"], variables)
         health = self.execute([harness.BINARY, "health", "--wait", "60"], variables)
-        self.assertEqual(health.returncode, 0, self.log())
+        self.assertEqual(health.returncode, 0, self.log_tail())
         put = s3_client(address).put_object(Bucket="uploads", Key="key", Body=b"content")
         self.assertEqual(put["ServerSideEncryption"], "AES256")
         self.assertIn(

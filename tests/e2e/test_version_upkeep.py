@@ -4,7 +4,7 @@ the restore of a metadata backup that predates a migration."""
 import shutil
 
 import harness
-from harness import KIB, Pattern, wait_for
+from harness import KIB, Pattern
 from joined_cluster import JoinedClusterTest
 
 FAST_CLEANUP = "[epochs]\nwrite_epoch_seconds = 1\n"
@@ -73,8 +73,7 @@ class MetadataRestore(HistoryTest):
             shutil.rmtree(cluster.dir / f"n{number}" / "data" / "meta")
         cluster.run("meta", "restore", backup, "--config", cluster.config(1), "--yes")
         cluster.start_all()
-        wait_for("all nodes have scanned their drives", lambda: any(
-            "3 nodes have scanned" in line for line in cluster.status()[1]["warnings"]), 180)
+        cluster.wait_for_warning("3 nodes have scanned")
 
     def test_all_versions_return_and_no_id_repeats(self):
         cluster = self.cluster
@@ -86,8 +85,8 @@ class MetadataRestore(HistoryTest):
         lost_ids = self.new_ids(bucket)
         cluster.query("bucket", "set", bucket, "--rs", "1+1")
         cluster.run("rs", "migrate", bucket, "--watch", "--dir", cluster.dir, timeout=180)
-        wait_for("the shards that the backup references are deleted",
-                 lambda: cluster.status()[1]["garbage_pending"] == 0, 180)
+        # The shards that the backup references must be deleted.
+        cluster.wait_for_status(garbage_pending=0)
 
         self.restore(backup)
         self.assertEqual(self.listing(bucket, self.s3), before)

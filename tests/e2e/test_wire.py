@@ -232,7 +232,7 @@ class Wire(harness.ClusterTest):
                 third.put_object(Bucket=BUCKET, Key=f"idle{number % 10}", Body=str(number).encode() * 100_000 if number < 20 else b"x")
             self.assertEqual(third.get_object(Bucket=BUCKET, Key="idle9")["Body"].read(), b"x")
             with timing():  # status waits 1.5 s for each node
-                self.assertEqual(self.cluster.status()[1]["state"], "healthy")
+                self.cluster.expect_status(state="healthy", partial=True)
             self.assertIn(b"served request", os.read(log, 1 << 20))
         finally:
             for one in idle:

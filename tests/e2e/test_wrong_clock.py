@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Locks hold when a node restarts with its clock 200 days wrong and leads with a voter down."""
 import datetime
-import json
 import os
 import pathlib
 import subprocess
@@ -33,9 +32,6 @@ class WrongClock(harness.ClusterTest):
     def admin(self, *words):
         return self.cluster.run(*words, "--config", self.cluster.config(2), check=False)
 
-    def status(self):
-        return json.loads(self.admin("status", "--output", "json").stdout)
-
     def lead_with_wrong_clock(self, variable):
         self.cluster.kill(1)
         self.cluster.kill(3)
@@ -49,10 +45,9 @@ class WrongClock(harness.ClusterTest):
 
         def leads():
             self.admin("meta", "transfer", "n1")
-            return self.status()["leader"] == "n1"
+            return self.cluster.leader() == 1
         harness.wait_for("n1 leads", leads, 120)
-        harness.wait_for("status warns",
-                         lambda: "no majority of clocks" in str(self.status()["warnings"]), 120)
+        self.cluster.wait_for_warning("no majority of clocks")
 
     def is_deleted(self, bucket, key, version):
         try:
