@@ -20,6 +20,7 @@ TIMEOUT_SECONDS = 180  # A bound for a cluster that hangs, never a measurement.
 POLL_SECONDS = 0.2
 EXIT_UNREACHABLE = 6
 EXIT_CODES = {"healthy": 0, "degraded": 10, "unavailable": 11}
+ELECTION_ERROR = re.compile(r"\b(NotLeader|TimedOut)\b")  # These exit with 1.
 
 # The reasons with which `status` reports a missing response.
 NODE_DOWN = re.compile(r"node (\S+) is down")
@@ -181,7 +182,7 @@ class Observer:
     ) -> Json:
         def poll() -> Json:
             done = self.run_admin(*command.split(), "--output", "json")
-            if done.returncode == EXIT_UNREACHABLE or "TimedOut" in done.stderr:
+            if done.returncode == EXIT_UNREACHABLE or ELECTION_ERROR.search(done.stderr):
                 raise Incomplete(done.stderr)
             assert done.returncode == 0, done
             return dict(json.loads(done.stdout))

@@ -91,6 +91,7 @@ class Observing(unittest.TestCase):
     def test_a_report_is_repeated_only_without_a_response(self):
         jobs = response(0, '{"jobs": []}')
         self.assertEqual(Scripted(response(observe.EXIT_UNREACHABLE), jobs).jobs(), [])
+        self.assertEqual(Scripted(response(1, stderr="NotLeader: no leader"), jobs).jobs(), [])
         self.assertRaises(AssertionError, Scripted(response(1), jobs).jobs)
 
     def test_a_timeout_shows_the_last_value(self):
