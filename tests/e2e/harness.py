@@ -28,6 +28,7 @@ BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "releas
 BINARY = BUILD / os.environ.get("PREDASTORE_PROGRAM", "predastore")
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 LOCALES = BUILD / "locale"
+KEPT_LOGS = pathlib.Path(os.environ.get("TEST_REPORTS", BUILD)) / "e2e-logs"
 
 # Clients and servers live west of UTC, and under decimal commas where the build could make such a locale. The unit tests live east
 # of it (tests/surroundings.cmake).
@@ -311,7 +312,7 @@ class Cluster(Observer):
                 for line in [line for line in lines if not line.startswith("{")][-5:]:
                     log(f"n{number} printed: {line}")
         if failed or os.environ.get("PREDASTORE_KEEP"):
-            kept = BUILD / "e2e-logs" / f"{pathlib.Path(sys.argv[0]).stem}-{self.base.name}"
+            kept = KEPT_LOGS / f"{pathlib.Path(sys.argv[0]).stem}-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
             for number in range(1, self.nodes + 1):
                 with contextlib.suppress(OSError):

@@ -233,7 +233,7 @@ root_key_file = "root_key.toml"
                 server.kill()
                 server.wait()
         if failed or os.environ.get("PREDASTORE_KEEP"):
-            kept = harness.BUILD / "e2e-logs" / f"hosts-{self.base.name}"
+            kept = harness.KEPT_LOGS / f"hosts-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
             for log in self.base.glob("*.log"):
                 shutil.copy(log, kept)

@@ -99,7 +99,7 @@ class Machines(Observer):
                 server.kill()
                 server.wait()
         if failed or os.environ.get("PREDASTORE_KEEP"):
-            kept = harness.BUILD / "e2e-logs" / f"first-nodes-{self.base.name}"
+            kept = harness.KEPT_LOGS / f"first-nodes-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
             for log in self.base.glob("*.log"):
                 shutil.copy(log, kept)

@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import time
 import unittest
@@ -146,7 +147,7 @@ class Hosts(harness.ClusterTest):
     def test_a_start_that_fails_says_so_and_ends_in_time(self):
         self.cluster.stop()
         try:
-            with harness.socket.create_server(("127.0.0.1", self.cluster.s3_port)):
+            with socket.create_server(("127.0.0.1", self.cluster.s3_port)):
                 begun = time.monotonic()
                 process = server(self.config())
                 said = process.communicate(timeout=60)[1]

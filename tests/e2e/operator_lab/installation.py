@@ -153,7 +153,7 @@ class Installation:
                                 RECOVERY_SECONDS)
 
     def save_logs(self):
-        kept = harness.BUILD / "e2e-logs" / f"seed-{self.seed}-{self.root.name}"
+        kept = harness.KEPT_LOGS / f"seed-{self.seed}-{self.root.name}"
         kept.mkdir(parents=True)
         for machine in self.machines:
             with contextlib.suppress(OSError, AssertionError):
