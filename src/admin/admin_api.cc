@@ -2,7 +2,10 @@
 
 #include <string>
 
+#include "admin/api/activity.h"
 #include "admin/http_messages.h"
+#include "cluster/members/leader_wait.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {
@@ -10,6 +13,22 @@ namespace {
 
 constexpr Duration kRulesPollInterval = 50ms;
 constexpr Duration kRulesTimeout = 10s;
+constexpr Duration kLeaderCheckTimeout = 10s;
+
+// Operators need the status, the drives and the live requests also without a quorum.
+bool needs_leader(const Route& row) {
+  return row.audience != Audience::everyone && row.audience != Audience::serving_node &&
+         row.path != api::kGetActivity.path && row.path != api::kTrace.path;
+}
+
+// Any metadata read confirms a leader, and waits for an election. It fails sooner on a node that
+// has been cut off for a while, so that clients move on to another node.
+Task<Result<void>> confirm_leader(meta::MetaService& metadata, Instant deadline) {
+  const auto read = co_await meta::settings::kVoterCount.get(metadata, deadline);
+  if (!read && read.error().code == ErrorCode::Unavailable)
+    co_return cluster::make_no_leader_error(read.error());
+  co_return Result<void>{};
+}
 
 }  // namespace
 
@@ -73,6 +92,15 @@ Task<Result<Response>> AdminApi::execute(http::Exchange& exchange, RouteMatch ma
   }
   if (match.route->method != "GET") {
     PREDA_CO_TRY(body, co_await read_body(exchange, match.route->options.body_bytes_max));
+  }
+  if (needs_leader(*match.route)) {
+    const auto confirmed = co_await confirm_leader(meta_, clock_.now() + kLeaderCheckTimeout);
+    if (!confirmed) {
+      // The handler has not run, so the client can repeat any request.
+      Response rejection = error_response(confirmed.error());
+      rejection.headers.add("Retry-After", "1");
+      co_return rejection;
+    }
   }
   co_return co_await dispatcher_.dispatch(std::move(match), std::move(caller), std::move(body));
 }

@@ -13,6 +13,7 @@ class AdminApi {
  public:
   AdminApi(Services services, cluster::Admission& admission, AuditHook audit = nullptr)
       : clock_(services.env.clock),
+        meta_(services.meta),
         node_name_(services.node_name),
         admission_(admission),
         audit_(std::move(audit)),
@@ -27,6 +28,7 @@ class AdminApi {
                                  AuditedRequest& audited);
 
   Clock& clock_;
+  meta::MetaService& meta_;
   std::string node_name_;
   cluster::Admission& admission_;
   AuditHook audit_;

@@ -6,6 +6,7 @@
 
 #include "admin/route.h"
 #include "base/reason.h"
+#include "cluster/members/leader_wait.h"
 #include "meta/settings.h"
 
 namespace predastore::admin {
@@ -17,7 +18,7 @@ using meta::settings::id_of;
 constexpr Duration kMetadataTimeout = 20s;
 
 Task<Result<api::Members>> list_members(const Call& call) {
-  PREDA_CO_TRY(const auto group, co_await call.membership.group(call.deadline(kMetadataTimeout)));
+  PREDA_CO_TRY(const auto group, co_await cluster::fetch_group(call.env.clock, call.membership));
   const auto topology = co_await call.meta.topology(call.deadline(kMetadataTimeout));
   api::Members body{.group = fmt::format("{:016x}", group.group), .last_index = group.last_index};
   for (const cluster::MemberReport& member : group.members) {
@@ -55,7 +56,12 @@ Task<Result<api::Members>> change_member(const Call& call) {
   if (node->is_departed && verb != MemberVerb::remove) co_return make_error(Reason::node_removed);
   PREDA_CO_CHECK(
       co_await call.membership.change_by_operator(call.env.clock, call.meta, verb, node->node));
-  co_return co_await list_members(call);
+  auto members = co_await list_members(call);
+  if (members) co_return members;
+  // After Unavailable, the client would repeat the change.
+  co_return make_error(
+      ErrorCode::Internal,
+      "applied the change, but failed to list the replicas: " + members.error().detail);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 #include <list>
 #include <memory>
 #include <set>
@@ -27,6 +28,8 @@ constexpr Duration kOnlyNodeConnectTimeout = 10s;
 constexpr Duration kAnswerTimeout = 4s;
 constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node asks others for 2 s
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
+constexpr Duration kElectionWaitMax = 10s;
+constexpr Duration kElectionRetryInterval = 500ms;
 constexpr std::size_t kAnswerMaxBytes = 128 * 1024 * 1024;  // `import iam` returns every policy
 constexpr std::size_t kPieceBytes = 1024 * 1024;
 
@@ -127,7 +130,13 @@ class Questions {
 struct Attempt {
   Result<AdminAnswer> answer;
   bool is_open = false;
+  bool awaits_leader = false;  // the node has not started the request
 };
+using SendToNode = std::function<Task<Attempt>(node::NodeEntry)>;
+
+bool reports_no_leader(const http::ResponseHead& head) {
+  return head.status == 503 && head.headers.find("Retry-After") != nullptr;
+}
 
 Task<Attempt> try_node(Environment env, http::ClientOptions options, node::NodeEntry node,
                        http::RequestHead head, std::string body) {
@@ -141,39 +150,50 @@ Task<Attempt> try_node(Environment env, http::ClientOptions options, node::NodeE
   // The message is often about another node, as in "connection refused at the peer's address".
   if (answer.status == 503)
     co_return Attempt{make_error(ErrorCode::Unavailable,
-                                 "running, but cannot serve the request: " + answer.message())};
+                                 "running, but cannot serve the request: " + answer.message()),
+                      false, reports_no_leader(response->head)};
   co_return Attempt{std::move(answer)};
 }
 
-Task<Result<AdminAnswer>> try_nodes(Environment env, http::ClientOptions options,
-                                    std::vector<node::NodeEntry> nodes, http::RequestHead head,
-                                    std::string body) {
-  std::string problems;
-  for (const node::NodeEntry& node : nodes) {
-    Attempt attempt = co_await try_node(env, options, node, head, body);
-    if (attempt.answer) co_return std::move(attempt.answer);
-    const std::string problem = problem_at(node, attempt.answer.error());
-    if (attempt.is_open)
-      co_return make_error(
-          ErrorCode::Internal,
-          problem +
-              ". The outcome is unknown: check whether the change was applied before you retry");
-    problems += (problems.empty() ? "" : "\n  ") + problem;
+// Tries every node once, because only some may be cut off from the leader. Then retries those that
+// are waiting for a leader. `summary` is the first line of the error if all nodes fail.
+Task<Result<AdminAnswer>> try_nodes(Environment env, std::vector<node::NodeEntry> nodes,
+                                    SendToNode send, std::string summary) {
+  const Instant deadline = env.clock.now() + kElectionWaitMax;
+  std::vector<std::string> problems(nodes.size());
+  std::vector<bool> is_pending(nodes.size(), true);
+  for (;;) {
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      const bool is_retry = !problems[i].empty();
+      if (is_retry && env.clock.now() >= deadline) is_pending[i] = false;
+      if (!is_pending[i]) continue;
+      Attempt attempt = co_await send(nodes[i]);
+      if (attempt.answer) co_return std::move(attempt.answer);
+      problems[i] = problem_at(nodes[i], attempt.answer.error());
+      if (attempt.is_open)
+        co_return make_error(
+            ErrorCode::Internal,
+            problems[i] +
+                ". The outcome is unknown: check whether the change was applied before you retry");
+      is_pending[i] = attempt.awaits_leader;
+    }
+    if (std::ranges::count(is_pending, true) == 0) break;
+    co_await sleep_for(env.clock, kElectionRetryInterval);
   }
-  co_return make_error(
-      ErrorCode::Unavailable,
-      "no node accepted the request. Check the cluster with `predastore status`:\n  " + problems);
+  for (const std::string& problem : problems) summary.append("\n  ").append(problem);
+  co_return make_error(ErrorCode::Unavailable, std::move(summary));
 }
 
 // A whole answer or none: the server ends it without its last chunk when something fails.
 Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, node::NodeEntry node,
-                              std::string target, std::string path) {
+                              std::string target, std::string path, bool* awaits_leader) {
   PREDA_CO_TRY(const auto client, co_await connect_to(env, options, node));
   http::RequestHead head;
   head.target = std::move(target);
   PREDA_CO_CHECK(co_await client->begin(std::move(head), 0));
   PREDA_CO_TRY(const http::ResponseHead answer, co_await client->finish());
   if (answer.status != 200) {
+    *awaits_leader = reports_no_leader(answer);
     const auto text = co_await client->body().read(kAnswerMaxBytes);
     const AdminAnswer refusal{answer.status, text ? std::string{text->text()} : std::string{}};
     co_return make_error(answer.status == 503 ? ErrorCode::Unavailable : ErrorCode::Internal,
@@ -197,16 +217,13 @@ Task<Result<void>> fetch_file(Environment env, http::ClientOptions options, node
   co_return co_await env.files.sync_directory(directory);
 }
 
-Task<Result<void>> fetch_from_any(Environment env, http::ClientOptions options,
-                                  std::vector<node::NodeEntry> nodes, std::string target,
-                                  std::string path) {
-  std::string problems;
-  for (const node::NodeEntry& node : nodes) {
-    const auto fetched = co_await fetch_file(env, options, node, target, path);
-    if (fetched) co_return fetched;
-    problems += "\n  " + problem_at(node, fetched.error());
-  }
-  co_return make_error(ErrorCode::Unavailable, "the download failed on every node:" + problems);
+Task<Attempt> try_download(Environment env, http::ClientOptions options, node::NodeEntry node,
+                           std::string target, std::string path) {
+  Attempt attempt{AdminAnswer{}};
+  const auto fetched =
+      co_await fetch_file(env, options, node, target, path, &attempt.awaits_leader);
+  if (!fetched) attempt.answer = fetched.error();
+  co_return attempt;
 }
 
 Result<http::ClientOptions> member_options(const node::Config& config, std::size_t node_count) {
@@ -274,8 +291,14 @@ Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config,
   head.method = std::move(method);
   head.target = std::move(target);
   if (!body.empty()) head.headers.add("Content-Type", "application/json");
-  return run_until_done(host.loop, try_nodes(host.environment(), std::move(options),
-                                             std::move(nodes), std::move(head), std::move(body)));
+  const Environment env = host.environment();
+  const auto send = [&](node::NodeEntry node) {
+    return try_node(env, options, std::move(node), head, body);
+  };
+  return run_until_done(
+      host.loop,
+      try_nodes(env, std::move(nodes), send,
+                "no node accepted the request. Check the cluster with `predastore status`:"));
 }
 
 Result<void> download_admin(ProductionHost& host, const node::Config& config, std::string target,
@@ -285,9 +308,14 @@ Result<void> download_admin(ProductionHost& host, const node::Config& config, st
   options.idle_timeout = kChangeTimeout;
   std::ranges::stable_partition(
       nodes, [&](const node::NodeEntry& entry) { return entry.id == config.node_id; });
-  return run_until_done(host.loop,
-                        fetch_from_any(host.environment(), std::move(options), std::move(nodes),
-                                       std::move(target), std::move(path)));
+  const Environment env = host.environment();
+  const auto send = [&](node::NodeEntry node) {
+    return try_download(env, options, std::move(node), target, path);
+  };
+  const auto fetched = run_until_done(
+      host.loop, try_nodes(env, std::move(nodes), send, "the download failed on every node:"));
+  if (!fetched) return fetched.error();
+  return {};
 }
 
 }  // namespace predastore::cli

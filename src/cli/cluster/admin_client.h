@@ -41,9 +41,9 @@ struct AdminAnswer {
 };
 
 // One request to the administration of the cluster: of the node of `config` first, then of the
-// others, until one takes it. Runs the loop of `host`. Errors: Unavailable (no node took it:
-// nothing has happened), Internal (the answer was lost, and with it whether it was done), others
-// when the certificate or its key cannot be read.
+// others, until one takes it. Waits up to 10 s for a leader. Runs the loop of `host`. Errors:
+// Unavailable (no node took it: nothing has happened), Internal (the answer was lost, and with it
+// whether it was done), others when the certificate or its key cannot be read.
 Result<AdminAnswer> call_admin(ProductionHost& host, const node::Config& config, std::string method,
                                std::string target, std::string body);
 

@@ -69,6 +69,7 @@ bool has_replica(const Parsed& parsed) {
 // A learner first; it votes when it has caught up, which may take its time.
 int add_member(const Parsed& parsed) {
   const auto added = change(parsed, "add");
+  if (added.exit_code == kExitUnreachable) return added.exit_code;
   // The leader may have been faster: it gives nodes votes by itself.
   const bool is_there = added.exit_code != 0 && has_replica(parsed);
   if ((added.exit_code != 0 && !is_there) || parsed.is_learner) return show(parsed, added);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/members/leader_wait.h"
 #include "cluster/topology/enrollment.h"
 #include "cluster/topology/staged_ring.h"
 #include "jobs/job_runner.h"
@@ -294,7 +295,7 @@ Task<Result<void>> TopologyChanges::wait_until_known() {
 
 // Its replica of the metadata goes with it, if it has one; refused when that costs the majority.
 Task<Result<void>> TopologyChanges::leave_group(NodeId node) {
-  auto left = co_await membership_.change(MemberVerb::remove, node, deadline());
+  auto left = co_await change_group(env_.clock, membership_, MemberVerb::remove, node);
   if (!left && left.error().code == ErrorCode::NotFound) co_return Result<void>{};
   co_return left;
 }
@@ -302,7 +303,7 @@ Task<Result<void>> TopologyChanges::leave_group(NodeId node) {
 // A voter that goes leaves a vote for the new node, which learns from then on, and votes when it
 // has caught up. That it is to is written down before the old one goes.
 Task<Result<void>> TopologyChanges::give_vote(NodeId from, NodeId to) {
-  PREDA_CO_TRY(const GroupReport group, co_await membership_.group(deadline()));
+  PREDA_CO_TRY(const GroupReport group, co_await fetch_group(env_.clock, membership_));
   const auto replica_of = [&](NodeId node) {
     return std::ranges::find(group.members, node, &MemberReport::node) != group.members.end();
   };
@@ -311,7 +312,7 @@ Task<Result<void>> TopologyChanges::give_vote(NodeId from, NodeId to) {
       group.members, [&](const MemberReport& each) { return each.node == from && each.is_voter; });
   // The new replica first: a promotion of a node that has none is struck off as done.
   if (!replica_of(to)) {
-    PREDA_CO_CHECK(co_await membership_.change(MemberVerb::add, to, deadline()));
+    PREDA_CO_CHECK(co_await change_group(env_.clock, membership_, MemberVerb::add, to));
   }
   if (votes) {
     PREDA_CO_CHECK(
