@@ -60,6 +60,7 @@ struct Parsed {
   std::string config_file;
   ClusterInitOptions init;
   ClusterChoice cluster;
+  std::optional<std::string> wait;
   bool is_json = false;
   OptionsCommand options;
   CertOptions cert;
@@ -164,16 +165,22 @@ void add_status(CLI::App& root, Parsed& parsed) {
   CLI::App* app =
       root.add_subcommand("status", "Show cluster health, redundancy, nodes and pending repairs");
   add_cluster_options(*app, parsed.cluster);
+  app->add_option_function<std::string>(
+         "--wait", [&parsed](const std::string& text) { parsed.wait = text; },
+         "Wait up to this long for a healthy cluster, such as 90 or 5m")
+      ->type_name("SECONDS");
   app->footer(
       "Queries all nodes and combines their responses.\n"
+      "--wait also waits for a server that is starting, and prints only the last status.\n"
       "Exit codes: 0 healthy, 10 degraded, 11 unavailable.\n\n"
       "EXAMPLES\n"
       "    predastore status\n"
+      "    predastore status --wait 120\n"
       "    predastore status --output json --dir /tmp/five | jq .failures_left\n"
       "    predastore status --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n"
       "  predastore health, predastore debug bundle");
-  choose(*app, parsed, [&parsed] { return status(parsed.cluster); });
+  choose(*app, parsed, [&parsed] { return status(parsed.cluster, parsed.wait); });
 }
 
 CLI::App* add_options_command(CLI::App& parent, Parsed& parsed, const std::string& action,

@@ -48,7 +48,8 @@ int serve(node::Config config, const std::string& log_file);
 int config_check(const std::string& config_file, bool is_json);
 
 struct ClusterChoice;
-int status(const ClusterChoice& cluster);
+// `wait` is the longest time to wait for a healthy cluster, as the user typed it.
+int status(const ClusterChoice& cluster, const std::optional<std::string>& wait);
 // The answer of the administration for people.
 std::string status_text(const std::string& json);
 

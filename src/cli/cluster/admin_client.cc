@@ -68,6 +68,8 @@ class Questions {
     if (const auto own = crypto::holder_of(options_.tls->identity.cert_pem))
       certificates_.add_client(*own);
     StatusAnswer answer{std::move(all.json), std::move(all.state), std::move(problems_), {}};
+    // A single untrusted server may only have taken over the address of a removed node.
+    answer.is_denied = views_.empty() && (is_client_rejected_ || untrusted_ == asked_.size());
     answer.views = std::move(views_);
     certificates_.apply_to(answer);
     co_return answer;
@@ -90,6 +92,7 @@ class Questions {
       ask_more(nodes_in(*answer));  // some may have joined since the configuration was written
       views_.push_back({node.id, *std::move(answer)});
     } else {
+      if (answer.error().code == ErrorCode::Unauthorized) ++untrusted_;
       problems_.push_back(problem_at(node, answer.error()));
     }
     answered_.notify_all();
@@ -105,6 +108,8 @@ class Questions {
     Buffer none;
     auto response = co_await client->fetch(std::move(head), std::move(none), kAnswerMaxBytes);
     clients_.erase(entry);
+    if (response ? response->head.status == 403 : response.error().code == ErrorCode::Unauthorized)
+      is_client_rejected_ = true;
     if (!response) co_return std::move(response).error();
     if (response->head.status != 200)
       co_return make_error(ErrorCode::Unavailable,
@@ -118,6 +123,8 @@ class Questions {
   http::ClientOptions options_;
   Signal answered_;
   std::size_t pending_ = 0;
+  std::size_t untrusted_ = 0;  // nodes with which TLS failed
+  bool is_client_rejected_ = false;
   std::list<http::Client*> clients_;
   std::set<NodeId> asked_;
   std::vector<NodeView> views_;

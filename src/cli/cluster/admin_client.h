@@ -18,6 +18,7 @@ struct StatusAnswer {
   std::vector<std::string> problems;  // of the nodes that did not answer
   std::vector<std::string> warnings;  // certificates that end soon: of the nodes, and the one shown
   std::vector<NodeView> views{};      // the individual responses
+  bool is_denied = false;             // no response, because a certificate was rejected
 };
 
 // Asks all nodes at once, also those that the answers name, and combines what they see (see

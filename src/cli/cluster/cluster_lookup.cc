@@ -140,6 +140,18 @@ Result<node::Config> config_of_cluster(const std::string& config_file,
   return config;
 }
 
+bool is_cluster_absent(const std::string& config_file, const std::string& directory) {
+  const auto is_missing = [](const std::string& path) {
+    std::error_code error;
+    return !std::filesystem::exists(path, error) && !error;
+  };
+  if (const auto location = locate_cluster(config_file, directory))
+    return is_missing(location->config_file);
+  const std::string named = directory.empty() ? demo_directory_variable() : directory;
+  if (!named.empty()) return is_missing(named + "/predastore.toml");
+  return is_missing(kInstalledConfig) && candidates_among(find_running_servers()).size() <= 1;
+}
+
 std::string default_demo_directory() {
   const std::string named = demo_directory_variable();
   return named.empty() ? kDemoDirectory : named;

@@ -24,6 +24,10 @@ Result<ClusterLocation> locate_cluster(const std::string& config_file, const std
 Result<node::Config> config_of_cluster(const std::string& config_file,
                                        const std::string& directory);
 
+// Whether the configuration does not exist, so that a starting server may still create it. False if
+// it is unreadable, or if several clusters are running.
+bool is_cluster_absent(const std::string& config_file, const std::string& directory);
+
 // The directory of `demo` commands without --dir.
 std::string default_demo_directory();
 

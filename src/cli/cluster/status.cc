@@ -6,7 +6,9 @@
 #include <cctype>
 #include <cstdio>
 #include <set>
+#include <thread>
 
+#include "cli/bench/options.h"
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/status_view.h"
@@ -21,6 +23,11 @@
 namespace predastore::cli {
 
 namespace {
+
+constexpr Duration kStatusPollMin = 200ms;
+constexpr Duration kStatusPollMax = 2s;
+// A server that exits during the TLS handshake can look like a single denial.
+constexpr int kStatusDenialsMax = 2;
 
 std::string upper(std::string text) {
   for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
@@ -159,6 +166,26 @@ std::string with_warnings(const std::string& text, const std::vector<std::string
   return patch_json(text, patch);
 }
 
+int print_cluster_status(const ClusterChoice& cluster, const node::Config& config,
+                         const StatusAnswer& answer) {
+  std::string json = status_json(config, answer);
+  if (cluster.is_json()) {
+    while (!json.empty() && json.back() == '\n') json.pop_back();
+    fmt::print("{}\n", printable_json(json));
+  } else {
+    fmt::print("{}{}", status_text(json), failing_task_lines(answer.views));
+  }
+  return exit_code_of(answer.state);
+}
+
+// Returns false after the timeout. Long waits poll less often: each node queries all others.
+bool sleep_before_poll(Duration elapsed, Duration timeout) {
+  if (elapsed >= timeout) return false;
+  const Duration interval = std::clamp(elapsed / 10, kStatusPollMin, kStatusPollMax);
+  std::this_thread::sleep_for(std::min(interval, timeout - elapsed));
+  return true;
+}
+
 }  // namespace
 
 std::string status_json(const node::Config& config, const StatusAnswer& answer) {
@@ -210,22 +237,40 @@ std::string status_text(const std::string& text) {
   return out;
 }
 
-int status(const ClusterChoice& options) {
-  const auto config = config_of_cluster(options.config_file, options.directory);
-  if (!config) {
-    const bool is_absent = config.error().code == ErrorCode::NotFound;
-    return fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail);
-  }
+int status(const ClusterChoice& cluster, const std::optional<std::string>& wait) {
+  const auto timeout = bench::parse_duration(wait.value_or("0"));
+  if (!timeout)
+    return fail(kExitUsage,
+                "--wait must be a number of seconds or a duration such as 5m, up to 168h");
   ProductionHost host{1};
-  PREDA_TRY_EXIT(kExitConfig, StatusAnswer answer, ask_status(host, *config));
-  answer.json = status_json(*config, answer);
-  if (options.is_json()) {
-    while (!answer.json.empty() && answer.json.back() == '\n') answer.json.pop_back();
-    fmt::print("{}\n", printable_json(answer.json));
-  } else {
-    fmt::print("{}{}", status_text(answer.json), failing_task_lines(answer.views));
+  Clock& clock = host.environment().clock;
+  const Instant start = clock.now();
+  const auto keep_waiting = [&] { return sleep_before_poll(clock.now() - start, *timeout); };
+  const std::string timed_out =
+      fmt::format("timed out after {:g} s waiting for a healthy cluster", *timeout / 1.0s);
+  while (wait && is_cluster_absent(cluster.config_file, cluster.directory)) {
+    if (keep_waiting()) continue;
+    const auto config = config_of_cluster(cluster.config_file, cluster.directory);
+    if (!config) return fail(kExitNotFound, timed_out + ": " + config.error().detail);
   }
-  return exit_code_of(answer.state);
+  for (int denials = 0;;) {
+    // A starting server can change the addresses in its configuration.
+    const auto config = config_of_cluster(cluster.config_file, cluster.directory);
+    if (!config) {
+      const bool is_absent = config.error().code == ErrorCode::NotFound;
+      return fail(is_absent ? kExitNotFound : kExitConfig, config.error().detail);
+    }
+    PREDA_TRY_EXIT(kExitConfig, const StatusAnswer answer, ask_status(host, *config));
+    if (!wait || answer.state == "healthy") return print_cluster_status(cluster, *config, answer);
+    denials = answer.is_denied ? denials + 1 : 0;
+    if (denials < kStatusDenialsMax && keep_waiting()) continue;
+    const int code = print_cluster_status(cluster, *config, answer);
+    std::fflush(stdout);
+    if (!answer.is_denied) return fail(code, timed_out + "; the status shows the reasons");
+    return fail(
+        code,
+        "access to the admin API was denied. Check the certificates with `predastore cert show`");
+  }
 }
 
 }  // namespace predastore::cli
