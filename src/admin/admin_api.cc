@@ -15,10 +15,10 @@ constexpr Duration kRulesPollInterval = 50ms;
 constexpr Duration kRulesTimeout = 10s;
 constexpr Duration kLeaderCheckTimeout = 10s;
 
-// Operators need the status, the drives and the live requests also without a quorum.
+// Operators need the status, the drives, live requests and checks also without a quorum.
 bool needs_leader(const Route& row) {
   return row.audience != Audience::everyone && row.audience != Audience::serving_node &&
-         row.path != api::kGetActivity.path && row.path != api::kTrace.path;
+         row.path != api::kGetActivity.path && !row.options.is_read_only;
 }
 
 // Any metadata read confirms a leader, and waits for an election. It fails sooner on a node that

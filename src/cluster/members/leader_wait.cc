@@ -7,7 +7,6 @@
 namespace predastore::cluster {
 namespace {
 
-constexpr Duration kLeaderWaitMax = 10s;
 constexpr Duration kLeaderRetryInterval = 100ms;
 constexpr Duration kGroupListTimeout = 3s;  // a stalled leader has been replaced by then
 constexpr Duration kGroupChangeTimeout = 10s;
@@ -64,11 +63,10 @@ Task<Result<GroupReport>> fetch_group(Clock& clock, Membership& membership) {
 // A lost connection and a rejection are both Unavailable, so the member list decides the outcome.
 // A new leader lists the members only after it has committed an entry. A change by its predecessor
 // is therefore either in that list, or can never be committed.
-Task<Result<void>> change_group(Clock& clock, Membership& membership, MemberVerb verb,
-                                NodeId node) {
-  const Instant deadline = clock.now() + kLeaderWaitMax;
+Task<Result<void>> change_group(Clock& clock, Membership& membership, MemberVerb verb, NodeId node,
+                                Instant deadline) {
   PREDA_CO_TRY(GroupReport before, co_await fetch_group(clock, membership));
-  for (;;) {
+  while (clock.now() < deadline) {
     auto changed = co_await membership.change(verb, node, clock.now() + kGroupChangeTimeout);
     if (!may_be_failover(changed)) co_return changed;
     const bool was_rejected = changed.error().code == ErrorCode::NotLeader;
@@ -84,11 +82,10 @@ Task<Result<void>> change_group(Clock& clock, Membership& membership, MemberVerb
           ErrorCode::TimedOut,
           "the outcome of the membership change is unknown; check `predastore meta ls`");
     if (!was_rejected && !has_new_leader) co_return changed;
-    if (clock.now() >= deadline)
-      co_return make_error(ErrorCode::Unavailable,
-                           "the metadata leader changed before it applied the request; retry it");
     before = *std::move(after);
   }
+  co_return make_error(ErrorCode::Unavailable,
+                       "the metadata leader changed before it applied the request; retry it");
 }
 
 }  // namespace predastore::cluster

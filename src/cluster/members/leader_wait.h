@@ -6,12 +6,16 @@
 // tasks do not wait: they use Membership or MemberReplica directly.
 namespace predastore::cluster {
 
+inline constexpr Duration kLeaderWaitMax = 10s;
+
 // Unavailable, with advice for the operator.
 Error make_no_leader_error(const Error& cause);
 
 Task<Result<GroupReport>> fetch_group(Clock& clock, Membership& membership);
 
 // Repeats the change only if it is known not to have been applied. TimedOut: outcome unknown.
-Task<Result<void>> change_group(Clock& clock, Membership& membership, MemberVerb verb, NodeId node);
+// No attempt starts after `deadline`, when the operator may already have checked the outcome.
+Task<Result<void>> change_group(Clock& clock, Membership& membership, MemberVerb verb, NodeId node,
+                                Instant deadline);
 
 }  // namespace predastore::cluster

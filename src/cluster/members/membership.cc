@@ -55,13 +55,15 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   using meta::settings::kIsVoterCountChosen;
   using meta::settings::kVoterCount;
   const auto deadline = [&clock] { return clock.now() + 20s; };
+  const Instant start_by = clock.now() + kLeaderWaitMax;
   PREDA_CO_TRY(const GroupReport report, co_await fetch_group(clock, *this));
   const auto voters =
       static_cast<std::uint32_t>(std::ranges::count_if(report.members, &MemberReport::is_voter));
   const bool is_voter = has_voter(report, node);
   const bool adds_vote = verb == MemberVerb::promote && !is_voter;
   const bool removes_vote = (verb == MemberVerb::demote || verb == MemberVerb::remove) && is_voter;
-  if (!adds_vote && !removes_vote) co_return co_await change_group(clock, *this, verb, node);
+  if (!adds_vote && !removes_vote)
+    co_return co_await change_group(clock, *this, verb, node, start_by);
   PREDA_CO_TRY(const auto before, co_await kVoterCount.get(meta, deadline()));
   // While nodes are down, there can be fewer voters than the stored number.
   const std::uint32_t wanted =
@@ -69,7 +71,7 @@ Task<Result<void>> Membership::change_by_operator(Clock& clock, meta::SettingsSe
   PREDA_CO_TRY(const auto was_chosen, co_await kIsVoterCountChosen.get(meta, deadline()));
   PREDA_CO_CHECK(co_await kIsVoterCountChosen.put(meta, 1, deadline()));
   PREDA_CO_CHECK(co_await kVoterCount.put(meta, wanted, deadline()));
-  auto changed = co_await change_group(clock, *this, verb, node);
+  auto changed = co_await change_group(clock, *this, verb, node, start_by);
   if (!changed && verb != MemberVerb::remove &&
       changed.error().code == ErrorCode::InvalidArgument) {
     // The leader acts on the stored number too, and may have made the same change first.

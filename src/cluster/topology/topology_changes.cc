@@ -295,7 +295,7 @@ Task<Result<void>> TopologyChanges::wait_until_known() {
 
 // Its replica of the metadata goes with it, if it has one; refused when that costs the majority.
 Task<Result<void>> TopologyChanges::leave_group(NodeId node) {
-  auto left = co_await change_group(env_.clock, membership_, MemberVerb::remove, node);
+  auto left = co_await change_group(env_.clock, membership_, MemberVerb::remove, node, deadline());
   if (!left && left.error().code == ErrorCode::NotFound) co_return Result<void>{};
   co_return left;
 }
@@ -312,7 +312,7 @@ Task<Result<void>> TopologyChanges::give_vote(NodeId from, NodeId to) {
       group.members, [&](const MemberReport& each) { return each.node == from && each.is_voter; });
   // The new replica first: a promotion of a node that has none is struck off as done.
   if (!replica_of(to)) {
-    PREDA_CO_CHECK(co_await change_group(env_.clock, membership_, MemberVerb::add, to));
+    PREDA_CO_CHECK(co_await change_group(env_.clock, membership_, MemberVerb::add, to, deadline()));
   }
   if (votes) {
     PREDA_CO_CHECK(
