@@ -62,6 +62,9 @@ function(predastore_unity result target)
   set(${result} ${units} ${alone} PARENT_SCOPE)
 endfunction()
 
+# By default, CMake treats precompiled headers as system headers, which hides the warnings of ours.
+set(CMAKE_PCH_PROLOGUE "")
+
 # predastore_precompile(TARGET LEVEL HEADER) makes TARGET use cmake/precompiled/HEADER.h. gcc stores the optimization options in a
 # precompiled header, so each level needs its own. A file-by-file build uses none, and thus detects missing includes.
 function(predastore_precompile target level header)
