@@ -18,7 +18,7 @@ import sys
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", "packaging", ".ci")
+CODE_FOLDERS = ("src", "tests", "tools", "scripts", "bench", "packaging", "cmake", ".ci")
 SOURCE = r"\.(?:cc|h|py|proto|mjs|md|yaml)"
 # Examples, and names that belong to others (system calls, protocols, programs).
 IGNORED = set("""

@@ -26,6 +26,7 @@ from iam_clients import allow, client
 from import_support import Importer
 from joined_cluster import address_options
 from lost_metadata import wait_for_recovery_point
+from observe import only_a_drive_may_fail
 from operator_lab.machine import Machine
 from s3_store import Store
 
@@ -35,7 +36,6 @@ MACHINE_ROOT = pathlib.Path("/run/predastore-golden")  # Drive paths are stored 
 BUCKET = "golden"
 VERSIONED_BUCKET, IMPORTED_BUCKET, USER = "versioned", "imported", "reader"
 ZONES = {"n1": "a", "n2": "b", "n3": "c", "n4": "c"}
-ANY_DRIVE = "any 1 drive; no node"
 CHECKPOINT_TOO_NEW = "a checkpoint has changes that only the journal should have; run this again"
 CENTURY_DAYS = 36_500
 RETAIN_UNTIL = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
@@ -92,7 +92,7 @@ def extend_certificates(root, ca_dir, days=365):
         file.write_bytes(extended[stored])
 
 
-class GoldenMachine(Machine):
+class GoldenMachine(Machine, harness.Observer):
     """`server DIR...` at the paths of the archives, in a private mount namespace."""
     tls = False
     boto3 = harness.Cluster.boto3
@@ -115,23 +115,12 @@ class GoldenMachine(Machine):
     def endpoint(self, _number):
         return f"http://127.0.0.1:{S3_PORT}"
 
-    def wait_healthy(self, **expected):
-        """Waits until `status` is healthy and has the expected fields, and returns it."""
-        status = {}
+    def run_admin(self, *words):
+        self.check_alive()
+        return self.run(*words, "--config", self.config, check=False)
 
-        def matches():
-            self.check_alive()
-            done = self.run("status", "--output", "json", "--config", self.config, check=False)
-            status.update(json.loads(done.stdout))
-            status["may_fail"] = harness.may_fail_on_separate_disks(status)
-            return done.returncode == 0 and expected.items() <= status.items()
-
-        try:
-            harness.wait_for(f"healthy with {expected}", matches, 180)
-        except AssertionError as error:
-            error.add_note(f"status: {status}")
-            raise
-        return status
+    def read_log(self, _node=None):
+        return self.log_file.read_text()
 
     def close(self):
         self.kill()
@@ -144,7 +133,8 @@ def store_machine(archive, is_grown):
         machine.wait_healthy()
         while len(machine.points) < 3:
             machine.run("drive", "add", machine.add_disk(), "--config", machine.config)
-        machine.wait_healthy(rs="2+1", **({} if is_grown else {"may_fail": ANY_DRIVE}))
+        machine.wait_for_status(None if is_grown else only_a_drive_may_fail, state="healthy",
+                                rs="2+1")
         s3, ledger = machine.boto3(), harness.Ledger()
         s3.create_bucket(Bucket=BUCKET)
         for size in (0, 1, 5000, 9000, 20_000, 65_536, 65_537, 66_000, 67_000, 68_000):
@@ -163,7 +153,7 @@ def store_recovered_machine(archive):
 
         def start():
             machine.start()
-            machine.wait_healthy(may_fail=ANY_DRIVE)
+            machine.wait_for_status(only_a_drive_may_fail, state="healthy")
 
         def stop_and_copy(name):
             machine.stop()

@@ -98,9 +98,7 @@ class GoldenCluster(unittest.TestCase):
             self.assertEqual((bucket["objects"], bucket["object_bytes"]), (len(sizes), sum(sizes)), bucket["name"])
 
     def level(self):
-        """The status has no level while the leader stalls for 1.5 s."""
-        return wait_for("the status has a level",
-                        lambda: self.cluster.status()[1].get("feature_level"), 60)
+        return self.cluster.expect_status()["feature_level"]
 
     def check_that_an_import_plan_asks_for_a_master_key(self):
         """Only an upgraded cluster has none."""
@@ -177,7 +175,7 @@ class FifthRelease(GoldenCluster):
     def newest_level(self):
         new = harness.Cluster(nodes=1, rs="1+0")
         try:
-            return new.status()[1]["feature_level"]
+            return new.expect_status()["feature_level"]
         finally:
             new.close()
 
@@ -198,7 +196,7 @@ class FifthRelease(GoldenCluster):
         self.cluster.start(1)
         self.cluster.wait_healthy()
         ledger.put(self.cluster.boto3(2), golden.BUCKET, "upgraded", harness.Pattern(57, 100_000))
-        wait_for_recovery_point(lambda: self.cluster.status()[1])
+        wait_for_recovery_point(self.cluster.expect_status)
         lose_metadata(self.cluster)
         shutil.rmtree(self.cluster.dir / "n3/data/drives/0")
         restore_cluster(self.cluster)
@@ -227,7 +225,7 @@ class Level18(FifthRelease):
                      lambda key=key: self.placement(key) == ("2+1", ["a", "b", "c"]), 180)
         done = {"state": "healthy", "conversion_pending": 0, "misplaced_chunks": 0}
         wait_for("both rows are removed",
-                 lambda: done.items() <= self.cluster.status()[1].items(), 180)
+                 lambda: done.items() <= self.cluster.expect_status().items(), 180)
         self.check_everything("after the conversion")
         self.complete_the_upload()
         self.cluster.boto3().put_object(Bucket=golden.BUCKET, Key="cold", Body=bytes(9000),

@@ -8,7 +8,7 @@ import unittest
 import golden
 import harness
 from disks import Disk
-from golden import ANY_DRIVE
+from observe import only_a_drive_may_fail
 
 STORED_LEVEL = 5
 
@@ -23,7 +23,7 @@ class MachineTest(unittest.TestCase):
 
     def start_and_verify(self, when):
         self.machine.start()
-        status = self.machine.wait_healthy(may_fail=ANY_DRIVE)
+        status = self.machine.wait_for_status(only_a_drive_may_fail, state="healthy")
         s3 = self.machine.boto3()
         self.ledger.verify(s3, when)
         listed = s3.list_objects_v2(Bucket=golden.BUCKET)["Contents"]
@@ -69,7 +69,7 @@ class StoredMachine(MachineTest):
                          lambda: machine.wait_healthy()["feature_level"] > STORED_LEVEL, 60)
         self.enable_encryption()
         for point in machine.points:
-            machine.wait_healthy(may_fail=ANY_DRIVE)
+            machine.wait_for_status(only_a_drive_may_fail, state="healthy")
             self.replace_disk(point)
 
     def test_the_stored_standby_copy_is_enough_for_the_first_start(self):
@@ -79,7 +79,7 @@ class StoredMachine(MachineTest):
     def test_a_machine_grown_to_three_drives_gains_metadata_copies(self):
         self.unpack("machine_grown_fc19f5f.tar.xz")
         self.start_and_verify("after the upgrade")
-        self.machine.wait_healthy(may_fail=ANY_DRIVE)
+        self.machine.wait_for_status(only_a_drive_may_fail, state="healthy")
         self.replace_disk(self.machine.points[0])
 
 
@@ -101,7 +101,7 @@ class RecoveredMachine(MachineTest):
         self.lose_metadata()
         shutil.copytree(self.machine.root / snapshot, self.meta)
         self.assertFalse(self.machine.try_start())
-        self.assertIn(message, self.machine.log_file.read_text())
+        self.machine.expect_log(message)
 
     def test_the_encrypted_journal_restores_changes_after_the_checkpoint(self):
         self.lose_metadata()
@@ -129,8 +129,7 @@ class RecoveredMachine(MachineTest):
         point = self.machine.points[2]
         self.machine.detach(point)
         self.machine.start()
-        harness.wait_for("the node reports the mount point",
-                         lambda: "nothing is mounted" in self.machine.log_file.read_text(), 120)
+        self.machine.expect_log("nothing is mounted")
         self.assertEqual(list(point.iterdir()), [])
 
 
