@@ -4,7 +4,7 @@ set(CMAKE_CXX_FLAGS_RELEASE -O2)
 if(NOT is_instrumented)
   set(optimization_cold $<$<CONFIG:Release>:-Og>)
   set(optimization_long_test $<$<CONFIG:Release>:-Og>)
-  set(optimization_test -O0 -U_FORTIFY_SOURCE)
+  set(optimization_test -O0 "SHELL:-U _FORTIFY_SOURCE")  # CMake would drop a repeated -U_FORTIFY_SOURCE
 endif()
 if(PREDASTORE_DEBUG_INFO OR is_instrumented)
   add_compile_options($<$<CONFIG:Release>:-g1>)
