@@ -82,7 +82,7 @@ class Repository:
     def __init__(self):
         self.files = tracked()
         self.text = {name: (ROOT / name).read_text(errors="replace") for name in self.files
-                     if name.split("/")[0] in (*CODE_FOLDERS, "CMakeLists.txt") and not name.startswith(("tests/corpus", "tests/golden"))}
+                     if name.split("/")[0] in (*CODE_FOLDERS, "CMakeLists.txt", "CMakePresets.json") and not name.startswith(("tests/corpus", "tests/golden"))}
         everything = "\n".join(self.text.values())
         self.words = set(re.findall(r"\w+", everything))
         self.targets = self.find_targets()
