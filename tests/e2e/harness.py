@@ -217,7 +217,9 @@ class Cluster(Observer):
 
     def through(self, number):
         """Observes the cluster with the configuration and certificate of one node."""
-        return ConfigObserver(self.config(number), self.should_respond)
+        observer = ConfigObserver(self.config(number), self.should_respond)
+        observer.run_admin = lambda *words: self.run(*words, "--config", observer.config, check=False)
+        return observer
 
     def status(self):
         """(exit code, JSON) of one poll, which may be incomplete. Tests use expect_status()."""

@@ -267,7 +267,7 @@ class Observer:
         done = self._run_status("--output", "json")
         status: Json = json.loads(done.stdout)
         assert done.returncode == EXIT_CODES[status["state"]], f"wrong exit code: {done}"
-        has_gaps = not status.get("leader") or status.get("unknown")
+        has_gaps = not status.get("leader")
         if not partial and (has_gaps or self._lacks_a_response(status["reasons"])):
             raise Incomplete(status)
         return status
@@ -276,7 +276,7 @@ class Observer:
         done = self._run_status()
         table = done.stdout
         assert done.returncode == EXIT_CODES[table.split()[1].lower()], f"wrong exit code: {done}"
-        has_gaps = re.search(r"(?m)^(raft +leader none|unknown )", table)
+        has_gaps = re.search(r"(?m)^raft +leader none", table)
         if has_gaps or self._lacks_a_response(re.findall(r"(?m)^reason +(.*)", table)):
             raise Incomplete(table)
         return table

@@ -5,7 +5,6 @@ import os
 import shutil
 import time
 import unittest
-import urllib.error
 
 import harness
 import hosts

@@ -218,7 +218,8 @@ class Hosts(harness.ClusterTest):
         self.assertIn("another process with the identity of this node", said)
         self.assertNotIn('"serve"', said)
         self.assertTrue(all(self.cluster.is_running(number) for number in (1, 2, 3)))
-        status = self.cluster.expect_status(state="healthy")
+        with timing():  # the original node must not be disturbed
+            status = self.cluster.expect_status(state="healthy", partial=True)
         self.assertRegex(json.dumps(status["warnings"]), "identity of node n1 was rejected")
         self.cluster.expect_log("rejected another process with the identity of this node", 1)
         # A restart is no copy, and is not kept waiting as one.

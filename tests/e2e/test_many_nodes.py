@@ -31,6 +31,7 @@ class WideCluster(JoinedCluster):
         with self.log_file(number).open("ab") as log:
             self.added_server = subprocess.Popen(
                 [harness.BINARY, "server", "--config", self.config(number)], stdout=log, stderr=log)
+        (self.dir / f"n{number}" / "server.pid").write_text(str(self.added_server.pid))
 
     def close(self, failed: bool = False) -> None:
         if self.added_server:

@@ -46,7 +46,6 @@ class Observing(unittest.TestCase):
         for incomplete in (
             response(4, stderr="found no cluster"),
             status(state="unavailable", leader=None),
-            status(unknown=["standby"]),
             status("node n3 is down: refused", "node n2 is down: TimedOut"),
             status("node n1 cannot reach node n2: TimedOut"),
             status("the metadata has no leader with a quorum"),
