@@ -47,7 +47,7 @@ def flags_by_target(build: pathlib.Path) -> dict[str, list[str]]:
     """The flags of one file of each target: a unity build has no command for each source file."""
     found: dict[str, list[str]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        if target := re.search(r"/(\w+)\.dir/", entry["command"]):
+        if target := re.search(r" -o \S*/(\w+)\.dir/", entry["command"]):
             words = shlex.split(entry["command"].replace("-isystem ", "-isystem"))
             found.setdefault(target[1], [w for w in words if re.match(r"-(D|I|std=|isystem)", w)])
     return found

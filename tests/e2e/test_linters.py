@@ -26,8 +26,9 @@ class LinterTest(unittest.TestCase):
         for path in self.root.glob("tools/*_exempt.txt"):
             path.write_text("")
         self.write(".gitignore", "/build\n/tools\n")
-        command = f"c++ -std=c++20 -I{self.root}/src -o /predastore_base.dir/a.o"
-        self.write("build/release/compile_commands.json", json.dumps([{"command": command}]))
+        command = f"c++ -std=c++20 -I{self.root}/src -include /pch.dir/a -o /predastore_base.dir/a"
+        entries = [{"command": "c++ -o /pch.dir/a"}, {"command": command}]
+        self.write("build/release/compile_commands.json", json.dumps(entries))
         (self.root / "build/venv").symlink_to(harness.ROOT / "build/venv")
 
     def write(self, name, text):
