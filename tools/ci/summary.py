@@ -21,7 +21,9 @@ def print_summary(manifest: Manifest, jobs: list[Job], journal: Journal, launche
     if list_all:
         print("", *(describe(job, result) for job, result in checks), sep="\n")
     for job, result in checks:
-        for skip in result.skips:
+        reasons = collections.Counter(skip.rpartition("): ")[2] for skip in result.skips)
+        counts = [f"{count} of its cases: {reason}" for reason, count in reasons.items()]
+        for skip in counts if job.tier == "basic" else result.skips:
             print(f"skipped {job.name}: {skip}")
     print_not_run(checks)
     if journal.retried:
