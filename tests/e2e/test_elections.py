@@ -103,7 +103,7 @@ class Elections(JoinedClusterTest):
     def test_status_waits_for_a_node_that_is_down(self) -> None:
         leader, follower, _ = self.leader_and_followers()
         self.kill(follower)
-        waiting = self.command(leader, "status", "--wait", "2m", "--json")
+        waiting = self.command(leader, "status", "--wait", "1d", "--json")
         expiring = self.command(leader, "status", "--wait", "1", "--json")
         output, errors = expiring.communicate(timeout=120)
         self.assertIn("timed out after 1 s", errors)
@@ -121,7 +121,9 @@ class Elections(JoinedClusterTest):
         for code in (4, 11):  # At first, even the configuration is missing.
             waiting = self.spawn("status", "--wait", "120", "--dir", directory)
             expiring = self.spawn("status", "--wait", "300ms", "--dir", directory)
-            self.assertIn("timed out", self.finish(expiring, code)[1])
+            errors = self.finish(expiring, code)[1]
+            self.assertIn("timed out", errors)
+            self.assertEqual(errors.startswith("waiting for a server: "), code == 4)
             server = self.spawn("server", directory, "--s3-port", port)
             self.assertEqual(self.finish(waiting)[0].count("cluster  "), 1)
             server.send_signal(signal.SIGTERM)

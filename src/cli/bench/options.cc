@@ -81,8 +81,8 @@ Result<std::uint64_t> parse_size(const std::string& text) {
 }
 
 Result<Duration> parse_duration(const std::string& text) {
-  constexpr std::array<std::pair<const char*, double>, 5> kUnits{
-      {{"", 1e9}, {"s", 1e9}, {"ms", 1e6}, {"m", 60e9}, {"h", 3600e9}}};
+  constexpr std::array<std::pair<const char*, double>, 6> kUnits{
+      {{"", 1e9}, {"s", 1e9}, {"ms", 1e6}, {"m", 60e9}, {"h", 3600e9}, {"d", 24 * 3600e9}}};
   constexpr double kNanosecondsMax = 7 * 24 * 3600e9;
   double number = 0;
   std::string unit;

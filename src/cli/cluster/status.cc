@@ -240,14 +240,20 @@ std::string status_text(const std::string& text) {
 int status(const ClusterChoice& cluster, const std::optional<std::string>& wait) {
   const auto timeout = bench::parse_duration(wait.value_or("0"));
   if (!timeout)
-    return fail(kExitUsage,
-                "--wait must be a number of seconds or a duration such as 5m, up to 168h");
+    return fail(
+        kExitUsage,
+        "--wait must be a number of seconds, or have one unit of ms, s, m, h or d, up to 7d");
   ProductionHost host{1};
   Clock& clock = host.environment().clock;
   const Instant start = clock.now();
   const auto keep_waiting = [&] { return sleep_before_poll(clock.now() - start, *timeout); };
   const std::string timed_out =
       fmt::format("timed out after {:g} s waiting for a healthy cluster", *timeout / 1.0s);
+  if (wait && is_cluster_absent(cluster.config_file, cluster.directory)) {
+    // The path may also be wrong.
+    if (const auto config = config_of_cluster(cluster.config_file, cluster.directory); !config)
+      fmt::print(stderr, "waiting for a server: {}\n", printable_lines(config.error().detail));
+  }
   while (wait && is_cluster_absent(cluster.config_file, cluster.directory)) {
     if (keep_waiting()) continue;
     const auto config = config_of_cluster(cluster.config_file, cluster.directory);
