@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Shows that the required tier detects serious faults.
+"""Shows that the basic and required tiers detect serious faults.
 
-Puts each fault into a clone of HEAD below build/, and expects a required job to fail with it.
+Puts each fault into a clone of HEAD below build/, and expects a job to fail with it.
 
   tools/inject_faults.py [--check | FAULT...]     --check only verifies that the faults still apply
 """
@@ -37,17 +37,18 @@ FAULTS = {
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
     "removed_shard_sync": Fault(
         "src/shard/store/drive_group.cc", "bytes, is_at_once,", "bytes, false,",
-        "unit/shard", "FAILED  ] Shard"),
+        "simulator/crashes", "FAILED commit .*: seed "),
     "stale_read": Fault(
         "src/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
         "  if (!is_leader) co_return Result<void>{};\n"
         "  if (!is_leader) {\n    if (now < local_again_at_)",
-        "e2e/linearizable", "no order explains"),
+        "simulator/crashes", "a read of .* ended with NotFound|no order explains"),
     # Valid C++, but gcc 12 destroys a struct in braces twice if the call is awaited.
     "double_free": Fault(
         "src/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",
         "checked/each_operation", "ERROR: AddressSanitizer"),
 }
+BASIC_FAULTS = {"lost_shards", "removed_shard_sync", "stale_read"}
 
 
 def create_clone() -> None:
@@ -73,10 +74,11 @@ def is_detected(fault: Fault) -> bool:
 
 
 def check_faults() -> None:
-    required = {job.name for job in Manifest(ROOT).tier(*MANDATORY_TIERS)}
+    manifest = Manifest(ROOT)
     for name, fault in FAULTS.items():
-        if fault.job not in required:
-            sys.exit(f"inject_faults: {name}: {fault.job} is not a required job")
+        tiers = ("basic",) if name in BASIC_FAULTS else MANDATORY_TIERS
+        if fault.job not in {job.name for job in manifest.tier(*tiers)}:
+            sys.exit(f"inject_faults: {name}: {fault.job} is not a {' or '.join(tiers)} job")
         if (ROOT / fault.file).read_text().count(fault.before) != 1:
             sys.exit(f"inject_faults: {name}: {fault.file} has changed. Adapt the fault")
 

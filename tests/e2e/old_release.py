@@ -22,8 +22,9 @@ def build(commit):
         harness.log(f"building {commit} in {source}")
         subprocess.run(["cmake", "-S", source, "-B", tree, "-G", "Ninja", "-DPREDASTORE_UNITY=ON",
                         "-DPREDASTORE_TESTS=OFF"], check=True, stdout=subprocess.DEVNULL)
-        subprocess.run(["cmake", "--build", tree, "--target", "predastore"], check=True,
-                       stdout=subprocess.DEVNULL)
+        # With the tests' locale, ccache would miss the results of an ordinary build.
+        subprocess.run(["env", "-u", "LC_ALL", "cmake", "--build", tree, "--target", "predastore"],
+                       check=True, stdout=subprocess.DEVNULL)
     return tree / "predastore"
 
 

@@ -161,6 +161,7 @@ class GettingStarted(LocalTest):
     def test_quickstart_runs_with_the_program_under_test(self):
         for name, target in (("scripts/quickstart", harness.ROOT / "scripts/quickstart"),
                              ("scripts/platform.sh", harness.ROOT / "scripts/platform.sh"),
+                             ("scripts/install_dependencies", shutil.which("true")),
                              ("scripts/build", shutil.which("true")),
                              ("build/release/predastore", harness.BINARY.resolve())):
             (self.base / name).parent.mkdir(parents=True, exist_ok=True)

@@ -471,7 +471,7 @@ class Soak(PipelineTest):
         self.addCleanup(process.kill)
         harness.wait_for("the job runs", lambda: pid.exists() and pid.read_text(), 120)
         for program in ("soak", "test"):
-            self.script(program, code=2)
+            self.script(program, "sample/a", code=2)
             self.assertIn("is already running in this checkout", self.output)
         process.send_signal(signal.SIGINT)
         self.finish(process, 130)
