@@ -50,7 +50,7 @@ std::string encode_scan_token(ScanPosition position) {
 }
 
 Result<ScanPosition> decode_scan_token(std::string_view token) {
-  const Error invalid = make_error(ErrorCode::InvalidArgument, "\"token\" is not valid");
+  Error invalid = make_error(ErrorCode::InvalidArgument, "\"token\" is not valid");
   ScanPosition position;
   const auto json = from_base64(token);
   if (!json || !decode_json(*json, position, {.is_strict = true})) return invalid;

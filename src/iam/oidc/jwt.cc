@@ -79,7 +79,7 @@ Result<Jwt> parse_jwt(std::string_view text) {
   if (text.size() > kJwtMaxBytes) return invalid("the token exceeds 20000 bytes");
   // SDKs send the content of a token file with its final newline.
   text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
-  const Error malformed = invalid("the token is not a signed JSON Web Token");
+  Error malformed = invalid("the token is not a signed JSON Web Token");
   if (std::ranges::count(text, '.') != 2) return malformed;
   const std::size_t first = text.find('.');
   const std::size_t second = text.rfind('.');
