@@ -5,10 +5,13 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <future>
 #include <memory>
+#include <random>
 #include <string>
 #include <thread>
 
@@ -18,12 +21,17 @@
 namespace predastore::kv {
 namespace {
 
-void fill_and_free_file_system(const std::string& directory) {
+RocksOptions server_options(const std::string& directory) {
   RocksOptions options;
   options.path = directory + "/kv";
   options.families = {"first", "second"};
   options.large_values = Family{1};  // not compressed
   options.monitor = std::make_shared<IoMonitor>(std::make_unique<SpaceReserve>(directory));
+  return options;
+}
+
+void fill_and_free_file_system(const std::string& directory) {
+  const RocksOptions options = server_options(directory);
   auto store = open_rocks(options).value();
   const std::string value(std::size_t{1} << 20, 'v');
   Batch batch;
@@ -49,7 +57,57 @@ void fill_and_free_file_system(const std::string& directory) {
   EXPECT_TRUE(open_rocks(options).value()->get(1, "large").value() == value);
 }
 
-TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
+bool becomes_true(const std::function<bool()>& condition) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+  while (!condition()) {
+    if (std::chrono::steady_clock::now() > deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  }
+  return true;
+}
+
+// Each table has 640 KiB that do not compress, and overlaps the others.
+Result<void> flush_table(KeyValueStore& store, unsigned number) {
+  std::mt19937 random{number};
+  Batch batch;
+  for (int i = 0; i < 640; ++i) {
+    std::string value(1024, 0);
+    for (char& byte : value) byte = static_cast<char>(random());
+    batch.put(0, std::to_string(random()), value);
+  }
+  PREDA_CHECK(store.write(batch));
+  return store.flush();
+}
+
+std::ptrdiff_t count_tables(const std::string& path) {
+  return std::ranges::count_if(std::filesystem::directory_iterator{path},
+                               [](const auto& file) { return file.path().extension() == ".sst"; });
+}
+
+void compact_without_space(const std::string& directory) {
+  const RocksOptions options = server_options(directory);
+  SpaceReserve& reserve = *options.monitor->reserve();  // not whole after a write without space
+  auto store = open_rocks(options).value();
+  const Descriptor other{::open((directory + "/other").c_str(), O_CREAT | O_WRONLY, 0600)};
+  ASSERT_EQ(::posix_fallocate(other.get(), 0, 4 << 20), 0);
+  reserve.tend();
+
+  // The fourth table starts a compaction, which fails and deletes its output.
+  for (unsigned number = 1; number <= 4; ++number) ASSERT_TRUE(flush_table(*store, number));
+  ASSERT_TRUE(becomes_true([&] { return !reserve.is_whole() && count_tables(options.path) == 4; }));
+  reserve.tend();
+  ASSERT_TRUE(flush_table(*store, 5));
+
+  // RocksDB repeats the compaction every second, which must not fill the file system again.
+  std::this_thread::sleep_for(std::chrono::milliseconds{1500});
+  EXPECT_TRUE(reserve.is_whole());
+
+  ASSERT_EQ(::ftruncate(other.get(), 0), 0);
+  EXPECT_TRUE(becomes_true([&] { return count_tables(options.path) < 4; }));
+  EXPECT_TRUE(flush_table(*store, 6));
+}
+
+void run_on_tmpfs(void (*test)(const std::string&)) {
   std::string directory = std::filesystem::temp_directory_path() / "predastore-kv-XXXXXX";
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
   bool is_mounted = false;
@@ -58,10 +116,18 @@ TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
     is_mounted = ::unshare(CLONE_NEWNS) == 0 &&
                  ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
                  ::mount("full", directory.c_str(), "tmpfs", 0, "size=8m") == 0;
-    if (is_mounted) fill_and_free_file_system(directory);
+    if (is_mounted) test(directory);
   }}.join();
   std::filesystem::remove(directory);
   if (!is_mounted) GTEST_SKIP() << "only root may mount";
+}
+
+TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
+  run_on_tmpfs(fill_and_free_file_system);
+}
+
+TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
+  run_on_tmpfs(compact_without_space);
 }
 
 }  // namespace

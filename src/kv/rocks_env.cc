@@ -46,23 +46,29 @@ IOStatus with_means(IoMonitor& monitor, Call call) {
 // The priority of the background job on this thread; USER on all other threads.
 thread_local rocksdb::Env::Priority job_priority = rocksdb::Env::USER;
 
+bool is_compaction_thread() {
+  return job_priority != rocksdb::Env::USER && job_priority != rocksdb::Env::HIGH;
+}
+
 // Repeats a write of a background job until the file system has space. A compaction's output does
 // not wait: it may be what fills the file system, and RocksDB deletes it and retries later.
+// The manifest waits on every thread, because a failed update also fails the next flush.
 struct SpaceWait {
   template <class Write>
   auto retry(Write write) const {
     const bool may_wait =
-        job_priority == rocksdb::Env::HIGH || (job_priority != rocksdb::Env::USER && !is_table);
+        is_manifest || job_priority == rocksdb::Env::HIGH || (is_compaction_thread() && !is_table);
     for (;;) {
       auto result = write();
       const bool is_full = !result && result.error().code == ErrorCode::NoSpace;
-      if (!is_full || !may_wait || !*is_enabled || !monitor->wait_for_means()) return result;
+      if (!is_full || !may_wait || !space->waits || !monitor->wait_for_means()) return result;
     }
   }
 
   std::shared_ptr<IoMonitor> monitor;
-  WaitsForSpace is_enabled;
+  std::shared_ptr<const SpacePolicy> space;
   bool is_table = false;
+  bool is_manifest = false;  // of the database itself, not of a checkpoint
 };
 
 class WrittenFile final : public rocksdb::FSWritableFile {
@@ -130,14 +136,17 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
 class Files final : public rocksdb::FileSystemWrapper {
  public:
   Files(const std::shared_ptr<rocksdb::FileSystem>& target, std::shared_ptr<IoMonitor> monitor,
-        WaitsForSpace waits)
-      : FileSystemWrapper(target), monitor_(std::move(monitor)), waits_(std::move(waits)) {}
+        std::shared_ptr<const SpacePolicy> space)
+      : FileSystemWrapper(target), monitor_(std::move(monitor)), space_(std::move(space)) {}
   const char* Name() const override { return "PredastoreFiles"; }
 
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions&,
                            std::unique_ptr<rocksdb::FSWritableFile>* result,
                            IODebugContext*) override {
-    const SpaceWait wait{monitor_, waits_, path.ends_with(".sst") || path.ends_with(".blob")};
+    const SpaceWait wait{monitor_, space_, path.ends_with(".sst") || path.ends_with(".blob"),
+                         path.starts_with(space_->directory + "/MANIFEST-")};
+    if (wait.is_table && is_compaction_thread() && space_->compactions->is_postponed())
+      return IOStatus::NoSpace("postponed a compaction that does not fit");
     auto created = wait.retry([&] { return AppendFile::create(path, monitor_); });
     if (!created) return status_of(std::move(created).error());
     *result = std::make_unique<WrittenFile>(*std::move(created), wait);
@@ -184,7 +193,7 @@ class Files final : public rocksdb::FileSystemWrapper {
 
  private:
   std::shared_ptr<IoMonitor> monitor_;
-  WaitsForSpace waits_;
+  std::shared_ptr<const SpacePolicy> space_;
 };
 
 // The jobs of one priority, by one thread. Flushes and compactions of one database are few.
@@ -243,10 +252,10 @@ class Jobs {
 
 class Machine final : public rocksdb::EnvWrapper {
  public:
-  Machine(std::shared_ptr<IoMonitor> monitor, WaitsForSpace waits)
+  Machine(std::shared_ptr<IoMonitor> monitor, std::shared_ptr<const SpacePolicy> space)
       : EnvWrapper(rocksdb::Env::Default()) {
     file_system_ =
-        std::make_shared<Files>(target()->GetFileSystem(), std::move(monitor), std::move(waits));
+        std::make_shared<Files>(target()->GetFileSystem(), std::move(monitor), std::move(space));
     system_clock_ = target()->GetSystemClock();
   }
   const char* Name() const override { return "PredastoreMachine"; }
@@ -275,10 +284,10 @@ class Machine final : public rocksdb::EnvWrapper {
 }  // namespace
 
 Result<std::unique_ptr<rocksdb::Env>> make_rocks_env(std::shared_ptr<IoMonitor> monitor,
-                                                     WaitsForSpace waits) {
+                                                     std::shared_ptr<const SpacePolicy> space) {
   try {
     return std::unique_ptr<rocksdb::Env>{
-        std::make_unique<Machine>(std::move(monitor), std::move(waits))};
+        std::make_unique<Machine>(std::move(monitor), std::move(space))};
   } catch (const std::system_error& error) {
     return make_error(
         ErrorCode::Unavailable,

@@ -99,9 +99,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
  public:
   RocksStore(std::unique_ptr<rocksdb::Env> env, std::unique_ptr<rocksdb::DB> db,
              std::vector<rocksdb::ColumnFamilyHandle*> handles, const RocksOptions& options,
-             WaitsForSpace waits)
+             std::shared_ptr<SpacePolicy> space)
       : env_(std::move(env)),
-        waits_for_space_(std::move(waits)),
+        space_(std::move(space)),
         monitor_(options.monitor),
         db_(std::move(db)),
         scan_compaction_(*db_, kSpareSpaceBytes),
@@ -111,7 +111,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
         large_values_(options.large_values) {}
 
   ~RocksStore() override {
-    *waits_for_space_ = false;
+    space_->waits = false;
     const IoMonitor::Call call{*monitor_, "close index", kFlushesWithin};
     for (rocksdb::ColumnFamilyHandle* handle : handles_) db_->DestroyColumnFamilyHandle(handle);
     db_->Close();
@@ -210,7 +210,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   // On a full file system the caller gets an error instead of waiting. A sync can still fail with
   // ENOSPC: an empty write reveals that, and a flush would then block RocksDB's own recovery.
   Result<void> check_can_flush() {
-    if (!*waits_for_space_) return {};
+    if (!space_->waits) return {};
     std::uint64_t free_bytes = 0;
     if (env_->GetFreeSpace(db_->GetName(), &free_bytes).ok() && free_bytes < kFlushFreeMinBytes &&
         !monitor_->make_room())
@@ -316,7 +316,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   Damage damage_;
   std::unique_ptr<rocksdb::Env> env_;
-  WaitsForSpace waits_for_space_;
+  std::shared_ptr<SpacePolicy> space_;
   std::shared_ptr<IoMonitor> monitor_;
   std::unique_ptr<rocksdb::DB> db_;
   ScanCompaction scan_compaction_;
@@ -370,11 +370,15 @@ void add_unknown_families(const rocksdb::DBOptions& database, const std::string&
 Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   PREDA_ASSERT(!options.families.empty());
   if (options.monitor == nullptr) options.monitor = std::make_shared<IoMonitor>();
-  const WaitsForSpace waits = std::make_shared<std::atomic<bool>>(false);
-  PREDA_TRY(auto env, make_rocks_env(options.monitor, waits));
+  const auto space = std::make_shared<SpacePolicy>();
+  space->directory = options.path;
+  PREDA_TRY(auto env, make_rocks_env(options.monitor, space));
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors = family_descriptors(options);
   const rocksdb::ColumnFamilyOptions family = descriptors.back().options;
-  const rocksdb::DBOptions database = database_options(options, env.get());
+  rocksdb::DBOptions database = database_options(options, env.get());
+  // Only servers have a reserve. Offline commands must fail on a full file system.
+  const bool outlasts_full_disk = database.atomic_flush && options.monitor->reserve() != nullptr;
+  if (outlasts_full_disk) database.listeners.push_back(space->compactions);
   (void)env->CreateDirIfMissing(options.path);  // or Open warns that it cannot be listed
   add_unknown_families(database, options.path, family, descriptors);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
@@ -383,10 +387,9 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
       rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
   if (!status.ok()) return error_of(status, "open " + options.path);
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
-                                            std::move(handles), options, waits);
+                                            std::move(handles), options, space);
   PREDA_CHECK(store->remove_range_deletions());
-  // Only servers have a reserve. Offline commands must fail on a full file system.
-  *waits = database.atomic_flush && options.monitor->reserve() != nullptr;
+  space->waits = outlasts_full_disk;
   return std::unique_ptr<KeyValueStore>{std::move(store)};
 }
 
