@@ -75,6 +75,8 @@ function(predastore_precompile target level header)
   if(NOT TARGET ${owner})
     file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/empty.cc CONTENT "")
     add_library(${owner} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/empty.cc)
+    set_property(TARGET ${owner} PROPERTY CXX_COMPILER_LAUNCHER sh ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/precompiled/remove_old.sh
+                 ${CMAKE_CXX_COMPILER_LAUNCHER})
     target_link_libraries(${owner} PRIVATE predastore_options fmt::fmt Boost::json)
     target_compile_options(${owner} PRIVATE ${optimization_${level}})
     target_include_directories(${owner} PRIVATE ${CMAKE_SOURCE_DIR}/cmake)

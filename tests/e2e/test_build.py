@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The configuration of the build: missing libraries, memory limits and the order of objects."""
+"""The configuration of the build: missing libraries, memory limits, link order and the cache."""
 import os
 import pathlib
 import re
@@ -13,15 +13,32 @@ import harness
 sys.path.insert(0, str(harness.ROOT / "tools"))
 import compile_jobs  # noqa: E402
 
+SMALL_PROJECT = f"""
+cmake_minimum_required(VERSION 3.25)
+project(small CXX)
+set(PREDASTORE_UNITY ON)
+set(PREDASTORE_JOBS 1)
+include("{harness.ROOT}/cmake/build_speed.cmake")
+foreach(library predastore_options fmt::fmt Boost::json)
+  add_library(${{library}} INTERFACE IMPORTED)
+endforeach()
+add_library(small OBJECT small.cc)
+predastore_precompile(small hot small)
+"""
+
 
 class Build(unittest.TestCase):
     def setUp(self):
         self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def jobs_with(self, files):
+    def write(self, files):
         for name, text in files.items():
             (self.base / name).parent.mkdir(parents=True, exist_ok=True)
             (self.base / name).write_text(f"{text}\n")
+            os.utime(self.base / name, (1e9, 1e9))  # ccache does not store results of new files
+
+    def jobs_with(self, files):
+        self.write(files)
         with (unittest.mock.patch("os.sched_getaffinity", return_value=range(16)),
               unittest.mock.patch("os.sysconf", return_value=1 << 20)):
             return compile_jobs.job_count(self.base)
@@ -43,6 +60,21 @@ class Build(unittest.TestCase):
         self.assertEqual(done.stderr.count("CMake Error"), 1, done.stderr)
         for package in ("libisal-dev", "libcli11-dev", "librocksdb-dev"):
             self.assertIn(f"(Debian: {package})", done.stderr)
+
+    def test_a_precompiled_header_comes_from_the_cache_when_it_replaces_an_older_one(self):
+        self.write({"CMakeLists.txt": SMALL_PROJECT, "small.cc": "",
+                    "cmake/precompiled/small.h": "int f();"})
+        tree = self.base / "build"
+        environment = os.environ | {"CCACHE_DIR": str(self.base / "cache")}
+        subprocess.check_output(["cmake", "-S", self.base, "-B", tree, "-G", "Ninja"])
+        for path in tree.glob("CMakeFiles/*/cmake_pch.*"):
+            os.utime(path, (1e9, 1e9))
+        header = "CMakeFiles/precompiled_hot_small.dir/cmake_pch.hxx.gch"
+        subprocess.check_output(["ninja", "-C", tree, header], env=environment)
+        (tree / ".ninja_log").unlink()
+        subprocess.check_output(["ninja", "-C", tree, header], env=environment)
+        counters = subprocess.check_output(["ccache", "--print-stats"], env=environment, text=True)
+        self.assertIn("direct_cache_hit\t1", counters.splitlines())
 
     def test_optimized_copies_of_inline_functions_are_linked_first(self):
         for program in ("predastore", "test_repair", "checked_test_repair"):
