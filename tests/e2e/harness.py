@@ -313,6 +313,8 @@ class Cluster(Observer):
                 lines = self.log_file(number).read_text(errors="replace").splitlines()
                 for line in [line for line in lines if not line.startswith("{")][-5:]:
                     log(f"n{number} printed: {line}")
+                for line in first_problems(lines)[:30 // self.nodes] if failed else []:
+                    log(f"n{number} logged: {line}")
         if failed or os.environ.get("PREDASTORE_KEEP"):
             kept = KEPT_LOGS / f"{pathlib.Path(sys.argv[0]).stem}-{self.base.name}"
             kept.mkdir(parents=True, exist_ok=True)
@@ -321,6 +323,15 @@ class Cluster(Observer):
                     shutil.copy(self.log_file(number), kept / f"n{number}.log")
             log(f"logs of the servers: {kept}")
         shutil.rmtree(self.base, ignore_errors=True)
+
+
+def first_problems(lines):
+    """The first log line of each kind of warning or error. Later ones are mostly consequences."""
+    first = {}
+    for line in lines:
+        if found := re.search(r'"level":"(?:warn|error)","event":"([^"]*)"', line):
+            first.setdefault(found[1], line)
+    return list(first.values())
 
 
 def kill_processes(pids):

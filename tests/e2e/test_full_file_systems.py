@@ -195,8 +195,9 @@ class ThreeNodesKeptFull(JoinedClusterTest):
             harness.wait_for("only 507", lambda: rejects_all() and time.monotonic() > end,
                              FULL_SECONDS + 60)
         for client in clients:
-            harness.wait_for("writes succeed again", lambda client=client: all(
-                self.put_status(client, ledger, size) == 200 for size in sizes), 60)
+            harness.wait_for("writes succeed again", lambda client=client: [
+                self.put_status(client, ledger, size) for size in sizes], 60,
+                until=lambda statuses: statuses == [200, 200])
         self.cluster.wait_healthy()
         ledger.verify(self.s3, "after the space was freed")
         self.assertEqual(self.cluster.pids(), pids)
