@@ -107,6 +107,31 @@ void compact_without_space(const std::string& directory) {
   EXPECT_TRUE(flush_table(*store, 6));
 }
 
+void flush_after_recovery(const std::string& directory) {
+  RocksOptions options;
+  options.path = directory + "/kv";
+  options.families = {"first"};
+  options.use_wal = true;
+  options.write_buffer_bytes = 2U << 20;  // RocksDB recovers when this much is free
+  auto store = open_rocks(options).value();
+  const Descriptor other{::open((directory + "/other").c_str(), O_CREAT | O_WRONLY, 0600)};
+  const auto leave_space_for_the_wal_only = [&] {
+    const auto free_bytes = static_cast<off_t>(std::filesystem::space(directory).available);
+    ASSERT_EQ(::posix_fallocate(other.get(), 0, free_bytes - (1 << 20)), 0);
+  };
+  leave_space_for_the_wal_only();
+  ASSERT_FALSE(flush_table(*store, 1));
+
+  ASSERT_EQ(::ftruncate(other.get(), 0), 0);
+  ASSERT_TRUE(becomes_true([&] { return store->write(Batch{}).has_value(); }));
+  ASSERT_TRUE(store->flush());
+  // RocksDB deletes the old WAL in the background.
+  ASSERT_TRUE(becomes_true([&] { return std::filesystem::space(directory).available > 7U << 20; }));
+
+  leave_space_for_the_wal_only();
+  EXPECT_FALSE(flush_table(*store, 2));
+}
+
 void run_on_tmpfs(void (*test)(const std::string&)) {
   std::string directory = std::filesystem::temp_directory_path() / "predastore-kv-XXXXXX";
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
@@ -128,6 +153,10 @@ TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
 
 TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
   run_on_tmpfs(compact_without_space);
+}
+
+TEST(RocksOnFullFileSystem, a_flush_reports_its_failure_after_an_earlier_recovery) {
+  run_on_tmpfs(flush_after_recovery);
 }
 
 }  // namespace

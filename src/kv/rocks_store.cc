@@ -12,6 +12,7 @@
 #include "kv/checkpoint.h"
 #include "kv/family_options.h"
 #include "kv/file_count.h"
+#include "kv/flush_guard.h"
 #include "kv/kv.h"
 #include "kv/rocks_env.h"
 #include "kv/rocks_log.h"
@@ -99,9 +100,10 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
  public:
   RocksStore(std::unique_ptr<rocksdb::Env> env, std::unique_ptr<rocksdb::DB> db,
              std::vector<rocksdb::ColumnFamilyHandle*> handles, const RocksOptions& options,
-             std::shared_ptr<SpacePolicy> space)
+             std::shared_ptr<SpacePolicy> space, std::shared_ptr<const FlushGuard> flush_guard)
       : env_(std::move(env)),
         space_(std::move(space)),
+        flush_guard_(std::move(flush_guard)),
         monitor_(options.monitor),
         db_(std::move(db)),
         scan_compaction_(*db_, kSpareSpaceBytes),
@@ -166,7 +168,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     rocksdb::FlushOptions options;
     options.wait = true;
     options.allow_write_stall = true;
-    const rocksdb::Status status = db_->Flush(options, handles_);
+    rocksdb::Status status = db_->Flush(options, handles_);
+    if (status.ok()) status = flush_guard_->wait(*db_);
     if (!status.ok()) return damage_.error_of(status, "flush");
     // RocksDB merges tables at the bottom that hold marks of erased keys when a snapshot is
     // released. Names that come and go between two flushes leave nothing else, and each scan passes
@@ -196,6 +199,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
   // It flushes first, so that no log is needed with the files.
   Result<void> checkpoint(const std::string& directory) override {
+    if (flush_guard_->is_needed()) {
+      PREDA_CHECK(flush());
+    }
     PREDA_CHECK(check_can_flush());
     PREDA_CHECK(choose_blob_level());
     rocksdb::Checkpoint* made = nullptr;
@@ -208,7 +214,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
 
  private:
   // On a full file system the caller gets an error instead of waiting. A sync can still fail with
-  // ENOSPC: an empty write reveals that, and a flush would then block RocksDB's own recovery.
+  // ENOSPC, and a flush would then block RocksDB's own recovery.
   Result<void> check_can_flush() {
     if (!space_->waits) return {};
     std::uint64_t free_bytes = 0;
@@ -216,11 +222,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
         !monitor_->make_room())
       return make_error(ErrorCode::NoSpace,
                         "failed to flush " + db_->GetName() + ": the file system is full");
-    rocksdb::WriteOptions options;
-    options.disableWAL = true;
-    options.no_slowdown = true;
-    rocksdb::WriteBatch empty;
-    const rocksdb::Status status = db_->Write(options, &empty);
+    const rocksdb::Status status = stopping_error(*db_);
     if (status.IsNoSpace()) return damage_.error_of(status, "flush");
     return {};
   }
@@ -317,6 +319,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   Damage damage_;
   std::unique_ptr<rocksdb::Env> env_;
   std::shared_ptr<SpacePolicy> space_;
+  std::shared_ptr<const FlushGuard> flush_guard_;
   std::shared_ptr<IoMonitor> monitor_;
   std::unique_ptr<rocksdb::DB> db_;
   ScanCompaction scan_compaction_;
@@ -379,6 +382,8 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   // Only servers have a reserve. Offline commands must fail on a full file system.
   const bool outlasts_full_disk = database.atomic_flush && options.monitor->reserve() != nullptr;
   if (outlasts_full_disk) database.listeners.push_back(space->compactions);
+  const auto flush_guard = std::make_shared<FlushGuard>();
+  database.listeners.push_back(flush_guard);
   (void)env->CreateDirIfMissing(options.path);  // or Open warns that it cannot be listed
   add_unknown_families(database, options.path, family, descriptors);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
@@ -387,7 +392,7 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
       rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
   if (!status.ok()) return error_of(status, "open " + options.path);
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
-                                            std::move(handles), options, space);
+                                            std::move(handles), options, space, flush_guard);
   PREDA_CHECK(store->remove_range_deletions());
   space->waits = outlasts_full_disk;
   return std::unique_ptr<KeyValueStore>{std::move(store)};

@@ -1,0 +1,37 @@
+#include "kv/flush_guard.h"
+
+#include <rocksdb/db.h>
+#include <rocksdb/write_batch.h>
+
+#include <chrono>
+#include <cstdint>
+#include <thread>
+
+namespace predastore::kv {
+
+rocksdb::Status FlushGuard::wait(rocksdb::DB& db) const {
+  while (is_needed()) {
+    std::uint64_t unflushed = 0;
+    if (!db.GetAggregatedIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &unflushed))
+      return rocksdb::Status::IOError("failed to count the memtables");
+    if (unflushed == 0) break;
+    if (rocksdb::Status error = stopping_error(db); !error.ok()) return error;
+    std::this_thread::sleep_for(std::chrono::milliseconds{2});
+  }
+  return rocksdb::Status::OK();
+}
+
+void FlushGuard::OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) {
+  if (error->severity() >= rocksdb::Status::kHardError) was_stopped_ = true;
+}
+
+rocksdb::Status stopping_error(rocksdb::DB& db) {
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  options.no_slowdown = true;
+  rocksdb::WriteBatch empty;
+  const rocksdb::Status status = db.Write(options, &empty);
+  return status.IsIncomplete() ? rocksdb::Status::OK() : status;
+}
+
+}  // namespace predastore::kv
