@@ -3,30 +3,62 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 
-#include <algorithm>
 #include <string>
 
 namespace predastore::kv {
+namespace {
 
-// The first attempt is never postponed: after deletes, the output is much smaller than the input.
+// Deletes can shrink a compaction's output until it fits, so more space is not always necessary.
+constexpr std::chrono::minutes kRetryInterval{5};
+constexpr std::uint64_t kRetryExtraBytes = 1U << 20;
+constexpr int kManyTables = 12;  // RocksDB delays writes at 20, and blocks them at 36
+constexpr int kNoLimit = 1'000'000;
+
+}  // namespace
+
+bool CompactionSpace::has_failed(std::uint32_t family_id) const {
+  const std::lock_guard lock(mutex_);
+  return retries_.contains(family_id);
+}
+
+rocksdb::Status CompactionSpace::adjust_write_stalls(rocksdb::DB& db,
+                                                     rocksdb::ColumnFamilyHandle* family) const {
+  const bool is_lifted = db.Level0StopWriteTrigger(family) == kNoLimit;
+  if (!is_lifted && !has_failed(family->GetID())) return rocksdb::Status::OK();
+  rocksdb::ColumnFamilyMetaData tables;
+  db.GetColumnFamilyMetaData(family, &tables);
+  const bool has_many = std::ssize(tables.levels.front().files) >= kManyTables;
+  if (has_many == is_lifted) return rocksdb::Status::OK();
+  const rocksdb::ColumnFamilyOptions defaults;
+  const auto limit = [has_many](int usual) { return std::to_string(has_many ? kNoLimit : usual); };
+  return db.SetOptions(
+      family, {{"level0_slowdown_writes_trigger", limit(defaults.level0_slowdown_writes_trigger)},
+               {"level0_stop_writes_trigger", limit(defaults.level0_stop_writes_trigger)}});
+}
+
 void CompactionSpace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) {
-  rocksdb::Env& env = *db->GetEnv();
-  input_bytes_ = 0;
-  for (const std::string& path : job.input_files) {
-    std::uint64_t size_bytes = 0;
-    if (env.GetFileSize(path, &size_bytes).ok()) input_bytes_ += size_bytes;
-  }
   std::uint64_t free_bytes = 0;
-  if (!env.GetFreeSpace(db->GetName(), &free_bytes).ok() || free_bytes >= failed_input_bytes_)
-    failed_input_bytes_ = 0;
-  is_postponed_ = failed_input_bytes_ > 0 && free_bytes < input_bytes_;
+  (void)db->GetEnv()->GetFreeSpace(db->GetName(), &free_bytes);
+  const std::lock_guard lock(mutex_);
+  free_at_begin_bytes_ = free_bytes;
+  const auto retry = retries_.find(job.cf_id);
+  is_postponed_ = retry != retries_.end() && free_bytes < retry->second.free_bytes &&
+                  std::chrono::steady_clock::now() < retry->second.at;
+}
+
+void CompactionSpace::OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo& job) {
+  if (is_postponed_) return;
+  const std::lock_guard lock(mutex_);
+  retries_.erase(job.cf_id);
+  if (!job.status.IsNoSpace()) return;
+  retries_[job.cf_id] = {.free_bytes = 2 * free_at_begin_bytes_ + kRetryExtraBytes,
+                         .at = std::chrono::steady_clock::now() + kRetryInterval};
 }
 
 void CompactionSpace::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                                         rocksdb::Status* error) {
-  if (reason != rocksdb::BackgroundErrorReason::kCompaction || !error->IsNoSpace()) return;
-  failed_input_bytes_ = std::max(failed_input_bytes_.load(), input_bytes_.load());
-  *error = rocksdb::Status::OK();
+  if (reason == rocksdb::BackgroundErrorReason::kCompaction && error->IsNoSpace())
+    *error = rocksdb::Status::OK();
 }
 
 }  // namespace predastore::kv

@@ -3,7 +3,10 @@
 #include <rocksdb/listener.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
+#include <map>
+#include <mutex>
 
 namespace predastore::kv {
 
@@ -11,20 +14,32 @@ namespace predastore::kv {
 //
 // RocksDB 7 records the failure as a background error. The next atomic flush fails with that error,
 // and the database may then reject all writes until it is reopened. This listener discards the
-// error, which is safe because the compaction has changed nothing. RocksDB repeats the compaction
-// every second, so the listener also keeps it from filling the file system each time.
+// error; the compaction's inputs are intact. RocksDB repeats the compaction every second, so the
+// listener also keeps it from filling the file system each time.
 class CompactionSpace final : public rocksdb::EventListener {
  public:
   // Whether the running background compaction must fail before it writes a file.
   bool is_postponed() const { return is_postponed_; }
+  // RocksDB blocks writes, including deletes, when level 0 has many tables. This lifts that limit
+  // while the family cannot be compacted, and restores it afterwards. Call it before each flush.
+  rocksdb::Status adjust_write_stalls(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) const;
 
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;
+  void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
 
  private:
-  std::atomic<std::uint64_t> input_bytes_ = 0;  // a database runs one compaction at a time
-  // The input of the largest compaction that has failed; zero once that much space is free.
-  std::atomic<std::uint64_t> failed_input_bytes_ = 0;
+  // Either condition ends a postponement.
+  struct Retry {
+    std::uint64_t free_bytes = 0;
+    std::chrono::steady_clock::time_point at;
+  };
+
+  bool has_failed(std::uint32_t family_id) const;
+
+  mutable std::mutex mutex_;
+  std::map<std::uint32_t, Retry> retries_;  // of the families whose last compaction has failed
+  std::uint64_t free_at_begin_bytes_ = 0;   // a database runs one compaction at a time
   std::atomic<bool> is_postponed_ = false;
 };
 

@@ -17,6 +17,7 @@
 
 #include "env/open_path.h"
 #include "kv/kv.h"
+#include "kv/rocks_env.h"
 
 namespace predastore::kv {
 namespace {
@@ -102,9 +103,33 @@ void compact_without_space(const std::string& directory) {
   std::this_thread::sleep_for(std::chrono::milliseconds{1500});
   EXPECT_TRUE(reserve.is_whole());
 
+  // By default, 36 tables that wait for a compaction block all writes.
+  for (int i = 0; i < 40; ++i) {
+    Batch batch;
+    batch.put(0, "5", "v");
+    ASSERT_TRUE(store->write(batch));
+    ASSERT_TRUE(store->flush());
+  }
+
   ASSERT_EQ(::ftruncate(other.get(), 0), 0);
   EXPECT_TRUE(becomes_true([&] { return count_tables(options.path) < 4; }));
   EXPECT_TRUE(flush_table(*store, 6));
+}
+
+void write_outputs_until_full(const std::string& directory) {
+  const auto env =
+      make_rocks_env(std::make_shared<IoMonitor>(), std::make_shared<SpacePolicy>()).value();
+  using Job = std::packaged_task<void()>;
+  Job compaction{[&] {
+    const std::string table(3U << 20, 't');
+    EXPECT_TRUE(rocksdb::WriteStringToFile(env.get(), table, directory + "/1.sst").ok());
+    EXPECT_TRUE(rocksdb::WriteStringToFile(env.get(), table, directory + "/2.blob").ok());
+    EXPECT_TRUE(rocksdb::WriteStringToFile(env.get(), table, directory + "/3.sst").IsNoSpace());
+  }};
+  auto done = compaction.get_future();
+  env->Schedule([](void* job) { Job{std::move(*static_cast<Job*>(job))}(); }, &compaction);
+  done.get();
+  EXPECT_EQ(std::filesystem::space(directory).available, 8U << 20);
 }
 
 void flush_after_recovery(const std::string& directory) {
@@ -153,6 +178,10 @@ TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
 
 TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
   run_on_tmpfs(compact_without_space);
+}
+
+TEST(RocksOnFullFileSystem, a_failed_compaction_releases_its_space_at_once) {
+  run_on_tmpfs(write_outputs_until_full);
 }
 
 TEST(RocksOnFullFileSystem, a_flush_reports_its_failure_after_an_earlier_recovery) {

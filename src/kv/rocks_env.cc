@@ -5,6 +5,7 @@
 #include <array>
 #include <cerrno>
 #include <deque>
+#include <filesystem>
 #include <mutex>
 #include <string>
 #include <system_error>
@@ -50,10 +51,22 @@ bool is_compaction_thread() {
   return job_priority != rocksdb::Env::USER && job_priority != rocksdb::Env::HIGH;
 }
 
-// Repeats a write of a background job until the file system has space. A compaction's output does
-// not wait: it may be what fills the file system, and RocksDB deletes it and retries later.
+// The tables and blob files that the compaction on this thread has created.
+thread_local std::vector<std::string> compaction_outputs;
+
+// A compaction installs nothing after a failed write. RocksDB deletes its files only when the
+// running flush has ended, but that flush may be waiting for their space.
+void release_compaction_outputs() {
+  std::error_code ignored;
+  for (const std::string& path : compaction_outputs) std::filesystem::resize_file(path, 0, ignored);
+}
+
+// Repeats a write that must not fail until the file system has space. A compaction's output does
+// not wait: it may be what fills the file system, and RocksDB retries the compaction later.
 // The manifest waits on every thread, because a failed update also fails the next flush.
 struct SpaceWait {
+  bool is_compaction_output() const { return is_table && is_compaction_thread(); }
+
   template <class Write>
   auto retry(Write write) const {
     const bool may_wait =
@@ -61,6 +74,7 @@ struct SpaceWait {
     for (;;) {
       auto result = write();
       const bool is_full = !result && result.error().code == ErrorCode::NoSpace;
+      if (is_full && is_compaction_output()) release_compaction_outputs();
       if (!is_full || !may_wait || !space->waits || !monitor->wait_for_means()) return result;
     }
   }
@@ -145,10 +159,11 @@ class Files final : public rocksdb::FileSystemWrapper {
                            IODebugContext*) override {
     const SpaceWait wait{monitor_, space_, path.ends_with(".sst") || path.ends_with(".blob"),
                          path.starts_with(space_->directory + "/MANIFEST-")};
-    if (wait.is_table && is_compaction_thread() && space_->compactions->is_postponed())
+    if (wait.is_compaction_output() && space_->compactions->is_postponed())
       return IOStatus::NoSpace("postponed a compaction that does not fit");
     auto created = wait.retry([&] { return AppendFile::create(path, monitor_); });
     if (!created) return status_of(std::move(created).error());
+    if (wait.is_compaction_output()) compaction_outputs.push_back(path);
     *result = std::make_unique<WrittenFile>(*std::move(created), wait);
     return IOStatus::OK();
   }
@@ -243,6 +258,7 @@ class Jobs {
     }
     job_priority = job.priority;
     job.run(job.argument);
+    compaction_outputs.clear();
   }
 
   mutable std::mutex mutex_;

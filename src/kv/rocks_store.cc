@@ -163,8 +163,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   // After a failed write of its own, RocksDB may wait here for ever.
   Result<void> flush() override {
     const IoMonitor::Call call{*monitor_, "flush index", kFlushesWithin};
-    PREDA_CHECK(check_can_flush());
-    PREDA_CHECK(choose_blob_level());
+    PREDA_CHECK(prepare_flush());
     rocksdb::FlushOptions options;
     options.wait = true;
     options.allow_write_stall = true;
@@ -202,8 +201,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     if (flush_guard_->is_needed()) {
       PREDA_CHECK(flush());
     }
-    PREDA_CHECK(check_can_flush());
-    PREDA_CHECK(choose_blob_level());
+    PREDA_CHECK(prepare_flush());
     rocksdb::Checkpoint* made = nullptr;
     rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> owned(made);
@@ -213,6 +211,14 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   }
 
  private:
+  Result<void> prepare_flush() {
+    PREDA_CHECK(check_can_flush());
+    for (rocksdb::ColumnFamilyHandle* family : handles_) {
+      const rocksdb::Status status = space_->compactions->adjust_write_stalls(*db_, family);
+      if (!status.ok()) return damage_.error_of(status, "flush");
+    }
+    return choose_blob_level();
+  }
   // On a full file system the caller gets an error instead of waiting. A sync can still fail with
   // ENOSPC, and a flush would then block RocksDB's own recovery.
   Result<void> check_can_flush() {
