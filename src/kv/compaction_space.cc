@@ -22,9 +22,10 @@ bool CompactionSpace::has_failed(std::uint32_t family_id) const {
 }
 
 rocksdb::Status CompactionSpace::adjust_write_stalls(rocksdb::DB& db,
-                                                     rocksdb::ColumnFamilyHandle* family) const {
+                                                     rocksdb::ColumnFamilyHandle* family,
+                                                     bool is_opening) const {
   const bool is_lifted = db.Level0StopWriteTrigger(family) == kNoLimit;
-  if (!is_lifted && !has_failed(family->GetID())) return rocksdb::Status::OK();
+  if (!is_opening && !is_lifted && !has_failed(family->GetID())) return rocksdb::Status::OK();
   rocksdb::ColumnFamilyMetaData tables;
   db.GetColumnFamilyMetaData(family, &tables);
   const bool has_many = std::ssize(tables.levels.front().files) >= kManyTables;

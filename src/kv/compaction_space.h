@@ -21,8 +21,10 @@ class CompactionSpace final : public rocksdb::EventListener {
   // Whether the running background compaction must fail before it writes a file.
   bool is_postponed() const { return is_postponed_; }
   // RocksDB blocks writes, including deletes, when level 0 has many tables. This lifts that limit
-  // while the family cannot be compacted, and restores it afterwards. Call it before each flush.
-  rocksdb::Status adjust_write_stalls(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) const;
+  // while the family cannot be compacted, and restores it afterwards. Call it before each flush,
+  // and with `is_opening` before the first write: no compaction has been tried at that point.
+  rocksdb::Status adjust_write_stalls(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
+                                      bool is_opening) const;
 
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;
   void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& job) override;

@@ -104,12 +104,15 @@ void compact_without_space(const std::string& directory) {
   EXPECT_TRUE(reserve.is_whole());
 
   // By default, 36 tables that wait for a compaction block all writes.
+  Batch batch;
+  batch.put(0, "5", "v");
   for (int i = 0; i < 40; ++i) {
-    Batch batch;
-    batch.put(0, "5", "v");
     ASSERT_TRUE(store->write(batch));
     ASSERT_TRUE(store->flush());
   }
+  store.reset();
+  store = open_rocks(options).value();
+  ASSERT_TRUE(store->write(batch));
 
   ASSERT_EQ(::ftruncate(other.get(), 0), 0);
   EXPECT_TRUE(becomes_true([&] { return count_tables(options.path) < 4; }));

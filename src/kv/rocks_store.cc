@@ -210,13 +210,19 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     return {};
   }
 
+  Result<void> adjust_write_stalls(bool is_opening) {
+    for (rocksdb::ColumnFamilyHandle* family : handles_) {
+      const rocksdb::Status status =
+          space_->compactions->adjust_write_stalls(*db_, family, is_opening);
+      if (!status.ok()) return damage_.error_of(status, "set options");
+    }
+    return {};
+  }
+
  private:
   Result<void> prepare_flush() {
     PREDA_CHECK(check_can_flush());
-    for (rocksdb::ColumnFamilyHandle* family : handles_) {
-      const rocksdb::Status status = space_->compactions->adjust_write_stalls(*db_, family);
-      if (!status.ok()) return damage_.error_of(status, "flush");
-    }
+    PREDA_CHECK(adjust_write_stalls(/*is_opening=*/false));
     return choose_blob_level();
   }
   // On a full file system the caller gets an error instead of waiting. A sync can still fail with
@@ -347,6 +353,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options, rocksdb::Env* e
   database.create_if_missing = true;
   database.create_missing_column_families = true;
   database.atomic_flush = !options.use_wal;
+  database.avoid_flush_during_shutdown = options.use_wal;
   database.paranoid_checks = true;
   database.max_background_jobs = 2;
   database.db_write_buffer_size = kWriteBuffersMax * options.write_buffer_bytes;
@@ -400,7 +407,10 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
                                             std::move(handles), options, space, flush_guard);
   PREDA_CHECK(store->remove_range_deletions());
-  space->waits = outlasts_full_disk;
+  if (outlasts_full_disk) {
+    space->waits = true;
+    PREDA_CHECK(store->adjust_write_stalls(/*is_opening=*/true));
+  }
   return std::unique_ptr<KeyValueStore>{std::move(store)};
 }
 
