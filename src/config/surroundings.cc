@@ -1,6 +1,7 @@
 #include "config/surroundings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "kms/keyring_provider.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>

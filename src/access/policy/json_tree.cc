@@ -19,7 +19,7 @@ constexpr std::size_t kDepthMax = 8;
 // the already validated tokens through the text.
 class TreeBuilder {
  public:
-  using Code = boost::json::error_code;
+  using Code = boost::system::error_code;
   using Text = boost::json::string_view;
   static constexpr std::size_t max_object_size = SIZE_MAX;
   static constexpr std::size_t max_array_size = SIZE_MAX;
@@ -133,7 +133,7 @@ Result<JsonNode> parse_json_tree(std::string_view text) {
   boost::json::parse_options options;
   options.max_depth = kDepthMax;
   boost::json::basic_parser<TreeBuilder> parser{options, text};
-  boost::json::error_code code;
+  boost::system::error_code code;
   const std::size_t used = parser.write_some(false, text.data(), text.size(), code);
   if (!code && used < text.size()) code = boost::json::error::extra_data;
   if (code) return TreeBuilder{text}.advance_to(used).error("invalid JSON: " + code.message());

@@ -1,6 +1,7 @@
 #include "cli/access/manifest_file.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -1,6 +1,7 @@
 #include "admin/api/status.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>

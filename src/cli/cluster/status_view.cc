@@ -1,6 +1,7 @@
 #include "cli/cluster/status_view.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,6 +1,7 @@
 #include "cli/drives/drive_survey.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,7 @@
 #include "cli/server/config_update.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

@@ -1,5 +1,7 @@
 #include "cli/server/minio_webhooks.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "admin/api/access.h"

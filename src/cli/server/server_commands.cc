@@ -1,6 +1,7 @@
 #include "cli/server/server_commands.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>

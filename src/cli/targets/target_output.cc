@@ -1,6 +1,7 @@
 #include "cli/targets/target_output.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

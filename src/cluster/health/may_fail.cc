@@ -1,6 +1,7 @@
 #include "cluster/health/may_fail.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <functional>

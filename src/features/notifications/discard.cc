@@ -1,5 +1,7 @@
 #include "features/notifications/discard.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "events/rules.h"

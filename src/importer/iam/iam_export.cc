@@ -162,7 +162,7 @@ Result<void> read_export_file(IamExport& all, const ExportFile& file, std::strin
   const auto starts_value = [](char c) { return c == ',' || c == '[' || c == '{'; };
   if (std::ranges::count_if(text, starts_value) > kExportValuesMax)
     return malformed_export(fmt::format("it has more than {} values", kExportValuesMax));
-  boost::json::error_code code;
+  boost::system::error_code code;
   const boost::json::value root = boost::json::parse(text, code);
   if (code) return malformed_export("invalid JSON: " + code.message());
   if (root.is_null()) return {};

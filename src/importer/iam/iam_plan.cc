@@ -1,6 +1,7 @@
 #include "importer/iam/iam_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>

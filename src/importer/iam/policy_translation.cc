@@ -1,6 +1,7 @@
 #include "importer/iam/policy_translation.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>

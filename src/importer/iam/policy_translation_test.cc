@@ -1,6 +1,7 @@
 #include "importer/iam/policy_translation.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <map>

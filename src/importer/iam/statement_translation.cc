@@ -1,6 +1,7 @@
 #include "importer/iam/statement_translation.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,6 +1,7 @@
 #include "importer/settings/bucket_settings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "access/bucket/bucket_access.h"
 #include "access/bucket/decide.h"

@@ -56,7 +56,7 @@ Result<boost::json::object> parse_foreign_policy(std::string_view text) {
     return make_error(ErrorCode::NoSpace, "the policy is too large");
   // Boost.JSON would hide duplicate names.
   PREDA_CHECK(access::policy::parse_json_tree(text));
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::value root = boost::json::parse({text.data(), text.size()}, error);
   if (error || !root.is_object() || !root.get_object().contains("Statement"))
     return make_error(ErrorCode::InvalidArgument, "the policy has no statements");

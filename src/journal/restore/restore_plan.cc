@@ -1,6 +1,7 @@
 #include "journal/restore/restore_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,7 @@
 #include "node/testing/openapi.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/core/demangle.hpp>

@@ -3,6 +3,7 @@
 #include "notify/brokers/broker_sink.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/eventfd.h>
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "standby/mirror/origin.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
