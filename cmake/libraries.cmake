@@ -40,14 +40,22 @@ cmake_host_system_information(RESULT distribution QUERY DISTRIB_ID)
 string(COMPARE EQUAL "${distribution}" debian is_debian)
 option(PREDASTORE_STATIC "Link Debian's static RocksDB, Protocol Buffers, Boost.URL and jemalloc" ${is_debian})
 
+# CMake caches the paths that it finds, so a change of the option needs a new search.
+if(DEFINED searched_static AND NOT searched_static STREQUAL PREDASTORE_STATIC)
+  foreach(path boost_url_LIBRARY jemalloc_LIBRARY rocksdb_LIBRARY Protobuf_LIBRARY_DEBUG Protobuf_LIBRARY_RELEASE)
+    unset(${path} CACHE)
+  endforeach()
+endif()
+set(searched_static ${PREDASTORE_STATIC} CACHE INTERNAL "")
+
 if(PREDASTORE_STATIC)
   set(Protobuf_USE_STATIC_LIBS ON)
-  predastore_find_library(boost_url boost/url.hpp libboost-url1.83-dev libboost_url.a)
+  predastore_find_library(boost_url boost/url.hpp "libboost-url1.83-dev or later" libboost_url.a)
   predastore_find_library(jemalloc jemalloc/jemalloc.h libjemalloc-dev libjemalloc.a)
 else()
   # Since version 22, only the library's own package file lists its dependencies.
   find_package(Protobuf CONFIG QUIET)
-  predastore_find_library(boost_url boost/url.hpp libboost-url1.83-dev boost_url)
+  predastore_find_library(boost_url boost/url.hpp "libboost-url1.83-dev or later" boost_url)
   predastore_find_library(jemalloc jemalloc/jemalloc.h libjemalloc-dev jemalloc)
 endif()
 # A sanitizer's suppressions can name only a shared library.
@@ -70,7 +78,7 @@ predastore_require(protoc protoc protobuf-compiler)
 find_package(OpenSSL 3 QUIET)
 predastore_require(OPENSSL_FOUND openssl>=3 libssl-dev)
 find_package(Boost 1.83 CONFIG QUIET COMPONENTS json)
-predastore_require(Boost_FOUND "boost>=1.83 with Boost.JSON" libboost-json1.83-dev)
+predastore_require(Boost_FOUND "boost>=1.83 with Boost.JSON" "libboost-json1.83-dev or later")
 find_package(fmt 9 QUIET)
 predastore_require(fmt_FOUND fmt>=9 libfmt-dev)
 
