@@ -14,6 +14,10 @@ constexpr std::uint64_t kRetryExtraBytes = 1U << 20;
 constexpr int kManyTables = 12;  // RocksDB delays writes at 20, and blocks them at 36
 constexpr int kNoLimit = 1'000'000;
 
+std::chrono::nanoseconds now(const rocksdb::DB& db) {
+  return std::chrono::nanoseconds{db.GetEnv()->NowNanos()};
+}
+
 }  // namespace
 
 bool CompactionSpace::has_failed(std::uint32_t family_id) const {
@@ -44,16 +48,17 @@ void CompactionSpace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::Compacti
   free_at_begin_bytes_ = free_bytes;
   const auto retry = retries_.find(job.cf_id);
   is_postponed_ = retry != retries_.end() && free_bytes < retry->second.free_bytes &&
-                  std::chrono::steady_clock::now() < retry->second.at;
+                  now(*db) < retry->second.at;
 }
 
-void CompactionSpace::OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo& job) {
+void CompactionSpace::OnCompactionCompleted(rocksdb::DB* db,
+                                            const rocksdb::CompactionJobInfo& job) {
   if (is_postponed_) return;
   const std::lock_guard lock(mutex_);
   retries_.erase(job.cf_id);
   if (!job.status.IsNoSpace()) return;
   retries_[job.cf_id] = {.free_bytes = 2 * free_at_begin_bytes_ + kRetryExtraBytes,
-                         .at = std::chrono::steady_clock::now() + kRetryInterval};
+                         .at = now(*db) + kRetryInterval};
 }
 
 void CompactionSpace::OnBackgroundError(rocksdb::BackgroundErrorReason reason,

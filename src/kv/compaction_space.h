@@ -34,7 +34,7 @@ class CompactionSpace final : public rocksdb::EventListener {
   // Either condition ends a postponement.
   struct Retry {
     std::uint64_t free_bytes = 0;
-    std::chrono::steady_clock::time_point at;
+    std::chrono::nanoseconds at{};  // by the database's monotonic clock
   };
 
   bool has_failed(std::uint32_t family_id) const;

@@ -1,11 +1,10 @@
 #include "kv/flush_guard.h"
 
 #include <rocksdb/db.h>
+#include <rocksdb/env.h>
 #include <rocksdb/write_batch.h>
 
-#include <chrono>
 #include <cstdint>
-#include <thread>
 
 namespace predastore::kv {
 
@@ -16,7 +15,7 @@ rocksdb::Status FlushGuard::wait(rocksdb::DB& db) const {
       return rocksdb::Status::IOError("failed to count the memtables");
     if (unflushed == 0) break;
     if (rocksdb::Status error = stopping_error(db); !error.ok()) return error;
-    std::this_thread::sleep_for(std::chrono::milliseconds{2});
+    db.GetEnv()->SleepForMicroseconds(2000);
   }
   return rocksdb::Status::OK();
 }
