@@ -1,13 +1,13 @@
-# Generates the Protocol Buffers messages of src/meta. Their code is compiled without our warnings, and included as system headers.
+# Generates the Protocol Buffers messages of src/metadata/meta. Their code is compiled without our warnings, and included as system headers.
 block()
   set(directory ${CMAKE_BINARY_DIR}/generated)
   set(names records feed replication standby commands queries access)
-  list(TRANSFORM names REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/src/meta/\\1.proto" OUTPUT_VARIABLE inputs)
+  list(TRANSFORM names REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/src/metadata/meta/\\1.proto" OUTPUT_VARIABLE inputs)
   list(TRANSFORM names REPLACE "(.+)" "${directory}/meta/\\1.pb.cc" OUTPUT_VARIABLE sources)
   list(TRANSFORM names REPLACE "(.+)" "${directory}/meta/\\1.pb.h" OUTPUT_VARIABLE headers)
   file(MAKE_DIRECTORY ${directory})
   add_custom_command(OUTPUT ${sources} ${headers} DEPENDS ${inputs} COMMENT "Generating the metadata messages" VERBATIM
-                     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src --cpp_out=${directory} ${inputs})
+                     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR}/src/metadata --cpp_out=${directory} ${inputs})
 
   add_library(predastore_message_headers INTERFACE ${headers})
   target_include_directories(predastore_message_headers SYSTEM INTERFACE ${directory})

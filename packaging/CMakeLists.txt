@@ -28,7 +28,7 @@ install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/../docs/ DESTINATION ${CMAKE_INSTA
 install(FILES predastore.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES monitoring/alerts.yml monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore/monitoring)
-install(FILES ../src/admin/openapi.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore)
+install(FILES ../src/api/admin/openapi.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore)
 # systemd looks into lib, on every architecture.
 install(FILES ${made}/predastore.service DESTINATION lib/systemd/system)
 install(FILES sysusers.conf DESTINATION lib/sysusers.d RENAME predastore.conf)

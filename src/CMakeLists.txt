@@ -20,7 +20,7 @@ execute_process(COMMAND git rev-parse --short=10 HEAD WORKING_DIRECTORY ${CMAKE_
 if(commit)
   set(commit "+${commit}")
 endif()
-set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/base/build_name.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/common/base/build_name.cc PROPERTIES COMPILE_DEFINITIONS
                             "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit}\"")
 predastore_folder(base LINKS fmt::fmt Boost::json)
 predastore_folder(digest USES base LINKS OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH)
@@ -40,18 +40,18 @@ predastore_folder(outbound USES http env LINKS PkgConfig::CURL OpenSSL::SSL libr
 predastore_folder(s3client USES outbound s3wire http model env digest LINKS library::pugixml)
 predastore_folder(net USES model env telemetry crypto LINKS PkgConfig::NGTCP2 PkgConfig::NGTCP2_GNUTLS PkgConfig::GNUTLS OpenSSL::SSL)
 predastore_folder(rpc USES net model env telemetry digest)
-set_source_files_properties(raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(metadata/raft/log/log_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(raft LONG_TESTS USES rpc model env telemetry digest)
 # services
 include(${CMAKE_SOURCE_DIR}/cmake/messages.cmake)
 predastore_folder(meta LONG_TESTS USES raft kv ring rpc model env telemetry digest LINKS predastore_meta_messages)
-set_source_files_properties(shard/store/shard_golden_test.cc shard/drives/drive_identity_test.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(storage/shard/store/shard_golden_test.cc storage/shard/drives/drive_identity_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(shard LONG_TESTS USES kv rpc segment model env telemetry digest)
 # pipeline and use cases
 predastore_folder(chunk USES shard ring erasure segment model env telemetry digest)
-set_source_files_properties(object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+set_source_files_properties(storage/object/encryption_vectors_test.cc PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(object USES chunk meta model env telemetry digest crypto)
 predastore_folder(access USES meta model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
 predastore_folder(kms COLD USES outbound object s3wire meta rpc http model env telemetry digest crypto LINKS Boost::json TEST_USES kv)
@@ -64,7 +64,7 @@ predastore_folder(notify COLD USES events outbound meta http model env telemetry
 predastore_folder(replication COLD USES events s3wire access meta model env digest LINKS Boost::json library::pugixml)
 predastore_folder(activity USES rpc model env)
 # control plane
-set_source_files_properties(cluster/members/golden_replica_test.cc cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
+set_source_files_properties(control/cluster/members/golden_replica_test.cc control/cluster/message_golden_test.cc PROPERTIES COMPILE_DEFINITIONS
                             PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 predastore_folder(cluster COLD USES lifecycle repair object chunk meta shard raft rpc net kv ring crypto model env telemetry)
 predastore_folder(backup COLD USES outbound cluster kms repair meta raft kv segment s3client model env telemetry LINKS Boost::json)
@@ -101,7 +101,7 @@ predastore_folder(node USES features drives config audit console minio_admin adm
 predastore_folder(sim LONG_TESTS USES node)
 predastore_folder(cli COLD READS_TIMES USES node http shard LINKS Boost::json library::cli11)
 
-add_executable(predastore bin/main.cc)
+add_executable(predastore program/bin/main.cc)
 predastore_link(predastore cli)
 if(NOT is_instrumented)
   target_link_libraries(predastore PRIVATE library::jemalloc)
@@ -116,7 +116,7 @@ set_target_properties(predastore PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BIN
 # The simulator as a program: build/release/predasim.
 execute_process(COMMAND git -C ${CMAKE_SOURCE_DIR} rev-parse --short=12 HEAD OUTPUT_VARIABLE PREDASTORE_COMMIT
                 OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-add_executable(predasim ${CMAKE_CURRENT_SOURCE_DIR}/sim/main.cc)
+add_executable(predasim ${CMAKE_CURRENT_SOURCE_DIR}/program/sim/main.cc)
 predastore_link(predasim sim)
 predastore_optimize(predasim hot sim)
 target_compile_definitions(predasim PRIVATE PREDASTORE_COMMIT="${PREDASTORE_COMMIT}")

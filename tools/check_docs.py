@@ -86,7 +86,7 @@ class Repository:
         everything = "\n".join(self.text.values())
         self.words = set(re.findall(r"\w+", everything))
         self.targets = self.find_targets()
-        cli = "\n".join(text for name, text in self.text.items() if name.startswith("src/cli/") and "_test" not in name)
+        cli = "\n".join(text for name, text in self.text.items() if name.startswith("src/program/cli/") and "_test" not in name)
         self.command_words = set(re.findall(r'"([a-z][a-z0-9-]*)"', cli))
         self.options = set(re.findall(r'"(--[a-z0-9-]+)"', cli)) | {"--help", "--version"}
         self.options |= {f"--{name}-file" for name in re.findall(r'"([a-z-]+)", &api::TargetSettings', cli)}
@@ -95,15 +95,15 @@ class Repository:
     def find_targets(self):
         targets = {"predastore", "predasim", "bench_baseline"}
         for name in self.files:
-            match = re.match(r"src/(\w+)/(?:.*/)?(\w+?)_(test|fuzz|bench)\.cc$", name)
+            match = re.match(r"src/\w+/(\w+)/(?:.*/)?(\w+?)_(test|fuzz|bench)\.cc$", name)
             if match:
                 folder, stem, kind = match.groups()
                 targets |= {f"test_{folder}", f"unit_{folder}"} if kind == "test" else {f"{kind}_{folder}_{stem}"}
         return targets
 
     def find_keys(self):
-        """Keys of the configuration, as src/config/config.cc reads them."""
-        source = self.text["src/config/config.cc"]
+        """Keys of the configuration, as src/program/config/config.cc reads them."""
+        source = self.text["src/program/config/config.cc"]
         found = re.findall(r'(?:section|required)\(\s*root,\s*"(\w+)",\s*\{([^}]*)\}', source)
         found += re.findall(r'known_keys\(table, "(\w+)", \{([^}]*)\}', source)
         return {f"{section}.{key}" for section, keys in found for key in re.findall(r'"(\w+)"', keys)}
@@ -247,23 +247,23 @@ class Checker:
     def complete(self):
         """Every command of the metadata and every subfolder has its row, every route that the program asks for is described."""
         architecture = (ROOT / "docs/internals/architecture.md").read_text()
-        for folder in sorted({"/".join(name.split("/")[:3]) for name in self.repository.files if re.match(r"src/\w+/\w+/", name)}):
+        for folder in sorted({"/".join(name.split("/")[:4]) for name in self.repository.files if re.match(r"src/\w+/\w+/\w+/", name)}):
             self.checked += 1
             if not folder.endswith("/testing") and f"`{folder}`" not in architecture:
                 self.problem("docs/internals/architecture.md", 1, f"does not say what belongs into {folder}")
-        body = re.search(r"message Command \{.*?oneof body \{(.*?)\}", self.repository.text["src/meta/commands.proto"], re.S).group(1)
+        body = re.search(r"message Command \{.*?oneof body \{(.*?)\}", self.repository.text["src/metadata/meta/commands.proto"], re.S).group(1)
         page = (ROOT / "docs/internals/formats/metadata.md").read_text()
         for command in re.findall(r"(?m)^\s+(\w+) \w+ = \d+;", body):
             self.checked += 1
             if not re.search(rf"(?m)^\|[^|]*`{command}\b", page):
                 self.problem("docs/internals/formats/metadata.md", 1, f"has no row for the command {command}")
-        paths = re.findall(r"(?m)^  (/[^:]+):", self.repository.text["src/admin/openapi.yaml"])
+        paths = re.findall(r"(?m)^  (/[^:]+):", self.repository.text["src/api/admin/openapi.yaml"])
         known = [re.compile(re.sub(r"\{\w+\}", "[^/]+", path) + "$") for path in paths]
         for name, text in self.repository.text.items():
-            for route in re.findall(r'"(/v1/[\w/]*\w)"', text) if name.startswith("src/cli/") else []:
+            for route in re.findall(r'"(/v1/[\w/]*\w)"', text) if name.startswith("src/program/cli/") else []:
                 self.checked += 1
                 if not any(pattern.match(route) for pattern in known):
-                    self.problem("src/admin/openapi.yaml", 1, f"does not describe {route}, which {name} uses")
+                    self.problem("src/api/admin/openapi.yaml", 1, f"does not describe {route}, which {name} uses")
 
     def code(self):
         """References of the code to the documents."""

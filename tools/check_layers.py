@@ -61,7 +61,7 @@ def main():
     for path in sorted(SRC.rglob("*")):
         if path.suffix not in (".h", ".cc"):
             continue
-        folder = path.relative_to(SRC).parts[0]
+        folder = path.relative_to(SRC).parts[1]
         files += 1
         if folder not in may_see:
             problems.append(f"{path.relative_to(ROOT)}: folder {folder} is not in the layer table")
@@ -69,7 +69,7 @@ def main():
         is_test = re.search(r"_(test|fuzz|bench)\.cc$", path.name) or "testing" in path.relative_to(SRC).parts
         for included in INCLUDE.findall(path.read_text()):
             target = included.split("/")[0]
-            if "/" not in included or not (SRC / included).exists():
+            if "/" not in included or not any((group / included).exists() for group in SRC.iterdir()):
                 generated = included.endswith(".pb.h")
                 if not generated:
                     problems.append(f"{path.relative_to(ROOT)}: includes \"{included}\", which is not a path below src/")

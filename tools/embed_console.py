@@ -58,8 +58,8 @@ def build(work: Path) -> None:
         ignore=shutil.ignore_patterns("node_modules", "dist"),
         dirs_exist_ok=True,
     )
-    (work / "src/admin").mkdir(parents=True, exist_ok=True)
-    shutil.copyfile(ROOT / "src/admin/openapi.yaml", work / "src/admin/openapi.yaml")
+    (work / "src/api/admin").mkdir(parents=True, exist_ok=True)
+    shutil.copyfile(ROOT / "src/api/admin/openapi.yaml", work / "src/api/admin/openapi.yaml")
     lock, installed = page / "package-lock.json", page / "node_modules/.installed-lock.json"
     if not installed.exists() or not filecmp.cmp(lock, installed, shallow=False):
         npm(

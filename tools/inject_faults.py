@@ -29,23 +29,23 @@ class Fault:
 
 FAULTS = {
     "lost_shards": Fault(
-        "src/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
+        "src/storage/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
         "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile",
         "outcomes.Unreadable|damaged beyond repair"),
     "removed_system_call": Fault(
-        "src/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
+        "src/common/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),
     "removed_shard_sync": Fault(
-        "src/shard/store/drive_group.cc", "bytes, is_at_once,", "bytes, false,",
+        "src/storage/shard/store/drive_group.cc", "bytes, is_at_once,", "bytes, false,",
         "simulator/crashes", "FAILED commit .*: seed "),
     "stale_read": Fault(
-        "src/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
+        "src/metadata/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
         "  if (!is_leader) co_return Result<void>{};\n"
         "  if (!is_leader) {\n    if (now < local_again_at_)",
         "simulator/crashes", "a read of .* ended with NotFound|no order explains"),
     # Valid C++, but gcc 12 destroys a struct in braces twice if the call is awaited.
     "double_free": Fault(
-        "src/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",
+        "src/api/s3/logging/access_log.cc", "deadline, nothing_requested)", "deadline, {})",
         "checked/each_operation", "ERROR: AddressSanitizer"),
 }
 BASIC_FAULTS = {"lost_shards", "removed_shard_sync", "stale_read"}

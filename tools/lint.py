@@ -69,7 +69,7 @@ class Linter:
         """Groups files by folder. Each fuzzer and benchmark is a program, so it stays alone."""
         groups: dict[tuple[str, str], list[pathlib.Path]] = {}
         for name in names:
-            folder = pathlib.Path(name).parts[1]
+            folder = pathlib.Path(name).parts[:3][-1]  # src/GROUP/FOLDER
             candidates = (f"test_{folder}", f"predastore_{folder}", *self.flags)
             target = next(target for target in candidates if target in self.flags)
             is_program = re.search(r"^bench/|(_fuzz|_bench|/main)\.cc$", name)

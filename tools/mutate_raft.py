@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes each guard of src/raft/core away in turn and says which test of test_raft notices.
+"""Takes each guard of src/metadata/raft/core away in turn and says which test of test_raft notices.
 
     tools/mutate_raft.py [--check] [--only WORD] [--skip N] [--build DIRECTORY] [--seconds N] [--total-seconds N]
 
@@ -20,7 +20,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-CORE = ROOT / "src" / "raft" / "core"
+CORE = ROOT / "src" / "metadata" / "raft" / "core"
 # The tests in the order of their times; the first that fails ends a mutation.
 STAGES = ["RaftFaults*:RaftMembership*:Raft*Faults*", "RaftCore.*", "-RaftFaults*:RaftMembership*:Raft*Faults*:RaftCore.*:RaftExplore.*"]
 # Minutes of CPU; for those that none of the others notices, when all have been tried.

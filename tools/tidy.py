@@ -28,7 +28,7 @@ BANNED = {
     # gcc 12 destroys temporaries twice where co_await is only one branch of an expression.
     "await-branch": (r"(\?|&&|\|\|)\s*[!(*]*co_await\b|\?.*:\s*[!(*]*co_await\b|^\s*:\s*co_await\b", set(), "an if around a statement of its own"),
     "error-text": (r"(\w*error|error\(\)|reason|failure)(\.|->)detail(\s*[=!]=|\.(starts_with|ends_with|r?find|substr|compare)\b)"
-                   r"|(\"|\bk[A-Z]\w*)\s*[=!]=\s*[\w.()>-]*detail\b", {"base"}, "reason_of() and a row in src/base/reason.cc"),
+                   r"|(\"|\bk[A-Z]\w*)\s*[=!]=\s*[\w.()>-]*detail\b", {"base"}, "reason_of() and a row in src/common/base/reason.cc"),
     "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/reference/known_gaps.md"),
     "tab": (r"\t", set(), "spaces"),
     "path": (r"/work/|/home/\w", set(), "a path that every machine has"),
@@ -60,7 +60,7 @@ def functions(lines):
 def check_source(path, found):
     text = (ROOT / path).read_text()
     lines = text.splitlines()
-    folder = path.parts[1] if path.parts[0] == "src" else path.parts[0]
+    folder = path.parts[2] if path.parts[0] == "src" else path.parts[0]
     is_test = bool(re.search(r"_(test|fuzz|bench)\.cc$", path.name)) or "testing" in path.parts
     if len(lines) > FILE_MAX:
         found.append((path, 1, "file-length", f"{len(lines)} lines; split it by idea at {FILE_MAX}"))

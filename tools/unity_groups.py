@@ -66,7 +66,8 @@ def read_header(path: pathlib.Path) -> tuple[Names, list[str]]:
 
 @functools.cache
 def find_header(src: pathlib.Path, name: str) -> pathlib.Path | None:
-    return src / name if (src / name).is_file() else None
+    """Each group of `src` is an include directory."""
+    return next((group / name for group in src.iterdir() if (group / name).is_file()), None)
 
 
 def project_headers(src: pathlib.Path, includes: Iterable[str]) -> list[pathlib.Path]:
@@ -134,7 +135,8 @@ class Unit:
             renamed = sorted({name for other in self.sources if other is not source
                               for name in source.collisions(other) & source.renamable})
             lines += [f"#define {name} {name}_unity{number}" for name in renamed]
-            lines.append(f'#include "{source.path.relative_to(self.src)}"')
+            _group, *parts = source.path.relative_to(self.src).parts
+            lines.append(f'#include "{"/".join(parts)}"')
             lines += [f"#undef {name}" for name in renamed]
         return "\n".join(lines) + "\n"
 

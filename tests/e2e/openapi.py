@@ -1,4 +1,4 @@
-"""Holds answers of the administration port against src/admin/openapi.yaml: every field of an answer is described there, every required
+"""Holds answers of the administration port against src/api/admin/openapi.yaml: every field of an answer is described there, every required
 one is in the answer, and every route is served."""
 import json
 import re
@@ -8,7 +8,7 @@ import urllib.request
 import harness
 import yaml
 
-PATH = harness.ROOT / "src" / "admin" / "openapi.yaml"
+PATH = harness.ROOT / "src" / "api" / "admin" / "openapi.yaml"
 TYPES = {"object": dict, "array": list, "string": str, "boolean": bool, "integer": int, "number": (int, float), "null": type(None)}
 # What stands for the names in a path: things that do not exist, so that nothing is changed.
 NAMES = {"account": "nothing", "bucket": "nothing", "id": "0" * 20, "name": "nothing", "node": "nothing", "serial": "nothing"}

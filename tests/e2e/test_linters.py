@@ -26,7 +26,7 @@ class LinterTest(unittest.TestCase):
         for path in self.root.glob("tools/*_exempt.txt"):
             path.write_text("")
         self.write(".gitignore", "/build\n/tools\n")
-        command = f"c++ -std=c++20 -I{self.root}/src -include /pch.dir/a -o /predastore_base.dir/a"
+        command = f"c++ -std=c++20 -I{self.root}/src/common -include /pch.dir/a -o /predastore_base.dir/a"
         entries = [{"command": "c++ -o /pch.dir/a"}, {"command": command}]
         self.write("build/release/compile_commands.json", json.dumps(entries))
         (self.root / "build/venv").symlink_to(harness.ROOT / "build/venv")
@@ -55,14 +55,14 @@ class LinterTest(unittest.TestCase):
 
 class ClangTidy(LinterTest):
     def test_a_compiler_warning_fails_unless_the_file_is_exempt(self):
-        self.write("src/base/a.cc", "int one() { return 1; }\n")
-        self.write("src/base/b.cc", "int two() { return 2; }\n")
+        self.write("src/common/base/a.cc", "int one() { return 1; }\n")
+        self.write("src/common/base/b.cc", "int two() { return 2; }\n")
         self.assertTrue(self.passes("lint.py"), self.findings)
-        self.write("src/base/b.cc", "int two() { int unused; return 2; }\n")
+        self.write("src/common/base/b.cc", "int two() { int unused; return 2; }\n")
         for _ in range(2):  # a failure is not cached
             self.assertFalse(self.passes("lint.py"))
             self.assertIn("clang-diagnostic-unused-variable", self.findings)
-        self.write("tools/warnings_exempt.txt", "src/base/b.cc\n")
+        self.write("tools/warnings_exempt.txt", "src/common/base/b.cc\n")
         self.assertTrue(self.passes("lint.py"), self.findings)
         self.write("tools/warnings_exempt.txt", "")
         self.assertFalse(self.passes("lint.py"))
@@ -70,11 +70,11 @@ class ClangTidy(LinterTest):
     def test_another_clone_reuses_a_result_until_a_header_changes(self):
         for clone, cached in (("second", 0), ("third", 1)):
             self.create_clone(clone)
-            self.write("src/base/a.h", "inline int one() { return 1; }\n")
-            self.write("src/base/a.cc", '#include "base/a.h"\nint two() { return 2 * one(); }\n')
+            self.write("src/common/base/a.h", "inline int one() { return 1; }\n")
+            self.write("src/common/base/a.cc", '#include "base/a.h"\nint two() { return 2 * one(); }\n')
             self.assertTrue(self.passes("lint.py"), self.findings)
             self.assertIn(f"1 units ({cached} cached)", self.findings)
-        self.write("src/base/a.h", "inline int one() { int unused; return 1; }\n")
+        self.write("src/common/base/a.h", "inline int one() { int unused; return 1; }\n")
         self.assertFalse(self.passes("lint.py"))
         self.assertIn("a.h:1:", self.findings)
 
@@ -84,12 +84,12 @@ class ChangedFiles(LinterTest):
 
     def setUp(self):
         super().setUp()
-        self.write("src/base/a.h", "")
-        self.write("src/base/a.cc", '#include "base/a.h"\n')
-        self.write("src/base/old.h", "")
-        self.write("src/base/old.cc", '#include "base/old.h"\nint two() { int x; return 2; }\n')
-        self.write("src/base/unchanged_test.cc", self.FINDING)
-        self.write("tools/lint_exempt.txt", "src/base/old.cc\n")
+        self.write("src/common/base/a.h", "")
+        self.write("src/common/base/a.cc", '#include "base/a.h"\n')
+        self.write("src/common/base/old.h", "")
+        self.write("src/common/base/old.cc", '#include "base/old.h"\nint two() { int x; return 2; }\n')
+        self.write("src/common/base/unchanged_test.cc", self.FINDING)
+        self.write("tools/lint_exempt.txt", "src/common/base/old.cc\n")
         self.commit()
         self.write("tools/lint_base.txt", self.git("rev-parse", "HEAD"))
         self.assertTrue(self.passes("lint.py", "--changed"), self.findings)
@@ -99,17 +99,17 @@ class ChangedFiles(LinterTest):
         self.assertIn(f"{name}:", self.findings)
 
     def test_a_header_is_checked_after_any_number_of_later_commits(self):
-        self.write("src/base/a.h", self.FINDING)
+        self.write("src/common/base/a.h", self.FINDING)
         for _ in range(60):
             self.commit()
         self.expect_finding("a.h")
 
     def test_a_header_is_checked_if_only_an_exempt_file_includes_it(self):
-        self.write("src/base/old.h", self.FINDING)
+        self.write("src/common/base/old.h", self.FINDING)
         self.expect_finding("old.h")
 
     def test_an_untracked_file_is_checked(self):
-        self.write("src/base/new.cc", self.FINDING)
+        self.write("src/common/base/new.cc", self.FINDING)
         self.expect_finding("new.cc")
 
     def test_a_file_that_loses_its_exemption_is_checked(self):

@@ -51,7 +51,7 @@ def admin_routes(bucket: str) -> list[tuple[str, str]]:
 
 def iam_actions() -> list[tuple[str, dict[str, str]]]:
     """Every row of the IAM action table, with the parameter that names its entity."""
-    table = (harness.ROOT / "src/iam/action_table.cc").read_text()
+    table = (harness.ROOT / "src/api/iam/action_table.cc").read_text()
     actions = []
     for name, mode, kind in re.findall(r'\{"(\w+)", \w+, (\w+), k(\w+)', table):
         target = {"Policy": "PolicyArn", "Provider": "OpenIDConnectProviderArn"}

@@ -1,4 +1,4 @@
-// The admin API. Paths, parameters, bodies and responses are checked against src/admin/openapi.yaml.
+// The admin API. Paths, parameters, bodies and responses are checked against src/api/admin/openapi.yaml.
 import { queryString, type Query } from "../lib/router";
 import { sendJson } from "./http";
 import type { components, paths } from "./schema";

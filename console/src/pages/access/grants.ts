@@ -1,4 +1,4 @@
-// The policies of `predastore key create --read` and `--read-write`. They must equal those of src/cli/access/grants.cc.
+// The policies of `predastore key create --read` and `--read-write`. They must equal those of src/program/cli/access/grants.cc.
 
 const ARN = "arn:aws:s3:::";
 const actions = (names: string): string[] => names.split(/\s+/).map((name) => `s3:${name}`);

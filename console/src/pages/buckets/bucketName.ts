@@ -1,4 +1,4 @@
-// The naming rules of src/model/bucket_name.cc.
+// The naming rules of src/common/model/bucket_name.cc.
 
 /** Matches text that no valid name starts with. */
 export const INVALID_START = /[^a-z0-9.-]|^[.-]|\.\./;

@@ -26,7 +26,7 @@ export async function fetchCalendar(bucket: string, signal: AbortSignal): Promis
   };
 }
 
-/** As `LifecycleCalendar` in src/meta/lifecycle.h: real days end at midnight UTC. */
+/** As `LifecycleCalendar` in src/metadata/meta/lifecycle.h: real days end at midnight UTC. */
 function hasAge(sinceMs: number, days: number, { nowMs, dayMs }: Calendar): boolean {
   const dueMs = sinceMs + days * dayMs;
   return (dayMs === DAY_MS ? Math.ceil(dueMs / DAY_MS) * DAY_MS : dueMs) <= nowMs;

@@ -30,10 +30,10 @@ class Routes : public node::testing::TestCluster {
 };
 
 TEST_F(Routes, the_openapi_file_is_current) {
-  const std::filesystem::path file = "src/admin/openapi.yaml";
+  const std::filesystem::path file = "src/api/admin/openapi.yaml";
   std::filesystem::path root = std::filesystem::current_path();
   while (!exists(root / file) && root.has_relative_path()) root = root.parent_path();
-  const auto generated = generate_openapi(routes(), root / "src/admin/api");
+  const auto generated = generate_openapi(routes(), root / "src/api/admin/api");
   ASSERT_TRUE(generated) << generated.error().detail;
   if (std::getenv("PREDASTORE_UPDATE_OPENAPI") != nullptr) std::ofstream{root / file} << *generated;
   std::ostringstream committed;

@@ -1,4 +1,4 @@
-# Generated from the route table and src/admin/api.
+# Generated from the route table and admin/api.
 # To update, run test_node with PREDASTORE_UPDATE_OPENAPI=1.
 openapi: 3.1.0
 info:

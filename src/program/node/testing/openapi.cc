@@ -18,7 +18,7 @@ namespace {
 
 using Kind = JsonType::Kind;
 
-constexpr std::string_view kPreamble = R"(# Generated from the route table and src/admin/api.
+constexpr std::string_view kPreamble = R"(# Generated from the route table and admin/api.
 # To update, run test_node with PREDASTORE_UPDATE_OPENAPI=1.
 openapi: 3.1.0
 info:

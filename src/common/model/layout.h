@@ -118,7 +118,7 @@ struct ObjectRecord {
   std::vector<ObjectPart> parts;
   ObjectChecksum checksum;
   // Both are set by the metadata. The id is empty if the bucket was never versioned. The position
-  // orders the versions of a key, and is opaque outside src/meta.
+  // orders the versions of a key, and is opaque outside src/metadata/meta.
   std::string version_id{};
   std::string position{};
   bool is_delete_marker = false;

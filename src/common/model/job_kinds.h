@@ -15,7 +15,7 @@ struct JobKindInfo {
   bool has_health_check = false;  // which replaces the general warnings of `status`
 };
 
-// In the order of JobKind. src/sim/job_faults_test.cc runs every row on unhealthy clusters.
+// In the order of JobKind. sim/job_faults_test.cc runs every row on unhealthy clusters.
 inline constexpr auto kJobKinds = std::to_array<JobKindInfo>({
     {JobKind::rs_migrate, "rs-migrate", feature::kBase},
     {JobKind::rebalance, "rebalance", feature::kBase},
