@@ -25,9 +25,6 @@ endif()
 target_compile_definitions(predastore_options INTERFACE
   BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
   BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)  # keeps two frames and takes aligned memory for others: malloc is faster
-foreach(group common network metadata storage security control transfer api program)
-  target_include_directories(predastore_options INTERFACE ${CMAKE_SOURCE_DIR}/src/${group})
-endforeach()
 target_link_libraries(predastore_options INTERFACE Threads::Threads)
 if(PREDASTORE_UNITY)
   # gcc takes what a file keeps to itself for something that a header shares, where the file is not the main one; and a local

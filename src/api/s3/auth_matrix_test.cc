@@ -1,7 +1,7 @@
 #include <functional>
 #include <set>
 
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 #include "s3/testing/gateway_fixture.h"
 #include "s3wire/sigv4.h"
 

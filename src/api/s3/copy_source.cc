@@ -5,8 +5,8 @@
 
 #include "s3/conditions.h"
 #include "s3/error_translation.h"
-#include "s3/names.h"
 #include "s3wire/checksums.h"
+#include "s3wire/names.h"
 #include "s3wire/query.h"
 #include "s3wire/versioning.h"
 

@@ -66,19 +66,9 @@ void write_v2_head(XmlWriter& xml, const ObjectListing& listing, const NameEncod
 
 }  // namespace
 
-Owner Owner::of_account(const access::AccessState& state, const std::string& account) {
-  const access::Account* found = state.find_account(account);
-  if (found == nullptr) return {account, "deleted account"};
-  return {found->canonical_id, found->name};
-}
-
 Owner Owners::of(const access::StoredHeaders& object) const {
   if (accounts == nullptr || !object.contains(access::kObjectOwnerHeader)) return bucket;
   return Owner::of_account(*accounts, object.at(access::kObjectOwnerHeader));
-}
-
-void write_owner(XmlWriter& xml, std::string_view element, const Owner& owner) {
-  xml.open(element).element("ID", owner.id).element("DisplayName", owner.display_name).close();
 }
 
 S3Result<std::uint32_t> parse_page_size(const Query& query, std::string_view name) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "access/bucket/acl.h"
+#include "access/bucket/acl_syntax.h"
 #include "access/identity/access_state.h"
 #include "meta/object_service.h"
 #include "s3wire/error_table.h"
@@ -15,13 +16,6 @@
 
 namespace predastore::s3 {
 
-// Who owns buckets and objects, as listings say it.
-struct Owner {
-  std::string id;  // 64 hexadecimal digits, as AWS's canonical user ids
-  std::string display_name;
-
-  static Owner of_account(const access::AccessState& state, const std::string& account);
-};
 // The owners of the objects in one bucket.
 struct Owners {
   Owner bucket;
@@ -29,7 +23,6 @@ struct Owners {
 
   Owner of(const access::StoredHeaders& object) const;
 };
-void write_owner(XmlWriter& xml, std::string_view element, const Owner& owner);
 
 // max-keys, max-uploads, max-parts: 1000 when absent or empty, at most 1000 whatever is asked;
 // InvalidArgument for what is no number in 0..2^31-1.

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/parse.h"
-#include "s3/names.h"
+#include "s3wire/names.h"
 
 namespace predastore::s3 {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "s3/names.h"
+#include "s3wire/names.h"
 #include "s3wire/versioning.h"
 
 namespace predastore::s3 {

@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "env/testing/fakes.h"
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 
 namespace predastore::s3 {
 namespace {

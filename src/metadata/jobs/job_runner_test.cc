@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "chunk/testing/test_cluster.h"
+#include "env/testing/fakes.h"
 #include "meta/testing/test_meta.h"
 
 namespace predastore::jobs {
@@ -17,7 +17,7 @@ namespace {
 class JobRunnerTest : public ::testing::Test {
  protected:
   JobRunnerTest() {
-    cluster_.run(meta_.open());
+    world_.run(meta_.open());
     for (Worker* worker : {&first_, &second_}) {
       worker->runner.handle(JobKind::rebalance,
                             [this, worker](JobControl* control) { return work(worker, control); });
@@ -27,12 +27,13 @@ class JobRunnerTest : public ::testing::Test {
   ~JobRunnerTest() override {
     first_.runner.stop();
     second_.runner.stop();
-    (void)cluster_.run(tasks_.join());
+    (void)world_.run(tasks_.join());
   }
 
   struct Worker {
     Worker(JobRunnerTest& test, std::uint64_t id)
-        : runner(test.cluster_.env(), options(id), test.meta(), [this] { return is_leading; }) {}
+        : runner(test.world_.env(files_), options(id), test.meta(), [this] { return is_leading; }) {
+    }
     static JobRunnerOptions options(std::uint64_t id) {
       JobRunnerOptions options;
       options.self = NodeId{id};
@@ -66,18 +67,20 @@ class JobRunnerTest : public ::testing::Test {
   }
 
   meta::MetaService& meta() { return meta_.service(); }
-  Instant soon() { return cluster_.in(600s); }
-  JobRecord job() { return cluster_.run(meta().jobs(soon())).value().back(); }
-  void start() { ASSERT_TRUE(cluster_.run(meta().start_job(JobKind::rebalance, "", soon()))); }
+  Instant soon() { return world_.clock.now() + 600s; }
+  JobRecord job() { return world_.run(meta().jobs(soon())).value().back(); }
+  void start() { ASSERT_TRUE(world_.run(meta().start_job(JobKind::rebalance, "", soon()))); }
   void pass(int seconds) {
-    for (int i = 0; i < 10 * seconds; ++i) cluster_.advance(100ms);
+    for (int i = 0; i < 10 * seconds; ++i) world_.advance(100ms);
   }
 
-  chunk::testing::TestCluster cluster_{1};
-  meta::TestMeta meta_{cluster_.env()};
+  fakes::TestWorld world_;
+  fakes::TestDisk disk_;
+  fakes::TestFiles files_{disk_};
+  meta::TestMeta meta_{world_.env(files_)};
   Worker first_{*this, 1};
   Worker second_{*this, 2};
-  TaskGroup tasks_{cluster_.env().executor, cluster_.clock()};
+  TaskGroup tasks_{world_.env(files_).executor, world_.clock};
   int working_ = 0;
   int most_working_ = 0;
   Duration cleanup_time_{};  // after the last item, or an error
@@ -117,13 +120,13 @@ TEST_F(JobRunnerTest, a_paused_job_stops_and_goes_on_where_it_was) {
   first_.is_leading = true;
   start();
   pass(4);
-  ASSERT_TRUE(cluster_.run(meta().set_job_state(job().id, JobState::paused, soon())));
+  ASSERT_TRUE(world_.run(meta().set_job_state(job().id, JobState::paused, soon())));
   pass(3);
   EXPECT_EQ(working_, 0);
   const std::uint64_t before = job().progress.items_done;
   pass(10);
   EXPECT_EQ(job().progress.items_done, before);
-  ASSERT_TRUE(cluster_.run(meta().set_job_state(job().id, JobState::running, soon())));
+  ASSERT_TRUE(world_.run(meta().set_job_state(job().id, JobState::running, soon())));
   pass(20);
   EXPECT_EQ(job().state, JobState::done);
   EXPECT_EQ(most_working_, 1);
@@ -134,7 +137,7 @@ TEST_F(JobRunnerTest, a_job_waits_for_the_worker_of_the_cancelled_job_that_it_re
   cleanup_time_ = 5s;
   start();
   pass(3);
-  ASSERT_TRUE(cluster_.run(meta().set_job_state(job().id, JobState::cancelled, soon())));
+  ASSERT_TRUE(world_.run(meta().set_job_state(job().id, JobState::cancelled, soon())));
   start();
   pass(40);
   EXPECT_EQ(job().state, JobState::done);
@@ -145,7 +148,7 @@ TEST_F(JobRunnerTest, a_job_waits_for_the_worker_of_the_cancelled_job_that_it_re
 TEST_F(JobRunnerTest, jobs_with_different_arguments_run_concurrently) {
   first_.is_leading = true;
   start();
-  ASSERT_TRUE(cluster_.run(meta().start_job(JobKind::rebalance, "other", soon())));
+  ASSERT_TRUE(world_.run(meta().start_job(JobKind::rebalance, "other", soon())));
   pass(3);
   EXPECT_EQ(working_, 2);
 }
@@ -171,7 +174,7 @@ TEST_F(JobRunnerTest, a_job_that_failed_and_was_cancelled_stays_so) {
   fails_at_ = 0;
   start();
   pass(4);
-  ASSERT_TRUE(cluster_.run(meta().set_job_state(job().id, JobState::cancelled, soon())));
+  ASSERT_TRUE(world_.run(meta().set_job_state(job().id, JobState::cancelled, soon())));
   pass(60);
   EXPECT_EQ(job().state, JobState::cancelled);
   EXPECT_EQ(first_.begun_at.size(), 1U);

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "chunk/testing/test_cluster.h"
+#include "env/testing/fakes.h"
 
 namespace predastore::jobs {
 namespace {
@@ -10,28 +10,30 @@ namespace {
 class ThrottleTest : public ::testing::Test {
  protected:
   Throttle make(std::uint64_t rate) {
-    return Throttle{cluster_.env(), stop_, rate, [this] { return load_; }};
+    return Throttle{world_.env(files_), stop_, rate, [this] { return load_; }};
   }
   // How long so many bytes take, one request after the other.
   Duration time_of(Throttle& throttle, int requests, std::uint64_t bytes) {
-    const Instant began = cluster_.clock().now();
-    for (int i = 0; i < requests; ++i) cluster_.run(throttle.pass(bytes));
-    return cluster_.clock().now() - began;
+    const Instant began = world_.clock.now();
+    for (int i = 0; i < requests; ++i) world_.run(throttle.pass(bytes));
+    return world_.clock.now() - began;
   }
   static double seconds(Duration duration) {
     return std::chrono::duration<double>(duration).count();
   }
 
-  chunk::testing::TestCluster cluster_{1};
-  StopSignal stop_{cluster_.clock()};
+  fakes::TestWorld world_;
+  fakes::TestDisk disk_;
+  fakes::TestFiles files_{disk_};
+  StopSignal stop_{world_.clock};
   ClientLoad load_;
 };
 
 TEST_F(ThrottleTest, a_rate_is_kept_and_a_time_without_work_is_no_credit) {
   Throttle throttle = make(1'000'000);
-  cluster_.advance(60s);
+  world_.advance(60s);
   EXPECT_NEAR(seconds(time_of(throttle, 10, 200'000)), 2.0, 0.05);
-  cluster_.advance(60s);
+  world_.advance(60s);
   EXPECT_NEAR(seconds(time_of(throttle, 1, 3'000'000)), 3.0, 0.05);
 }
 
@@ -61,20 +63,20 @@ TEST_F(ThrottleTest, while_requests_are_late_it_has_less_and_less_and_never_noth
 
 TEST_F(ThrottleTest, who_waits_goes_on_when_the_limit_is_lifted_or_it_is_stopped) {
   Throttle throttle = make(1);
-  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  TaskGroup tasks{world_.env(files_).executor, world_.clock};
   tasks.spawn(throttle.pass(1'000'000));
-  cluster_.advance(10s);
+  world_.advance(10s);
   EXPECT_EQ(tasks.running(), 1U);
   throttle.set_rate(0);
-  cluster_.advance(1s);
+  world_.advance(1s);
   EXPECT_EQ(tasks.running(), 0U);
   throttle.set_rate(1);
   tasks.spawn(throttle.pass(1'000'000));
-  cluster_.advance(10s);
+  world_.advance(10s);
   stop_.stop();
-  cluster_.settle();
+  world_.settle();
   EXPECT_EQ(tasks.running(), 0U);
-  (void)cluster_.run(tasks.join());
+  (void)world_.run(tasks.join());
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "http/client.h"
 
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 namespace predastore::http::testing {
 namespace {

@@ -2,7 +2,7 @@
 #include <sys/socket.h>
 
 #include "http/body_reader.h"
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 namespace predastore::http::testing {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "base/overload.h"
 #include "env/testing/no_descriptors.h"
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 // Slow, silent and vanishing peers; what a connection may hold; stopping.
 namespace predastore::http::testing {

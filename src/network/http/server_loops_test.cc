@@ -4,7 +4,7 @@
 
 #include "env/call_on.h"
 #include "env/loop_threads.h"
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 namespace predastore::http::testing {
 namespace {

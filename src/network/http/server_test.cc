@@ -1,7 +1,7 @@
 #include "http/server.h"
 
 #include "http/standstill.h"
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 namespace predastore::http::testing {
 namespace {

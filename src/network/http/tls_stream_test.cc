@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "http/test_support.h"
+#include "http/testing/test_support.h"
 
 namespace predastore::http::testing {
 namespace {

@@ -14,7 +14,7 @@
 #include "cli/terminal.h"
 #include "model/bulk_transport.h"
 #include "model/feature_level.h"
-#include "s3/names.h"
+#include "s3wire/names.h"
 
 namespace predastore::cli {
 

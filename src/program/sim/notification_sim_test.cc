@@ -3,7 +3,7 @@
 #include <set>
 
 #include "admin/api/targets.h"
-#include "notify/testing/fake_webhook.h"
+#include "events/delivery/testing/fake_webhook.h"
 #include "sim/testing/api_cluster.h"
 #include "sim/testing/seeds.h"
 

@@ -4,6 +4,7 @@
 
 #include "access/bucket/bucket_access.h"
 #include "access/rules/accounts.h"
+#include "events/delivery/sink.h"
 #include "events/s3_target.h"
 #include "events/target_checks.h"
 #include "http/stream.h"
@@ -11,7 +12,6 @@
 #include "meta/feed.pb.h"
 #include "meta/replication.h"
 #include "meta/replication.pb.h"
-#include "notify/sink.h"
 
 namespace predastore::admin {
 namespace {

@@ -1,7 +1,7 @@
 #include "s3/auth/aws_chunked.h"
 
 #include "s3/auth/checksum.h"
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 
 namespace predastore::s3::auth_testing {
 namespace {

@@ -1,6 +1,6 @@
 #include "s3/auth/request_body.h"
 
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 
 // Bodies of authenticated requests: what is checked before the end is reported.
 namespace predastore::s3::auth_testing {

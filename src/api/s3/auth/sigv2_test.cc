@@ -1,6 +1,6 @@
 #include "s3/auth/sigv2.h"
 
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 
 // Requests as botocore signs them in Version 2, and what is to be refused.
 namespace predastore::s3::auth_testing {

@@ -1,6 +1,6 @@
 #include "s3wire/sigv4.h"
 
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 
 // The examples of AWS's documentation of Signature Version 4 for S3, and what is to be refused.
 namespace predastore::s3::auth_testing {

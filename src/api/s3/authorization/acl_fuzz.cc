@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "access/bucket/acl_syntax.h"
 #include "base/assert.h"
-#include "s3/authorization/acl_syntax.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;

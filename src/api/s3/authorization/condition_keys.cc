@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "s3/authorization/acl_syntax.h"
+#include "access/bucket/acl_syntax.h"
 #include "s3wire/dates.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/object_lock.h"

@@ -6,11 +6,11 @@
 #include <array>
 #include <utility>
 
+#include "access/bucket/acl_syntax.h"
 #include "access/bucket/standby_access.h"
 #include "access/policy/admin_actions.h"
 #include "events/rules_access.h"
-#include "replication/rule_access.h"
-#include "s3/authorization/acl_syntax.h"
+#include "replication/rules/rule_access.h"
 #include "s3/conditions.h"
 #include "s3/logging/redaction.h"
 #include "s3/xml_requests.h"

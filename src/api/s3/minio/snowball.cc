@@ -18,9 +18,9 @@
 #include "s3/encryption/data_keys.h"
 #include "s3/error_translation.h"
 #include "s3/minio/tar_decoder.h"
-#include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/time_slice.h"
+#include "s3wire/names.h"
 
 namespace predastore::s3 {
 namespace {

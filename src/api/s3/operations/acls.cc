@@ -1,9 +1,9 @@
 #include <optional>
 #include <utility>
 
+#include "access/bucket/acl_syntax.h"
 #include "base/reason.h"
 #include "meta/imports.h"
-#include "s3/authorization/acl_syntax.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
 #include "s3wire/versioning.h"

@@ -2,8 +2,8 @@
 
 #include "base/reason.h"
 #include "meta/replication.h"
-#include "replication/rules.h"
-#include "replication/store.h"
+#include "replication/rules/rules.h"
+#include "replication/rules/store.h"
 #include "s3/operations/operations.h"
 
 namespace predastore::s3 {

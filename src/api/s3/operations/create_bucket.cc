@@ -1,11 +1,11 @@
 #include <utility>
 
-#include "s3/authorization/acl_syntax.h"
+#include "access/bucket/acl_syntax.h"
 #include "s3/authorization/authorizer.h"
-#include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
 #include "s3wire/encryption/headers.h"
+#include "s3wire/names.h"
 #include "s3wire/object_headers.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/settings/settings.h"

@@ -2,10 +2,10 @@
 
 #include "s3/conditions.h"
 #include "s3/minio/leading_slashes.h"
-#include "s3/names.h"
 #include "s3/operations/operations.h"
 #include "s3/time_slice.h"
 #include "s3/xml_requests.h"
+#include "s3wire/names.h"
 #include "s3wire/versioning.h"
 #include "s3wire/xml_writer.h"
 

@@ -1,7 +1,7 @@
 #include <utility>
 
 #include "s3/call.h"
-#include "s3/origin/answers.h"
+#include "standby/origin/answers.h"
 
 namespace predastore::s3 {
 

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "meta/object_service.h"
 #include "meta/versions.h"
-#include "s3/origin/protocol.h"
+#include "s3wire/origin_protocol.h"
 
 namespace predastore::s3::origin {
 namespace {

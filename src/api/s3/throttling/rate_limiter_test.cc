@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "env/testing/fakes.h"
-#include "s3/auth/test_support.h"
+#include "s3/auth/testing/test_support.h"
 #include "s3/throttling/paced_exchange.h"
 
 namespace predastore::s3 {

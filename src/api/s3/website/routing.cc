@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "s3/names.h"
 #include "s3/router.h"
+#include "s3wire/names.h"
 
 namespace predastore::s3 {
 namespace {

@@ -6,7 +6,7 @@
 #include "s3/error_translation.h"
 #include "s3/gateway_trace.h"
 #include "s3/logging/redaction.h"
-#include "s3/names.h"
+#include "s3wire/names.h"
 
 namespace predastore::s3 {
 namespace {

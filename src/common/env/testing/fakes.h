@@ -287,6 +287,11 @@ struct TestWorld {
     }
     return std::move(**result);
   }
+  void run(Task<void> task) { run(complete(std::move(task))); }
+  static Task<bool> complete(Task<void> task) {
+    co_await std::move(task);
+    co_return true;
+  }
   template <class T>
   void start(Task<T> task, std::shared_ptr<std::optional<T>> result) {
     boost::asio::co_spawn(loop, keep(std::move(task), result), [](std::exception_ptr thrown) {
@@ -301,6 +306,11 @@ struct TestWorld {
     do {
       loop.restart();
     } while (loop.poll() > 0);
+  }
+  void advance(Duration duration) {
+    settle();
+    clock.advance(duration);
+    settle();
   }
   bool step() {  // one turn of the loop, or the next timer; false when there is neither
     loop.restart();

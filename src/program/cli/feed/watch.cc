@@ -20,8 +20,8 @@
 #include "env/run_task.h"
 #include "env/text_file.h"
 #include "events/change_list.h"
-#include "s3/names.h"
 #include "s3client/client.h"
+#include "s3wire/names.h"
 
 namespace predastore::cli {
 namespace {

@@ -1,11 +1,11 @@
 #include "access/bucket/bucket_access.h"
 #include "access/identity/access_store.h"
+#include "events/delivery/dispatcher.h"
+#include "events/delivery/feed_trimmer.h"
 #include "features/features.h"
 #include "features/notifications/routes.h"
 #include "meta/feed.pb.h"
 #include "meta/state/state_machine.h"
-#include "notify/dispatcher.h"
-#include "notify/feed_trimmer.h"
 
 namespace predastore::features {
 namespace {

@@ -11,6 +11,7 @@
 #include "admin/targets/target_plan.h"
 #include "base/parse.h"
 #include "crypto/secret.h"
+#include "events/delivery/sink.h"
 #include "events/message.h"
 #include "events/rules_access.h"
 #include "events/target_checks.h"
@@ -19,9 +20,8 @@
 #include "features/notifications/startup.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
-#include "notify/sink.h"
-#include "push/probe.h"
-#include "replication/store.h"
+#include "replication/push/probe.h"
+#include "replication/rules/store.h"
 
 namespace predastore::features {
 namespace {

@@ -4,8 +4,8 @@
 #include "features/replication/routes.h"
 #include "meta/replication.pb.h"
 #include "meta/state/state_machine.h"
-#include "push/dispatcher.h"
-#include "push/item_runner.h"
+#include "replication/push/dispatcher.h"
+#include "replication/push/item_runner.h"
 
 namespace predastore::features {
 namespace {

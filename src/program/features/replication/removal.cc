@@ -9,8 +9,8 @@
 #include "access/bucket/bucket_access.h"
 #include "meta/client/requests.h"
 #include "meta/replication.h"
-#include "replication/rules.h"
-#include "replication/store.h"
+#include "replication/rules/rules.h"
+#include "replication/rules/store.h"
 #include "telemetry/log.h"
 
 namespace predastore::features {

@@ -15,8 +15,8 @@
 #include "events/rules_access.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
-#include "push/verify.h"
-#include "replication/store.h"
+#include "replication/push/verify.h"
+#include "replication/rules/store.h"
 
 namespace predastore::features {
 namespace {

@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "model/limits.h"
-#include "s3/read_plan.h"
 
 namespace predastore::importer {
 namespace {
@@ -25,20 +24,6 @@ TEST(StagedCopy, divided_parts_cover_the_version_and_agree_with_its_etag_if_they
       next_byte += part.size_bytes;
     }
     EXPECT_EQ(next_byte, size_bytes);
-  }
-}
-
-// SDKs download by part number, and stop at the count that the first response reports.
-TEST(StagedCopy, reads_count_the_stored_parts_of_a_divided_version) {
-  for (const char* etag :
-       {"0123456789abcdef0123456789abcdef", "0123456789abcdef0123456789abcdef-1"}) {
-    ObjectRecord record;
-    record.etag = etag;
-    record.size_bytes = kPutSizeMaxBytes + 1;
-    for (const SourcePart& part : divide_into_parts(record.size_bytes, part_count_of(etag)))
-      record.parts.emplace_back().part_number = part.number;
-    EXPECT_TRUE(s3::is_multipart(record));
-    EXPECT_EQ(s3::part_count(record), 6U) << etag;
   }
 }
 

@@ -5,11 +5,11 @@
 #include <set>
 #include <utility>
 
+#include "access/bucket/acl_syntax.h"
 #include "access/bucket/bucket_access.h"
 #include "access/bucket/decide.h"
 #include "importer/settings/foreign_policy.h"
 #include "importer/settings/translation.h"
-#include "s3/authorization/acl_syntax.h"
 #include "s3wire/settings/settings.h"
 
 namespace predastore::importer {

@@ -9,12 +9,12 @@
 #include "base/utf8.h"
 #include "meta/object_service.h"
 #include "model/storage_class.h"
-#include "s3/origin/protocol.h"
 #include "s3client/documents.h"
 #include "s3wire/checksums.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/object_headers.h"
 #include "s3wire/object_lock.h"
+#include "s3wire/origin_protocol.h"
 #include "s3wire/tagging.h"
 
 namespace predastore::importer::s3source {

@@ -13,8 +13,8 @@
 #include "importer/source/version_checks.h"
 #include "meta/state/position.h"
 #include "model/storage_class.h"
-#include "s3/origin/protocol.h"
 #include "s3wire/dates.h"
+#include "s3wire/origin_protocol.h"
 #include "s3wire/range.h"
 
 namespace predastore::importer::s3source {

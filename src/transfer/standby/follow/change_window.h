@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "importer/copy/order.h"
-#include "s3/origin/protocol.h"
+#include "s3wire/origin_protocol.h"
 #include "standby/follow/time_hold.h"
 
 namespace predastore::standby {

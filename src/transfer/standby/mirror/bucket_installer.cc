@@ -10,7 +10,7 @@
 #include "lifecycle/rules.h"
 #include "meta/client/requests.h"
 #include "meta/replication.h"
-#include "replication/store.h"
+#include "replication/rules/store.h"
 #include "s3wire/settings/logging.h"
 #include "s3wire/settings/settings.h"
 #include "standby/mirror/mirror_store.h"

@@ -13,11 +13,11 @@
 #include "meta/feed.h"
 #include "meta/replication.h"
 #include "meta/state/records.h"
-#include "s3/origin/answers.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/settings/schema.h"
 #include "s3wire/settings/settings.h"
 #include "standby/mirror/responses.h"
+#include "standby/origin/answers.h"
 
 namespace predastore::standby {
 namespace {

@@ -8,7 +8,7 @@
 #include "importer/settings/translation.h"
 #include "meta/feed.h"
 #include "meta/standby.h"
-#include "s3/names.h"
+#include "s3wire/names.h"
 #include "standby/mirror/bucket_installer.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"

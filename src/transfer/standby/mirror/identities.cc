@@ -10,11 +10,11 @@
 #include "base/text.h"
 #include "kms/key_manager.h"
 #include "meta/client/requests.h"
-#include "s3/origin/answers.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"
 #include "standby/mirror/responses.h"
+#include "standby/origin/answers.h"
 
 namespace predastore::standby {
 namespace {

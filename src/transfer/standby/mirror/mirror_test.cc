@@ -8,10 +8,10 @@
 #include "lifecycle/rules.h"
 #include "meta/administration.h"
 #include "meta/state/recovery.h"
-#include "s3/origin/answers.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/responses.h"
+#include "standby/origin/answers.h"
 
 namespace predastore::standby {
 namespace {

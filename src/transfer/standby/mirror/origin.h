@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "importer/source/source.h"
-#include "s3/origin/protocol.h"
+#include "s3wire/origin_protocol.h"
 
 namespace predastore::standby {
 

@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "meta/feed.h"
 #include "meta/lifecycle.h"
-#include "s3/names.h"
-#include "s3/origin/answers.h"
+#include "s3wire/names.h"
+#include "standby/origin/answers.h"
 
 namespace predastore::standby {
 namespace {

@@ -1,0 +1,212 @@
+// The client libraries block without a limit in DNS lookups, TLS handshakes and destructors.
+// The loop therefore enforces the deadlines, and abandons a thread instead of joining it.
+#include "events/delivery/brokers/broker_sink.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/eventfd.h>
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <csignal>
+#include <map>
+#include <system_error>
+
+#include "base/utf8.h"
+#include "env/sync.h"
+#include "env/thread_pool.h"
+
+namespace predastore::notify {
+namespace {
+
+constexpr std::size_t kBrokerWindow = 256;
+constexpr std::size_t kAbandonedThreadsMax = 8;
+constexpr std::size_t kBrokerErrorMaxBytes = 500;
+
+// All that the thread of a connection uses.
+class ConnectionWorker {
+ public:
+  ConnectionWorker(BrokerConfig config, BrokerConnectionFactory factory,
+                   std::shared_ptr<Mailbox> mailbox)
+      : config_(std::move(config)), factory_(factory), mailbox_(std::move(mailbox)) {}
+
+  void run() {
+    // A signal would interrupt a handshake. The threads of the libraries inherit this mask.
+    sigset_t signals;
+    ::sigemptyset(&signals);
+    for (const int number : {SIGPIPE, SIGHUP, SIGINT, SIGTERM}) ::sigaddset(&signals, number);
+    ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+
+    Result<void> state = connect();
+    while (state && !mailbox_->is_closed()) state = connection_->step();
+    if (!state) mailbox_->fail(state.error());
+    connection_.reset();
+  }
+
+ private:
+  Result<void> connect() {
+    PREDA_TRY(const TlsFiles tls, TlsFiles::open(config_.target));
+    std::vector<std::string> failures;
+    for (const HostPort& broker : config_.brokers) {
+      if (mailbox_->is_closed()) break;
+      connection_ = factory_(config_, mailbox_);
+      const Result<void> opened = connection_->open(broker, tls);
+      if (opened) return {};
+      failures.push_back(broker.to_string() + ": " + opened.error().detail);
+    }
+    return broker_error(fmt::format("failed to connect to {}", fmt::join(failures, "; ")));
+  }
+
+  const BrokerConfig config_;
+  const BrokerConnectionFactory factory_;
+  const std::shared_ptr<Mailbox> mailbox_;
+  std::unique_ptr<BrokerConnection> connection_;
+};
+
+// The loop's side of one connection.
+class BrokerSession : public std::enable_shared_from_this<BrokerSession> {
+ public:
+  explicit BrokerSession(Environment env) : env_(std::move(env)) {}
+  ~BrokerSession() { abandon_thread(); }
+
+  // The result expires when the thread has finished.
+  Result<std::weak_ptr<void>> start(const BrokerConfig& config, BrokerConnectionFactory factory) {
+    Descriptor event{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    if (event.get() < 0)
+      return broker_error("failed to connect: " + std::system_category().message(errno));
+    const auto collect = [weak = weak_from_this()] {
+      if (const auto session = weak.lock()) session->collect_outcomes();
+    };
+    mailbox_ = std::make_shared<Mailbox>(std::move(event), [executor = env_.executor, collect] {
+      boost::asio::post(executor, collect);
+    });
+    try {
+      thread_.emplace(1);
+    } catch (const std::system_error& error) {
+      return broker_error(fmt::format("failed to start a thread: {}", error.what()));
+    }
+    const auto worker = std::make_shared<ConnectionWorker>(config, factory, mailbox_);
+    thread_->run([worker] { worker->run(); });
+    return std::weak_ptr<void>{worker};
+  }
+
+  Task<Result<Receipt>> send(Message message) {
+    const auto entry = calls_.try_emplace(mailbox_->submit(std::move(message)), env_.clock).first;
+    Call& call = entry->second;
+    co_await call.done.wait_until(env_.clock.now() + kSendTimeout);
+    if (!call.outcome) {
+      end(make_error(ErrorCode::TimedOut,
+                     fmt::format("the broker did not acknowledge the message within {} seconds",
+                                 kSendTimeout / 1s)));
+    }
+    Result<Receipt> outcome = std::move(*call.outcome);
+    calls_.erase(entry);
+    co_return outcome;
+  }
+
+  void end(const Error& error) {
+    if (failure_) return;
+    failure_ = error;
+    abandon_thread();
+    for (auto& [ticket, call] : calls_) call.finish(error);
+  }
+
+  const std::optional<Error>& failure() const { return failure_; }
+
+ private:
+  struct Call {
+    explicit Call(Clock& clock) : done(clock) {}
+    void finish(Result<Receipt> result) {
+      if (!outcome) outcome = std::move(result);
+      done.notify_all();
+    }
+    Signal done;
+    std::optional<Result<Receipt>> outcome;
+  };
+
+  void collect_outcomes() {
+    Mailbox::Outcomes outcomes = mailbox_->take_outcomes();
+    for (auto& [ticket, outcome] : outcomes.completed) {
+      if (const auto call = calls_.find(ticket); call != calls_.end())
+        call->second.finish(std::move(outcome));
+    }
+    if (outcomes.failure) end(*outcomes.failure);
+  }
+
+  void abandon_thread() {
+    if (!thread_) return;
+    mailbox_->close();
+    thread_->give_up();
+    thread_.reset();
+  }
+
+  Environment env_;
+  std::shared_ptr<Mailbox> mailbox_;
+  std::optional<ThreadPool> thread_;
+  std::map<Mailbox::Ticket, Call> calls_;
+  std::optional<Error> failure_;
+};
+
+class BrokerSink final : public Sink {
+ public:
+  BrokerSink(Environment env, BrokerConfig config, BrokerConnectionFactory factory)
+      : env_(std::move(env)), config_(std::move(config)), factory_(factory) {}
+
+  Task<Result<Receipt>> send(Message message) override {
+    PREDA_CO_TRY(const auto session, open_session());
+    co_return co_await session->send(std::move(message));
+  }
+
+  std::size_t window() const override { return kBrokerWindow; }
+
+  void stop() override {
+    is_stopped_ = true;
+    if (session_) session_->end(stopped());
+  }
+
+ private:
+  static Error stopped() { return make_error(ErrorCode::Cancelled, "delivery was stopped"); }
+
+  Result<std::shared_ptr<BrokerSession>> open_session() {
+    if (is_stopped_) return stopped();
+    if (session_ && !session_->failure()) return session_;
+    std::erase_if(workers_, [](const auto& worker) { return worker.expired(); });
+    if (workers_.size() >= kAbandonedThreadsMax) {
+      return broker_error(
+          session_->failure()->detail +
+          "; earlier connections are still closing. If this persists, restart the metadata leader");
+    }
+    auto session = std::make_shared<BrokerSession>(env_);
+    PREDA_TRY(auto worker, session->start(config_, factory_));
+    workers_.push_back(std::move(worker));
+    // The next connection prefers another broker, in case this one hangs.
+    std::ranges::rotate(config_.brokers, config_.brokers.begin() + 1);
+    session_ = std::move(session);
+    return session_;
+  }
+
+  Environment env_;
+  BrokerConfig config_;
+  const BrokerConnectionFactory factory_;
+  std::shared_ptr<BrokerSession> session_;
+  std::vector<std::weak_ptr<void>> workers_;
+  bool is_stopped_ = false;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Sink>> make_broker_sink(Environment env, const events::Target& target,
+                                               BrokerConnectionFactory factory) {
+  PREDA_TRY(BrokerConfig config, parse_broker_config(target));
+  return std::unique_ptr<Sink>{std::make_unique<BrokerSink>(env, std::move(config), factory)};
+}
+
+Error broker_error(std::string_view text) {
+  std::string line = to_valid_utf8(text.substr(0, kBrokerErrorMaxBytes));
+  std::ranges::replace_if(line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
+  return make_error(ErrorCode::Unavailable, std::move(line));
+}
+
+Receipt too_large_receipt() { return {"the message is too large for the broker"}; }
+
+}  // namespace predastore::notify

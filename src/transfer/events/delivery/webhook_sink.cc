@@ -1,0 +1,158 @@
+#include "events/delivery/webhook_sink.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/ip/address.hpp>
+
+#include "base/text.h"
+#include "digest/hash.h"
+#include "outbound/client.h"
+
+namespace predastore::notify {
+namespace {
+
+constexpr std::size_t kWebhookConnections = 32;
+constexpr std::size_t kWebhookResponseMaxBytes = 64 * 1024;
+
+Error invalid_webhook(std::string text) {
+  return make_error(ErrorCode::InvalidArgument, std::move(text));
+}
+
+// Cloud providers serve the credentials of a machine on link-local addresses.
+bool is_webhook_address(std::string_view address) {
+  namespace ip = boost::asio::ip;
+  boost::system::error_code error;
+  const ip::address parsed = ip::make_address(std::string{address}, error);
+  if (error) return false;
+  if (parsed.is_v6() && !parsed.to_v6().is_v4_mapped()) return !parsed.to_v6().is_link_local();
+  const ip::address_v4 v4 =
+      parsed.is_v4() ? parsed.to_v4() : ip::make_address_v4(ip::v4_mapped, parsed.to_v6());
+  return v4.to_bytes()[0] != 169 || v4.to_bytes()[1] != 254;
+}
+
+bool has_control_character(std::string_view text) {
+  return std::ranges::any_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; });
+}
+
+Result<void> check_webhook_url(const std::string& text) {
+  const auto url = outbound::parse_url(text);
+  if (!url || has_control_character(text) || text.find(' ') != std::string::npos)
+    return invalid_webhook(
+        "invalid webhook URL: use http[s]://HOST[:PORT]/PATH, without credentials or spaces");
+  if (!url->ip_address.empty() && !is_webhook_address(url->ip_address))
+    return invalid_webhook("a webhook cannot use a link-local address; specify another host");
+  return {};
+}
+
+// As in MinIO, a token of several words includes its scheme.
+Result<std::string> authorization_of(const events::Target& target) {
+  const std::string token{trim_blanks(target.token)};
+  if (has_control_character(token))
+    return invalid_webhook("the token must be one line without control characters");
+  if (target.user.empty() && target.password.empty())
+    return token.empty() || token.find(' ') != std::string::npos ? token : "Bearer " + token;
+  if (!token.empty()) return invalid_webhook("specify either a token, or a user and password");
+  if (target.user.find(':') != std::string::npos)
+    return invalid_webhook("the user of a webhook must not contain a colon");
+  return "Basic " + to_base64(as_bytes(target.user + ':' + target.password));
+}
+
+Result<std::string> signing_key_of(const std::string& secret) {
+  constexpr std::string_view kPrefix = "whsec_";
+  if (!secret.starts_with(kPrefix)) return secret;
+  std::string encoded = secret.substr(kPrefix.size());
+  encoded.append((4 - encoded.size() % 4) % 4, '=');
+  auto key = from_base64(encoded);
+  if (!key || key->empty())
+    return invalid_webhook("a signing secret that starts with whsec_ must continue in base64");
+  return *std::move(key);
+}
+
+std::string_view advice_for_status(unsigned status) {
+  if (status / 100 == 3) return "; redirects are not followed, so specify the final URL";
+  if (status == 401 || status == 403) return "; check the target's credentials and signing secret";
+  if (status == 404 || status == 405) return "; check the path of the target's URL";
+  return {};
+}
+
+class WebhookSink final : public Sink {
+ public:
+  struct Settings {
+    std::string url{};
+    std::vector<std::uint32_t> skip_statuses{};
+    std::string authorization{};
+    std::string signing_key{};
+  };
+
+  WebhookSink(Clock& clock, std::unique_ptr<outbound::Client> client, Settings settings)
+      : clock_(clock), client_(std::move(client)), settings_(std::move(settings)) {}
+
+  // Errors omit the response body, which may quote the URL or a credential.
+  Task<Result<Receipt>> send(Message message) override {
+    outbound::Request request = request_for(std::move(message));
+    PREDA_CO_TRY(const outbound::Response response, co_await client_->send(std::move(request)));
+    // The status decides. Reading the body only keeps the connection usable.
+    (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
+    co_return outcome_of(response);
+  }
+  std::size_t window() const override { return kWebhookConnections; }
+  void stop() override { client_->stop(); }
+
+ private:
+  outbound::Request request_for(Message message) const {
+    outbound::Request request{.method = "POST", .url = settings_.url};
+    const std::string timestamp = std::to_string(clock_.wall_now().time_since_epoch() / 1s);
+    request.headers.add("content-type", "application/json");
+    request.headers.add("webhook-id", message.id);
+    request.headers.add("webhook-timestamp", timestamp);
+    if (!settings_.signing_key.empty()) {
+      const std::string signature = digest::hmac_sha256(
+          settings_.signing_key, fmt::format("{}.{}.{}", message.id, timestamp, message.body));
+      request.headers.add("webhook-signature", "v1," + to_base64(as_bytes(signature)));
+    }
+    if (!settings_.authorization.empty())
+      request.headers.add("authorization", settings_.authorization);
+    request.body = Buffer::take(std::move(message.body));
+    return request;
+  }
+
+  Result<Receipt> outcome_of(const outbound::Response& response) const {
+    const unsigned status = response.status;
+    if (status / 100 == 2) return Receipt{};
+    std::string text = fmt::format("the webhook returned HTTP {}", status);
+    if (status == 413 || std::ranges::count(settings_.skip_statuses, status) != 0)
+      return Receipt{std::move(text)};
+    text.append(advice_for_status(status));
+    if (!response.headers.get("x-amz-request-id").empty())
+      text.append(
+          "; this looks like an S3 service, so start the URL with s3+https:// or s3+http://");
+    return make_error(ErrorCode::Unavailable, std::move(text));
+  }
+
+  Clock& clock_;
+  std::unique_ptr<outbound::Client> client_;
+  Settings settings_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Sink>> make_webhook_sink(Environment env, const events::Target& target) {
+  PREDA_CHECK(check_webhook_url(target.url));
+  if (target.client_cert_pem.empty() != target.client_key_pem.empty())
+    return invalid_webhook("specify both the client certificate and its key");
+  WebhookSink::Settings settings{.url = target.url, .skip_statuses = target.skip_statuses};
+  PREDA_TRY(settings.authorization, authorization_of(target));
+  PREDA_TRY(settings.signing_key, signing_key_of(target.signing_secret));
+  outbound::Options options{.ca_pem = target.ca_pem,
+                            .request_timeout = kSendTimeout,
+                            .connections_max = kWebhookConnections,
+                            .allows_address = is_webhook_address,
+                            .client_cert_pem = target.client_cert_pem,
+                            .client_key_pem = target.client_key_pem};
+  PREDA_TRY(auto client, outbound::make_client(env, std::move(options)));
+  return std::unique_ptr<Sink>{
+      std::make_unique<WebhookSink>(env.clock, std::move(client), std::move(settings))};
+}
+
+}  // namespace predastore::notify

@@ -1,0 +1,235 @@
+#include "replication/push/remote_bucket.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "importer/copy/order_scope.h"
+#include "importer/source/diagnosis.h"
+#include "importer/source/documents.h"
+#include "s3wire/encryption/headers.h"
+#include "s3wire/lineage.h"
+#include "s3wire/object_headers.h"
+#include "s3wire/object_lock.h"
+#include "s3wire/range.h"
+
+namespace predastore::push {
+namespace {
+
+namespace s3source = importer::s3source;
+
+constexpr std::size_t kServiceItemsMax = 32;
+constexpr std::size_t kServiceConnectionsMax = 48;
+constexpr std::size_t kRemoteListingMaxBytes = std::size_t{16} << 20;
+constexpr Duration kRequestRetryTime = 1s;  // the queue makes all later retries
+
+Error rejection_in(const s3client::Response& response) {
+  const std::string& code = response.error.code;
+  const auto error = [&response](ErrorCode kind, const char* remedy = "") {
+    std::string text = status_text(response);
+    if (text.ends_with('.')) text.pop_back();
+    return make_error(kind, text + remedy);
+  };
+  if (response.status == 507 || code.ends_with("QuotaExceeded"))
+    return error(ErrorCode::NoSpace, ". The destination is full: free space or raise its quota");
+  if (s3source::is_unimplemented(response)) return error(ErrorCode::Unsupported);
+  if (is_retryable(response) || response.status >= 500) return error(ErrorCode::Unavailable);
+  if (code == "NoSuchBucket")
+    return error(ErrorCode::NotFound, ". Check the bucket's name, or create it at the destination");
+  if (code == "InvalidStorageClass")
+    return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
+  if (code == "RequestTimeTooSkewed")
+    return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
+  if (response.status / 100 == 3 || !demanded_region(response).empty())
+    return error(ErrorCode::InvalidArgument, ". Check the target's URL and region");
+  if (response.status == 404 && !is_from_s3(response))
+    return error(ErrorCode::NotFound,
+                 ". The response is not from an S3 service: check the target's URL and port");
+  switch (response.status) {
+    case 403:
+      return error(ErrorCode::Unauthorized, ". Check the target's keys and their permissions");
+    case 404: return error(ErrorCode::NotFound);
+    case 409:
+    case 412: return error(ErrorCode::Conflict);
+    default: return error(ErrorCode::InvalidArgument);
+  }
+}
+
+RemoteObject object_in(const s3client::Response& response) {
+  const http::Headers& headers = response.headers;
+  RemoteObject object{.exists = response.is_success(),
+                      .is_delete_marker = s3source::is_delete_marker(response),
+                      .is_from_s3 = is_from_s3(response),
+                      .version_id = version_id_in(response)};
+  if (!object.exists) return object;
+  object.etag = s3source::unquoted_etag(headers.get("etag"));
+  object.size_bytes = s3::parse_decimal(headers.get("content-length")).value_or(0);
+  object.label = headers.get(std::string{s3::kMetaPrefix} + kReplicaMetadata);
+  constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+  if (auto parsed = s3::object_headers(headers, {kUnlimited, kUnlimited}))
+    object.user_metadata = std::move(parsed->user_metadata);
+  object.user_metadata.erase(kReplicaMetadata);
+  if (const auto lock = s3::parse_lock_headers(headers)) object.lock = *lock;
+  object.is_encrypted = !headers.get(s3::kEncryptionHeader).empty();
+  const std::string_view status = headers.get("x-amz-replication-status");
+  object.awaits_replication = status == "PENDING" || status == "FAILED";
+  return object;
+}
+
+Error invalid_document() {
+  return make_error(
+      ErrorCode::Unavailable,
+      "the response is incomplete or invalid. Check that the target is an S3 service");
+}
+
+}  // namespace
+
+Service::Service(Clock& clock, ServiceSpec its_spec, std::unique_ptr<s3client::Client> its_client)
+    : spec(std::move(its_spec)), client(std::move(its_client)), items(clock, kServiceItemsMax) {}
+
+s3client::Request RemoteBucket::request(const char* method, const std::string& key,
+                                        const std::string& version_id) const {
+  s3client::Request made{.method = method, .bucket = name_, .has_bucket_path = true};
+  made.path.append(name_);
+  if (!key.empty()) made.path.append("/").append(key);
+  if (!version_id.empty()) made.query["versionId"] = version_id;
+  return made;
+}
+
+Task<Result<s3client::Response>> RemoteBucket::send(const s3client::Request& request) const {
+  s3client::Client& client = *service_->client;
+  s3client::RetryBudget budget = client.new_budget();
+  budget.failures = 1;  // no second attempt after a timeout
+  Result<s3client::Response> response = co_await client.send(request, budget);
+  if (response) co_return response;
+  Error& error = response.error();
+  // A source error means that reading the local object failed.
+  if (error.code == ErrorCode::Cancelled || importer::as_source_error(error)) co_return response;
+  error.detail += error.code == ErrorCode::Unauthorized
+                      ? ". Check the destination's certificate and the target's CA"
+                      : ". Check the target's URL, and that every node can reach it";
+  error.code = ErrorCode::Unavailable;
+  co_return client.failure(request, error);
+}
+
+Task<Result<s3client::Response>> RemoteBucket::call(const s3client::Request& request) const {
+  PREDA_CO_TRY(s3client::Response response, co_await send(request));
+  if (!response.is_success()) co_return service_->client->failure(request, rejection_in(response));
+  co_return response;
+}
+
+Task<Result<RemoteObject>> RemoteBucket::head_version(std::string key,
+                                                      std::string version_id) const {
+  const s3client::Request sent = request("HEAD", key, version_id);
+  PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
+  if (!response.is_success() && response.status != 404 && !s3source::is_delete_marker(response))
+    co_return service_->client->failure(sent, rejection_in(response));
+  co_return object_in(response);
+}
+
+Task<Result<bool>> RemoteBucket::rejects_key(std::string key) const {
+  s3client::Request sent = request("GET", key);
+  sent.headers.emplace("range", "bytes=0-0");
+  PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
+  const std::string& code = response.error.code;
+  co_return code == "KeyTooLongError" || code == "XMinioInvalidObjectName" ||
+      code == "XMinioInvalidResourceName";
+}
+
+Task<Result<Fields>> RemoteBucket::fetch_tags(std::string key, std::string version_id) const {
+  s3client::Request sent = request("GET", key, version_id);
+  sent.query["tagging"];
+  PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
+  if (s3source::is_unimplemented(response) || response.error.code == "NoSuchTagSet")
+    co_return Fields{};
+  if (!response.is_success()) co_return service_->client->failure(sent, rejection_in(response));
+  Result<Fields> tags = s3source::parse_source_tags(response.body.text());
+  if (!tags) co_return service_->client->failure(sent, invalid_document());
+  co_return tags;
+}
+
+Task<Result<s3client::Response>> RemoteBucket::fetch_setting(const char* subresource) const {
+  s3client::Request sent = request("GET", {});
+  sent.query[subresource];
+  co_return co_await call(sent);
+}
+
+Task<Result<importer::SourcePage>> RemoteBucket::list(importer::ListMarker after,
+                                                      unsigned keys_max) const {
+  s3client::Request sent = request("GET", {});
+  sent.query.emplace("list-type", "2");
+  sent.query.emplace("encoding-type", "url");
+  sent.query.emplace("max-keys", std::to_string(keys_max));
+  if (!after.prefix.empty()) sent.query.emplace("prefix", after.prefix);
+  if (!after.token.empty()) sent.query.emplace("continuation-token", after.token);
+  PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
+  auto page = s3source::parse_object_listing(response.body.text(), after);
+  if (!page) co_return service_->client->failure(sent, invalid_document());
+  co_return page;
+}
+
+Task<Result<std::vector<importer::SourceVersion>>> RemoteBucket::list_versions(
+    std::string key) const {
+  s3client::Request sent = request("GET", {});
+  sent.query["versions"];
+  sent.query.emplace("encoding-type", "url");
+  sent.query.emplace("prefix", key);
+  sent.body_max_bytes = kRemoteListingMaxBytes;
+  PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
+  auto page = s3source::parse_version_listing(response.body.text(), {});
+  if (!page) co_return service_->client->failure(sent, invalid_document());
+  std::erase_if(page->versions, [&key](const auto& version) { return version.key != key; });
+  co_return std::move(page->versions);
+}
+
+// Unlike HeadBucket, a listing explains its failure. The prefix makes it cheap.
+Task<Result<void>> RemoteBucket::ping() const {
+  const importer::ListMarker nothing{.prefix = "predastore-probe/"};
+  PREDA_CO_CHECK(co_await list(nothing, 1));
+  co_return Result<void>{};
+}
+
+Task<Result<std::string>> RemoteBucket::fetch_lineage() const {
+  s3client::Request sent = request("HEAD", {});
+  sent.headers.emplace(s3::kLineageHeader, "true");
+  PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
+  co_return std::string{response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars)};
+}
+
+std::string version_id_in(const s3client::Response& response) {
+  const std::string_view id = response.headers.get("x-amz-version-id");
+  const bool is_valid = id.size() <= kVersionIdMaxBytes &&
+                        std::ranges::all_of(id, [](char c) { return c > ' ' && c <= '~'; });
+  return is_valid && id != kNullVersionId ? std::string{id} : std::string{};
+}
+
+Result<RemoteBucket> ServicePool::open(const ServiceSpec& spec, std::string bucket) {
+  if (is_stopped_) return s3client::stopped_error();
+  for (const std::shared_ptr<Service>& service : services_) {
+    if (service->spec == spec) return RemoteBucket{service, std::move(bucket)};
+  }
+  s3client::ClientOptions options{
+      .region = spec.region,
+      .credentials = {spec.access_key_id, spec.secret_access_key, spec.session_token},
+      .is_virtual_hosted = spec.is_virtual_hosted,
+      .user_agent = "predastore-replication",
+      .retry_timeout = kRequestRetryTime};
+  PREDA_TRY(options.endpoint, outbound::parse_endpoint(spec.endpoint));
+  options.http.ca_pem = spec.ca_pem;
+  options.http.idle_timeout = idle_timeout_;
+  options.http.connections_max = kServiceConnectionsMax;
+  PREDA_TRY(auto client, s3client::Client::create(env_, std::move(options)));
+  services_.push_back(std::make_shared<Service>(env_.clock, spec, std::move(client)));
+  return RemoteBucket{services_.back(), std::move(bucket)};
+}
+
+void ServicePool::sweep() {
+  std::erase_if(services_, [](const auto& service) { return service.use_count() == 1; });
+}
+
+void ServicePool::stop() {
+  is_stopped_ = true;
+  for (const std::shared_ptr<Service>& service : services_) service->client->stop();
+  services_.clear();
+}
+
+}  // namespace predastore::push

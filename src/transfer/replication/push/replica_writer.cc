@@ -1,0 +1,230 @@
+#include "replication/push/replica_writer.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "base/text.h"
+#include "digest/hash.h"
+#include "s3wire/object_headers.h"
+
+namespace predastore::push {
+namespace {
+
+constexpr std::uint64_t kLocalReadBytes = std::uint64_t{2} << 20;
+constexpr std::size_t kParallelParts = 4;
+constexpr int kCommitAttemptsMax = 3;
+constexpr Backoff kWriteBackoff{100ms, 1s};
+constexpr Duration kPartRetryTime = 60s;  // a failed part loses the whole upload
+
+bool has_unknown_outcome(const Error& error) {
+  return error.code == ErrorCode::Unavailable && !importer::as_source_error(error);
+}
+
+// Reads a range of a local version on demand.
+class LocalRange final : public importer::SourceBody, private object::BodySink {
+ public:
+  LocalRange(object::ObjectReader& reader, std::uint64_t first_byte, std::uint64_t size_bytes)
+      : reader_(reader), next_(first_byte), end_(first_byte + size_bytes) {}
+
+  Task<Result<Buffer>> read(std::size_t max_bytes) override {
+    if (unread_.empty() && next_ < end_) {
+      const ByteRange range{next_, std::min(end_, next_ + kLocalReadBytes) - 1};
+      PREDA_CO_CHECK(co_await reader_.send(range, *this));
+      next_ = range.last + 1;
+      unread_ = std::exchange(received_, {}).flatten();
+    }
+    const std::size_t size_bytes = std::min(max_bytes, unread_.size());
+    co_return std::exchange(unread_, unread_.slice(size_bytes)).slice(0, size_bytes);
+  }
+
+ private:
+  Task<Result<void>> write(Buffer bytes) override {
+    received_.append(std::move(bytes));
+    co_return Result<void>{};
+  }
+
+  object::ObjectReader& reader_;
+  std::uint64_t next_;
+  std::uint64_t end_;
+  BufferChain received_;
+  Buffer unread_;
+};
+
+// Applies the rate limit, and aborts the request once the order is cancelled.
+class PartBody final : public outbound::Body {
+ public:
+  PartBody(importer::OrderScope& scope, object::ObjectReader& reader, std::uint64_t first_byte,
+           std::uint64_t size_bytes)
+      : scope_(scope), range_(reader, first_byte, size_bytes) {}
+
+  Task<Result<Buffer>> read(std::size_t max_bytes) override {
+    PREDA_CO_TRY(Buffer piece, co_await scope_.read(range_, max_bytes));
+    PREDA_CO_CHECK(scope_.check_wanted());
+    co_return piece;
+  }
+
+ private:
+  importer::OrderScope& scope_;
+  LocalRange range_;
+};
+
+}  // namespace
+
+ReplicaWriter::ReplicaWriter(importer::OrderScope& scope, const RemoteBucket& remote,
+                             std::string key, RemoteObject seen)
+    : scope_(scope), remote_(remote), key_(std::move(key)), seen_(std::move(seen)) {}
+
+Task<Result<s3client::Response>> ReplicaWriter::upload(object::ObjectReader& reader,
+                                                       Fields headers) {
+  reader_ = &reader;
+  const ObjectRecord& record = reader.record();
+  std::uint64_t first_byte = 0;
+  for (const ObjectPart& part : record.parts) {
+    parts_.push_back({first_byte, part.size_bytes});
+    if (!record.encryption.hides_digests()) parts_.back().md5 = part.etag_md5;
+    first_byte += part.size_bytes;
+  }
+  if (first_byte != record.size_bytes)
+    co_return importer::source_error(
+        make_error(ErrorCode::Corruption, "the parts do not match the object size"));
+  if (parts_.empty()) parts_.emplace_back();
+  if (parts_.size() > 1 || importer::part_count_of(record.etag) > 0)
+    co_return co_await upload_parts(std::move(headers));
+  s3client::Request request = remote_.request("PUT", key_);
+  request.headers = std::move(headers);
+  co_return co_await commit(std::move(request), &parts_.front());
+}
+
+Task<Result<void>> ReplicaWriter::remove() {
+  s3client::Request request = remote_.request("DELETE", key_);
+  PREDA_CO_CHECK(co_await commit(std::move(request), nullptr));
+  co_return Result<void>{};
+}
+
+Task<Result<s3client::Response>> ReplicaWriter::upload_parts(Fields headers) {
+  s3client::Request request = remote_.request("POST", key_);
+  request.query["uploads"];
+  request.headers = std::move(headers);
+  PREDA_CO_TRY(const s3client::Response created, co_await remote_.call(request));
+  PREDA_CO_TRY(upload_id_, s3client::parse_upload_id(created.body.text()));
+  Result<s3client::Response> completed = co_await fill_and_complete();
+  if (!completed) {
+    request = remote_.request("DELETE", key_);
+    request.query["uploadId"] = upload_id_;
+    (void)co_await remote_.call(request);  // the first error matters more
+  }
+  co_return completed;
+}
+
+Task<Result<s3client::Response>> ReplicaWriter::fill_and_complete() {
+  part_etags_.resize(parts_.size());
+  const Environment& env = scope_.local().env;
+  TaskGroup senders{env.executor, env.clock};
+  for (std::size_t i = 0; i < kParallelParts; ++i) senders.spawn(send_next_parts());
+  PREDA_CO_CHECK(co_await senders.join());
+  PREDA_CO_CHECK(co_await check_unchanged());  // for servers that ignore conditions
+  s3client::Request request = remote_.request("POST", key_);
+  request.query["uploadId"] = upload_id_;
+  request.headers.emplace("content-type", "application/xml");
+  request.body = Buffer::take(s3client::completion_document(part_etags_));
+  co_return co_await commit(std::move(request), nullptr);
+}
+
+Task<Result<void>> ReplicaWriter::send_next_parts() {
+  Result<void> sent;
+  while (sent && next_part_ < parts_.size()) {
+    const std::size_t index = next_part_++;
+    sent = co_await send_part(index);
+  }
+  next_part_ = parts_.size();
+  co_return sent;
+}
+
+Task<Result<void>> ReplicaWriter::send_part(std::size_t index) {
+  const Environment& env = scope_.local().env;
+  s3client::Request request = remote_.request("PUT", key_);
+  request.query["partNumber"] = std::to_string(index + 1);
+  request.query["uploadId"] = upload_id_;
+  Result<s3client::Response> response = co_await attempt(request, &parts_[index]);
+  s3client::RetryBudget budget{env.clock.now() + kPartRetryTime, {kWriteBackoff.first, 10s}};
+  while (!response && has_unknown_outcome(response.error())) {
+    const bool retries = co_await remote_.service().client->back_off(budget, Duration::zero());
+    if (!retries) break;
+    response = co_await attempt(request, &parts_[index]);
+  }
+  if (!response) co_return response.error();
+  part_etags_[index] = response->headers.get("etag");
+  co_return Result<void>{};
+}
+
+// The condition keeps a request that arrives late from replacing a newer replica. If the server
+// rejects a condition that holds, the request is repeated without it.
+Task<Result<s3client::Response>> ReplicaWriter::commit(s3client::Request request, Part* body) {
+  const Environment& env = scope_.local().env;
+  const char* const condition = seen_.exists ? "if-match" : "if-none-match";
+  if (remote_.service().has_conditional_writes)
+    request.headers[condition] = seen_.exists ? s3::quoted_etag(seen_.etag) : "*";
+  request.is_repeatable = false;
+  Backoff backoff = kWriteBackoff;
+  bool was_unsupported = false;
+  for (int attempts = 1;; ++attempts) {
+    Result<s3client::Response> response = co_await attempt(request, body);
+    // CompleteMultipartUpload sends its status before it knows the outcome.
+    if (response && !upload_id_.empty() && !s3client::parse_completed_etag(response->body.text()))
+      response = make_error(ErrorCode::Unavailable, "the destination did not confirm the upload");
+    if (response && was_unsupported) remote_.service().has_conditional_writes = false;
+    if (response) co_return response;
+    const ErrorCode code = response.error().code;
+    const bool may_be_condition = code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
+                                  code == ErrorCode::Unsupported;
+    if (has_unknown_outcome(response.error())) {
+      may_arrive_late_ = true;
+      co_await sleep_for(env.clock, backoff.next(env.random));
+    } else if (may_be_condition && request.headers.erase(condition) > 0) {
+      was_unsupported = code == ErrorCode::Unsupported && request.method == "PUT";
+    } else {
+      co_return response;
+    }
+    PREDA_CO_CHECK(co_await check_unchanged());
+    if (attempts == kCommitAttemptsMax) co_return response;
+  }
+}
+
+// The MD5 is that of the client's upload, so the destination verifies the bytes end to end.
+Task<Result<s3client::Response>> ReplicaWriter::attempt(s3client::Request request, Part* body) {
+  std::optional<PartBody> stream;
+  if (body != nullptr && body->size_bytes > 0) {
+    if (body->md5.empty()) {
+      PREDA_CO_CHECK(co_await compute_md5(body));
+    }
+    request.headers["content-md5"] = to_base64(as_bytes(body->md5));
+    request.upload = {&stream.emplace(scope_, *reader_, body->first_byte, body->size_bytes),
+                      body->size_bytes};
+  }
+  PREDA_CO_CHECK(scope_.check_wanted());
+  co_return co_await remote_.call(request);
+}
+
+Task<Result<void>> ReplicaWriter::compute_md5(Part* part) {
+  LocalRange range{*reader_, part->first_byte, part->size_bytes};
+  digest::Md5 md5;
+  for (;;) {
+    PREDA_CO_CHECK(scope_.check_wanted());
+    PREDA_CO_TRY(const Buffer piece, importer::from_source(co_await range.read(kLocalReadBytes)));
+    if (piece.empty()) break;
+    const auto hash = [&md5, &piece] { md5.update(piece.text()); };
+    co_await run_blocking(scope_.local().env.blocking, hash);
+  }
+  part->md5 = md5.finish();
+  co_return Result<void>{};
+}
+
+Task<Result<void>> ReplicaWriter::check_unchanged() {
+  PREDA_CO_TRY(const RemoteObject present, co_await remote_.head(key_));
+  if (present == seen_) co_return Result<void>{};
+  co_return make_error(ErrorCode::Conflict,
+                       "the key keeps changing at the destination. Stop its other writer");
+}
+
+}  // namespace predastore::push
