@@ -28,9 +28,10 @@ enum class FeatureLevel : std::uint32_t {
   sixteenth = 16,
   seventeenth = 17,
   eighteenth = 18,
+  nineteenth = 19,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::eighteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::nineteenth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -89,6 +90,9 @@ inline constexpr FeatureLevel kChangeFeed = FeatureLevel::sixteenth;
 inline constexpr FeatureLevel kStandby = FeatureLevel::seventeenth;
 inline constexpr FeatureLevel kReplication = FeatureLevel::seventeenth;
 inline constexpr FeatureLevel kLineageRecheck = FeatureLevel::eighteenth;
+inline constexpr FeatureLevel kHealthReports = FeatureLevel::nineteenth;
+inline constexpr FeatureLevel kScrubControl = FeatureLevel::nineteenth;
+inline constexpr FeatureLevel kGatewaySettings = FeatureLevel::nineteenth;
 }  // namespace feature
 
 }  // namespace predastore

@@ -55,6 +55,8 @@ inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
 // Names of settings whose Setting<T> is declared next to its value type.
 inline constexpr std::string_view kBackupResultName = "backup/last";
 inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
+inline constexpr std::string_view kGatewaySettingsName = "cluster/gateway";
+inline constexpr std::string_view kHealthMutesName = "health/mutes";
 inline constexpr std::string_view kJobStartersName = "jobs.started_by";
 inline constexpr std::string_view kBucketKeyName = "kms/bucket_key/";  // by slot
 inline constexpr std::string_view kMasterKeyName = "kms/master_key/";  // by name
@@ -64,8 +66,9 @@ inline constexpr std::string_view kJoinRecordName = "node.join.";           // b
 inline constexpr std::string_view kReturnedNodeName = "node/returned/";     // by node
 inline constexpr std::string_view kAdoptionResultName = "restore/node/";    // by node
 inline constexpr std::string_view kStagedRingName = "ring.staged";
-inline constexpr std::string_view kTargetName = "target/";           // by name
-inline constexpr std::string_view kNodeBuildName = "upgrade/node/";  // by node
+inline constexpr std::string_view kStandbyContactName = "origin/contact/";  // by standby
+inline constexpr std::string_view kTargetName = "target/";                  // by name
+inline constexpr std::string_view kNodeBuildName = "upgrade/node/";         // by node
 inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
 inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";
 inline constexpr std::string_view kReconcileRequestName = "upkeep/reconcile";

@@ -45,6 +45,8 @@ enum class MessageType : std::uint16_t {
   store_fragment = 63,
   remove_fragments = 64,
   journal_health = 65,  // to the leader
+  health_report = 66,   // kHealthReports
+  node_settings = 67,   // kGatewaySettings
 };
 
 }  // namespace predastore::rpc
