@@ -28,6 +28,7 @@ struct FeatureHealth {
   std::function<void(api::Status&)> describe{};  // sets the feature's fields; may be empty
   std::optional<Copies> copies{};
   bool blocks_reads = false;
+  std::vector<std::string> unknown{};  // why parts of the check could not run
 };
 
 // A check returns an empty value if the state is unknown. It returns an error only if objects could

@@ -52,6 +52,7 @@ struct ProblemCause {
   std::string node{};              // a name
   std::string drive{};             // a place
   const Advice* advice = nullptr;  // a constant of a feature, instead of `kind`
+  std::string resource{};          // a bucket, target or standby
 };
 
 }  // namespace predastore::cluster
