@@ -25,6 +25,7 @@ set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/common/base/build_name.c
 set_source_files_properties(
   metadata/raft/log/log_golden_test.cc storage/shard/store/shard_golden_test.cc storage/shard/drives/drive_identity_test.cc
   storage/object/encryption_vectors_test.cc control/cluster/members/golden_replica_test.cc control/cluster/message_golden_test.cc
+  program/node/later_messages_golden_test.cc
   PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 predastore_group(common)
