@@ -1,138 +1,82 @@
 #include "activity/messages.h"
 
-#include <algorithm>
-#include <array>
+#include <vector>
 
-#include "base/codec.h"
 #include "base/text.h"
+#include "model/wire.h"
 
 namespace predastore::activity {
 namespace {
 
-constexpr std::array kRecordStrings{
-    &TraceRecord::request_id,    &TraceRecord::operation, &TraceRecord::method,
-    &TraceRecord::bucket,        &TraceRecord::key,       &TraceRecord::user,
-    &TraceRecord::access_key_id, &TraceRecord::client,    &TraceRecord::error};
-constexpr std::array kFilterStrings{&TraceFilter::bucket, &TraceFilter::prefix, &TraceFilter::user,
-                                    &TraceFilter::operation};
-constexpr std::array kCounterNumbers{&Counters::requests, &Counters::bytes,
-                                     &Counters::client_errors, &Counters::server_errors};
 // Far beyond any clock. It keeps the arithmetic on slot numbers from overflowing.
-constexpr std::uint64_t kSlotNumberMax = std::uint64_t{1} << 48;
+constexpr SlotNumber kSlotNumberMax = SlotNumber{1} << 48;
 
-Error malformed_message(const char* name) {
-  return make_error(ErrorCode::Corruption, std::string{"malformed "} + name);
-}
-
-void write_counters(Encoder& out, const Counters& counters) {
-  for (const auto number : kCounterNumbers) out.le(counters.*number);
-  const auto& buckets = counters.latency.buckets;
-  out.le(static_cast<std::uint8_t>(std::ssize(buckets) - std::ranges::count(buckets, 0U)));
+void counter_fields(auto& io, auto& counters) {
+  io(counters.requests, counters.bytes, counters.client_errors, counters.server_errors);
+  auto& buckets = counters.latency.buckets;
+  std::vector<std::uint8_t> used;  // only these buckets are sent
   for (std::size_t i = 0; i < buckets.size(); ++i) {
-    if (buckets[i] != 0) out.le(static_cast<std::uint8_t>(i)).le(buckets[i]);
+    if (buckets[i] != 0) used.push_back(static_cast<std::uint8_t>(i));
   }
-}
-
-bool read_counters(Decoder& in, Counters& counters) {
-  for (const auto number : kCounterNumbers) counters.*number = in.le<std::uint64_t>();
-  for (auto left = in.le<std::uint8_t>(); left > 0; --left) {
-    const std::size_t index = in.le<std::uint8_t>();
-    if (index >= LatencyHistogram::kBucketCount) return false;
-    counters.latency.buckets[index] = in.le<std::uint32_t>();
-  }
-  return in.ok();
-}
-
-TracePosition read_position(Decoder& in) {
-  TracePosition position;
-  position.queue = in.le<std::uint64_t>();
-  position.sequence = in.le<std::uint64_t>();
-  return position;
+  io.list(used, wire::Count8{}, [&](auto& index) {
+    io(index);
+    if (io.check(index < buckets.size())) io(buckets[index]);
+  });
 }
 
 }  // namespace
 
+constexpr auto kSlotReportFields = [](auto& io, auto& report) {
+  io(report.current);
+  io.check(report.current >= 0 && report.current <= kSlotNumberMax);
+  io.list(report.slots, wire::Count16{kSlotCount}, [&](auto& slot) {
+    auto age = static_cast<std::uint16_t>(report.current - slot.number);
+    io(age);
+    io.check(age != 0 && age <= kSlotCount);
+    io.set(slot.number, report.current - age);
+    for (auto& counters : slot.classes) counter_fields(io, counters);
+  });
+};
+
 std::string encode_slot_report(const SlotReport& report) {
-  Encoder out;
-  out.le(static_cast<std::uint64_t>(report.current));
-  out.le(static_cast<std::uint16_t>(report.slots.size()));
-  for (const Slot& slot : report.slots) {
-    out.le(static_cast<std::uint16_t>(report.current - slot.number));
-    for (const Counters& counters : slot.classes) write_counters(out, counters);
-  }
-  return std::move(out).take();
+  return wire::encode(kSlotReportFields, report);
 }
 
 Result<SlotReport> decode_slot_report(ByteSpan bytes) {
-  Decoder in{bytes};
-  const auto current = in.le<std::uint64_t>();
-  const std::size_t count = in.le<std::uint16_t>();
-  if (current > kSlotNumberMax || count > kSlotCount) return malformed_message("activity report");
-  SlotReport report{static_cast<SlotNumber>(current), std::vector<Slot>(count)};
-  for (Slot& slot : report.slots) {
-    const std::uint16_t age = in.le<std::uint16_t>();
-    if (age == 0 || age > kSlotCount) return malformed_message("activity report");
-    slot.number = report.current - age;
-    for (Counters& counters : slot.classes) {
-      if (!read_counters(in, counters)) return malformed_message("activity report");
-    }
-  }
-  if (!in.ok()) return malformed_message("activity report");
-  return report;
+  return wire::decode<SlotReport>(kSlotReportFields, bytes, "malformed activity report");
 }
 
+constexpr auto kTraceReadFields = [](auto& io, auto& request) {
+  auto& filter = request.filter;
+  io(filter.bucket, filter.prefix, filter.user, filter.operation, filter.is_errors_only,
+     filter.duration_min_ms);
+  io(request.position.queue, request.position.sequence, request.records_max,
+     request.text_bytes_max);
+};
+
 std::string encode_trace_read(const TraceRead& request) {
-  Encoder out;
-  for (const auto text : kFilterStrings) out.string(request.filter.*text);
-  out.le(static_cast<std::uint8_t>(request.filter.is_errors_only));
-  out.le(request.filter.duration_min_ms);
-  out.le(request.position.queue).le(request.position.sequence);
-  out.le(request.records_max).le(request.text_bytes_max);
-  return std::move(out).take();
+  return wire::encode(kTraceReadFields, request);
 }
 
 Result<TraceRead> decode_trace_read(ByteSpan bytes) {
-  Decoder in{bytes};
-  TraceRead request;
-  for (const auto text : kFilterStrings) request.filter.*text = in.string();
-  request.filter.is_errors_only = in.le<std::uint8_t>() != 0;
-  request.filter.duration_min_ms = in.le<std::uint64_t>();
-  request.position = read_position(in);
-  request.records_max = in.le<std::uint32_t>();
-  request.text_bytes_max = in.le<std::uint32_t>();
-  if (!in.ok()) return malformed_message("trace request");
-  return request;
+  return wire::decode<TraceRead>(kTraceReadFields, bytes, "malformed trace request");
 }
 
+constexpr auto kTraceBatchFields = [](auto& io, auto& batch) {
+  io(batch.next.queue, batch.next.sequence, batch.dropped, batch.has_more);
+  io.list(batch.records, wire::Count32{}, [&](auto& record) {
+    io(record.time_ms, record.request_id, record.operation, record.method, record.bucket,
+       record.key, record.user, record.access_key_id, record.client, record.error, record.status,
+       record.duration_us, record.received_bytes, record.sent_bytes);
+  });
+};
+
 std::string encode_trace_batch(const TraceBatch& batch) {
-  Encoder out;
-  out.le(batch.next.queue).le(batch.next.sequence).le(batch.dropped);
-  out.le(static_cast<std::uint8_t>(batch.has_more));
-  out.le(static_cast<std::uint32_t>(batch.records.size()));
-  for (const TraceRecord& record : batch.records) {
-    out.le(static_cast<std::uint64_t>(record.time_ms));
-    for (const auto text : kRecordStrings) out.string(record.*text);
-    out.le(record.status).le(record.duration_us).le(record.received_bytes).le(record.sent_bytes);
-  }
-  return std::move(out).take();
+  return wire::encode(kTraceBatchFields, batch);
 }
 
 Result<TraceBatch> decode_trace_batch(ByteSpan bytes) {
-  Decoder in{bytes};
-  TraceBatch batch{read_position(in)};
-  batch.dropped = in.le<std::uint64_t>();
-  batch.has_more = in.le<std::uint8_t>() != 0;
-  for (auto left = in.le<std::uint32_t>(); left > 0 && in.ok(); --left) {
-    TraceRecord& record = batch.records.emplace_back();
-    record.time_ms = static_cast<std::int64_t>(in.le<std::uint64_t>());
-    for (const auto text : kRecordStrings) record.*text = in.string();
-    record.status = in.le<std::uint32_t>();
-    record.duration_us = in.le<std::uint64_t>();
-    record.received_bytes = in.le<std::uint64_t>();
-    record.sent_bytes = in.le<std::uint64_t>();
-  }
-  if (!in.ok()) return malformed_message("trace response");
-  return batch;
+  return wire::decode<TraceBatch>(kTraceBatchFields, bytes, "malformed trace response");
 }
 
 std::string encode_trace_cursor(const TraceCursor& cursor) {
@@ -146,10 +90,11 @@ Result<TraceCursor> decode_trace_cursor(std::string_view text) {
   TraceCursor cursor;
   if (text.empty()) return cursor;
   if (const std::optional<std::string> bytes = from_base64(text)) {
-    Decoder in{as_bytes(*bytes)};
-    while (in.ok() && in.remaining() > 0) {
-      const NodeId node{in.le<std::uint64_t>()};
-      cursor[node] = read_position(in);
+    wire::Reader in{as_bytes(*bytes)};
+    while (in.has_more()) {
+      NodeId node;
+      in(node);
+      in(cursor[node].queue, cursor[node].sequence);
     }
     if (in.ok()) return cursor;
   }

@@ -6,6 +6,7 @@
 
 #include "base/codec.h"
 #include "digest/crc.h"
+#include "model/wire.h"
 #include "raft/sealed.h"
 
 namespace predastore::raft {
@@ -77,29 +78,20 @@ Result<SnapshotManifest> decode_manifest(ByteSpan bytes) {
   return manifest;
 }
 
-// version u8 | group u64 | id u64 | index_min u64 | file u32 | offset u64 | size u32
+constexpr auto kSnapshotRequestFields = [](auto& io, auto& request) {
+  io.version(kRequestVersion, "unsupported snapshot request version");
+  io(request.group, request.id, request.index_min, request.file, request.offset_bytes,
+     request.size_bytes);
+  io.end();
+  io.check(request.size_bytes <= kSnapshotPieceMaxBytes, "piece too large");
+};
+
 std::string encode_snapshot_request(const SnapshotRequest& request) {
-  Encoder out;
-  out.le(kRequestVersion).le(request.group).le(request.id).le(request.index_min);
-  out.le(request.file).le(request.offset_bytes).le(request.size_bytes);
-  return std::move(out).take();
+  return wire::encode(kSnapshotRequestFields, request);
 }
 
 Result<SnapshotRequest> decode_snapshot_request(ByteSpan bytes) {
-  Decoder in(bytes);
-  const auto version = in.le<std::uint8_t>();
-  if (in.ok() && version != kRequestVersion)
-    return make_error(ErrorCode::Unsupported, "unsupported snapshot request version");
-  SnapshotRequest request;
-  request.group = in.le<std::uint64_t>();
-  request.id = in.le<std::uint64_t>();
-  request.index_min = in.le<std::uint64_t>();
-  request.file = in.le<std::uint32_t>();
-  request.offset_bytes = in.le<std::uint64_t>();
-  request.size_bytes = in.le<std::uint32_t>();
-  if (!in.finished()) return nonsense("length mismatch");
-  if (request.size_bytes > kSnapshotPieceMaxBytes) return nonsense("piece too large");
-  return request;
+  return wire::decode<SnapshotRequest>(kSnapshotRequestFields, bytes, "invalid snapshot message");
 }
 
 // crc u32 | bytes

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/codec.h"
+#include "model/wire.h"
 #include "rpc/respond.h"
 #include "shard/drives/drive_set.h"
 
@@ -45,46 +45,30 @@ Task<void> ShardLocator::answer(rpc::Call call) {
   co_await rpc::respond(call, drives, encode_locate_response);
 }
 
+constexpr auto kLocateRequestFields = [](auto& io, auto& shards) {
+  io.list(shards, wire::Count32{kLocatedShardsMax},
+          [&](auto& each) { io(each.key, each.write_id); });
+};
+
 std::string encode_locate_request(const std::vector<WrittenShard>& shards) {
-  Encoder out;
-  out.le(static_cast<std::uint32_t>(shards.size()));
-  for (const auto& [key, write_id] : shards) {
-    out.raw(key.object_id.span()).le(key.chunk_index.value()).le(key.role.value());
-    out.le(write_id.value());
-  }
-  return std::move(out).take();
+  return wire::encode(kLocateRequestFields, shards);
 }
 
 Result<std::vector<WrittenShard>> decode_locate_request(ByteSpan bytes) {
-  Decoder in{bytes};
-  const auto count = in.le<std::uint32_t>();
-  std::vector<WrittenShard> shards(std::min(count, kLocatedShardsMax));
-  for (auto& [key, write_id] : shards) {
-    std::ranges::copy(in.raw(key.object_id.bytes.size()), key.object_id.bytes.begin());
-    key.chunk_index = ChunkIndex{in.le<std::uint32_t>()};
-    key.role = ShardRole{in.le<std::uint8_t>()};
-    write_id = WriteId{in.le<std::uint64_t>()};
-  }
-  if (!in.ok() || count > kLocatedShardsMax)
-    return make_error(ErrorCode::Corruption, "malformed locate request");
-  return shards;
+  return wire::decode<std::vector<WrittenShard>>(kLocateRequestFields, bytes,
+                                                 "malformed locate request");
 }
 
+constexpr auto kLocateResponseFields = [](auto& io, auto& drives) {
+  io.list(drives, wire::Count32{kLocatedShardsMax}, io);
+};
+
 std::string encode_locate_response(const ShardDrives& drives) {
-  Encoder out;
-  out.le(static_cast<std::uint32_t>(drives.size()));
-  for (const std::string& place : drives) out.string(place);
-  return std::move(out).take();
+  return wire::encode(kLocateResponseFields, drives);
 }
 
 Result<ShardDrives> decode_locate_response(ByteSpan bytes) {
-  Decoder in{bytes};
-  const auto count = in.le<std::uint32_t>();
-  ShardDrives drives(std::min(count, kLocatedShardsMax));
-  for (std::string& place : drives) place = in.string();
-  if (!in.ok() || count > kLocatedShardsMax)
-    return make_error(ErrorCode::Corruption, "malformed shard locations");
-  return drives;
+  return wire::decode<ShardDrives>(kLocateResponseFields, bytes, "malformed shard locations");
 }
 
 }  // namespace predastore::cluster

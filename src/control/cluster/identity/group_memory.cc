@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/codec.h"
 #include "digest/crc.h"
 #include "raft/identity.h"
 
@@ -42,21 +43,6 @@ void encode_groups(Encoder& out, const std::vector<std::uint64_t>& groups) {
 }
 
 }  // namespace
-
-void encode_group_news(Encoder& out, const GroupNews& news) {
-  out.le(news.group);
-  encode_groups(out, news.replaced);
-  if (news.commit_index != 0) out.le(news.commit_index);
-}
-
-std::optional<GroupNews> decode_group_news(Decoder& in) {
-  if (!in.ok() || in.finished()) return std::nullopt;
-  GroupNews news;
-  news.group = in.le<std::uint64_t>();
-  news.replaced = decode_groups(in);
-  if (in.ok() && !in.finished()) news.commit_index = in.le<std::uint64_t>();
-  return news;
-}
 
 std::string group_memory_file(const std::string& data_directory) {
   return data_directory + "/metadata_groups";

@@ -1,11 +1,9 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "base/codec.h"
 #include "env/file.h"
 #include "model/ids.h"
 
@@ -20,11 +18,6 @@ struct GroupNews {
   friend bool operator==(const GroupNews&, const GroupNews&) = default;
 };
 inline constexpr std::size_t kReplacedGroupsMax = 256;
-
-// {group u64, count u32, replaced groups u64 each, commit index u64 unless it is 0}, within the
-// messages of presence.h. None: the bytes have ended. After nonsense the decoder is not ok.
-void encode_group_news(Encoder& out, const GroupNews& news);
-std::optional<GroupNews> decode_group_news(Decoder& in);
 
 // What a node remembers of it. The file lies beside the directory of the metadata, which may be
 // lost or taken away (docs/internals/formats/raft_log.md).

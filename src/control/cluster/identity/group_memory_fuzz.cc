@@ -1,5 +1,6 @@
 #include "base/assert.h"
 #include "cluster/identity/group_memory.h"
+#include "cluster/identity/presence.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace cluster = predastore::cluster;
@@ -7,14 +8,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto memory = cluster::decode_group_memory(bytes);
   if (memory.has_value())
     PREDA_ASSERT(cluster::encode_group_memory(*memory) == predastore::as_text(bytes));
-  predastore::Decoder in{bytes};
-  const auto news = cluster::decode_group_news(in);
-  if (news && in.finished()) {
-    predastore::Encoder out;
-    cluster::encode_group_news(out, *news);
-    // The encoder omits a commit index of zero.
-    if (out.str().size() < size) out.le(std::uint64_t{0});
-    PREDA_ASSERT(out.str() == predastore::as_text(bytes));
-  }
+  // The same input as the GroupNews at the end of a presence response.
+  std::string message = cluster::encode_presence_answer({});
+  message.append(predastore::as_text(bytes));
+  if (const auto answer = cluster::decode_presence_answer(predastore::as_bytes(message)))
+    PREDA_ASSERT(message.starts_with(cluster::encode_presence_answer(*answer)));
   return 0;
 }

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/codec.h"
+#include "model/wire.h"
 
 namespace predastore::cluster {
 namespace {
@@ -16,6 +16,19 @@ constexpr Duration kOverlapMin = 500ms;
 std::uint64_t ms_since(Instant since, Instant now) {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(now - since).count());
+}
+
+void group_news_fields(auto& io, auto& groups) {
+  if (!io.has_more(groups.has_value())) return;
+  io.set(groups, GroupNews{});
+  io(groups->group);
+  std::uint64_t previous = 0;
+  io.list(groups->replaced, wire::Count32{kReplacedGroupsMax}, [&](auto& group) {
+    io(group);
+    io.check(group > previous);
+    previous = group;
+  });
+  if (io.has_more(groups->commit_index != 0)) io(groups->commit_index);
 }
 
 }  // namespace
@@ -90,46 +103,33 @@ void PresenceRound::add(const PresenceAnswer& answer) {
   other_ = answer.other;
 }
 
+constexpr auto kPresenceFields = [](auto& io, auto& presence) {
+  io(presence.incarnation, presence.place);
+  io.check(presence.incarnation != 0);
+  io.text(presence.where, kWhereMaxBytes);
+  group_news_fields(io, presence.groups);
+};
+
 std::string encode_presence(const Presence& presence) {
-  Encoder out;
-  out.le(presence.incarnation).le(presence.place);
-  out.string(std::string_view{presence.where}.substr(0, kWhereMaxBytes));
-  if (presence.groups) encode_group_news(out, *presence.groups);
-  return std::move(out).take();
+  return wire::encode(kPresenceFields, presence);
 }
 
 Result<Presence> decode_presence(ByteSpan bytes) {
-  Decoder in{bytes};
-  Presence presence;
-  presence.incarnation = in.le<std::uint64_t>();
-  presence.place = in.le<std::uint64_t>();
-  presence.where = in.string();
-  presence.groups = decode_group_news(in);
-  if (!in.ok() || presence.incarnation == 0 || presence.where.size() > kWhereMaxBytes)
-    return make_error(ErrorCode::Corruption, "malformed presence request");
-  return presence;
+  return wire::decode<Presence>(kPresenceFields, bytes, "malformed presence request");
 }
 
+constexpr auto kPresenceAnswerFields = [](auto& io, auto& answer) {
+  io(answer.is_holder, answer.is_contested, answer.held_ms);
+  io.text(answer.other, kWhereMaxBytes);
+  group_news_fields(io, answer.groups);
+};
+
 std::string encode_presence_answer(const PresenceAnswer& answer) {
-  Encoder out;
-  out.le(static_cast<std::uint8_t>(answer.is_holder ? 1 : 0));
-  out.le(static_cast<std::uint8_t>(answer.is_contested ? 1 : 0)).le(answer.held_ms);
-  out.string(answer.other);
-  if (answer.groups) encode_group_news(out, *answer.groups);
-  return std::move(out).take();
+  return wire::encode(kPresenceAnswerFields, answer);
 }
 
 Result<PresenceAnswer> decode_presence_answer(ByteSpan bytes) {
-  Decoder in{bytes};
-  PresenceAnswer answer;
-  answer.is_holder = in.le<std::uint8_t>() != 0;
-  answer.is_contested = in.le<std::uint8_t>() != 0;
-  answer.held_ms = in.le<std::uint64_t>();
-  answer.other = in.string();
-  answer.groups = decode_group_news(in);
-  if (!in.ok() || answer.other.size() > kWhereMaxBytes)
-    return make_error(ErrorCode::Corruption, "malformed presence response");
-  return answer;
+  return wire::decode<PresenceAnswer>(kPresenceAnswerFields, bytes, "malformed presence response");
 }
 
 }  // namespace predastore::cluster

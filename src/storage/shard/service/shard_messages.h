@@ -43,8 +43,6 @@ namespace predastore::shard {
 //   key            := objectId:32 chunkIndex:u32 role:u8
 //   stamp          := writeId:u64 generation:u32 writeEpoch:u64 incarnation:u64
 //   status         := 0 or an error code + 1, all else then being zero
-inline constexpr std::size_t kKeySizeBytes = 37;
-inline constexpr std::size_t kStampSizeBytes = 28;
 inline constexpr std::size_t kFetchHeadSizeBytes = 9;
 inline constexpr std::size_t kSegmentFrameSizeBytes = 17;  // behind its first byte
 inline constexpr std::size_t kCommitFrameSizeBytes = 12;
