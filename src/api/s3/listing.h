@@ -79,6 +79,17 @@ S3Result<ObjectListing> parse_object_listing(std::string bucket, const Query& qu
 std::string object_listing_xml(const ObjectListing& listing, const meta::ListPage& page,
                                const Owners& owners);
 
+// The request and the response of ListObjectVersions.
+struct VersionListing {
+  ObjectListing objects;                         // its marker is the key marker
+  std::optional<std::string> version_id_marker;  // as it came
+
+  meta::VersionQuery query() const;
+};
+S3Result<VersionListing> parse_version_listing(std::string bucket, const Query& query);
+std::string version_listing_xml(const VersionListing& listing, const meta::VersionPage& page,
+                                const Owners& owners);
+
 // ListBuckets.
 struct BucketListing {
   std::string prefix;

@@ -1,9 +1,8 @@
-#include "s3/version_listing.h"
-
 #include <utility>
 
 #include "base/utf8.h"
 #include "model/storage_class.h"
+#include "s3/listing.h"
 #include "s3wire/checksums.h"
 #include "s3wire/dates.h"
 #include "s3wire/object_headers.h"

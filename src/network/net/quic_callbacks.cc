@@ -1,5 +1,3 @@
-#include "net/quic_callbacks.h"
-
 #include <ngtcp2/ngtcp2_crypto.h>
 
 #include <algorithm>

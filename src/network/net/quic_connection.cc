@@ -5,8 +5,6 @@
 #include <cstring>
 #include <utility>
 
-#include "net/quic_callbacks.h"
-
 namespace predastore::net {
 namespace {
 

@@ -177,4 +177,8 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   Instant timer_at_ = kNever;
 };
 
+// What ngtcp2 calls; the user data is the QuicConnection, a stream's is its QuicStreamState. None
+// of them may write packets or end the connection: they note what happened.
+ngtcp2_callbacks quic_callbacks(bool is_server);
+
 }  // namespace predastore::net

@@ -28,7 +28,7 @@ struct RegisterOperation {
 // every read. Nothing when it does; else a line that says where it fails. Operations that certainly
 // did nothing are to be left out.
 //
-// Histories of unconditional writes and reads are judged by their zones (write_zones.h). All others
+// Histories of unconditional writes and reads are judged by their zones. All others
 // by Lowe's just-in-time linearization over the set of all states that are still possible, which
 // gives up (nothing, `is_inconclusive`) past a bound of states.
 std::optional<std::string> find_contradiction(std::vector<RegisterOperation> history,
