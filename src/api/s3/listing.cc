@@ -25,12 +25,6 @@ S3Error bad_token(std::string_view token) {
                           token);
 }
 
-S3Result<std::string> parse_name(const Query& query, std::string_view name) {
-  std::string value = query.get(name);
-  if (!is_utf8(value)) return invalid_argument("The value is not UTF-8.", name, "");
-  return value;
-}
-
 void write_object(XmlWriter& xml, const ObjectListing& listing, const NameEncoding& encoded,
                   const meta::ListedObject& object, const Owners& owners,
                   std::string_view details) {
@@ -65,6 +59,12 @@ void write_v2_head(XmlWriter& xml, const ObjectListing& listing, const NameEncod
 }
 
 }  // namespace
+
+S3Result<std::string> parse_name(const Query& query, std::string_view name) {
+  std::string value = query.get(name);
+  if (!is_utf8(value)) return invalid_argument("The value is not UTF-8.", name, "");
+  return value;
+}
 
 Owner Owners::of(const access::StoredHeaders& object) const {
   if (accounts == nullptr || !object.contains(access::kObjectOwnerHeader)) return bucket;

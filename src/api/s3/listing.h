@@ -53,6 +53,9 @@ class NameEncoding {
 std::string make_token(std::string_view start_after);
 std::optional<std::string> read_token(std::string_view token);
 
+// A query parameter that must be UTF-8.
+S3Result<std::string> parse_name(const Query& query, std::string_view name);
+
 // ListObjects and ListObjectsV2.
 struct ObjectListing {
   bool is_v2 = false;

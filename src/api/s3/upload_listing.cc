@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "base/utf8.h"
 #include "model/storage_class.h"
 #include "s3wire/checksums.h"
 #include "s3wire/dates.h"
@@ -14,12 +13,6 @@
 
 namespace predastore::s3 {
 namespace {
-
-S3Result<std::string> parse_name(const Query& query, std::string_view name) {
-  std::string value = query.get(name);
-  if (!is_utf8(value)) return invalid_argument("The value is not UTF-8.", name, "");
-  return value;
-}
 
 void write_upload_checksum(XmlWriter& xml, const meta::UploadRecord& upload) {
   if (upload.checksum_algorithm == ChecksumAlgorithm::none) return;

@@ -67,13 +67,6 @@ bool decompress(Codec codec, ByteSpan in, MutableByteSpan out) {
 
 std::string_view name_of(Codec codec) { return kNames[static_cast<std::size_t>(codec)]; }
 
-std::optional<Codec> parse_codec(std::string_view name) {
-  for (std::size_t i = 0; i < kNames.size(); ++i) {
-    if (kNames[i] == name) return static_cast<Codec>(i);
-  }
-  return std::nullopt;
-}
-
 EncodedPayload encode_payload(Codec codec, Buffer logical) {
   PREDA_ASSERT(!logical.empty() && logical.size() <= kSegmentSizeBytes);
   const std::size_t size_max = logical.size() - (logical.size() + 15) / 16;

@@ -16,7 +16,6 @@ inline bool is_known_codec(std::uint8_t codec) {
   return codec <= static_cast<std::uint8_t>(Codec::zstd);
 }
 std::string_view name_of(Codec codec);  // "none", "lz4", "snappy", "zstd"
-std::optional<Codec> parse_codec(std::string_view name);
 
 struct EncodedPayload {
   Codec codec = Codec::raw;

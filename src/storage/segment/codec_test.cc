@@ -85,11 +85,5 @@ TEST(Codec, damaged_and_mislabelled_payloads_are_refused_or_harmless) {
   EXPECT_EQ(decode_payload(0, logical, 5).error().code, ErrorCode::Corruption);
 }
 
-TEST(Codec, names_are_those_of_the_configuration) {
-  for (const Codec codec : kCodecs) EXPECT_EQ(parse_codec(name_of(codec)), codec);
-  EXPECT_FALSE(parse_codec("gzip"));
-  EXPECT_FALSE(parse_codec(""));
-}
-
 }  // namespace
 }  // namespace predastore::segment

@@ -14,11 +14,6 @@ namespace {
 
 constexpr Duration kStatTimeout = 2s;
 
-bool is_away(const Error& error) {
-  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::TimedOut ||
-         error.code == ErrorCode::Cancelled;
-}
-
 ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
   return {layout.object_id, layout.chunk_index, role};
 }
@@ -41,6 +36,11 @@ RepairAnswer answer_of(RepairOutcome outcome) {
 }
 
 }  // namespace
+
+bool is_away(const Error& error) {
+  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::TimedOut ||
+         error.code == ErrorCode::Cancelled;
+}
 
 ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::RepairService& meta,
                          chunk::ChunkService& chunks, shard::ShardService& shards,

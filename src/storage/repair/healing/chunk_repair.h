@@ -99,4 +99,7 @@ class ChunkRepair {
   std::uint64_t bytes_repaired_ = 0;
 };
 
+// The node did not respond, so the error proves nothing about its shard.
+bool is_away(const Error& error);
+
 }  // namespace predastore::repair

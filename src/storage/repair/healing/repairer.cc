@@ -10,11 +10,6 @@
 namespace predastore::repair {
 namespace {
 
-bool is_away(const Error& error) {
-  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::TimedOut ||
-         error.code == ErrorCode::Cancelled;
-}
-
 ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
   return {layout.object_id, layout.chunk_index, role};
 }
