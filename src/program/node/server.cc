@@ -77,7 +77,7 @@ constexpr Duration kReadyWithin = 10s;
 
 // The next start finds the metadata on another drive.
 [[noreturn]] void leave_to_next_start(const std::string& reason) {
-  telemetry::log_error("stopped for a metadata failover; the next start uses a standby copy",
+  telemetry::log_error("stopped for a metadata failover; the next start uses a passive copy",
                        {{"reason", reason}});
   telemetry::flush_log();
   ::_exit(1);

@@ -196,7 +196,7 @@ Task<Result<void>> Copies::drop(std::vector<Failure> failures) {
 Task<Result<void>> Copies::drop_all(std::string reason) {
   if (others_.empty() && is_agreed_) co_return Result<void>{};
   if (!others_.empty())
-    telemetry::log_info("dropped the standby metadata copies", {{"reason", reason}});
+    telemetry::log_info("dropped the passive metadata copies", {{"reason", reason}});
   problem_ = std::move(reason);
   others_.clear();
   co_return co_await agree(names());
@@ -328,7 +328,7 @@ std::string Copies::describe_shortfall() const {
     if (!copy->fault.empty()) return fmt::format("{}: {}", copy->directory, copy->fault);
     if (!copy->verified_at) return copy->directory + " has not been verified yet";
   }
-  if (needed_log_) return "a standby copy is being created";
+  if (needed_log_) return "a passive metadata copy is being created";
   return quorum_problem_.empty() ? problem_ : quorum_problem_;
 }
 

@@ -167,7 +167,7 @@ Task<CopiesReport> verify_copies(std::shared_ptr<CopyDrive> home, const CopyReco
     intact.push_back(copy);
     const char* const state = *verified ? ", state verified" : ", state has no checksums yet";
     report.notes.push_back(fmt::format(
-        "{} copy in {}: log verified up to entry {}{}", copy->checkpoint ? "standby" : "active",
+        "{} copy in {}: log verified up to entry {}{}", copy->checkpoint ? "passive" : "active",
         copy->directory, copy->log->terms().last_index(), copy->checkpoint ? state : ""));
   }
   if (intact.empty() || agreed.has_other_nodes()) co_return report;
