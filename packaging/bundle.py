@@ -111,7 +111,7 @@ def conda_libraries(runtime: Path | None, openssl: Path | None,
         # On another host, any user might be able to create the path of the build directory.
         if b'OPENSSLDIR: "/usr/lib/ssl"' not in libraries["libcrypto.so.3"].read_bytes():
             sys.exit(f"bundle: the OpenSSL in {openssl} does not use /usr/lib/ssl. Delete that "
-                     "directory, and run `scripts/conda_prefix openssl`.")
+                     "directory, and run `tools/conda_prefix openssl`.")
         licence = COMMON_LICENCES / "Apache-2.0"
         components.add(conda_component(openssl, "openssl", "OpenSSL", licence))
     if rdkafka:

@@ -62,7 +62,7 @@ podman = functools.partial(output, "podman")
 def conda_prefix(name):
     """May download, so call it before the test enters its network namespace."""
     with outcomes.setup(f"install the conda packages for {name}"):
-        return pathlib.Path(output(SCRIPTS / "conda_prefix", name))
+        return pathlib.Path(output(harness.ROOT / "tools/conda_prefix", name))
 
 
 def set_up_podman(test_class):

@@ -160,7 +160,7 @@ class GettingStarted(LocalTest):
 
     def test_quickstart_runs_with_the_program_under_test(self):
         for name, target in (("scripts/quickstart", harness.ROOT / "scripts/quickstart"),
-                             ("scripts/platform.sh", harness.ROOT / "scripts/platform.sh"),
+                             ("tools/platform.sh", harness.ROOT / "tools/platform.sh"),
                              ("scripts/install_dependencies", shutil.which("true")),
                              ("scripts/build", shutil.which("true")),
                              ("build/release/predastore", harness.BINARY.resolve())):

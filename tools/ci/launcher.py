@@ -14,7 +14,7 @@ from ci.verdict import Judge, Result
 SUPERVISOR = pathlib.Path(__file__).with_name("supervisor.py")
 # Debian's packages only. A newer client in /usr/local or ~ would hide failures that users get.
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
-# Debian has no package of micromamba, which scripts/conda_prefix needs. The build accepts any
+# Debian has no package of micromamba, which tools/conda_prefix needs. The build accepts any
 # Node.js.
 BORROWED_PROGRAMS = ("micromamba", "node", "npm")
 # Left over in a shell, these would silently change what a job tests.

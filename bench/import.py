@@ -193,7 +193,7 @@ def main() -> int:
     binary = options.binary.resolve()
     if not binary.is_file():
         sys.exit(f"bench_import: {binary} not found. Run scripts/build, or pass --binary.")
-    prefix = subprocess.check_output([ROOT / "scripts/conda_prefix", "minio"], text=True).strip()
+    prefix = subprocess.check_output([ROOT / "tools/conda_prefix", "minio"], text=True).strip()
     stores.enter_private_network()
 
     @contextlib.contextmanager

@@ -259,7 +259,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
-    prefix = subprocess.check_output([ROOT / "scripts/conda_prefix", "minio"], text=True).strip()
+    prefix = subprocess.check_output([ROOT / "tools/conda_prefix", "minio"], text=True).strip()
     stores.enter_private_network()
     with tempfile.TemporaryDirectory(dir=options.dir) as directory:
         site = stores.Site(pathlib.Path(directory), pathlib.Path(prefix, "bin"))

@@ -295,7 +295,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> None:
     options = parse_options()
-    peers, openssl = (pathlib.Path(output(ROOT / "scripts/conda_prefix", name))
+    peers, openssl = (pathlib.Path(output(ROOT / "tools/conda_prefix", name))
                       for name in ("peers", "openssl"))
     commit = output(options.binary, "--version").split()[-1]
     stores.enter_private_network()
