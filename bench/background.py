@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compare the rates of import, event delivery and rebuild between an older build and this one.
 
 Each build gets three nodes in a private network with an MTU of 1500, and the builds take turns.
@@ -6,28 +5,21 @@ The objects are small, so that the cost of each object outweighs that of its byt
 median of the rounds' ratios. Needs root.
 """
 
-import argparse
-import contextlib
 import json
 import os
 import pathlib
 import statistics
-import sys
-import tempfile
 import time
 from collections.abc import Callable
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tests/e2e")]
-sys.dont_write_bytecode = True
+from common import BINARY, machine, stores
+from common.event_counter import EventCounter
+from common.options import Parser, program
+from common.report import print_header, print_row, ratio_cell
+from common.stores import client
 
-import stores  # noqa: E402
-from event_counter import EventCounter  # noqa: E402
-
-import s3_store  # type: ignore[import-not-found]  # noqa: E402
-
-CURRENT = ROOT / "build/release/predastore"
+PARTS = ("import", "events", "rebuild")
 IMPORTED, EVENTS, REBUILT = 3000, 4000, 1500
 RULE = (
     b"<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::hook:webhook</Queue>"
@@ -40,20 +32,19 @@ Sample = tuple[float, float]  # objects per second, and CPU microseconds per obj
 class Build(stores.PredastoreCluster):
     def __init__(self, site: stores.Site, name: str, binary: pathlib.Path) -> None:
         super().__init__(site, name, binary)
-        self.wait_until_writable(CURRENT)
+        self.wait_until_writable(BINARY)
         self.receiver = EventCounter(site.new_host())
         self.run_when_ready(binary, "target", "add", "hook", self.receiver.url, "--config=n0.toml")
         self.command("cluster", "set", "--degraded-writes=allow", "--drive-speed=10GiB")
-        client = s3_store.Store(self.endpoints[0], stores.ACCESS_KEY, stores.SECRET_KEY)
-        client.request("PUT", "events")
-        client.request("PUT", "events", query={"notification": ""}, body=RULE)
+        client(self).request("PUT", "events")
+        client(self).request("PUT", "events", query={"notification": ""}, body=RULE)
 
     def command(self, *words: str) -> Any:
         return json.loads(self.run(self.binary, *words, "--config=n0.toml", "--output=json"))
 
     def fill(self, bucket: str, size: str, count: int) -> None:
         options = (f"--bucket={bucket}", f"--size={size}", f"--requests={count}")
-        if errors := self.bench(CURRENT, "put", *options, "--concurrency=32")["errors"]:
+        if errors := self.bench(BINARY, "put", *options, "--concurrency=32")["errors"]:
             raise RuntimeError(f"{self.name}: PUTs failed: {errors}")
 
     def measure(self, count: int, work: Callable[[], object]) -> Sample:
@@ -91,7 +82,7 @@ class Build(stores.PredastoreCluster):
         self.fill("rebuilt", "130KiB", REBUILT)
         self.start(self.binary, "server", "--config=n2.toml")
         self.endpoints.append(endpoint)
-        self.wait_until_writable(CURRENT)
+        self.wait_until_writable(BINARY)
         self.wait_until("queue", lambda: self.command("heal", "status")["chunks_left"] >= REBUILT)
         return self.measure(REBUILT, repair)
 
@@ -104,31 +95,31 @@ def compare(title: str, builds: list[Build], rounds: int, work: Callable[[Build]
     cells = [title]
     for column in (0, 1):
         old, new = ([sample[column] for sample in samples[build]] for build in builds)
-        ratios = [after / before for before, after in zip(old, new, strict=True)]
-        cells.append(f"{statistics.median(new):,.0f}")
-        cells.append(f"{statistics.median(ratios):.2f} ({min(ratios):.2f}–{max(ratios):.2f})")
-    print("|", " | ".join(cells), "|", flush=True)
+        cells += [f"{statistics.median(new):,.0f}", ratio_cell(new, old)]
+    print_row(*cells)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("baseline", type=pathlib.Path, help="the older program")
-    parser.add_argument("--rounds", type=int, default=7)
+    parser = Parser(__doc__)
+    parser.add_argument("baseline", type=program, help="the older program")
+    parser.add_directory()
+    parser.add_count("--rounds", 7, "runs of each build")
+    parser.add_argument("--only", choices=PARTS, nargs="+", default=PARTS, help="run these parts")
     options = parser.parse_args()
-    stores.enter_private_network()
+    machine.enter_private_network()
     os.environ["PREDASTORE_SOURCE_ACCESS_KEY"] = stores.ACCESS_KEY
     os.environ["PREDASTORE_SOURCE_SECRET_KEY"] = stores.SECRET_KEY
-    with (
-        tempfile.TemporaryDirectory(dir=ROOT / "build") as directory,
-        contextlib.closing(stores.Site(pathlib.Path(directory), pathlib.Path())) as site,
-    ):
-        source = Build(site, "source", CURRENT)
-        source.fill("source", "4KiB", IMPORTED)
-        builds = [Build(site, "older", options.baseline.resolve()), Build(site, "current", CURRENT)]
-        print("| Work | Objects/s | Ratio | CPU µs per object | Ratio |\n|---|---|---|---|---|")
-        compare("import", builds, options.rounds, lambda build: build.import_from(source))
-        compare("PUT and event", builds, options.rounds, Build.deliver_events)
-        compare("rebuild", builds, options.rounds, Build.rebuild)
+    with stores.new_site(options.dir) as site:
+        builds = [Build(site, "older", options.baseline), Build(site, "current", BINARY)]
+        print_header("Work", "Objects/s", "Ratio", "CPU µs per object", "Ratio")
+        if "import" in options.only:
+            source = Build(site, "source", BINARY)
+            source.fill("source", "4KiB", IMPORTED)
+            compare("import", builds, options.rounds, lambda build: build.import_from(source))
+        if "events" in options.only:
+            compare("PUT and event", builds, options.rounds, Build.deliver_events)
+        if "rebuild" in options.only:
+            compare("rebuild", builds, options.rounds, Build.rebuild)
 
 
 if __name__ == "__main__":

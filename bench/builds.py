@@ -1,27 +1,28 @@
-#!/usr/bin/env python3
 """Compare the cost of requests between builds, and between bucket settings, in one run.
 
 Each named build and the current one get a three-node cluster in a private network with an MTU of
 1500. The current build is also measured with versioning and with a lifecycle rule. The variants
 take turns, and the table has the medians. CPU time is that of all three servers; it varies much
-less than the request rate. Needs root and the AWS CLI.
+less than the request rate. A ratio is relative to the first variant. Needs root and the AWS CLI.
 """
 import argparse
 import collections
 import contextlib
-import ctypes
 import json
-import os
 import pathlib
 import statistics
-import subprocess
-import tempfile
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-CURRENT = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build/release"), "predastore")
-CLONE_NEWNET = 0x40000000
-NODES = 3
+from common import BINARY, machine
+from common.demo import Demo
+from common.machine import run
+from common.options import Parser, program
+from common.report import (
+    print_header,
+    print_row,
+    ratio_cell,
+)
+
 LARGE_KIB = 1024  # Larger objects are fewer, and have fewer clients.
 RULE = {"Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 30}}
 BUCKET_SETTINGS = {
@@ -31,86 +32,69 @@ BUCKET_SETTINGS = {
 }
 
 
-class Cluster:
-    def __init__(self, stack: contextlib.ExitStack, binary: pathlib.Path, port: int,
-                 kib: int) -> None:
-        self.binary = binary
+class Cluster(Demo):
+    def prepare(self, kib: int) -> None:
         objects, clients = (1000, 64) if kib < LARGE_KIB else (8, 4)
-        self.read_set = ("--prefix=read/", f"--objects={objects}")
-        self.load = (f"--size={kib}KiB", f"--concurrency={clients}")
-        self.directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()), "demo")
-        self.endpoints = [f"http://127.0.0.1:{port + node}" for node in range(NODES)]
-        self.demo(f"--s3-port={port}", "--detach")
-        stack.callback(self.demo, "stop")
-        variables = (word.partition("=") for word in self.demo("env").split()[1:])
-        self.environment = os.environ | {name: value for name, _, value in variables}
-        self.bench("get", 1, *self.read_set)
-
-    def demo(self, *words: str) -> str:
-        command = [str(self.binary), "demo", *words, f"--dir={self.directory}"]
-        return subprocess.check_output(command, text=True)
+        self.read_set = {"prefix": "read/", "objects": objects}
+        self.load = {"bucket": "bench", "size": f"{kib}KiB", "concurrency": clients, "keep": True,
+                     "warm_up": "0s", "duration": "600s", "endpoint": self.endpoints(1, 2, 3)}
+        self.checked_bench("get", requests=1, **self.load, **self.read_set)
 
     def configure_bucket(self, words: list[str]) -> None:
-        command = ["aws", f"--endpoint-url={self.endpoints[0]}", "s3api", *words, "--bucket=bench"]
-        subprocess.check_output(command, env=self.environment)
-
-    def bench(self, mode: str, requests: int, *options: str) -> None:
-        command = [str(CURRENT), "bench", mode, *(f"--endpoint={url}" for url in self.endpoints),
-                   "--bucket=bench", *self.load, "--warm-up=0s",
-                   "--duration=600s", f"--requests={requests}", "--keep", *options]
-        subprocess.check_output(command, env=self.environment)
-
-    def cpu_seconds(self) -> float:
-        ticks = 0
-        for file in self.directory.glob("n*/server.pid"):
-            stat = pathlib.Path("/proc", file.read_text().strip(), "stat").read_text()
-            user, system = stat.rpartition(")")[2].split()[11:13]
-            ticks += int(user) + int(system)
-        return ticks / os.sysconf("SC_CLK_TCK")
+        variables = dict(word.split("=", 1) for word in self.run("demo", "env").split()[1:])
+        run("aws", f"--endpoint-url={self.endpoints(1)}", "s3api", *words, "--bucket=bench",
+            env=self.env | variables)
 
     def measure(self, mode: str, requests: int) -> tuple[float, float]:
         """Returns CPU microseconds per request, and requests per second."""
+        objects = {**self.read_set, "prepared": True} if mode == "get" else {}
         cpu, start = self.cpu_seconds(), time.monotonic()
-        self.bench(mode, requests, *((*self.read_set, "--prepared") if mode == "get" else ()))
+        self.checked_bench(mode, requests=requests, **self.load, **objects)
         return (self.cpu_seconds() - cpu) / requests * 1e6, requests / (time.monotonic() - start)
 
 
-def enter_private_network() -> None:
-    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
-        raise SystemExit("bench_builds: failed to create a network namespace. Run it as root.")
-    subprocess.run(["ip", "link", "set", "lo", "up", "mtu", "1500"], check=True)
+def named_program(text: str) -> tuple[str, pathlib.Path]:
+    name, separator, path = text.partition("=")
+    if not separator:
+        raise argparse.ArgumentTypeError(f"name the build, as in old={text}")
+    return name, program(path)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("builds", nargs="*", metavar="NAME=BINARY")
-    parser.add_argument("--rounds", type=int, default=7)
-    parser.add_argument("--puts", type=int, default=10_000, help="per round; four GETs for each")
-    parser.add_argument("--kib", type=int, default=4, help="the object size")
+    parser = Parser(__doc__)
+    parser.add_argument("builds", type=named_program, nargs="*", metavar="NAME=BINARY")
+    parser.add_directory()
+    parser.add_count("--rounds", 7, "runs of each variant")
+    parser.add_count("--puts", 10_000, "PUTs per round, with four GETs for each")
+    parser.add_count("--kib", 4, "the object size")
     parser.add_argument("--no-settings", action="store_true", help="compare only the builds")
     options = parser.parse_args()
     settings = {} if options.no_settings else BUCKET_SETTINGS
-    named = (each.partition("=") for each in options.builds)
-    builds = {name: pathlib.Path(path).resolve() for name, _, path in named}
-    builds |= dict.fromkeys(("current", *settings), CURRENT)
-    enter_private_network()
+    builds = dict(options.builds) | dict.fromkeys(("current", *settings), BINARY)
+    machine.enter_private_network()
 
     samples: dict[tuple[str, str], list[tuple[float, float]]] = collections.defaultdict(list)
     with contextlib.ExitStack() as stack:
-        clusters = {name: Cluster(stack, binary, 21900 + 10 * number, options.kib)
-                    for number, (name, binary) in enumerate(builds.items())}
+        clusters = {}
+        for number, (name, binary) in enumerate(builds.items()):
+            directory = stack.enter_context(machine.scratch_directory(options.dir))
+            port = 21900 + 10 * number
+            clusters[name] = stack.enter_context(Cluster(directory, port, binary=binary))
+            clusters[name].prepare(options.kib)
         for name, words in settings.items():
             clusters[name].configure_bucket(words)
         for mode, requests in (("get", 4 * options.puts), ("put", options.puts)):
-            for _ in range(options.rounds):
-                for name, cluster in clusters.items():
-                    samples[name, mode].append(cluster.measure(mode, requests))
+            for number in range(options.rounds):
+                for name in reversed(clusters) if number % 2 else clusters:
+                    samples[name, mode].append(clusters[name].measure(mode, requests))
 
-    print("| Variant | CPU µs per GET | GETs/s | CPU µs per PUT | PUTs/s |\n|---|---|---|---|---|")
-    for name in builds:
-        rounds = zip(samples[name, "get"], samples[name, "put"], strict=True)
-        columns = zip(*(get + put for get, put in rounds), strict=True)
-        print(f"| {name} |", *(f"{statistics.median(column):,.0f} |" for column in columns))
+    print_header("Variant", "Request", "CPU µs", "Ratio (range)", "Requests/s")
+    first = next(iter(builds))
+    for (name, mode), rounds in samples.items():
+        costs, rates = zip(*rounds, strict=True)
+        ratio = ratio_cell(costs, [cost for cost, _ in samples[first, mode]])
+        print_row(name, mode.upper(), f"{statistics.median(costs):,.0f}",
+                  "" if name == first else ratio, f"{statistics.median(rates):,.0f}")
 
 
 if __name__ == "__main__":

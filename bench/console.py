@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Measure what open consoles cost a node, and how fast the first page loads under S3 load.
 
 Starts three nodes in a private network. Each simulated console has its own session and connection
@@ -11,10 +10,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import http.client
-import importlib
 import json
-import os
-import pathlib
 import statistics
 import subprocess
 import sys
@@ -23,9 +19,11 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
-harness: Any = importlib.import_module("harness")
-browser: Any = importlib.import_module("console_browser")
+from common import machine
+from common.options import Parser
+
+import console_browser as browser  # type: ignore[import-not-found]
+import harness  # type: ignore[import-not-found]
 
 CORE_PERCENT_MAX, FIRST_PAGE_SECONDS_MAX = 5, 1
 BACKGROUND_RATE = 10  # requests per second, so that charts and traces have content
@@ -101,13 +99,8 @@ def s3_load(cluster: Any, *options: str) -> Iterator[None]:
             process.kill()
 
 
-def cpu_seconds(pid: int) -> float:
-    user, system = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
-    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
-
-
 def core_percent(pid: int, consoles: list[Console], routes: list[str], seconds: int) -> float:
-    cpu, start = cpu_seconds(pid), time.monotonic()
+    cpu, start = machine.cpu_seconds(pid), time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(len(consoles)) as pool:
         polls = [pool.submit(console.poll, routes, start + POLL_SECONDS * i / len(consoles),
                              seconds)
@@ -115,7 +108,7 @@ def core_percent(pid: int, consoles: list[Console], routes: list[str], seconds: 
         for poll in polls:
             poll.result()
     time.sleep(max(0, start + seconds - time.monotonic()))
-    return 100 * (cpu_seconds(pid) - cpu) / seconds
+    return 100 * (machine.cpu_seconds(pid) - cpu) / seconds
 
 
 def first_page_seconds(url: str, key: tuple[str, str]) -> float:
@@ -166,7 +159,7 @@ def measure(cluster: Any, arguments: argparse.Namespace) -> bool:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = Parser(__doc__)
     parser.add_argument("--consoles", type=int, default=100)
     parser.add_argument("--seconds", type=int, default=16, help="duration of each polling phase")
     parser.add_argument("--loads", type=int, default=7, help="page loads per S3 load; 0 skips them")

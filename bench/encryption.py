@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Measure what server-side encryption costs, with plain and encrypted objects in one run.
 
 Starts three nodes in a private network. The variants take turns. Each is compared with the plain
@@ -6,18 +5,16 @@ run of the same round, and the table has the medians. CPU time is that of all th
 with 1 if encryption adds more than 0.5 CPU seconds per GiB, or if 4 KiB requests reach less than
 0.9 of the plain rate. Needs root and 5 GiB in TMPDIR.
 """
-import argparse
 import dataclasses
-import importlib
-import os
-import pathlib
 import statistics
 import sys
 import time
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
-harness: Any = importlib.import_module("harness")
+from common import machine
+from common.options import Parser
+
+import harness  # type: ignore[import-not-found]
 
 ADDED_SECONDS_PER_GIB_MAX, SMALL_RATE_RATIO_MIN = 0.5, 0.9
 VARIANTS = {"plain": [], "SSE-S3": ["--sse=AES256"], "SSE-KMS": ["--sse=aws:kms"]}
@@ -42,22 +39,14 @@ SMALL = (Workload("get", 4, 64, 5000, 500), Workload("put", 4, 64, 1500))
 LARGE = (Workload("get", 65_536, 4, 8, 4), Workload("put", 65_536, 4, 4))
 
 
-def cpu_seconds(cluster: Any) -> float:
-    ticks = 0
-    for pid in cluster.pids().values():
-        stat = pathlib.Path(f"/proc/{pid}/stat").read_text()
-        user, system = stat.rpartition(")")[2].split()[11:13]
-        ticks += int(user) + int(system)
-    return ticks / os.sysconf("SC_CLK_TCK")
-
-
 def run(cluster: Any, load: Workload, variant: str, *options: str) -> Sample:
-    cpu, start = cpu_seconds(cluster), time.monotonic()
+    pids = cluster.pids().values()
+    cpu, start = machine.cpu_seconds(*pids), time.monotonic()
     cluster.run("bench", load.mode, f"--dir={cluster.dir}", f"--size={load.size_kib}KiB",
                 f"--prefix={variant}-{load.mode}-{load.size_kib}/", f"--objects={load.objects}",
                 f"--concurrency={load.concurrency}", f"--requests={load.requests}", "--keep",
                 "--warm-up=0s", "--duration=600s", *VARIANTS[variant], *options, timeout=600)
-    return Sample(cpu_seconds(cluster) - cpu, time.monotonic() - start)
+    return Sample(machine.cpu_seconds(*pids) - cpu, time.monotonic() - start)
 
 
 def measure(cluster: Any, load: Workload, variants: list[str],
@@ -100,8 +89,8 @@ def report_large(load: Workload, samples: dict[str, list[Sample]]) -> bool:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=5)
+    parser = Parser(__doc__)
+    parser.add_count("--rounds", 5, "runs of each variant")
     rounds = parser.parse_args().rounds
     cluster = harness.Cluster()
     try:

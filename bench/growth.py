@@ -1,36 +1,32 @@
-#!/usr/bin/env python3
-"""Measures how fast background work is beside the raw disk, and what it costs clients: a heal of a node that was away, the rebalancing
+"""Measure the rate of repair, rebalance and migration, and their cost for clients.
+
+The work is a heal of a node that was away, the rebalancing
 after a node was added, its drain, and the change of a bucket's scheme, each at its default rate and under a steady load of clients, on a
 cluster of real processes.
 
-    scripts/bench_growth [--dir DIR] [--seconds N] [--mib N] [--rate N] [--only migrate] [--out FILE]
+    scripts/bench growth [--dir DIR] [--seconds N] [--mib N] [--rate N] [--only migrate] [--out FILE]
 
 The load is an open loop (so many requests a second, whatever the answers) through nodes 1 and 2, the same alone and while the work goes
 on, one right after the other. The rate beside clients is what was done within the measurement, the rate without what was done of the
-rest. Prints a table in Markdown, which --out also writes to a file; takes about six minutes. DIR (default: build/bench-growth) must be on the disk that is to be
+rest. Prints a table in Markdown, which --out also writes to a file; takes about six minutes. DIR (default: build) must be on the disk that is to be
 measured.
 """
-import argparse
 import json
 import os
 import pathlib
-import shutil
-import subprocess
-import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-BINARY = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build" / "release")) / "predastore"
+from common import machine
+from common.demo import Demo
+from common.options import Parser
+from common.report import say
+
 MIB = 1 << 20
 S3_PORT = 23900
 PATIENCE_S = 600
 WARM_UP_S = 2
 CLIENT_NODES = (1, 2)
 DATA, LOAD = "grow-data", "grow-load"  # buckets
-
-
-def say(*words):
-    print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
 
 
 def wait_for(what, condition):
@@ -62,50 +58,29 @@ def raw_disk(directory, mib):
     return written, read
 
 
-class Cluster:
-    def __init__(self, directory):
-        self.directory = directory / "demo"
-        self.run("demo", "--nodes", 3, "--rs", "2+1", "--s3-port", S3_PORT, "--detach")
-
-    def run(self, *words):
-        words = [str(word) for word in (BINARY, *words, "--dir", self.directory)]
-        done = subprocess.run(words, capture_output=True, text=True)
-        if done.returncode != 0:
-            raise RuntimeError(f"{' '.join(words)}: {done.stdout}{done.stderr}")
-        return done.stdout
-
-    def ask(self, *words):
-        return json.loads(self.run(*words, "--output", "json"))
-
-    def bench_words(self, mode, nodes, **options):
-        endpoints = ",".join(f"http://127.0.0.1:{S3_PORT + number - 1}" for number in nodes)
-        words = [str(BINARY), "bench", mode, "--dir", str(self.directory), "--endpoint", endpoints, "--output", "json"]
-        for name, value in options.items():
-            words += ["--" + name.replace("_", "-")] + ([] if value is True else [str(value)])
-        return words
+class Cluster(Demo):
+    def put(self, **options):
+        self.checked_bench("put", endpoint=self.endpoints(*CLIENT_NODES), warm_up="0s", bucket=DATA, **options)
 
     def fill(self, prefix, mib):
         """Objects of 8 MiB that stay."""
-        words = self.bench_words("put", CLIENT_NODES, size="8MiB", concurrency=4, requests=max(1, mib // 8), duration="10m", warm_up="0s",
-                                 keep=True, bucket=DATA, prefix=prefix)
-        subprocess.run(words, check=True, capture_output=True)
+        self.put(size="8MiB", concurrency=4, requests=max(1, mib // 8), duration="10m", keep=True, prefix=prefix)
 
     def load(self, seconds, rate, **options):
-        words = self.bench_words("mixed", CLIENT_NODES, size="64KiB:80,1MiB:20", rate=rate, concurrency=32, duration=f"{seconds}s",
-                                 warm_up=f"{WARM_UP_S}s", objects=100, bucket=LOAD, prefix="load/", **options)
-        return subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        return self.start_bench("mixed", endpoint=self.endpoints(*CLIENT_NODES), size="64KiB:80,1MiB:20", rate=rate, concurrency=32,
+                                duration=f"{seconds}s", warm_up=f"{WARM_UP_S}s", objects=100, bucket=LOAD, prefix="load/", **options)
 
     def up(self):
-        return sum(node["up"] for node in self.ask("node", "ls")["nodes"])
+        return sum(node["up"] for node in self.query("node", "ls")["nodes"])
 
     # What is under way: (bytes done, whether there is more to do).
 
     def heal_state(self):
-        heal = self.ask("heal", "status")
+        heal = self.query("heal", "status")
         return heal["bytes_done"], heal["chunks_left"] > 0
 
     def job_state(self):
-        job = self.ask("job", "ls")["jobs"][-1]
+        job = self.query("job", "ls")["jobs"][-1]
         if job["state"] == "failed":
             raise RuntimeError(f"the job failed: {job}")
         return job["bytes_done"], job["state"] in ("running", "paused")
@@ -158,8 +133,7 @@ class Bench:
     def run(self):
         cluster = self.cluster
         say("filling")
-        subprocess.run(cluster.bench_words("put", CLIENT_NODES, size="64KiB", concurrency=1, requests=1, warm_up="0s", bucket=DATA),
-                       check=True, capture_output=True)
+        cluster.put(size="64KiB", concurrency=1, requests=1)
         latencies(cluster.load(1, 1, keep=True))  # the objects that all loads read
         if self.options.only == "migrate":
             cluster.fill("data/", self.options.mib)
@@ -175,7 +149,7 @@ class Bench:
         self.unlimited = self.options.mib / (time.monotonic() - began)
 
         cluster.run("demo", "add", "--spare")
-        staged = cluster.ask("ring", "assign", "n4")["staged"]
+        staged = cluster.query("ring", "assign", "n4")["staged"]
         self.measure("rebalance", lambda: cluster.run("ring", "apply", "--version", staged["version"]), cluster.job_state)
         self.measure("drain", lambda: cluster.run("node", "drain", "n4"), cluster.job_state)
         self.migrate()
@@ -208,31 +182,25 @@ class Bench:
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--dir", default=str(ROOT / "build" / "bench-growth"))
+    parser = Parser(__doc__)
+    parser.add_directory()
     parser.add_argument("--seconds", type=int, default=20, help="of each measurement under load")
     parser.add_argument("--mib", type=int, default=1024, help="of data that is healed or moved; it should last for the measurement")
     parser.add_argument("--rate", type=int, default=40, help="requests a second")
     parser.add_argument("--only", choices=["migrate"], help="nothing but the change of a scheme")
     parser.add_argument("--out", help="a file for the table, in Markdown")
     options = parser.parse_args()
-    directory = pathlib.Path(options.dir)
-    shutil.rmtree(directory, ignore_errors=True)
-    directory.mkdir(parents=True)
     began = time.monotonic()
-    written, read = raw_disk(directory, 512)
-    cluster = Cluster(directory)
-    bench = Bench(cluster, options)
-    try:
-        bench.run()
-        table = bench.table(written, read)
-        print("\n" + table)
-        if options.out:
-            pathlib.Path(options.out).write_text(table)
-        say(f"took {time.monotonic() - began:.0f} s")
-    finally:
-        cluster.run("demo", "stop")
-    shutil.rmtree(directory, ignore_errors=True)
+    with machine.scratch_directory(options.dir) as directory:
+        written, read = raw_disk(directory, 512)
+        with Cluster(directory, S3_PORT) as cluster:
+            bench = Bench(cluster, options)
+            bench.run()
+    table = bench.table(written, read)
+    print("\n" + table)
+    if options.out:
+        pathlib.Path(options.out).write_text(table)
+    say(f"took {time.monotonic() - began:.0f} s")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compare `predastore import` with `rclone copy`, and measure the memory of an import.
 
 Speed: both copy the same objects from one MinIO into the same three nodes, in a private network
@@ -14,24 +13,17 @@ cores. It needs root, rclone, 13 GiB of disk space, and micromamba to install Mi
 """
 
 import argparse
-import contextlib
 import dataclasses
 import json
 import os
-import pathlib
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "bench"))
-sys.dont_write_bytecode = True
-
-import stores  # noqa: E402
+from common import machine, stores
+from common.options import Parser
 
 GROWTH_MAX_MIB = 24  # Two clusters with the same load differ by a write buffer or so.
 
@@ -161,51 +153,26 @@ def compare_memory(migration: Migration, objects: int) -> bool:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument(
-        "--binary",
-        type=pathlib.Path,
-        default=ROOT / "build/release/predastore",
-        help="the server to measure (default: from scripts/build)",
-    )
-    parser.add_argument(
-        "--dir",
-        type=pathlib.Path,
-        default=ROOT / "build",
-        help="a directory on the disk to measure (default: build)",
-    )
+    parser = Parser(__doc__)
+    parser.add_binary()
+    parser.add_directory()
     parser.add_argument("--only", choices=("speed", "memory"), help="run one part")
-    for name, default, meaning in (
-        ("--rounds", 3, "runs of each program"),
-        ("--small-objects", 4000, "the number of 4 KiB objects"),
-        ("--large-objects", 12, "the number of 64 MiB objects"),
-        ("--memory-objects", 10_000, "N of the memory part"),
-    ):
-        text = f"{meaning} (default: {default})"
-        parser.add_argument(name, type=int, default=default, metavar="N", help=text)
+    parser.add_count("--rounds", 3, "runs of each program")
+    parser.add_count("--small-objects", 4000, "the number of 4 KiB objects")
+    parser.add_count("--large-objects", 12, "the number of 64 MiB objects")
+    parser.add_count("--memory-objects", 10_000, "N of the memory part")
     return parser.parse_args()
 
 
 def main() -> int:
     options = parse_options()
-    binary = options.binary.resolve()
-    if not binary.is_file():
-        sys.exit(f"bench_import: {binary} not found. Run scripts/build, or pass --binary.")
-    prefix = subprocess.check_output([ROOT / "tools/conda_prefix", "minio"], text=True).strip()
-    stores.enter_private_network()
-
-    @contextlib.contextmanager
-    def new_site() -> Iterator[stores.Site]:
-        with tempfile.TemporaryDirectory(dir=options.dir.resolve()) as directory:
-            site = stores.Site(pathlib.Path(directory), pathlib.Path(prefix, "bin"))
-            with contextlib.closing(site):
-                yield site
+    binary = options.binary
+    minio = machine.install("minio")
+    machine.enter_private_network()
 
     met = []
     if options.only != "memory":
-        with new_site() as site:
+        with stores.new_site(options.dir, minio) as site:
             destination = stores.PredastoreCluster(site, "Predastore", binary)
             migration = Migration(stores.Minio(site, nodes=1), destination)
             print("| Objects | Import | rclone | rclone, tuned | Ratio to the faster rclone |")
@@ -217,7 +184,7 @@ def main() -> int:
                 met.append(compare_speed(migration, load, options.rounds))
             print()
     if options.only != "speed":
-        with new_site() as site:
+        with stores.new_site(options.dir, minio) as site:
             source = stores.PredastoreCluster(site, "the source", binary)
             destination = stores.PredastoreCluster(site, "the destination", binary)
             met.append(compare_memory(Migration(source, destination), options.memory_objects))

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Compares the CPU time per HEAD and PUT of a server with few and with many objects.
+"""Compare the CPU time per HEAD and PUT of a server with few and with many objects.
 
 For each size, bench_meta_fill generates the metadata of a single node, and a real server answers
 requests for random keys. Exits with 1 if a request costs more than twice as much at the last size
@@ -7,20 +6,19 @@ as at the first. 10^8 objects need 20 GB in TMPDIR. Build the generator first:
 
     cmake --build build/release --target bench_meta_fill
 """
-import argparse
 import contextlib
 import hashlib
-import os
-import pathlib
 import random
 import subprocess
 import sys
 import time
 from collections.abc import Callable
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
-import harness  # type: ignore[import-not-found]  # noqa: E402
-import sigv4  # type: ignore[import-not-found]  # noqa: E402
+from common import machine
+from common.options import Parser
+
+import harness  # type: ignore[import-not-found]
+import sigv4  # type: ignore[import-not-found]
 
 BUCKET = "large"
 CONNECTIONS = 16
@@ -81,9 +79,7 @@ class Server:
         return "\r\n".join(lines).encode() + body
 
     def cpu_seconds(self) -> float:
-        stat = pathlib.Path(f"/proc/{self.cluster.pid(1)}/stat").read_text()
-        user, system = stat.rsplit(")", 1)[1].split()[11:13]
-        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+        return machine.cpu_seconds(self.cluster.pid(1))
 
     def cpu_seconds_when_idle(self) -> float:
         """Waits for compactions, so that they count for the requests that caused them."""
@@ -116,8 +112,7 @@ def measure(objects: int, requests: int) -> tuple[float, float]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = Parser(__doc__)
     parser.add_argument("--objects", type=int, nargs=2, default=[10**6, 10**8],
                         metavar=("FEW", "MANY"), help="the sizes to compare")
     parser.add_argument("--requests", type=int, default=160_000, help="measured per method")

@@ -1,53 +1,37 @@
-#!/usr/bin/env python3
-"""Measures the metadata plane beside the disk that it is on, in one go, and writes one document of tables with ratios: commits and
+"""Measure metadata commits, reads, restarts and inline objects, relative to the disk.
+
+The report covers commits and
 their latency, linearizable reads, listings, what a replica with many objects costs to have and to start, recycled files of the log
 against new ones, and small objects with the metadata against small objects in chunks.
 
-    scripts/bench_metadata [--quick] [--dir DIR] [--out FILE]
+    scripts/bench metadata [--quick] [--dir DIR] [--out FILE]
 
-DIR (default: build/bench-metadata) must be on the disk that is to be measured. FILE (default: build/metadata_benchmarks.md) is a whole Markdown
+DIR (default: build) must be on the disk that is to be measured. FILE (default: build/metadata_benchmarks.md) is a whole Markdown
 document. Those of --quick only show that everything works.
 Takes about eight minutes and 3 GB; --quick takes one.
 """
-import argparse
 import datetime
 import json
 import os
 import pathlib
-import platform
 import re
 import shutil
-import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-BUILD = ROOT / "build" / "release"
-BINARY, RAFT, STATE = BUILD / "predastore", BUILD / "src" / "bench_raft_replica", BUILD / "src" / "bench_meta_state"
+from common import BINARY, BUILD, ROOT, machine
+from common.demo import Demo
+from common.machine import run
+from common.options import Parser
+from common.report import say
+
+RAFT, STATE = BUILD / "src" / "bench_raft_replica", BUILD / "src" / "bench_meta_state"
 MIB = 1 << 20
 S3_PORT = 24900
 IN_FLIGHT = (1, 16, 256, 1024)
 HEAD = ["# The metadata plane beside the raw disk", "",
-        "Written by `scripts/bench_metadata`, in one run: `src/metadata/raft/replica_bench.cc` for the log and the consensus, `src/metadata/meta/state/state_bench.cc` for states with "
+        "Written by `scripts/bench metadata`, in one run: `src/metadata/raft/replica_bench.cc` for the log and the consensus, `src/metadata/meta/state/state_bench.cc` for states with "
         "many objects, `predastore bench` on a `demo` for small objects. The disk is measured in the same run, and ratios are to that.", ""]
-
-
-def say(*words):
-    print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
-
-
-def run(*words, **options):
-    done = subprocess.run([str(word) for word in words], capture_output=True, text=True, **options)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, words))}: exit {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout
-
-
-def machine():
-    cpu = next((line.split(":", 1)[1].strip() for line in pathlib.Path("/proc/cpuinfo").read_text().splitlines()
-                if line.startswith("model name")), platform.machine())
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / (1 << 30)
-    return f"{os.cpu_count()} CPUs ({cpu}), {memory:.0f} GiB, Linux {platform.release()}"
 
 
 # ---- the log and the consensus
@@ -162,32 +146,9 @@ def state_tables(figures, counts):
 
 # ---- small objects with the metadata, or in chunks
 
-class Demo:
-    def __init__(self, directory):
-        self.directory = directory
-        self.run("demo", "--nodes", 3, "--rs", "2+1", "--s3-port", S3_PORT, "--detach")
-
-    def run(self, *words):
-        return run(BINARY, *words, "--dir", self.directory)
-
-    def bench(self, mode, **options):
-        words = [BINARY, "bench", mode, "--dir", self.directory, "--output", "json"]
-        for name, value in options.items():
-            words += ["--" + name.replace("_", "-")] + ([] if value is True else [value])
-        answer = json.loads(run(*words))
-        if sum(answer["errors"].values()):
-            sys.exit(f"bench {mode}: {answer['errors']}")
-        return answer["operations"][mode]
-
+class Cluster(Demo):
     def used_bytes(self):
-        nodes = json.loads(self.run("status", "--output", "json"))["nodes"]
-        return sum(node["used_bytes"] for node in nodes)
-
-    def resident_mib(self):
-        pids = [int((self.directory / f"n{number}" / "server.pid").read_text()) for number in (1, 2, 3)]
-        resident = [int(line.split()[1]) / 1024 for pid in pids for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines()
-                    if line.startswith("VmRSS:")]
-        return max(resident)
+        return sum(node["used_bytes"] for node in self.query("status")["nodes"])
 
     def sizes(self):
         """Of the metadata of all three, when they are stopped."""
@@ -200,20 +161,17 @@ class Demo:
 
 
 def measure_small(directory, limit, puts, seconds):
-    demo = Demo(directory)
-    try:
+    with Cluster(directory, S3_PORT) as demo:
         demo.run("cluster", "set", "--inline-max", limit)
-        demo.bench("put", size="4KiB", concurrency=8, duration="2s", warm_up="0s", prefix="warm-up/")
+        demo.checked_bench("put", size="4KiB", concurrency=8, duration="2s", warm_up="0s", prefix="warm-up/")
         time.sleep(2)  # what a gateway knows of the limit is as old as a second
         put_before = demo.used_bytes()
-        put = demo.bench("put", size="4KiB", concurrency=32, requests=puts, duration="10m", warm_up="0s", keep=True)
-        alone = demo.bench("put", size="4KiB", concurrency=1, duration=f"{seconds}s", warm_up="0s", keep=True, prefix="alone/")
-        get = demo.bench("get", size="4KiB", concurrency=32, objects=1000, duration=f"{seconds}s", warm_up="1s", keep=True, prefix="read/")
-        get_alone = demo.bench("get", size="4KiB", concurrency=1, objects=100, duration=f"{seconds}s", warm_up="1s", keep=True, prefix="read/")
-        figures = {"put": put, "put_alone": alone, "get": get, "get_alone": get_alone, "resident_mib": demo.resident_mib(),
+        put = demo.checked_bench("put", size="4KiB", concurrency=32, requests=puts, duration="10m", warm_up="0s", keep=True)
+        alone = demo.checked_bench("put", size="4KiB", concurrency=1, duration=f"{seconds}s", warm_up="0s", keep=True, prefix="alone/")
+        get = demo.checked_bench("get", size="4KiB", concurrency=32, objects=1000, duration=f"{seconds}s", warm_up="1s", keep=True, prefix="read/")
+        get_alone = demo.checked_bench("get", size="4KiB", concurrency=1, objects=100, duration=f"{seconds}s", warm_up="1s", keep=True, prefix="read/")
+        figures = {"put": put, "put_alone": alone, "get": get, "get_alone": get_alone, "resident_mib": machine.memory_mib("VmRSS", *demo.pids()),
                    "drives_bytes": demo.used_bytes() - put_before, "objects": put["requests"] + alone["requests"] + 1100}
-    finally:
-        demo.run("demo", "stop")
     figures.update(demo.sizes())
     shutil.rmtree(directory)
     return figures
@@ -245,34 +203,31 @@ def small_tables(chunks, inline):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = Parser(__doc__)
     parser.add_argument("--quick", action="store_true")
-    parser.add_argument("--dir", default=str(ROOT / "build" / "bench-metadata"))
+    parser.add_directory()
     parser.add_argument("--out")
     options = parser.parse_args()
     if options.out is None:
         options.out = str(ROOT / "build" / "metadata_benchmarks.md")
     say("building")
-    run("ninja", "-C", BUILD, "predastore", RAFT.name, STATE.name)
-    directory = pathlib.Path(options.dir)
-    shutil.rmtree(directory, ignore_errors=True)
-    directory.mkdir(parents=True)
+    machine.build("predastore", RAFT.name, STATE.name)
     counts = (1_000, 20_000) if options.quick else (10_000, 1_000_000)
     seconds, puts = (1, 500) if options.quick else (4, 8_000)
     commit = run("git", "-C", ROOT, "rev-parse", "--short=12", "HEAD").strip()
     begun, load = time.monotonic(), os.getloadavg()[0]
     say("the disk, the log, commits and reads")
-    raft = measure_raft(directory, seconds)
-    states = measure_states(directory, counts)
-    small = {}
-    for limit in (0, 8192):
-        say(f"small objects, --inline-max {limit}")
-        small[limit] = measure_small(directory / f"demo-{limit}", limit, puts, 1 if options.quick else 6)
-    lines = [*HEAD, f"Commit {commit}, {datetime.date.today()}, `scripts/bench_metadata{' --quick' if options.quick else ''}`: {machine()}, one disk; load {load:.1f} before. "
+    with machine.scratch_directory(options.dir) as directory:
+        raft = measure_raft(directory, seconds)
+        states = measure_states(directory, counts)
+        small = {}
+        for limit in (0, 8192):
+            say(f"small objects, --inline-max {limit}")
+            small[limit] = measure_small(directory / f"demo-{limit}", limit, puts, 1 if options.quick else 6)
+    lines = [*HEAD, f"Commit {commit}, {datetime.date.today()}, `scripts/bench metadata{' --quick' if options.quick else ''}`: {machine.describe()}, one disk; load {load:.1f} before. "
              f"It took {(time.monotonic() - begun) / 60:.0f} minutes.", ""]
     lines += raft_tables(raft) + [""] + state_tables(states, counts) + [""] + small_tables(small[0], small[8192])
     pathlib.Path(options.out).write_text("\n".join(lines) + "\n")
-    shutil.rmtree(directory, ignore_errors=True)
     print("\n".join(lines))
     say("written to", options.out)
 

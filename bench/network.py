@@ -1,23 +1,22 @@
-#!/usr/bin/env python3
-"""Measures a cluster of three hosts that are far from each other, and prints a table: seconds for objects of 64 MiB, one at a time, by
+"""Measure transfers between three hosts, with latency and packet loss.
+
+The table has the seconds for objects of 64 MiB, one at a time, by
 a client on one of the hosts, and for as many bytes over one TCP connection between two hosts.
 
 Hosts are network namespaces, and a program delays and loses their packets (tests/e2e/hosts.py): needs root and the packages of
 scripts/install_dependencies --test. Packets pass that program in every row, so compare rows, not runs. Takes some minutes.
 
-    scripts/bench_network [--rounds 3] [MS,PER_CENT ...]         default: 0,0 1,0 10,0 10,1
+    scripts/bench network [--rounds 3] [MS,PER_CENT ...]         default: 0,0 1,0 10,0 10,1
 """
-import argparse
 import json
 import os
-import pathlib
 import socket
 import statistics
 import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
+from common.options import Parser
 
 MIB, SIZE_MIB, TCP_PORT, BUCKET = 1 << 20, 64, 5001, "speed"
 
@@ -68,7 +67,6 @@ def send_bytes(address, congestion_control):
 
 
 def measure(networks, rounds):
-    import harness
     import hosts
     network = hosts.Network(3)
     cluster = hosts.Cluster(network)
@@ -102,7 +100,7 @@ def main():
              "--send": send_bytes}
     if sys.argv[1:] and sys.argv[1] in inner:
         return inner[sys.argv[1]](*sys.argv[2:])
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = Parser(__doc__)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("networks", nargs="*", default=["0,0", "1,0", "10,0", "10,1"], metavar="MS,PER_CENT")
     options = parser.parse_args()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measure the cost, throughput and delay of webhook notifications, in Predastore and in MinIO.
 
 Both stores have three nodes in a private network with an MTU of 1500. Each variant has a bucket and
@@ -9,26 +8,23 @@ root, and micromamba to install MinIO.
 """
 
 import argparse
-import contextlib
 import dataclasses
 import math
 import pathlib
 import random
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tests/e2e")]
-sys.dont_write_bytecode = True
+from common import machine, stores
+from common.event_counter import EventCounter
+from common.options import Parser, program
+from common.report import (
+    report_missed,
+)
 
-import stores  # noqa: E402
-from event_counter import EventCounter  # noqa: E402
-
-import s3_store  # type: ignore[import-not-found]  # noqa: E402
+import s3_store  # type: ignore[import-not-found]
 
 RATIO_MIN, DRAIN_MAX_SECONDS, DELAY_MAX_MS = 0.9, 0.25, 100
 SETTLE_SECONDS = 1.1  # Predastore stores its progress, and deletes delivered events, each second.
@@ -228,58 +224,38 @@ def compare_delay(buckets: list[Bucket], probes: int) -> list[str]:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    for name, path, meaning in (
-        ("--binary", ROOT / "build/release/predastore", "the server (default: from scripts/build)"),
-        ("--baseline", None, "also compare this older server, on clusters without subscriptions"),
-        ("--dir", ROOT / "build", "a directory on the disk to measure (default: build)"),
-    ):
-        parser.add_argument(
-            name, type=lambda text: pathlib.Path(text).resolve(), default=path, help=meaning
-        )
+    parser = Parser(__doc__)
+    parser.add_binary()
+    parser.add_directory()
+    text = "also compare this older server, on clusters without subscriptions"
+    parser.add_argument("--baseline", type=program, help=text)
     parser.add_argument("--only", choices=("predastore", "minio"), help="measure one store")
-    for name, default, meaning in (
-        ("--rounds", 4, "runs of each variant"),
-        ("--puts", 5000, "PUTs per run of Predastore"),
-        ("--minio-puts", 400, "PUTs per run of MinIO"),
-        ("--probes", 100, "PUTs per variant for the delay"),
-    ):
-        text = f"{meaning} (default: {default})"
-        parser.add_argument(name, type=int, default=default, metavar="N", help=text)
-    options = parser.parse_args()
-    if min(options.rounds, options.puts, options.minio_puts, options.probes) < 1:
-        parser.error("each N must be at least 1")
-    for binary in (options.binary, options.baseline):
-        if binary and not binary.is_file():
-            parser.error(f"{binary} not found. Run scripts/build, or correct the path.")
-    return options
+    parser.add_count("--rounds", 4, "runs of each variant")
+    parser.add_count("--puts", 5000, "PUTs per run of Predastore")
+    parser.add_count("--minio-puts", 400, "PUTs per run of MinIO")
+    parser.add_count("--probes", 100, "PUTs per variant for the delay")
+    return parser.parse_args()
 
 
 def main() -> int:
     options = parse_options()
-    prefix = subprocess.check_output([ROOT / "tools/conda_prefix", "minio"], text=True).strip()
-    stores.enter_private_network()
-    with tempfile.TemporaryDirectory(dir=options.dir) as directory:
-        site = stores.Site(pathlib.Path(directory), pathlib.Path(prefix, "bin"))
-        with contextlib.closing(site):
-            buckets = []
-            if options.baseline:
-                # Both clusters receive the same PUTs, and therefore compact equally often.
-                older = Bucket(start_cluster(site, "Baseline build", options.baseline))
-                current = start_cluster(site, "Current build", options.binary)
-                buckets += [older, Bucket(current, reference=older)]
-            if options.only != "minio":
-                buckets += start_predastore(site, options.binary)
-            if options.only != "predastore":
-                buckets += start_minio(site, options.binary)
-            missed = compare_delay(buckets, options.probes)
-            print(flush=True)
-            missed += compare_load(buckets, options)
-    for goal in missed:
-        print(f"Missed: {goal}", file=sys.stderr)
-    return 1 if missed else 0
+    minio = machine.install("minio")
+    machine.enter_private_network()
+    with stores.new_site(options.dir, minio) as site:
+        buckets = []
+        if options.baseline:
+            # Both clusters receive the same PUTs, and therefore compact equally often.
+            older = Bucket(start_cluster(site, "Baseline build", options.baseline))
+            current = start_cluster(site, "Current build", options.binary)
+            buckets += [older, Bucket(current, reference=older)]
+        if options.only != "minio":
+            buckets += start_predastore(site, options.binary)
+        if options.only != "predastore":
+            buckets += start_minio(site, options.binary)
+        missed = compare_delay(buckets, options.probes)
+        print(flush=True)
+        missed += compare_load(buckets, options)
+    return report_missed(missed)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
-"""Measures this machine and a three-node RS(2,1) cluster on it in one go, and prints one table with ratios.
+"""Measure the limits of this machine, and then a three-node cluster relative to them.
 
 The machine's own limits first (disk, MD5, TCP, nginx on tmpfs, the floor of a PUT), at this moment; then the cluster of real
 processes with `predastore bench`. Results go to bench/results/ with machine and commit. Takes about 25 minutes; --quick takes 4.
 
     scripts/bench [--quick] [--dir DIR] [--skip-large-lists] [--tls] [--peer NAME=URL[,URL...]]... [--peers-only]
 
-DIR (default: build/bench) must be on the disk that is to be measured, with 70 GiB free (--quick: 20).
+DIR (default: build) must be on the disk that is to be measured, with 70 GiB free (--quick: 20).
 
 --peer measures a running S3 server beside this one, with the same client and in turn: another store, or another build. Its keys come from
 the environment: NAME_ACCESS_KEY_ID and NAME_SECRET_ACCESS_KEY (NAME in capitals), or else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
@@ -21,7 +20,6 @@ import datetime
 import json
 import os
 import pathlib
-import platform
 import re
 import shlex
 import shutil
@@ -33,28 +31,21 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-BINARY = ROOT / "build" / "release" / "predastore"
-BASELINE = ROOT / "build" / "release" / "bench_baseline"
+from common import BINARY, BUILD, ROOT, machine
+from common.demo import Demo, bench
+from common.machine import run
+from common.options import Parser
+from common.report import (
+    say,
+)
+
+BASELINE = BUILD / "bench_baseline"
 KIB, MIB = 1 << 10, 1 << 20
 SIZES = {"4KiB": 4 * KIB, "64KiB": 64 * KIB, "1MiB": MIB, "10MiB": 10 * MIB, "64MiB": 64 * MIB}
 S3_PORT, NGINX_PORT = 21900, 21990
 # What is compared with peers: (mode, size, concurrency, objects to read).
 COMPARED = (("put", "64MiB", 8, 0), ("put", "1MiB", 16, 0), ("put", "4KiB", 64, 0),
             ("get", "64MiB", 8, 16), ("get", "1MiB", 16, 500), ("get", "4KiB", 64, 1000), ("list", "0", 8, 5000))
-
-
-def run(*words, **options):
-    return subprocess.run([str(word) for word in words], check=True, capture_output=True, text=True, **options).stdout
-
-
-def say(*words):
-    print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
-
-
-def build():
-    run("cmake", "-S", ROOT, "-B", ROOT / "build" / "release", "-G", "Ninja")
-    run("ninja", "-C", ROOT / "build" / "release", "predastore", "bench_baseline")
 
 
 class Nginx:
@@ -89,17 +80,6 @@ class Nginx:
         shutil.rmtree(self.base)
 
 
-def bench(mode, where, environment, **options):
-    """One run of `predastore bench`; `where` are the options that name the server."""
-    words = [BINARY, "bench", mode, *where, "--output", "json"]
-    for name, value in options.items():
-        words += ["--" + name.replace("_", "-")] + ([] if value is True else [value])
-    done = subprocess.run([str(word) for word in words], capture_output=True, text=True, env=environment)
-    if not done.stdout:
-        raise RuntimeError(f"bench {mode} {options}: {done.stderr}")
-    return json.loads(done.stdout)
-
-
 class Peer:
     """A running S3 server that this program did not start."""
 
@@ -123,29 +103,13 @@ class Peer:
         return bench(mode, self.where, self.environment, **options)
 
 
-class Cluster:
+class Cluster(Demo):
     name = "predastore"
 
     def __init__(self, directory, *options):
         self.peaks = {}  # MiB by load
         self.is_https = "--tls" in options
-        self.directory = pathlib.Path(directory) / "demo"
-        run(BINARY, "demo", "--nodes", 3, "--rs", "2+1", "--s3-port", S3_PORT, "--dir", self.directory, "--detach", *options)
-
-    def pids(self):
-        pids = []
-        for number in (1, 2, 3):
-            file = self.directory / f"n{number}" / "server.pid"  # not there while the node is down
-            if file.exists() and pathlib.Path(f"/proc/{file.read_text().strip()}").exists():
-                pids.append(int(file.read_text()))
-        return pids
-
-    def cpu_seconds(self):
-        ticks = 0
-        for pid in self.pids():
-            fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-            ticks += int(fields[11]) + int(fields[12])
-        return ticks / os.sysconf("SC_CLK_TCK")
+        super().__init__(directory, S3_PORT, *options)
 
     def thread_seconds(self):
         """CPU time by node and name of a thread. The one that the process began with runs the first event loop."""
@@ -162,28 +126,16 @@ class Cluster:
 
     def note_peak(self, load):
         """Keeps the most resident memory of any node since the last call, under the name of the load that it had."""
-        peak = 0
+        self.peaks[load] = machine.memory_mib("VmHWM", *self.pids())
         for pid in self.pids():
-            for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines():
-                if line.startswith("VmHWM:"):
-                    peak = max(peak, int(line.split()[1]) / 1024)
             pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")  # begins anew
-        self.peaks[load] = peak
 
     def bench(self, mode, **options):
-        # The endpoint of a peer may be in the environment.
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
         before, threads_before = self.cpu_seconds(), self.thread_seconds()
-        answer = bench(mode, ["--dir", self.directory], environment, **options)
+        answer = super().bench(mode, **options)
         answer["cpu_s"] = self.cpu_seconds() - before
         answer["thread_s"] = self.thread_seconds() - threads_before
         return answer
-
-    def demo(self, *words):
-        run(BINARY, "demo", *words, "--dir", self.directory)
-
-    def close(self):
-        self.demo("stop")
 
 
 class Report:
@@ -196,13 +148,6 @@ class Report:
 
     def row(self, name, value, unit, ratio="", target=""):
         self.add(f"| {name} | {value:,.1f} {unit} | {ratio} | {target} |")
-
-
-def machine():
-    cpu = next((line.split(":", 1)[1].strip() for line in pathlib.Path("/proc/cpuinfo").read_text().splitlines()
-                if line.startswith("model name")), platform.machine())
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / (1 << 30)
-    return f"{cpu}, {os.cpu_count()} cores, {memory:.0f} GiB, Linux {platform.release()}"
 
 
 def one(answer, operation):
@@ -286,12 +231,9 @@ def rate(answer, mode, size):
 
 def compare(report, base, peers, options):
     """The same loads at a new cluster and at its peers, in turn; medians."""
-    cluster = Cluster(base, *(["--tls"] if options.tls else []))
-    try:
+    with Cluster(base, *(["--tls"] if options.tls else [])) as cluster:
         time.sleep(10)  # as above
         compare_servers(report, cluster, peers, *((2, 1) if options.quick else (5, 3)))
-    finally:
-        cluster.close()
 
 
 def compare_servers(report, cluster, peers, seconds, rounds):
@@ -352,11 +294,8 @@ def durability_check(report, base):
     base.mkdir()
     settings = base / "settings.toml"
     settings.write_text('[io]\nbackend = "threads"\n')
-    cluster = Cluster(base, "--settings", settings)
-    try:
+    with Cluster(base, "--settings", settings) as cluster:
         count_all_syncs(report, cluster)
-    finally:
-        cluster.close()
 
 
 def count_all_syncs(report, cluster):
@@ -381,7 +320,7 @@ def one_node_slow(cluster, seconds):
             time.sleep(0.1)
 
     thread = threading.Thread(target=stutter)
-    endpoints = ",".join(f"http://127.0.0.1:{S3_PORT + i}" for i in (0, 2))
+    endpoints = cluster.endpoints(1, 3)
     options = dict(size="1MiB", concurrency=8, objects=64, duration=f"{seconds}s", warm_up="1s", endpoint=endpoints)
     quiet = one(cluster.bench("get", **options), "get")
     thread.start()
@@ -434,14 +373,12 @@ def leader_kill(cluster, seconds):
     status = json.loads(subprocess.run([str(BINARY), "status", "--dir", str(cluster.directory), "--output", "json"],
                                        capture_output=True, text=True).stdout)
     leader = next(int(node["name"][1:]) for node in status["nodes"] if node.get("leader"))
-    endpoints = ",".join(f"http://127.0.0.1:{S3_PORT + i}" for i in range(3) if i + 1 != leader)
-    bench = subprocess.Popen([str(BINARY), "bench", "put", "--dir", str(cluster.directory), "--endpoint", endpoints, "--size", "4KiB", "--rate", "50",
-                              "--concurrency", "32", "--duration", f"{seconds}s", "--warm-up", "1s", "--output", "json"],
-                             stdout=subprocess.PIPE, text=True)
+    endpoints = cluster.endpoints(*(node for node in (1, 2, 3) if node != leader))
+    load = cluster.start_bench("put", endpoint=endpoints, size="4KiB", rate=50, concurrency=32, duration=f"{seconds}s", warm_up="1s")
     time.sleep(seconds / 2)
-    cluster.demo("kill", leader)
-    answer = json.loads(bench.communicate()[0])
-    cluster.demo("start", leader)
+    cluster.run("demo", "kill", leader)
+    answer = json.loads(load.communicate()[0])
+    cluster.run("demo", "start", leader)
     return one(answer, "put")["latency_ms"]["max"], answer["errors"]
 
 
@@ -454,8 +391,7 @@ def measure_all(report, base_directory, options, seconds):
         report.add(f"| {name} | {value:,.0f} |")
     for size, figures in nginx.items():
         report.add(f"| nginx GET {size} | {figures['mib_per_s']:,.0f} MiB/s, {figures['requests_per_s']:,.0f}/s |")
-    cluster = Cluster(base_directory)
-    try:
+    with Cluster(base_directory) as cluster:
         say("the cluster")
         time.sleep(10)  # what it does once, such as finding out how large a packet may be
         before = cluster.cpu_seconds()
@@ -473,15 +409,15 @@ def measure_all(report, base_directory, options, seconds):
             cluster.note_peak(f"making and listing {count:,} objects")
         quiet, slow = one_node_slow(cluster, seconds)
         # With a prefix of its own, for the others' objects are gone.
-        large = dict(size="64MiB", concurrency=8, objects=16, prefix="degraded/", endpoint=",".join(f"http://127.0.0.1:{S3_PORT + i}" for i in (0, 2)))
+        large = dict(size="64MiB", concurrency=8, objects=16, prefix="degraded/", endpoint=cluster.endpoints(1, 3))
         cluster.bench("get", duration="100ms", warm_up="0s", keep=True, **large)
         healthy = one(cluster.bench("get", duration="8s", warm_up="2s", prepared=True, **large), "get")
         stall, stall_errors = leader_kill(cluster, 10 if options.quick else 20)
-        cluster.demo("kill", 2)
+        cluster.run("demo", "kill", 2)
         time.sleep(2)
         # Requests of the first second wait for the node that is gone.
         degraded = one(cluster.bench("get", duration="8s", warm_up="4s", prepared=True, **large), "get")
-        cluster.demo("start", 2)
+        cluster.run("demo", "start", 2)
         thread_table(report, threads)
         targets(report, base, nginx, results, cpu, healthy, degraded, listing, stall, cluster.peaks, idle)
         report.add()
@@ -496,18 +432,16 @@ def measure_all(report, base_directory, options, seconds):
         report.add("Mixed 4 KiB and 1 MiB at 32: " + ", ".join(f"{name} {figures['requests_per_s']:.0f}/s p99 {figures['latency_ms']['p99']:.0f} ms"
                                                               for name, figures in mixed["operations"].items())
                    + f"; errors while the leader was killed: {stall_errors or 'none'}.")
-    finally:
-        cluster.close()
     report.add()
     durability_check(report, base_directory / "synced")
 
 
 def main():
     global S3_PORT
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = Parser(__doc__)
     parser.add_argument("--quick", action="store_true")
     parser.add_argument("--skip-large-lists", action="store_true")
-    parser.add_argument("--dir", default=str(ROOT / "build" / "bench"))
+    parser.add_directory()
     parser.add_argument("--results", type=pathlib.Path, default=ROOT / "bench" / "results", metavar="DIR", help="where the report is written")
     parser.add_argument("--s3-port", type=int, default=S3_PORT, help="of the first node; the others' follow")
     parser.add_argument("--peer", type=Peer, action="append", default=[], metavar="NAME=URL")
@@ -519,29 +453,27 @@ def main():
     S3_PORT = options.s3_port
     subprocess.run([ROOT / "scripts" / "install_dependencies", "--bench"], check=True)
     say("building")
-    build()
+    machine.build("predastore", BASELINE.name)
     seconds = 3 if options.quick else 8
-    base_directory = pathlib.Path(options.dir)
-    shutil.rmtree(base_directory, ignore_errors=True)
-    base_directory.mkdir(parents=True)
+    options.dir.mkdir(parents=True, exist_ok=True)
     # What is deleted meanwhile keeps its room until the garbage is collected, long after the run.
-    free, needed = shutil.disk_usage(base_directory).free >> 30, 20 if options.quick else 70
+    free, needed = shutil.disk_usage(options.dir).free >> 30, 20 if options.quick else 70
     if free < needed:
-        sys.exit(f"scripts/bench: {base_directory} has {free} GiB free and {needed} are needed; --dir names a place on another disk")
+        sys.exit(f"scripts/bench: {options.dir} has {free} GiB free and {needed} are needed; --dir names a place on another disk")
     commit = run("git", "-C", ROOT, "rev-parse", "--short=12", "HEAD").strip()
     report = Report()
     report.add(f"# {datetime.date.today()} · {commit}{' · quick' if options.quick else ''}\n")
-    report.add(f"{machine()}; load {os.getloadavg()[0]:.1f} before. `{shlex.join(['scripts/bench', *sys.argv[1:]])}`, client on the same cores.\n")
-    if not options.peers_only:
-        measure_all(report, base_directory, options, seconds)
-    if options.peer:
-        say("beside peers")
-        compare(report, base_directory / "beside", options.peer, options)
+    report.add(f"{machine.describe()}; load {os.getloadavg()[0]:.1f} before. `{shlex.join(['scripts/bench', *sys.argv[1:]])}`, client on the same cores.\n")
+    with machine.scratch_directory(options.dir) as base_directory:
+        if not options.peers_only:
+            measure_all(report, base_directory, options, seconds)
+        if options.peer:
+            say("beside peers")
+            compare(report, base_directory / "beside", options.peer, options)
     suffix = ("-peers" if options.peers_only else "") + ("-https" if options.tls else "") + ("-quick" if options.quick else "")
     path = options.results / f"{datetime.date.today()}-{commit}{suffix}.md"
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text("\n".join(report.lines) + "\n")
-    shutil.rmtree(base_directory, ignore_errors=True)
     say("written to", os.path.relpath(path))
 
 

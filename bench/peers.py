@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Compare Predastore with MinIO, SeaweedFS and Garage on this machine, in one run.
 
 The setups are three nodes with HTTP, three nodes with HTTPS, and one machine with three drives.
 Clusters are measured with each value of `cluster set --bulk-transport`, and again with four event
 loops for the CPU time of the home loop. All servers share a private network with an MTU of 1500,
-and take turns. bench/stores.py has their configurations. Predastore uses the release's OpenSSL.
+and take turns. bench/common/stores.py configures them. Predastore uses the release's OpenSSL.
 
 The report is printed, and written to bench/results/ if it covers all setups. A run takes about
 20 minutes on two cores. It needs root, curl, micromamba to install the peers, and 57 GiB of disk
@@ -13,7 +12,6 @@ space (28 GiB with `--quick --rounds 2`).
 import argparse
 import base64
 import collections
-import contextlib
 import dataclasses
 import datetime
 import functools
@@ -24,16 +22,16 @@ import re
 import shutil
 import statistics
 import subprocess
-import sys
-import tempfile
 import time
 from collections.abc import Iterable
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "bench"))
-sys.dont_write_bytecode = True
-
-import stores  # noqa: E402
+from common import ROOT, machine, stores
+from common.machine import run
+from common.options import Parser
+from common.report import (
+    table_header,
+    table_row,
+)
 
 CLIENTS = 8
 OBJECT_MIB = 64
@@ -187,14 +185,6 @@ def create_objects(store: stores.Store, client: pathlib.Path, workload: Workload
     store.flush()
 
 
-def table_row(cells: Iterable[str]) -> str:
-    return "| " + " | ".join(cells) + " |"
-
-
-def table_header(*cells: str) -> str:
-    return table_row(cells) + "\n" + "|---" * len(cells) + "|"
-
-
 def result_cell(setup: str, workload: Workload, sample: Sample | None) -> str:
     if sample is None:
         return ""
@@ -257,23 +247,10 @@ def summarize(results: dict[str, Results]) -> Iterable[str]:
             yield table_row([title, *cells])
 
 
-def output(*command: str | pathlib.Path) -> str:
-    return subprocess.check_output(command, text=True).strip()
-
-
-def describe_machine() -> str:
-    models = re.findall(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
-    memory_gib = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
-    return f"{(models or [os.uname().machine])[0]}, {os.cpu_count()} cores, {memory_gib:.0f} GiB"
-
-
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--binary", type=pathlib.Path, default=ROOT / "build/release/predastore",
-                        help="the server and client to measure (default: from scripts/build)")
-    parser.add_argument("--dir", type=pathlib.Path, default=ROOT / "build",
-                        help="a directory on the disk to measure (default: build)")
+    parser = Parser(__doc__)
+    parser.add_binary()
+    parser.add_directory()
     parser.add_argument("--rounds", type=int, default=3, choices=range(1, 10), metavar="1..9",
                         help="runs of each workload of large objects (default: 3)")
     parser.add_argument("--only", choices=SETUPS, nargs="+", help="measure only these setups")
@@ -284,21 +261,17 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--size", type=int, choices=(8, 16, 32, OBJECT_MIB), default=OBJECT_MIB,
                         help=f"size of large objects in MiB (default: {OBJECT_MIB})")
     options = parser.parse_args()
-    options.binary = options.binary.resolve()
-    if not options.binary.is_file():
-        sys.exit(f"bench_peers: {options.binary} not found. Run scripts/build, or pass --binary.")
     needed_gib = 10 + 9 * options.rounds if options.quick else 18 + 13 * options.rounds
     if shutil.disk_usage(options.dir).free < needed_gib * 2**30 * options.size / OBJECT_MIB:
-        sys.exit(f"bench_peers: {options.dir} has too little free space. Pass another --dir.")
+        parser.error(f"{options.dir} has too little free space. Pass another --dir.")
     return options
 
 
 def main() -> None:
     options = parse_options()
-    peers, openssl = (pathlib.Path(output(ROOT / "tools/conda_prefix", name))
-                      for name in ("peers", "openssl"))
-    commit = output(options.binary, "--version").split()[-1]
-    stores.enter_private_network()
+    peers, openssl = machine.install("peers"), machine.install("openssl")
+    commit = run(options.binary, "--version").split()[-1]
+    machine.enter_private_network()
 
     lines: list[str] = []
 
@@ -307,14 +280,13 @@ def main() -> None:
         print(*new_lines, sep="\n", flush=True)
 
     report(f"# {datetime.date.today()} · {commit}", "",
-           f"{describe_machine()}, OpenSSL {output(openssl / 'bin/openssl', 'version').split()[1]}."
-           f" `scripts/bench_peers{' --quick' if options.quick else ''} --rounds {options.rounds}`,"
+           f"{machine.describe()}, OpenSSL {run(openssl / 'bin/openssl', 'version').split()[1]}."
+           f" `scripts/bench peers{' --quick' if options.quick else ''} --rounds {options.rounds}`,"
            " with the client on the same cores. Large objects: eight clients, medians, and in"
            " parentheses the CPU seconds of all servers per GiB.")
     results: dict[str, Results] = {}
     for setup in options.only or SETUPS:
-        with (tempfile.TemporaryDirectory(dir=options.dir.resolve()) as directory,
-              contextlib.closing(stores.Site(pathlib.Path(directory), peers / "bin")) as site):
+        with stores.new_site(options.dir, peers) as site:
             site.predastore_variables["LD_LIBRARY_PATH"] = str(openssl / "lib")
             report("")
             for line in compare(setup, site, options, results.setdefault(setup, {})):

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Measure the standby and push replication: first copy, lag, idle buckets and memory.
 
 The first copy is compared with `predastore import`, and the lag with MinIO's bucket replication.
@@ -15,26 +14,25 @@ import contextlib
 import functools
 import math
 import os
-import pathlib
 import random
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 import uuid
 from collections.abc import Iterator
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tests/e2e")]
-sys.dont_write_bytecode = True
+from common import copiers, machine, stores
+from common.copiers import Copier, Import, MinioReplication, Push, Standby
+from common.options import Parser
+from common.report import (
+    print_header,
+    print_row,
+    report_missed,
+)
+from common.stores import client
 
-import copiers  # noqa: E402
-import stores  # noqa: E402
-from copiers import Copier, Import, MinioReplication, Push, Standby, client  # noqa: E402
-
-import sandbox  # type: ignore[import-not-found]  # noqa: E402
+import sandbox  # type: ignore[import-not-found]
 
 RATIO_MIN = 0.9  # Two runs of one program differ by up to a tenth.
 LAG_MAX_SECONDS = 2
@@ -84,15 +82,6 @@ class Lab:
     def expect(self, is_met: bool, failure: str) -> None:
         if not is_met:
             self.missed.append(failure)
-
-
-def print_row(*cells: str) -> None:
-    print(f"| {' | '.join(cells)} |", flush=True)
-
-
-def print_header(*cells: str) -> None:
-    print_row(*cells)
-    print("|---" * len(cells) + "|")
 
 
 def time_copy(copier: Import | Standby | Push) -> float:
@@ -288,55 +277,33 @@ PARTS = {
 }
 
 
-def positive(text: str) -> int:
-    if int(text) < 1:
-        raise argparse.ArgumentTypeError("must be at least 1")
-    return int(text)
-
-
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    for name, path, meaning in (
-        ("--binary", ROOT / "build/release/predastore", "the server (default: from scripts/build)"),
-        ("--dir", ROOT / "build", "a directory on the disk to measure (default: build)"),
-    ):
-        parser.add_argument(
-            name, type=lambda text: pathlib.Path(text).resolve(), default=path, help=meaning
-        )
+    parser = Parser(__doc__)
+    parser.add_binary()
+    parser.add_directory()
     parser.add_argument("--only", choices=PARTS, nargs="+", help="run these parts")
     parser.add_argument(
         "--shared-cores", action="store_true", help="measure the lag with both sites on all cores"
     )
-    for name, default, meaning in (
-        ("--rounds", 3, "first copies of each kind"),
-        ("--small-objects", 20000, "4 KiB objects of the first copy"),
-        ("--large-objects", 32, "64 MiB objects of the first copy"),
-        ("--seconds", 15, "the duration of the load, and of the idle period"),
-        ("--backlog", 3000, "objects in the shorter backlog"),
-    ):
-        text = f"{meaning} (default: {default})"
-        parser.add_argument(name, type=positive, default=default, metavar="N", help=text)
-    options = parser.parse_args()
-    if not options.binary.is_file():
-        parser.error(f"{options.binary} not found. Run scripts/build, or pass --binary.")
-    return options
+    parser.add_count("--rounds", 3, "first copies of each kind")
+    parser.add_count("--small-objects", 20000, "4 KiB objects of the first copy")
+    parser.add_count("--large-objects", 32, "64 MiB objects of the first copy")
+    parser.add_count("--seconds", 15, "the duration of the load, and of the idle period")
+    parser.add_count("--backlog", 3000, "objects in the shorter backlog")
+    return parser.parse_args()
 
 
 def main() -> int:
     options = parse_options()
-    prefix = subprocess.check_output([ROOT / "tools/conda_prefix", "minio"], text=True).strip()
-    stores.enter_private_network()
-    with tempfile.TemporaryDirectory(dir=options.dir) as directory:
-        lab = Lab(options, stores.Site(pathlib.Path(directory), pathlib.Path(prefix, "bin")))
+    minio = machine.install("minio")
+    machine.enter_private_network()
+    with stores.new_site(options.dir, minio) as site:
+        lab = Lab(options, site)
         for part in options.only or PARTS:
             with lab.scope():
                 PARTS[part](lab)
             print()
-    for goal in lab.missed:
-        print(f"Missed: {goal}", file=sys.stderr)
-    return 1 if lab.missed else 0
+    return report_missed(lab.missed)
 
 
 if __name__ == "__main__":

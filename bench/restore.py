@@ -1,23 +1,21 @@
-#!/usr/bin/env python3
-"""Measures a metadata checkpoint and `meta restore --from-drives` with many objects.
+"""Measure a metadata checkpoint and `meta restore --from-drives` with many objects.
 
 For each size, bench_meta_fill generates the metadata of a node with two drives. The server writes
 its first checkpoint, and the command restores it. Build the generator first:
 
     cmake --build build/release --target bench_meta_fill
 """
-import argparse
 import contextlib
 import json
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "e2e"))
-import harness  # type: ignore[import-not-found]  # noqa: E402
+from common.options import Parser
+
+import harness  # type: ignore[import-not-found]
 
 BUCKET = "large"
 
@@ -63,8 +61,7 @@ def measure(objects: int) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = Parser(__doc__)
     parser.add_argument("--objects", type=int, nargs="+", default=[10**6, 10**7])
     rows = [measure(objects) for objects in parser.parse_args().objects]
     print("| Objects | Size | Checkpoint | Peak memory | Restore | Peak memory |")

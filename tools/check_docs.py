@@ -182,9 +182,15 @@ class Checker:
                 self.predastore(page, number, match.group(1))
             match = re.search(r"(?:^|\s)((?:scripts|tools)/[\w.]+)((?:\s+\S+)*)", part)
             if match and self.repository.has_file(match.group(1)):
+                sources = [OPTION_SOURCES.get(match[1], match[1])]
+                if match[1] == "scripts/bench":
+                    name = re.match(r"\s+([a-z_]+)", match[2])
+                    sources += ["bench/common/options.py", f"bench/{name[1] if name else 'overview'}.py"]
+                    if not self.repository.has_file(sources[-1]):
+                        self.problem(page, number, f"there is no benchmark {sources.pop()}")
                 for option in re.findall(r"(?<![\w-])--[a-z][a-z0-9-]*", match.group(2)):
                     self.checked += 1
-                    if option not in (ROOT / OPTION_SOURCES.get(match[1], match[1])).read_text():
+                    if not any(option in (ROOT / source).read_text() for source in sources):
                         self.problem(page, number, f"{match.group(1)} has no option {option}")
 
     def predastore(self, page, number, rest):

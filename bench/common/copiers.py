@@ -1,4 +1,4 @@
-"""The ways to copy buckets between two stores, for scripts/bench_replication."""
+"""The ways to copy buckets between two stores, for scripts/bench replication."""
 
 import abc
 import collections
@@ -10,16 +10,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-import stores
-
-import s3_store  # type: ignore[import-not-found]
+from common import stores
+from common.stores import client
 
 TIMEOUT_SECONDS = 300
 POLL_SECONDS = 0.05
-
-
-def client(store: stores.Store) -> Any:
-    return s3_store.Store(store.endpoints[0], stores.ACCESS_KEY, stores.SECRET_KEY)
 
 
 def wait_for(what: str, condition: Callable[[], object], interval: float = POLL_SECONDS) -> None:

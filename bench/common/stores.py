@@ -1,6 +1,5 @@
-"""Start Predastore, MinIO, SeaweedFS and Garage in a private network, for scripts/bench_peers."""
+"""Start Predastore, MinIO, SeaweedFS and Garage in a private network."""
 import contextlib
-import ctypes
 import json
 import os
 import pathlib
@@ -10,21 +9,17 @@ import shutil
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-CLONE_NEWNET = 0x40000000
+import s3_store  # type: ignore[import-not-found]
+from common import machine
+
 NODES = 3
 BUCKET = "predastore-bench"  # the default of `predastore bench`
 START_TIMEOUT_SECONDS = 120
 # Garage accepts only keys of this form.
 ACCESS_KEY, SECRET_KEY = "GK" + secrets.token_hex(12), secrets.token_hex(32)
-
-
-def enter_private_network() -> None:
-    if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
-        raise SystemExit("failed to create a network namespace. Run the benchmark as root.")
-    subprocess.run(["ip", "link", "set", "lo", "up", "mtu", "1500"], check=True)
 
 
 class Site:
@@ -47,6 +42,14 @@ class Site:
 
     def close(self) -> None:
         self.cleanup.close()
+
+
+@contextlib.contextmanager
+def new_site(parent: pathlib.Path, peers: pathlib.Path = pathlib.Path()) -> Iterator[Site]:
+    """A site in a scratch directory. `peers` is the result of machine.install()."""
+    with (machine.scratch_directory(parent) as directory,
+          contextlib.closing(Site(directory, peers / "bin")) as site):
+        yield site
 
 
 class Store:
@@ -104,12 +107,7 @@ class Store:
         self.wait_until("accept uploads", is_writable)
 
     def cpu_seconds(self) -> float:
-        ticks = 0
-        for process in self.processes:
-            stat = pathlib.Path(f"/proc/{process.pid}/stat").read_text()
-            user, system = stat.rpartition(")")[2].split()[11:13]
-            ticks += int(user) + int(system)
-        return ticks / os.sysconf("SC_CLK_TCK")
+        return machine.cpu_seconds(*(process.pid for process in self.processes))
 
     def home_loop_seconds(self) -> float:
         """The CPU time of the main threads, which run Predastore's home loops."""
@@ -124,9 +122,7 @@ class Store:
 
     def peak_memory_mib(self) -> float:
         """The highest resident memory that any one process has had."""
-        statuses = "".join(pathlib.Path(f"/proc/{process.pid}/status").read_text()
-                           for process in self.processes)
-        return max(int(kib) for kib in re.findall(r"VmHWM:\s*(\d+)", statuses)) / 1024
+        return machine.memory_mib("VmHWM", *(process.pid for process in self.processes))
 
     def evict_cache(self) -> None:
         """Write this store's large files to disk, and drop them from the page cache."""
@@ -155,11 +151,7 @@ class Store:
                 env={"HOME": str(self.directory), "PATH": os.environ["PATH"], **variables}))
 
     def run(self, *words: object) -> str:
-        done = subprocess.run(list(map(str, words)), cwd=self.directory, text=True,
-                              capture_output=True, check=False)
-        if done.returncode != 0:
-            raise RuntimeError(f"{self.name}: {' '.join(map(str, words))} failed: {done.stderr}")
-        return done.stdout
+        return machine.run(*words, cwd=self.directory)
 
     def run_when_ready(self, *words: object) -> None:
         def succeeds() -> bool:
@@ -198,6 +190,10 @@ class Store:
                  "-addext", f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE",
                  "-keyout", base / "private.key", "-out", base / "public.crt")
         shutil.copy(base / "ca.crt", base / "CAs")
+
+
+def client(store: Store) -> Any:
+    return s3_store.Store(store.endpoints[0], ACCESS_KEY, SECRET_KEY)
 
 
 class PredastoreCluster(Store):

@@ -1,4 +1,4 @@
-// Fills an empty bucket in the metadata of a stopped single node, for scripts/bench_large.
+// Fills an empty bucket in the metadata of a stopped single node, for scripts/bench large.
 //
 //   bench_meta_fill STATE_DIRECTORY BUCKET OBJECTS
 //

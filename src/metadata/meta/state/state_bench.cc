@@ -1,5 +1,5 @@
 // A replica of the metadata with many objects, on the real disk: what it costs to have it, to start
-// it again and to list it. scripts/bench_metadata calls it once for each figure, so that each has a
+// it again and to list it. scripts/bench metadata calls it once for each figure, so that each has a
 // process of its own; it prints one line of JSON.
 //
 //   bench_meta_state fill DIRECTORY OBJECTS (flat|prefixes)   one voter, and its death by _exit

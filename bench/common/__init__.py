@@ -1,0 +1,11 @@
+"""What the benchmarks share. Importing it also makes the helpers of tests/e2e importable."""
+
+import os
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(os.environ.get("PREDASTORE_BUILD", ROOT / "build/release")).resolve()
+BINARY = BUILD / "predastore"
+
+sys.path.insert(0, str(ROOT / "tests/e2e"))
