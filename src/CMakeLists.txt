@@ -77,12 +77,14 @@ predastore_folder(journal COLD USES backup cluster kms meta raft rpc erasure rin
 predastore_group(transfer)
 predastore_folder(events USES access meta outbound s3wire http model telemetry env digest base
                   LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq)
-predastore_folder(importer COLD USES events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
+predastore_folder(copy COLD USES events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
                   crypto telemetry env digest base
-                  LINKS Boost::json library::pugixml PkgConfig::LIBZIP)
-predastore_folder(replication COLD USES importer events access meta s3client s3wire model telemetry env digest base
                   LINKS Boost::json library::pugixml)
-predastore_folder(standby COLD USES replication importer events kms access lifecycle jobs meta s3wire model telemetry env digest
+predastore_folder(importer COLD USES copy access jobs meta model crypto telemetry env digest base
+                  LINKS Boost::json PkgConfig::LIBZIP)
+predastore_folder(replication COLD USES copy events access meta s3client s3wire model telemetry env digest base
+                  LINKS Boost::json library::pugixml)
+predastore_folder(standby COLD USES copy events kms access lifecycle jobs meta s3wire model telemetry env digest
                   base
                   LINKS Boost::json)
 
@@ -94,7 +96,7 @@ predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LIN
 predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs meta http model crypto telemetry env
                   base
                   LINKS Boost::json library::prometheus-cpp)
-predastore_folder(minio_admin COLD USES admin iam s3 importer access s3wire model crypto env base
+predastore_folder(minio_admin COLD USES admin iam s3 importer copy access s3wire model crypto env base
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console COLD USES admin iam s3 access meta outbound s3wire http crypto telemetry env digest base
@@ -104,7 +106,7 @@ predastore_folder(audit USES admin s3 outbound s3wire telemetry env base)
 predastore_group(program)
 predastore_folder(config COLD USES audit cluster kms access shard outbound ring model crypto env base LINKS library::tomlplusplus)
 predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc ring model telemetry env digest base)
-predastore_folder(features COLD USES drives config admin standby replication importer events journal backup cluster kms access
+predastore_folder(features COLD USES drives config admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
 predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby cluster activity kms access
                   repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)

@@ -9,10 +9,10 @@
 
 #include "access/identity/record.h"
 #include "base/reason.h"
-#include "importer/iam/minio_actions.h"
-#include "importer/iam/minio_statement.h"
-#include "importer/iam/policy_translation.h"
-#include "importer/iam/stored_translation.h"
+#include "copy/policy/minio_actions.h"
+#include "copy/policy/minio_statement.h"
+#include "copy/policy/policy_translation.h"
+#include "copy/policy/stored_translation.h"
 #include "minio_admin/requests.h"
 
 namespace predastore::minio_admin {

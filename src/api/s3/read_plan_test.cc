@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "importer/copy/staged_copy.h"
+#include "copy/versions/staged_copy.h"
 #include "model/limits.h"
 
 namespace predastore::s3 {

@@ -1,6 +1,6 @@
+#include "copy/source/source_lease.h"
 #include "features/features.h"
 #include "features/import/routes.h"
-#include "importer/control/source_lease.h"
 #include "importer/job/import_job.h"
 
 namespace predastore::features {

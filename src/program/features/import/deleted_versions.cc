@@ -2,10 +2,10 @@
 #include <map>
 #include <utility>
 
+#include "copy/source/source_lease.h"
 #include "env/sync.h"
 #include "features/import/routes.h"
 #include "importer/control/import_control.h"
-#include "importer/control/source_lease.h"
 
 namespace predastore::features {
 namespace {

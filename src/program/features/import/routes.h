@@ -1,8 +1,8 @@
 #pragma once
 
 #include "admin/api/imports.h"
+#include "copy/control.h"
 #include "features/registry.h"
-#include "importer/control/context.h"
 #include "importer/control/import_control.h"
 
 namespace predastore::features {

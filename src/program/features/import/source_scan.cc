@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "base/text.h"
+#include "copy/settings/bucket_settings.h"
+#include "copy/source/source_lease.h"
 #include "env/sync.h"
 #include "features/import/routes.h"
-#include "importer/control/source_lease.h"
 #include "importer/control/space.h"
-#include "importer/settings/bucket_settings.h"
 
 namespace predastore::features {
 

@@ -1,10 +1,10 @@
 #include <functional>
 
+#include "copy/source/source_lease.h"
 #include "features/features.h"
 #include "features/standby/retention.h"
 #include "features/standby/routes.h"
 #include "features/standby/status.h"
-#include "importer/control/source_lease.h"
 #include "standby/control/standby_job.h"
 
 namespace predastore::features {

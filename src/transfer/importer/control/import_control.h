@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "importer/control/context.h"
+#include "copy/control.h"
 #include "importer/import_store.h"
 
 // The operator's requests about imports that have started. Each of them can be repeated.

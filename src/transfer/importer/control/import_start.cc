@@ -8,8 +8,8 @@
 
 #include "access/bucket/bucket_access.h"
 #include "base/host_port.h"
+#include "copy/source/source_lease.h"
 #include "importer/control/import_control.h"
-#include "importer/control/source_lease.h"
 #include "model/bucket_name.h"
 #include "model/limits.h"
 #include "outbound/url.h"

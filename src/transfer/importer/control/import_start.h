@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "importer/control/context.h"
+#include "copy/control.h"
+#include "copy/settings/bucket_settings.h"
 #include "importer/import_store.h"
-#include "importer/settings/bucket_settings.h"
 
 // Checks and starts the import of one bucket. A failure of the source is Io; see SourceLease.
 namespace predastore::importer {

@@ -10,8 +10,8 @@
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
 #include "base/text.h"
+#include "copy/policy/stored_translation.h"
 #include "digest/hash.h"
-#include "importer/iam/stored_translation.h"
 
 namespace predastore::importer {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "importer/iam/policy_translation.h"
+#include "copy/policy/policy_translation.h"
 
 namespace predastore::importer {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "copy/pass/pass.h"
+#include "copy/settings/bucket_settings.h"
 #include "importer/import_store.h"
-#include "importer/job/pass.h"
-#include "importer/settings/bucket_settings.h"
 
 namespace predastore::importer {
 

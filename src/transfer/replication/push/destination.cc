@@ -4,7 +4,7 @@
 
 #include <pugixml.hpp>
 
-#include "importer/source/diagnosis.h"
+#include "copy/source/diagnosis.h"
 #include "meta/replication.pb.h"
 
 namespace predastore::push {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <utility>
 
+#include "copy/orders/order_sender.h"
 #include "env/periodic_task.h"
-#include "importer/job/order_sender.h"
 #include "meta/replication.h"
 
 namespace predastore::push {

@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "importer/copy/version_data.h"
+#include "copy/versions/version_data.h"
 #include "meta/records.pb.h"
 #include "meta/replication.h"
 #include "replication/push/destination.h"

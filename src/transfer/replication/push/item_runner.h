@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "importer/copy/task_runner.h"
+#include "copy/orders/task_runner.h"
 
 namespace predastore::push {
 

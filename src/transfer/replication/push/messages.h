@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "importer/copy/order.h"
+#include "copy/orders/order.h"
 
 // What replication adds to the orders of importer/copy/order.h, as JSON. The source of such an
 // order is the destination.

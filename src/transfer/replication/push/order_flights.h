@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "importer/job/order_sender.h"
+#include "copy/orders/order_sender.h"
 #include "replication/push/item_window.h"
 #include "s3client/request_window.h"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <limits>
 
-#include "importer/copy/order_scope.h"
-#include "importer/source/diagnosis.h"
-#include "importer/source/documents.h"
+#include "copy/orders/order_scope.h"
+#include "copy/source/diagnosis.h"
+#include "copy/source/documents.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/lineage.h"
 #include "s3wire/object_headers.h"

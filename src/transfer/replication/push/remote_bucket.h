@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "importer/source/source.h"
+#include "copy/source/source.h"
 #include "replication/push/replica.h"
 #include "s3client/client.h"
 

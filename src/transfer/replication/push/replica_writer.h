@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "importer/copy/order_scope.h"
+#include "copy/orders/order_scope.h"
 #include "replication/push/remote_bucket.h"
 
 namespace predastore::push {

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "copy/source/source_lease.h"
 #include "importer/control/import_start.h"
-#include "importer/control/source_lease.h"
 #include "model/bucket_name.h"
 
 namespace predastore::standby {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "importer/control/context.h"
+#include "copy/control.h"
 #include "standby/control/requests.h"
 #include "standby/mirror/mirror.h"
 

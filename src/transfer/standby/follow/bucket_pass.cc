@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "importer/job/listings.h"
+#include "copy/pass/listings.h"
 #include "model/limits.h"
 #include "standby/store.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <set>
 
-#include "importer/job/pass.h"
+#include "copy/pass/pass.h"
 #include "standby/follow/followed_bucket.h"
 
 namespace predastore::standby {

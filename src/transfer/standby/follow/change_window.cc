@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "importer/job/listings.h"
+#include "copy/pass/listings.h"
 #include "meta/feed.h"
 
 namespace predastore::standby {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "importer/copy/order.h"
+#include "copy/orders/order.h"
 #include "s3wire/origin_protocol.h"
 #include "standby/follow/time_hold.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "importer/job/order_sender.h"
+#include "copy/orders/order_sender.h"
 #include "jobs/job_runner.h"
 #include "standby/mirror/mirror.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/reason.h"
 #include "base/utf8.h"
-#include "importer/job/pass.h"
+#include "copy/pass/pass.h"
 #include "standby/mirror/mirror_store.h"
 
 namespace predastore::standby {

@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "importer/job/order_sender.h"
+#include "copy/orders/order_sender.h"
 #include "standby/follow/change_window.h"
 #include "standby/mirror/read_gate.h"
 #include "standby/records.h"

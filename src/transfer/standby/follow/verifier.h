@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "copy/pass/pass.h"
 #include "env/periodic_task.h"
-#include "importer/job/pass.h"
 #include "standby/mirror/mirror.h"
 #include "standby/store.h"
 

@@ -4,9 +4,9 @@
 
 #include "access/bucket/bucket_access.h"
 #include "base/reason.h"
+#include "copy/settings/translation.h"
 #include "events/rules.h"
 #include "importer/import_store.h"
-#include "importer/settings/translation.h"
 #include "lifecycle/rules.h"
 #include "meta/client/requests.h"
 #include "meta/replication.h"

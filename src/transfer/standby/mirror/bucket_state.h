@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "importer/settings/bucket_settings.h"
+#include "copy/settings/bucket_settings.h"
 #include "standby/mirror/origin.h"
 
 namespace predastore::standby {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
-#include "importer/settings/translation.h"
+#include "copy/settings/translation.h"
 #include "meta/feed.h"
 #include "meta/standby.h"
 #include "s3wire/names.h"

@@ -1,7 +1,7 @@
 #include <utility>
 
 #include "access/policy/admin_actions.h"
-#include "importer/source/requester.h"
+#include "copy/source/requester.h"
 #include "standby/mirror/origin.h"
 
 namespace predastore::standby {

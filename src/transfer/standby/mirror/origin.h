@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "importer/source/source.h"
+#include "copy/source/source.h"
 #include "s3wire/origin_protocol.h"
 
 namespace predastore::standby {

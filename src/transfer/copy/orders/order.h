@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "copy/source/source.h"
+#include "rpc/rpc.h"
+
+// The messages between the leader and the workers of an import, as JSON.
+namespace predastore::importer {
+
+// Values of VersionTask::action.
+inline constexpr const char* kCopyAction = "copy";
+inline constexpr const char* kRemoveAction = "remove";  // if the source confirms that it is gone
+inline constexpr const char* kCheckAction = "check";    // compares, and updates tags and lock
+// Only requests that confirmation. Other nodes get it from feature::kImportMarks on.
+inline constexpr const char* kMarkAction = "mark";
+// Only for the workers of a standby. The first gives a version the state that the source has now.
+inline constexpr const char* kSyncAction = "sync";
+inline constexpr const char* kVerifyAction = "verify";  // compares, and changes nothing
+
+// What a standby knows about the changes of a version. A time of 0 is unknown.
+struct SyncRequest {
+  std::string expected{};     // the probable action: copy, check, verify or remove
+  std::int64_t after_ms = 0;  // no change is dated at or before this time
+  std::int64_t first_ms = 0;  // of the first and the last write or removal
+  std::int64_t last_ms = 0;
+  std::optional<std::int64_t> removed_ms{};  // absent: the feed has not reported a removal yet
+};
+BOOST_DESCRIBE_STRUCT(SyncRequest, (), (expected, after_ms, first_ms, last_ms, removed_ms))
+
+struct VersionTask {
+  std::string action{};
+  SourceVersion version{};
+  std::string position{};  // in hexadecimal
+  std::string argument{};  // for a TaskRunner
+  std::optional<SyncRequest> sync{};
+};
+BOOST_DESCRIBE_STRUCT(VersionTask, (), (action, version, position, argument, sync))
+
+struct OrderContext {
+  std::string bucket{};
+  std::uint64_t incarnation = 0;
+  std::uint64_t import_epoch = 0;
+  SourceSpec source{};
+  SourceBucket source_bucket{};
+  bool checks_etags = true;
+  bool verifies_bytes = false;
+  std::string argument{};  // for a TaskRunner
+  // Two workers must never synchronize one version, so a lost order of a standby is not sent again.
+  bool is_standby = false;
+  bool is_urgent = false;  // has separate slots and connections, so that no pass delays it
+};
+BOOST_DESCRIBE_STRUCT(OrderContext, (),
+                      (bucket, incarnation, import_epoch, source, source_bucket, checks_etags,
+                       verifies_bytes, argument, is_standby, is_urgent))
+
+// The tasks of a key are adjacent, and start in order. Any task can be repeated.
+struct Order {
+  OrderContext context{};
+  std::vector<VersionTask> tasks{};
+};
+BOOST_DESCRIBE_STRUCT(Order, (), (context, tasks))
+
+// The first request has the order. Each further one renews its lease.
+struct OrderRequest {
+  std::uint64_t id = 0;
+  std::optional<Order> order{};
+  bool cancels = false;
+  std::uint64_t bytes_per_second = 0;  // of all orders of the worker; 0: no limit
+  std::uint32_t requests_max = 0;
+};
+BOOST_DESCRIBE_STRUCT(OrderRequest, (), (id, order, cancels, bytes_per_second, requests_max))
+
+// Values of TaskResult::outcome, besides kSkipped, kFailed and kContent.
+inline constexpr const char* kDone = "done";
+inline constexpr const char* kGone = "gone";  // deleted or replaced at the source since the listing
+inline constexpr const char* kKept = "kept";  // not removed, because the source still has it
+inline constexpr const char* kCopied = "copied";  // by kSyncAction
+
+struct TaskResult {
+  std::string outcome{};
+  std::string detail{};
+  std::uint64_t fingerprint = 0;  // of what kVerifyAction has found on both sides
+  bool is_removal_late = false;   // the source may have removed it before the recorded time
+};
+BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late))
+
+struct OrderStatus {
+  bool has_ended = false;
+  std::uint64_t bytes_read = 0;       // from the source, so far
+  std::uint64_t versions_copied = 0;  // so far
+  std::vector<TaskResult> results{};  // one for each task, unless the order was aborted
+  std::string abort_reason{};         // no other task of this bucket could succeed either
+
+  Error abort_error() const { return make_error(ErrorCode::Unavailable, abort_reason); }
+};
+BOOST_DESCRIBE_STRUCT(OrderStatus, (),
+                      (has_ended, bytes_read, versions_copied, results, abort_reason))
+
+}  // namespace predastore::importer

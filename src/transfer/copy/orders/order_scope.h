@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "copy/orders/local_store.h"
+#include "copy/orders/order.h"
+#include "env/sync.h"
+#include "jobs/throttle.h"
+
+namespace predastore::importer {
+
+inline constexpr Duration kOrderLease = 15s;
+
+// The limits that the orders of one loop share.
+struct WorkerLimits {
+  static constexpr std::uint64_t kShares = 1U << 16;
+  // The small transfers of urgent orders that count as one request. Latency limits their rate,
+  // which must match that of all the source's writers.
+  static constexpr std::uint32_t kSmallPerRequest = 4;
+  struct NodeShares {
+    std::shared_ptr<SharedCount> normal = std::make_shared<SharedCount>(kShares);
+    std::shared_ptr<SharedCount> urgent = std::make_shared<SharedCount>(kShares);
+  };
+
+  WorkerLimits(const Environment& env, StopSignal& stop, const NodeShares& of_node)
+      : rate(env, stop, 0),
+        shares(env.executor, env.clock, of_node.normal),
+        urgent_shares(env.executor, env.clock, of_node.urgent) {}
+
+  jobs::Throttle rate;
+  Semaphore shares;  // of the node; a request takes kShares / requests_max of them
+  Semaphore urgent_shares;
+  std::uint32_t requests_max = 1;
+};
+
+// What the tasks of one order share. Used on one loop.
+class OrderScope {
+ public:
+  OrderScope(LocalStore store, WorkerLimits& limits, std::shared_ptr<Source> source,
+             OrderContext context);
+
+  const LocalStore& local() const { return local_; }
+  Source& source() const { return *source_; }
+  const OrderContext& context() const { return context_; }
+  Instant deadline() const;
+  meta::WriteDeadline write_deadline() const;
+
+  // Waits until the worker may send another request to the source. Large transfers count as
+  // several, because they take the memory and bandwidth of clients' uploads.
+  Task<Result<SemaphoreHold>> admit(std::uint64_t size_bytes);
+  // Reads within the rate limit.
+  Task<Result<Buffer>> read(SourceBody& body, std::size_t max_bytes);
+  std::uint64_t bytes_read() const { return bytes_read_; }
+
+  void renew_lease();
+  void cancel() { lease_end_ = Instant{}; }
+  // Cancelled once the leader no longer waits for the order.
+  Result<void> check_wanted() const;
+
+ private:
+  LocalStore local_;
+  WorkerLimits& limits_;
+  std::shared_ptr<Source> source_;
+  OrderContext context_;
+  Instant lease_end_;
+  std::uint64_t bytes_read_ = 0;
+};
+
+// Errors of the source and of this cluster have the same codes, but call for different reactions.
+Error source_error(Error error);
+std::optional<Error> as_source_error(const Error& error);
+inline bool is_replaced_at_source(const Error& error) {
+  return error.code == ErrorCode::Conflict && as_source_error(error);
+}
+template <class T>
+Result<T> from_source(Result<T> result) {
+  if (result) return result;
+  return source_error(std::move(result).error());
+}
+
+}  // namespace predastore::importer

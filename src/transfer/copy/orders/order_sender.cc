@@ -1,0 +1,128 @@
+#include "copy/orders/order_sender.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/reason.h"
+#include "meta/imports.h"
+#include "meta/settings.h"
+#include "telemetry/log.h"
+#include "telemetry/node_names.h"
+
+namespace predastore::importer {
+namespace {
+
+// An order ends with few tasks running, and uses one event loop, so a node needs several.
+constexpr std::uint32_t kOrdersPerNodeMin = 4;
+constexpr Duration kPoolCallTimeout = 10s;
+constexpr Duration kFailedNodePause = 5s;
+
+Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was cancelled"); }
+
+}  // namespace
+
+OrderSender::OrderSender(Environment env, Parts parts)
+    : env_(env),
+      parts_(parts),
+      pool_(env.clock, pool_options()),
+      urgent_pool_(env.clock, pool_options()) {}
+
+jobs::WorkerPool::Options OrderSender::pool_options() const {
+  return {.slots_of = [this](NodeId) { return slots_per_node(); },
+          .failure_pause = kFailedNodePause,
+          .waits_if_all_failed = true};
+}
+
+Task<Result<void>> OrderSender::refresh() {
+  const Instant deadline = env_.clock.now() + kPoolCallTimeout;
+  PREDA_CO_TRY(const auto rate, co_await parts_.rate.get(parts_.meta, deadline));
+  PREDA_CO_TRY(const auto requests,
+               co_await meta::settings::kImportRequests.get(parts_.meta, deadline));
+  co_return co_await refresh(rate.value_or(0), requests.value_or(kDefaultRequestsPerNode));
+}
+
+Task<Result<void>> OrderSender::refresh(std::uint64_t bytes_per_second,
+                                        std::uint32_t requests_max) {
+  const Instant deadline = env_.clock.now() + kPoolCallTimeout;
+  bytes_per_second_ = bytes_per_second;
+  requests_max_ = requests_max;
+  PREDA_CO_TRY(can_all_nodes_mark_,
+               co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
+  std::set<NodeId> up = co_await parts_.nodes.up(deadline);
+  urgent_pool_.set_nodes(up);
+  pool_.set_nodes(std::move(up));
+  co_return Result<void>{};
+}
+
+std::size_t OrderSender::slots_per_node() const {
+  return std::max(kOrdersPerNodeMin, requests_max_ / 2);
+}
+
+std::size_t OrderSender::slot_count() const {
+  return pool_.usable_nodes().size() * slots_per_node();
+}
+
+Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
+  jobs::WorkerPool::Request request{.is_cancelled = &caller->is_cancelled};
+  const auto marks = [](const VersionTask& task) { return task.action == kMarkAction; };
+  if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
+    request.required = parts_.self;
+  co_return co_await pool_of(*order).reserve(request);
+}
+
+Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Order* order) {
+  for (;;) {
+    ++running_[node];
+    Result<OrderStatus> status = co_await follow(caller, node, order);
+    if (--running_[node] == 0) running_.erase(node);
+    pool_of(*order).release(node, !status && !caller->is_cancelled);
+    if (caller->is_cancelled) co_return caller_cancelled();
+    if (status) co_return status;
+    if (order->context.is_standby)
+      co_return OrderStatus{.abort_reason = "failed to run an order on node " +
+                                            telemetry::node_name(node) + ": " +
+                                            status.error().to_string()};
+    caller->was_resent = true;
+    telemetry::log_warn(
+        "failed to run an order on a node; sending it again",
+        {{"worker", telemetry::node_name(node)}, {"error", status.error().to_string()}});
+    PREDA_CO_TRY(node, co_await reserve(caller, order));
+  }
+}
+
+Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const Order* order) {
+  const std::uint64_t id = env_.random.next_u64();
+  Transfer counted;
+  for (bool is_first = true;; is_first = false) {
+    OrderRequest request{.id = id, .cancels = caller->is_cancelled, .requests_max = requests_max_};
+    if (is_first) request.order = *order;
+    if (bytes_per_second_ > 0)
+      request.bytes_per_second = std::max<std::uint64_t>(1, bytes_per_second_ / running_.size());
+    const bool cancels = request.cancels;
+    PREDA_CO_TRY(OrderStatus status, co_await send(node, std::move(request)));
+    if (cancels) co_return caller_cancelled();
+    caller->transfer.bytes += status.bytes_read - counted.bytes;
+    caller->transfer.versions += status.versions_copied - counted.versions;
+    counted = {status.bytes_read, status.versions_copied};
+    if (!status.has_ended) continue;
+    if (status.abort_reason.empty() && status.results.size() != order->tasks.size())
+      co_return make_error(ErrorCode::Unavailable, "the worker gave up the order");
+    // Only this node may be unable to reach the source.
+    if (!status.abort_reason.empty() && reason_of(status.abort_error()) != Reason::import_fenced)
+      status.abort_reason += " (on node " + telemetry::node_name(node) + ")";
+    co_return status;
+  }
+}
+
+Task<Result<OrderStatus>> OrderSender::send(NodeId node, OrderRequest request) {
+  if (node == parts_.self) co_return co_await parts_.worker.serve(std::move(request));
+  BufferChain body{Buffer::take(encode_json(request))};
+  PREDA_CO_TRY(const Buffer response,
+               co_await parts_.client.call(node, parts_.message, std::move(body),
+                                           env_.clock.now() + kPoolCallTimeout));
+  OrderStatus status;
+  PREDA_CO_CHECK(decode_json(response.text(), status));
+  co_return status;
+}
+
+}  // namespace predastore::importer

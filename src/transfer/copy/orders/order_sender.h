@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "copy/orders/worker.h"
+#include "jobs/worker_pool.h"
+#include "meta/settings.h"
+#include "repair/healing/healer.h"
+
+namespace predastore::importer {
+
+inline constexpr std::uint32_t kDefaultRequestsPerNode = 16;
+
+// Distributes orders over the nodes that are up, and the rate limit over those that are busy. Used
+// on the leader's home loop.
+class OrderSender {
+ public:
+  // All outlive this.
+  struct Parts {
+    NodeId self;
+    Worker& worker;
+    rpc::Client& client;
+    repair::HealNodes& nodes;
+    meta::MetaService& meta;
+    rpc::MessageType message = rpc::MessageType::import_order;  // which the workers answer
+    meta::Setting<std::uint64_t> rate = meta::settings::kImportRate;
+  };
+  struct Transfer {
+    std::uint64_t bytes = 0;
+    std::uint64_t versions = 0;
+  };
+  // The sender of an order. It outlives the calls.
+  struct Caller {
+    bool is_cancelled = false;
+    Transfer transfer;        // grows while orders run
+    bool was_resent = false;  // an order may still be running on a node that has failed
+  };
+
+  OrderSender(Environment env, Parts parts);
+
+  // Reads the limits, and the nodes that are up.
+  Task<Result<void>> refresh();
+  // The same with these limits.
+  Task<Result<void>> refresh(std::uint64_t bytes_per_second, std::uint32_t requests_max);
+
+  std::size_t slot_count() const;  // the orders that can run at once
+
+  // Waits until a node can take another order, and reserves it. The only error is Cancelled.
+  Task<Result<NodeId>> reserve(Caller* caller, const Order* order);
+  // Runs the order on the reserved node, and on others if that fails. The only error is Cancelled.
+  Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
+
+ private:
+  std::size_t slots_per_node() const;
+  jobs::WorkerPool::Options pool_options() const;
+  jobs::WorkerPool& pool_of(const Order& order) {
+    return order.context.is_urgent ? urgent_pool_ : pool_;
+  }
+  Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
+  Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
+
+  Environment env_;
+  Parts parts_;
+  std::uint64_t bytes_per_second_ = 0;
+  std::uint32_t requests_max_ = kDefaultRequestsPerNode;
+  bool can_all_nodes_mark_ = false;
+  jobs::WorkerPool pool_;
+  jobs::WorkerPool urgent_pool_;
+  std::map<NodeId, std::size_t> running_;  // orders of both pools; none is 0
+};
+
+}  // namespace predastore::importer
