@@ -27,14 +27,13 @@ bool can_deny(const std::string& pattern) {
   const bool has_no_operation = pattern == "s3:ForceDeleteBucket" ||
                                 pattern.starts_with("s3:Listen") ||
                                 pattern.starts_with("s3:Replicate");
-  return has_no_operation ||
-         std::ranges::any_of(importer::action_mappings(), [&](const auto& action) {
-           return importer::matches_wildcards(pattern, action.name) ||
-                  importer::matches_wildcards(pattern, action.source());
+  return has_no_operation || std::ranges::any_of(copy::action_mappings(), [&](const auto& action) {
+           return copy::matches_wildcards(pattern, action.name) ||
+                  copy::matches_wildcards(pattern, action.source());
          });
 }
 
-Result<void> check_actions(const importer::MinioStatement& statement) {
+Result<void> check_actions(const copy::MinioStatement& statement) {
   if (statement.is_not_action) return {};
   for (const std::string& action : statement.actions) {
     const bool is_dropped = action.starts_with("kms:") || action.starts_with("sts:");
@@ -51,7 +50,7 @@ Result<void> check_actions(const importer::MinioStatement& statement) {
   return {};
 }
 
-bool denies_administration(const importer::MinioStatement& statement) {
+bool denies_administration(const copy::MinioStatement& statement) {
   if (!statement.is_deny) return false;
   return std::ranges::any_of(statement.actions, [](const std::string& action) {
            return action == "*" || action == "admin:*";
@@ -84,12 +83,12 @@ PolicyDocument allow_administration() {
 }  // namespace
 
 Result<PolicyDocument> translate_policy(std::string_view text) {
-  const auto statements = importer::parse_minio_policy(text);
+  const auto statements = copy::parse_minio_policy(text);
   if (!statements) return malformed_policy(statements.error().detail);
-  for (const importer::MinioStatement& statement : *statements) {
+  for (const copy::MinioStatement& statement : *statements) {
     PREDA_CHECK(check_actions(statement));
   }
-  auto translation = importer::translate_identity_policy(text);
+  auto translation = copy::translate_identity_policy(text);
   if (!translation) return malformed_policy(translation.error().detail);
   if (translation->has_untranslated_allow || translation->has_untranslated_deny)
     return malformed_policy(
@@ -105,7 +104,7 @@ Result<PolicyDocument> translate_policy(std::string_view text) {
 }
 
 bool BuiltInPolicy::is_translated_as(std::string_view stored) const {
-  return importer::is_stored_translation(stored, document.translated);
+  return copy::is_stored_translation(stored, document.translated);
 }
 
 std::span<const BuiltInPolicy> built_in_policies() {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "copy/versions/staged_copy.h"
+#include "copy/source/part_layout.h"
 #include "model/limits.h"
 
 namespace predastore::s3 {
@@ -15,8 +15,7 @@ TEST(ReadPlan, reads_count_the_stored_parts_of_a_divided_version) {
     ObjectRecord record;
     record.etag = etag;
     record.size_bytes = kPutSizeMaxBytes + 1;
-    for (const auto& part :
-         importer::divide_into_parts(record.size_bytes, importer::part_count_of(etag)))
+    for (const auto& part : copy::divide_into_parts(record.size_bytes, copy::part_count_of(etag)))
       record.parts.emplace_back().part_number = part.number;
     EXPECT_TRUE(is_multipart(record));
     EXPECT_EQ(part_count(record), 6U) << etag;

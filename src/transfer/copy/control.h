@@ -4,7 +4,8 @@
 
 #include "copy/settings/bucket_settings.h"
 
-namespace predastore::importer {
+// Checks and fences a bucket that receives a copy.
+namespace predastore::copy {
 
 class SourceLeases;
 
@@ -23,4 +24,21 @@ struct ControlContext {
   SettingsTarget settings_target() const { return {env, meta, keys, *identities}; }
 };
 
-}  // namespace predastore::importer
+// Also converts the endpoint to its stored form.
+Task<Result<void>> validate_source(ControlContext context, SourceSpec* source);
+// What keeps an existing bucket from being a destination. Empty if nothing does.
+Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket);
+
+// The node whose S3 address is `endpoint`. A load balancer is not recognized.
+std::optional<std::string> node_at_endpoint(const std::string& endpoint,
+                                            const std::vector<NodeRecord>& nodes);
+
+// The deadline of a write by the import that has read `bucket`.
+meta::WriteDeadline import_deadline(const BucketRecord& bucket, Instant deadline);
+
+// These two fail with Reason::import_fenced if the bucket's import epoch has changed.
+Task<Result<BucketRecord>> advance_epoch(meta::MetaService& meta, BucketRecord bucket,
+                                         Instant deadline);
+Task<Result<void>> abort_staged(meta::MetaService& meta, BucketRecord bucket, Instant deadline);
+
+}  // namespace predastore::copy

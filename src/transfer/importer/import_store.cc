@@ -3,10 +3,10 @@
 #include <map>
 #include <utility>
 
+#include "copy/control.h"
 #include "meta/client/requests.h"
 #include "meta/imports.h"
 #include "meta/settings.h"
-#include "meta/state/records.h"
 
 namespace predastore::importer {
 namespace {
@@ -21,11 +21,11 @@ Result<T> decode_stored(const std::string& text, const std::string& bucket) {
   return make_error(ErrorCode::Corruption, "cannot decode the import state of bucket " + bucket);
 }
 
-std::vector<std::string> encode_pages(std::vector<Difference> differences) {
+std::vector<std::string> encode_pages(std::vector<copy::Difference> differences) {
   std::vector<std::string> pages;
-  DifferencePage page;
+  copy::DifferencePage page;
   std::size_t page_bytes = 0;
-  for (Difference& difference : differences) {
+  for (copy::Difference& difference : differences) {
     const std::size_t bytes = encode_json(difference).size() + 1;
     if (page_bytes + bytes > kDifferencePageBytes) {
       pages.push_back(encode_json(std::exchange(page, {})));
@@ -39,13 +39,6 @@ std::vector<std::string> encode_pages(std::vector<Difference> differences) {
 }
 
 }  // namespace
-
-meta::WriteDeadline import_deadline(const BucketRecord& bucket, Instant deadline) {
-  meta::WriteDeadline write{deadline};
-  write.incarnation = bucket.incarnation;
-  write.import_epoch = bucket.import_epoch;
-  return write;
-}
 
 // Specs first: an import that ends in between is then listed with its final progress.
 Task<Result<std::vector<BucketImport>>> ImportStore::list(Instant deadline) {
@@ -81,15 +74,15 @@ Task<Result<std::optional<BucketImport>>> ImportStore::find(std::string bucket, 
   co_return found;
 }
 
-Task<Result<DifferencePage>> ImportStore::differences(std::string bucket, std::uint32_t page,
-                                                      Instant deadline) {
+Task<Result<copy::DifferencePage>> ImportStore::differences(std::string bucket, std::uint32_t page,
+                                                            Instant deadline) {
   std::string id = meta::difference_page_id(bucket, page);
   PREDA_CO_TRY(const auto text,
                co_await meta::settings::kImportDifferences.get(meta_, deadline, std::move(id)));
   if (!text)
     co_return make_error(ErrorCode::NotFound,
                          "a new comparison has replaced the differences of bucket " + bucket);
-  co_return decode_stored<DifferencePage>(*text, bucket);
+  co_return decode_stored<copy::DifferencePage>(*text, bucket);
 }
 
 Task<Result<void>> ImportStore::begin(BucketRecord bucket, ImportSpec spec, ImportProgress progress,
@@ -99,7 +92,7 @@ Task<Result<void>> ImportStore::begin(BucketRecord bucket, ImportSpec spec, Impo
   command.set_spec(encode_json(spec));
   command.set_progress(encode_json(progress));
   bucket.import_epoch = {};
-  co_return co_await meta_.submit(std::move(command), import_deadline(bucket, deadline));
+  co_return co_await meta_.submit(std::move(command), copy::import_deadline(bucket, deadline));
 }
 
 // Compares decoded values, because another release may have encoded the stored one.
@@ -116,14 +109,15 @@ Task<Result<void>> ImportStore::replace_spec(std::string bucket, ImportSpec expe
 
 // The new epoch keeps the workers from staging further uploads.
 Task<Result<void>> ImportStore::end(BucketRecord bucket, ImportProgress progress, Instant deadline,
-                                    std::vector<Difference> added) {
-  PREDA_CO_TRY(const BucketRecord fenced, co_await advance_epoch(std::move(bucket), deadline));
-  PREDA_CO_CHECK(co_await abort_staged(fenced, deadline));
+                                    std::vector<copy::Difference> added) {
+  PREDA_CO_TRY(const BucketRecord fenced,
+               co_await copy::advance_epoch(meta_, std::move(bucket), deadline));
+  PREDA_CO_CHECK(co_await copy::abort_staged(meta_, fenced, deadline));
   PREDA_CO_CHECK(co_await store_pages(fenced, progress, std::move(added), deadline));
   meta::pb::EndImport command;
   command.set_bucket(fenced.name);
   command.set_progress(encode_json(progress));
-  co_return co_await meta_.submit(std::move(command), import_deadline(fenced, deadline));
+  co_return co_await meta_.submit(std::move(command), copy::import_deadline(fenced, deadline));
 }
 
 // The new epoch ends the leader's turn, and its next turn loads the progress again.
@@ -134,40 +128,33 @@ Task<Result<void>> ImportStore::disable_legacy_removals(Instant deadline) {
   for (const BucketImport& each : imports) {
     if (!each.spec || each.spec->follows_emptied || each.progress.removals.has_shrunk) continue;
     PREDA_CO_TRY(const BucketRecord current, co_await meta_.get_bucket(each.bucket, deadline));
-    PREDA_CO_TRY(const BucketRecord fenced, co_await advance_epoch(current, deadline));
+    PREDA_CO_TRY(const BucketRecord fenced, co_await copy::advance_epoch(meta_, current, deadline));
     PREDA_CO_TRY(auto stored, co_await find(each.bucket, deadline));
     if (!stored) continue;
     stored->progress.removals = {};
-    const std::vector<Difference> none;
+    const std::vector<copy::Difference> none;
     PREDA_CO_CHECK(co_await save(fenced, stored->progress, none, deadline));
   }
   co_return Result<void>{};
 }
 
-Task<Result<BucketRecord>> ImportStore::advance_epoch(BucketRecord bucket, Instant deadline) {
-  meta::pb::UpdateImport command;
-  command.set_bucket(bucket.name);
-  command.set_advances_epoch(true);
-  PREDA_CO_TRY(const auto changed,
-               co_await meta_.submit(std::move(command), import_deadline(bucket, deadline)));
-  co_return meta::from_message(changed);
-}
-
 // Order of writes: the pages, then the progress that counts them. After a crash in between, the
 // next save replaces the pages that are not counted.
 Task<Result<std::uint32_t>> ImportStore::save(BucketRecord bucket, ImportProgress progress,
-                                              std::vector<Difference> added, Instant deadline) {
+                                              std::vector<copy::Difference> added,
+                                              Instant deadline) {
   PREDA_CO_CHECK(co_await store_pages(bucket, progress, std::move(added), deadline));
   meta::pb::UpdateImport command;
   command.set_bucket(bucket.name);
   command.set_first_page(progress.difference_pages);
   command.set_progress(encode_json(progress));
-  PREDA_CO_CHECK(co_await meta_.submit(std::move(command), import_deadline(bucket, deadline)));
+  PREDA_CO_CHECK(
+      co_await meta_.submit(std::move(command), copy::import_deadline(bucket, deadline)));
   co_return progress.difference_pages;
 }
 
 Task<Result<void>> ImportStore::store_pages(const BucketRecord& bucket, ImportProgress& progress,
-                                            std::vector<Difference> added, Instant deadline) {
+                                            std::vector<copy::Difference> added, Instant deadline) {
   std::vector<std::string> pages = encode_pages(std::move(added));
   for (auto page = pages.begin(); page != pages.end();) {
     meta::pb::UpdateImport command;
@@ -177,23 +164,10 @@ Task<Result<void>> ImportStore::store_pages(const BucketRecord& bucket, ImportPr
       command.add_pages(std::move(*page));
       ++progress.difference_pages;
     }
-    PREDA_CO_CHECK(co_await meta_.submit(std::move(command), import_deadline(bucket, deadline)));
+    PREDA_CO_CHECK(
+        co_await meta_.submit(std::move(command), copy::import_deadline(bucket, deadline)));
   }
   co_return Result<void>{};
-}
-
-Task<Result<void>> ImportStore::abort_staged(BucketRecord bucket, Instant deadline) {
-  meta::ListUploadsQuery query;
-  query.bucket = bucket.name;
-  for (;;) {
-    PREDA_CO_TRY(const meta::ListUploadsPage page, co_await meta_.list_uploads(query, deadline));
-    for (const meta::UploadRecord& upload : page.uploads) {
-      const auto aborted = co_await meta_.abort_upload(bucket.name, upload.key, upload.upload_id,
-                                                       import_deadline(bucket, deadline));
-      if (!aborted && aborted.error().code != ErrorCode::NotFound) co_return aborted;
-    }
-    if (!page.is_truncated) co_return Result<void>{};
-  }
 }
 
 }  // namespace predastore::importer

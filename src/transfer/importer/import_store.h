@@ -16,9 +16,6 @@ struct BucketImport {
   ImportProgress progress;
 };
 
-// The deadline of a write by the import that has read `bucket`.
-meta::WriteDeadline import_deadline(const BucketRecord& bucket, Instant deadline);
-
 // Reads and writes the state of imports. Errors as of MetaService. Used on one loop.
 class ImportStore {
  public:
@@ -27,8 +24,8 @@ class ImportStore {
   // By bucket name, including those that have ended.
   Task<Result<std::vector<BucketImport>>> list(Instant deadline);
   Task<Result<std::optional<BucketImport>>> find(std::string bucket, Instant deadline);
-  Task<Result<DifferencePage>> differences(std::string bucket, std::uint32_t page,
-                                           Instant deadline);
+  Task<Result<copy::DifferencePage>> differences(std::string bucket, std::uint32_t page,
+                                                 Instant deadline);
 
   // Closes the bucket to clients' writes, and starts or resumes the job. Conflict, with a detail
   // for the operator, if the bucket has objects, uploads or lifecycle rules, or is being imported.
@@ -41,23 +38,21 @@ class ImportStore {
   // Deletes the spec, aborts staged uploads, and opens the bucket. `bucket` must be current:
   // Conflict with Reason::import_fenced if its import epoch has changed.
   Task<Result<void>> end(BucketRecord bucket, ImportProgress progress, Instant deadline,
-                         std::vector<Difference> added = {});
+                         std::vector<copy::Difference> added = {});
 
   // Keeps a leader of an older release from removing versions; see RemovalBudget.
   Task<Result<void>> disable_legacy_removals(Instant deadline);
 
-  // For the job. These fail like end() if the import epoch has changed.
-  Task<Result<BucketRecord>> advance_epoch(BucketRecord bucket, Instant deadline);
+  // For the job. Fails like end() if the import epoch has changed.
   // Stores `added` after the first `progress.difference_pages` pages, and deletes later pages.
   // Returns the new number of pages.
   Task<Result<std::uint32_t>> save(BucketRecord bucket, ImportProgress progress,
-                                   std::vector<Difference> added, Instant deadline);
-  Task<Result<void>> abort_staged(BucketRecord bucket, Instant deadline);
+                                   std::vector<copy::Difference> added, Instant deadline);
 
  private:
   // Counts the pages in `progress`, but does not store it.
   Task<Result<void>> store_pages(const BucketRecord& bucket, ImportProgress& progress,
-                                 std::vector<Difference> added, Instant deadline);
+                                 std::vector<copy::Difference> added, Instant deadline);
 
   meta::MetaService& meta_;
 };

@@ -2,12 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include "importer/job/import_job.h"
+
 namespace predastore::importer {
 namespace {
 
 TEST(MarkedVersions, need_consent_above_one_percent_of_the_versions_or_the_bytes) {
   struct Row {
-    Amount marked;
+    copy::Amount marked;
     ImportSpec spec;
     MarkedAction action;
   };
@@ -33,6 +35,14 @@ TEST(MarkedVersions, need_consent_above_one_percent_of_the_versions_or_the_bytes
 TEST(MarkedVersions, an_older_leader_finds_its_removal_budget_spent) {
   EXPECT_NE(encode_json(ImportProgress{}).find(R"("removals":{"remaining":0,"has_shrunk":true})"),
             std::string::npos);
+}
+
+TEST(ImportTasks, a_worker_runs_only_the_actions_of_an_import) {
+  using copy::Action;
+  for (const Action action : {Action::copy, Action::remove, Action::mark, Action::check})
+    EXPECT_NE(select_task({action}), nullptr);
+  for (const Action action : {Action::unknown, Action::sync, Action::verify, Action::send})
+    EXPECT_EQ(select_task({action}), nullptr);
 }
 
 }  // namespace

@@ -7,13 +7,13 @@
 #include <string_view>
 #include <vector>
 
-#include "importer/records.h"
+#include "copy/records.h"
 
 // The stored state of the standby, as JSON. A time of 0 is absent. See
 // docs/internals/formats/standby.md.
 namespace predastore::standby {
 
-using importer::Difference;
+using copy::Difference;
 
 enum class VerifyLevel : std::uint8_t { listing, metadata, bytes };
 constexpr std::array<std::string_view, 3> json_names(VerifyLevel /*tag*/) {
@@ -44,7 +44,7 @@ BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error, undeletes))
 
 // What the operator requested. It holds the credentials, and is deleted when the standby ends.
 struct Spec {
-  importer::SourceSpec source{};
+  copy::SourceSpec source{};
   std::vector<std::string> buckets{};  // empty: all, including future ones
   bool follows_identities = false;
   std::int64_t started_ms = 0;
@@ -166,7 +166,7 @@ struct Verification {
   bool has_ended = false;
   std::uint64_t versions = 0;
   std::uint64_t differences = 0;
-  std::uint32_t pages = 0;  // of importer::DifferencePage, numbered from 0
+  std::uint32_t pages = 0;  // of copy::DifferencePage, numbered from 0
   std::string error{};
   std::uint64_t generation = 0;  // of the spec; a later one repairs the damage that was found
 };

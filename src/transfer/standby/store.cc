@@ -93,12 +93,12 @@ Task<Result<std::optional<Verification>>> Store::verification(const std::string&
   return fetch_record<Verification>(&meta_, kVerificationDocuments.key(bucket), deadline);
 }
 
-Task<Result<importer::DifferencePage>> Store::differences(std::string bucket, std::uint32_t page,
-                                                          Instant deadline) {
+Task<Result<copy::DifferencePage>> Store::differences(std::string bucket, std::uint32_t page,
+                                                      Instant deadline) {
   const std::string name = kDifferenceDocuments.key(meta::difference_page_id(bucket, page));
   PREDA_CO_TRY(const auto stored,
-               co_await fetch_record<importer::DifferencePage>(&meta_, name, deadline));
-  co_return stored.value_or(importer::DifferencePage{});
+               co_await fetch_record<copy::DifferencePage>(&meta_, name, deadline));
+  co_return stored.value_or(copy::DifferencePage{});
 }
 
 // Order of writes: the buckets, then the state. Its idle time must not apply to a bucket that is
@@ -119,7 +119,7 @@ Task<Result<void>> Store::save(Buckets changed, State state, Instant deadline) {
 }
 
 Task<Result<void>> Store::save(const std::string& bucket, const Verification& verification,
-                               const importer::DifferencePage& added, Instant deadline) {
+                               const copy::DifferencePage& added, Instant deadline) {
   meta::StandbyDocuments documents;
   documents.values.emplace_back(kVerificationDocuments.key(bucket), encode_json(verification));
   if (verification.pages == 0) {

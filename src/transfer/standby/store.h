@@ -41,13 +41,13 @@ class Store {
   Task<Result<std::optional<Verification>>> verification(const std::string& bucket,
                                                          Instant deadline);
   // Empty beyond the last page.
-  Task<Result<importer::DifferencePage>> differences(std::string bucket, std::uint32_t page,
-                                                     Instant deadline);
+  Task<Result<copy::DifferencePage>> differences(std::string bucket, std::uint32_t page,
+                                                 Instant deadline);
 
   Task<Result<void>> save(Buckets changed, State state, Instant deadline);
   // `added` becomes the last of `verification.pages`, unless it is empty.
   Task<Result<void>> save(const std::string& bucket, const Verification& verification,
-                          const importer::DifferencePage& added, Instant deadline);
+                          const copy::DifferencePage& added, Instant deadline);
 
  private:
   Task<Result<void>> write(meta::StandbyDocuments documents, Instant deadline);

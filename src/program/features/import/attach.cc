@@ -7,15 +7,19 @@ namespace predastore::features {
 
 void attach_import(Registry& registry, const Host& host, Shared& shared) {
   const auto store_of = [&host, &shared](const LoopParts& loop) {
-    return importer::LocalStore{loop.env, loop.objects, loop.meta, shared.key_service,
-                                host.options.has_room};
+    return copy::LocalStore{
+        loop.env,           loop.objects,          loop.meta,
+        shared.key_service, host.options.has_room, copy::make_pull_runner(importer::select_task)};
   };
-  auto& worker = registry.create<importer::Worker>(store_of(host));
-  auto& sources = registry.create<importer::SourceLeases>(host.env);
-  auto& context = registry.create<importer::ControlContext>(host.env, host.meta, shared.key_service,
-                                                            &host.identities, &sources);
-  const importer::OrderSender::Parts workers{host.options.config.node_id, worker, host.client,
-                                             host.peers, host.meta};
+  auto& store = registry.create<importer::ImportStore>(host.meta);
+  auto& worker = registry.create<copy::Worker>(store_of(host), "import-worker", [&host, &store] {
+    return store.disable_legacy_removals(host.env.clock.now() + 2s);
+  });
+  auto& sources = registry.create<copy::SourceLeases>(host.env);
+  auto& context = registry.create<copy::ControlContext>(host.env, host.meta, shared.key_service,
+                                                        &host.identities, &sources);
+  const copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client,
+                                         host.peers, host.meta};
   auto& job = registry.create<importer::ImportJob>(context.settings_target(), workers);
 
   registry.task(worker);

@@ -13,21 +13,21 @@ namespace {
 constexpr std::size_t kDeletedCandidatesMax = 200;  // each costs a request within the lease
 
 struct DeletedCandidate {
-  importer::SourceVersion version;
+  copy::SourceVersion version;
   bool is_deleted = false;
 };
 
-Task<Result<void>> confirm_candidate(importer::Source* source, importer::SourceBucket bucket,
+Task<Result<void>> confirm_candidate(copy::Source* source, copy::SourceBucket bucket,
                                      DeletedCandidate* candidate) {
-  const importer::SourceVersion& version = candidate->version;
-  PREDA_CO_TRY(candidate->is_deleted, co_await importer::confirm_deleted(source, bucket, version));
+  const copy::SourceVersion& version = candidate->version;
+  PREDA_CO_TRY(candidate->is_deleted, co_await copy::confirm_deleted(source, bucket, version));
   if (candidate->is_deleted || !bucket.was_versioned || version.is_delete_marker ||
       version.version_id != kNullVersionId)
     co_return Result<void>{};
   // The id may now be that of a delete marker.
-  const importer::ListMarker of_key{.prefix = version.key};
-  PREDA_CO_TRY(const importer::SourcePage page, co_await source->list(bucket, of_key));
-  for (const importer::SourceVersion& each : page.versions) {
+  const copy::ListMarker of_key{.prefix = version.key};
+  PREDA_CO_TRY(const copy::SourcePage page, co_await source->list(bucket, of_key));
+  for (const copy::SourceVersion& each : page.versions) {
     if (each.key == version.key && each.version_id == kNullVersionId)
       candidate->is_deleted = each.is_delete_marker;
   }
@@ -35,14 +35,13 @@ Task<Result<void>> confirm_candidate(importer::Source* source, importer::SourceB
 }
 
 // The source's listing only saves requests, so it need not cover the local page.
-Task<Result<api::ImportDeletesPage>> find_deleted_versions(Environment env,
-                                                           importer::Source* source,
-                                                           importer::SourceBucket bucket,
-                                                           importer::ListMarker after,
+Task<Result<api::ImportDeletesPage>> find_deleted_versions(Environment env, copy::Source* source,
+                                                           copy::SourceBucket bucket,
+                                                           copy::ListMarker after,
                                                            meta::VersionPage local) {
-  PREDA_CO_TRY(const importer::SourcePage listed, co_await source->list(bucket, std::move(after)));
+  PREDA_CO_TRY(const copy::SourcePage listed, co_await source->list(bucket, std::move(after)));
   std::map<std::pair<std::string, std::string>, bool> is_marker;
-  for (const importer::SourceVersion& each : listed.versions)
+  for (const copy::SourceVersion& each : listed.versions)
     is_marker.emplace(std::pair{each.key, each.version_id}, each.is_delete_marker);
 
   api::ImportDeletesPage page;
@@ -51,11 +50,11 @@ Task<Result<api::ImportDeletesPage>> find_deleted_versions(Environment env,
   std::deque<DeletedCandidate> candidates;
   TaskGroup requests{env.executor, env.clock};
   for (const meta::ListedVersion& each : local.versions) {
-    const importer::SourceVersion version{.key = each.key,
-                                          .version_id = each.record.version_selector(),
-                                          .last_modified_ms = each.record.last_modified_ms,
-                                          .size_bytes = each.record.size_bytes,
-                                          .is_delete_marker = each.record.is_delete_marker};
+    const copy::SourceVersion version{.key = each.key,
+                                      .version_id = each.record.version_selector(),
+                                      .last_modified_ms = each.record.last_modified_ms,
+                                      .size_bytes = each.record.size_bytes,
+                                      .is_delete_marker = each.record.is_delete_marker};
     const auto found = is_marker.find({version.key, version.version_id});
     if (found == is_marker.end()) {
       candidates.push_back({version, false});
@@ -77,7 +76,7 @@ Task<Result<api::ImportDeletesPage>> find_deleted_versions(Environment env,
 
 }  // namespace
 
-Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlContext context,
+Task<Result<api::ImportDeletesPage>> list_deleted_versions(copy::ControlContext context,
                                                            std::string bucket,
                                                            api::ImportDeletesCursor after) {
   PREDA_CO_TRY(const importer::BucketImport import,
@@ -89,7 +88,7 @@ Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlCont
   PREDA_CO_TRY(meta::VersionPage local,
                co_await context.meta.list_versions(std::move(query), context.deadline()));
   PREDA_CO_TRY(const auto lease, context.sources->acquire(import.spec->source));
-  importer::SourceBucket source_bucket{import.spec->source_bucket};
+  copy::SourceBucket source_bucket{import.spec->source_bucket};
   // The operator may have enabled versioning only here.
   if (record.was_versioned()) {
     const std::string setting = "versioning";
@@ -97,7 +96,7 @@ Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlCont
     if (!status) co_return lease->failure(status.error());
     source_bucket.was_versioned = status->value_or("").find("<Status>") != std::string::npos;
   }
-  const importer::ListMarker marker{after.key};
+  const copy::ListMarker marker{after.key};
   auto page = co_await find_deleted_versions(context.env, &lease->source(), source_bucket, marker,
                                              std::move(local));
   if (!page) co_return lease->failure(std::move(page).error());

@@ -30,7 +30,7 @@ api::IamImportReport iam_report_body(importer::IamReport report, bool is_dry_run
     if (item.is_incomplete || !item.reason.empty()) body.complete = false;
     std::vector<api::IamImportChange> changes;
     changes.reserve(item.changes.size());
-    for (importer::PolicyChange& change : item.changes)
+    for (copy::PolicyChange& change : item.changes)
       changes.push_back({std::move(change.detail), change.is_restriction});
     body.items.push_back({std::move(item.kind), std::move(item.name), std::move(item.local_name),
                           iam_outcome_name(item.outcome), std::move(item.reason),

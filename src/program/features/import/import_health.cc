@@ -65,7 +65,7 @@ FeatureHealth judge_imports(const importer::ImportOverview& overview, std::int64
   return health;
 }
 
-Task<Result<FeatureHealth>> check_imports(importer::ControlContext context, Instant deadline) {
+Task<Result<FeatureHealth>> check_imports(copy::ControlContext context, Instant deadline) {
   context.not_after = deadline;
   std::string prefix = meta::settings::kImportSpec.key();
   std::string after;

@@ -29,11 +29,12 @@ const char* import_state_name(importer::ImportJobState state) {
 }
 
 api::ImportDifference import_difference_body(const std::string& bucket,
-                                             const importer::Difference& difference) {
-  return {bucket, difference.kind, difference.key, difference.version_id, difference.detail};
+                                             const copy::Difference& difference) {
+  return {bucket, outcome_name(difference.kind), difference.key, difference.version_id,
+          difference.detail};
 }
 
-api::ImportPass import_pass_body(const importer::PassCounts& pass) {
+api::ImportPass import_pass_body(const copy::PassCounts& pass) {
   return {pass.versions, pass.bytes, pass.changes, pass.skipped, pass.failed, pass.held};
 }
 
@@ -129,7 +130,7 @@ Task<Result<api::ImportDifferences>> get_import_differences(const ImportCall& ca
   importer::ImportStore store{call.meta};
   PREDA_CO_TRY(const auto page, co_await store.differences(bucket, *number, call.deadline()));
   api::ImportDifferences body;
-  for (const importer::Difference& difference : page.differences)
+  for (const copy::Difference& difference : page.differences)
     body.differences.push_back(import_difference_body(bucket, difference));
   co_return body;
 }
@@ -159,7 +160,7 @@ Task<Result<api::BucketImport>> finish_bucket_import(const ImportCall& call,
 
 Task<Result<api::BucketImport>> accept_import_deletes(const ImportCall& call,
                                                       api::AcceptImportDeletes request) {
-  const importer::Amount accepted{request.versions, request.bytes};
+  const copy::Amount accepted{request.versions, request.bytes};
   PREDA_CO_TRY(const auto import, co_await importer::request_removal(import_context(call),
                                                                      call.parameters[0], accepted));
   co_return import_body(import);
@@ -173,8 +174,8 @@ Task<Result<api::BucketImport>> cancel_bucket_import(const ImportCall& call) {
 
 }  // namespace
 
-importer::ControlContext import_context(const ImportCall& call) {
-  importer::ControlContext context = call.feature;
+copy::ControlContext import_context(const ImportCall& call) {
+  copy::ControlContext context = call.feature;
   context.new_bucket_rs = call.bucket_rs();
   return context;
 }
@@ -220,7 +221,7 @@ api::BucketImport import_body(const importer::BucketImport& import) {
     body.all_buckets = import.spec->wants_all_buckets;
   }
   if (progress.last_pass) body.last_pass = import_pass_body(*progress.last_pass);
-  for (const importer::Difference& problem : progress.problems)
+  for (const copy::Difference& problem : progress.problems)
     body.problems.push_back(import_difference_body(import.bucket, problem));
   return body;
 }

@@ -7,31 +7,31 @@
 
 namespace predastore::features {
 
-using ImportCall = admin::FeatureCall<importer::ControlContext>;
-using ImportRoutes = std::span<const admin::FeatureRoute<importer::ControlContext>>;
+using ImportCall = admin::FeatureCall<copy::ControlContext>;
+using ImportRoutes = std::span<const admin::FeatureRoute<copy::ControlContext>>;
 
 ImportRoutes import_routes();
 ImportRoutes import_iam_routes();
 ImportRoutes import_source_routes();
 
-importer::ControlContext import_context(const ImportCall& call);
+copy::ControlContext import_context(const ImportCall& call);
 
 // Omits the spec, which has the credentials.
 api::BucketImport import_body(const importer::BucketImport& import);
-importer::SourceSpec import_source_spec(const api::ImportSource& source);
+copy::SourceSpec import_source_spec(const api::ImportSource& source);
 
 // Examines at most one page of the source's listing, and less if the source is slow or there are
 // many findings. A failure of the source is Io; see SourceLease.
-Task<Result<api::ImportScanPage>> scan_source(importer::ControlContext context,
+Task<Result<api::ImportScanPage>> scan_source(copy::ControlContext context,
                                               api::ImportScanRequest request);
 // The versions of a running import that the source denies now. A failure of the source is Io.
-Task<Result<api::ImportDeletesPage>> list_deleted_versions(importer::ControlContext context,
+Task<Result<api::ImportDeletesPage>> list_deleted_versions(copy::ControlContext context,
                                                            std::string bucket,
                                                            api::ImportDeletesCursor after);
 
 // The running imports, for `status` and the metrics.
 FeatureHealth judge_imports(const importer::ImportOverview& overview, std::int64_t now_ms);
 // Needs one small query if no bucket is being imported.
-Task<Result<FeatureHealth>> check_imports(importer::ControlContext context, Instant deadline);
+Task<Result<FeatureHealth>> check_imports(copy::ControlContext context, Instant deadline);
 
 }  // namespace predastore::features

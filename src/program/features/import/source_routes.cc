@@ -43,7 +43,7 @@ const char* import_destination_name(importer::Destination destination) {
 }
 
 Task<Result<Response>> list_importable_buckets(const ImportCall& call, api::ImportSource source) {
-  importer::SourceSpec spec = import_source_spec(source);
+  copy::SourceSpec spec = import_source_spec(source);
   auto buckets = co_await importer::list_source_buckets(import_context(call), std::move(spec));
   if (!buckets) co_return import_failure(std::move(buckets).error());
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
@@ -79,7 +79,7 @@ Task<Result<Response>> check_bucket_import(const ImportCall& call, api::ImportRe
   body.minio_profile = identities->options().has_minio_profile;
   if (check->quota_bytes != 0) body.quota_bytes = check->quota_bytes;
   if (check->source_quota_bytes != 0) body.source_quota_bytes = check->source_quota_bytes;
-  for (const importer::SettingNote& note : check->notes)
+  for (const copy::SettingNote& note : check->notes)
     body.settings.push_back({note.setting, note.detail, note.is_lost});
   co_return import_response(std::move(body));
 }
@@ -121,7 +121,7 @@ Task<Result<Response>> start_bucket_import(const ImportCall& call, api::ImportRe
 
 }  // namespace
 
-importer::SourceSpec import_source_spec(const api::ImportSource& source) {
+copy::SourceSpec import_source_spec(const api::ImportSource& source) {
   return {source.endpoint,
           source.region,
           source.access_key_id,

@@ -34,6 +34,8 @@ BOOST_DESCRIBE_STRUCT(ScanPosition, (),
 namespace {
 
 // A kind of finding: the version is imported without some attribute.
+constexpr const char* kSkippedFinding = "skipped";
+constexpr const char* kFailedFinding = "failed";
 constexpr const char* kLoss = "loss";
 constexpr int kScanConcurrency = 16;
 constexpr Duration kScanPageDuration = 6s;  // leaves the last requests time for their retries
@@ -64,7 +66,7 @@ Result<ScanPosition> decode_scan_token(std::string_view token) {
 
 class PageScan {
  public:
-  PageScan(importer::ControlContext context, importer::SourceLease& lease,
+  PageScan(copy::ControlContext context, copy::SourceLease& lease,
            const api::ImportScanRequest& request)
       : context_(context),
         lease_(lease),
@@ -75,8 +77,8 @@ class PageScan {
     PREDA_CO_CHECK(co_await load_space_model());
     PREDA_CO_CHECK(co_await load_position());
     bucket_ = {request_.source_bucket, position_.was_versioned, position_.has_object_lock};
-    importer::ListMarker marker{position_.marker_key, position_.marker_version_id,
-                                position_.marker_token};
+    copy::ListMarker marker{position_.marker_key, position_.marker_version_id,
+                            position_.marker_token};
     auto listed = co_await lease_.source().list(bucket_, std::move(marker));
     if (!listed) co_return lease_.failure(std::move(listed).error());
     listing_ = *std::move(listed);
@@ -90,7 +92,7 @@ class PageScan {
   }
 
  private:
-  api::ImportDifference scan_finding(const char* kind, const importer::SourceVersion& version,
+  api::ImportDifference scan_finding(const char* kind, const copy::SourceVersion& version,
                                      std::string detail) const {
     return {request_.bucket, kind, version.key, version.version_id, std::move(detail)};
   }
@@ -108,9 +110,9 @@ class PageScan {
       PREDA_CO_TRY(position_, decode_scan_token(request_.token));
       co_return Result<void>{};
     }
-    const importer::SettingsTarget target = context_.settings_target();
-    const auto settings = co_await importer::fetch_settings(
-        &lease_.source(), request_.source_bucket, target, request_.bucket);
+    const copy::SettingsTarget target = context_.settings_target();
+    const auto settings = co_await copy::fetch_settings(&lease_.source(), request_.source_bucket,
+                                                        target, request_.bucket);
     if (!settings) co_return lease_.failure(settings.error());
     position_.was_versioned = settings->bucket.was_versioned;
     position_.has_object_lock = settings->bucket.has_object_lock;
@@ -127,24 +129,22 @@ class PageScan {
     co_return Result<void>{};
   }
 
-  Task<Result<std::optional<api::ImportDifference>>> examine(
-      const importer::SourceVersion* version) {
+  Task<Result<std::optional<api::ImportDifference>>> examine(const copy::SourceVersion* version) {
     std::optional<api::ImportDifference> finding;
-    if (const Result<void> importable = importer::check_importable(*version); !importable)
-      finding = scan_finding(importer::kSkipped, *version, importable.error().detail);
+    if (const Result<void> importable = copy::check_importable(*version); !importable)
+      finding = scan_finding(kSkippedFinding, *version, importable.error().detail);
     if (finding || version->is_delete_marker || request_.quick) co_return finding;
     auto details = co_await lease_.source().describe(bucket_, *version);
     if (!details) {
       const Error& error = details.error();
       if (error.code == ErrorCode::Cancelled) co_return lease_.failure(error);
-      const char* kind =
-          error.code == ErrorCode::Unsupported ? importer::kSkipped : importer::kFailed;
+      const char* kind = error.code == ErrorCode::Unsupported ? kSkippedFinding : kFailedFinding;
       if (error.code != ErrorCode::Conflict) finding = scan_finding(kind, *version, error.detail);
       co_return finding;
     }
     if (details->encryption != EncryptionMode::none) {
       const Result<void> has_key = co_await check_master_key(&*details);
-      if (!has_key) finding = scan_finding(importer::kFailed, *version, has_key.error().detail);
+      if (!has_key) finding = scan_finding(kFailedFinding, *version, has_key.error().detail);
     }
     if (!finding && !details->losses.empty())
       finding = scan_finding(kLoss, *version, fmt::format("{}", fmt::join(details->losses, "; ")));
@@ -152,7 +152,7 @@ class PageScan {
   }
 
   // Adds a loss if the default master key must replace that of the source.
-  Task<Result<void>> check_master_key(importer::VersionDetails* details) {
+  Task<Result<void>> check_master_key(copy::VersionDetails* details) {
     const Result<void> named = co_await find_master_key(details->kms_key_id);
     if (named) co_return named;
     std::string default_name;
@@ -194,7 +194,7 @@ class PageScan {
     return page;
   }
 
-  void count(const importer::SourceVersion& version, std::optional<api::ImportDifference> finding,
+  void count(const copy::SourceVersion& version, std::optional<api::ImportDifference> finding,
              api::ImportScanPage& page) {
     api::ImportCounts& counts = page.counts;
     if (version.key != position_.last_key) {
@@ -204,33 +204,33 @@ class PageScan {
     }
     ++(version.is_delete_marker ? counts.delete_markers : counts.versions);
     counts.bytes += version.size_bytes;
-    if (++position_.last_key_versions > importer::kKeyVersionsMax) {
+    if (++position_.last_key_versions > copy::kKeyVersionsMax) {
       ++counts.skipped;
-      if (position_.last_key_versions > importer::kKeyVersionsMax + 1) return;
-      counts.skipped += importer::kKeyVersionsMax;
+      if (position_.last_key_versions > copy::kKeyVersionsMax + 1) return;
+      counts.skipped += copy::kKeyVersionsMax;
       page.findings.push_back(
-          {request_.bucket, importer::kSkipped, version.key, "",
+          {request_.bucket, kSkippedFinding, version.key, "",
            fmt::format("the key has more than {} versions. Delete old versions at the source",
-                       importer::kKeyVersionsMax)});
+                       copy::kKeyVersionsMax)});
       return;
     }
     const std::string kind = finding ? finding->kind : "";
-    if (kind == importer::kSkipped) ++counts.skipped;
-    if (kind == importer::kFailed) ++counts.failed;
+    if (kind == kSkippedFinding) ++counts.skipped;
+    if (kind == kFailedFinding) ++counts.failed;
     if (kind == kLoss) ++counts.losses;
-    if (kind != importer::kSkipped)
+    if (kind != kSkippedFinding)
       counts.stored_bytes += space_.stored_bytes(version.key, version.size_bytes);
     if (finding) page.findings.push_back(*std::move(finding));
   }
 
-  importer::ControlContext context_;
-  importer::SourceLease& lease_;
+  copy::ControlContext context_;
+  copy::SourceLease& lease_;
   const api::ImportScanRequest& request_;
   Instant until_;
   importer::SpaceModel space_;
   ScanPosition position_;
-  importer::SourceBucket bucket_;
-  importer::SourcePage listing_;
+  copy::SourceBucket bucket_;
+  copy::SourcePage listing_;
   std::size_t first_ = 0;  // the entries from first_ to next_ are examined by this request
   std::size_t next_ = 0;
   std::vector<std::optional<api::ImportDifference>> findings_;  // by entry
@@ -239,7 +239,7 @@ class PageScan {
 
 }  // namespace
 
-Task<Result<api::ImportScanPage>> scan_source(importer::ControlContext context,
+Task<Result<api::ImportScanPage>> scan_source(copy::ControlContext context,
                                               api::ImportScanRequest request) {
   PREDA_CO_TRY(const auto lease, context.sources->acquire(import_source_spec(request.source)));
   PageScan scan{context, *lease, request};

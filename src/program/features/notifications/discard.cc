@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "events/rules.h"
-#include "features/replication/removal.h"
+#include "features/replication/routes.h"
 #include "meta/client/requests.h"
 #include "telemetry/log.h"
 

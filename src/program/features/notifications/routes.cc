@@ -20,7 +20,7 @@
 #include "features/notifications/startup.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
-#include "replication/push/probe.h"
+#include "replication/push/destination.h"
 #include "replication/rules/store.h"
 
 namespace predastore::features {

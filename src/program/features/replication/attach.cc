@@ -5,7 +5,6 @@
 #include "meta/replication.pb.h"
 #include "meta/state/state_machine.h"
 #include "replication/push/dispatcher.h"
-#include "replication/push/item_runner.h"
 
 namespace predastore::features {
 namespace {
@@ -25,20 +24,20 @@ Task<Result<meta::pb::ReplicationList>> fetch_replications_with_accounts(const H
 
 void attach_replication(Registry& registry, const Host& host, Shared& shared) {
   const auto store_of = [&shared](const LoopParts& loop) {
-    return importer::LocalStore{.env = loop.env,
-                                .objects = loop.objects,
-                                .meta = loop.meta,
-                                .keys = shared.key_service,
-                                .runner = push::make_item_runner(loop.env)};
+    return copy::LocalStore{.env = loop.env,
+                            .objects = loop.objects,
+                            .meta = loop.meta,
+                            .keys = shared.key_service,
+                            .runner = push::make_item_runner(loop.env)};
   };
-  auto& worker = registry.create<importer::Worker>(store_of(host), "replication-worker");
-  const importer::OrderSender::Parts workers{host.options.config.node_id,
-                                             worker,
-                                             host.client,
-                                             host.peers,
-                                             host.meta,
-                                             rpc::MessageType::push_order,
-                                             meta::kReplicationRate};
+  auto& worker = registry.create<copy::Worker>(store_of(host), "replication-worker");
+  const copy::OrderSender::Parts workers{host.options.config.node_id,
+                                         worker,
+                                         host.client,
+                                         host.peers,
+                                         host.meta,
+                                         rpc::MessageType::push_order,
+                                         meta::kReplicationRate};
   auto& dispatcher = registry.create<push::Dispatcher>(
       host.env, workers, host.is_leader, std::bind_front(fetch_replications_with_accounts, &host));
 

@@ -1,5 +1,3 @@
-#include "features/replication/removal.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,6 +5,7 @@
 #include <vector>
 
 #include "access/bucket/bucket_access.h"
+#include "features/replication/routes.h"
 #include "meta/client/requests.h"
 #include "meta/replication.h"
 #include "replication/rules/rules.h"

@@ -2,10 +2,11 @@
 
 #include "copy/source/source_lease.h"
 #include "features/features.h"
-#include "features/standby/retention.h"
 #include "features/standby/routes.h"
 #include "features/standby/status.h"
+#include "replication/rules/store.h"
 #include "standby/control/standby_job.h"
+#include "standby/sync/sync_version.h"
 
 namespace predastore::features {
 namespace {
@@ -23,17 +24,19 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
 
 void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   const auto store_of = [&host, &shared](const LoopParts& loop) {
-    return importer::LocalStore{loop.env, loop.objects, loop.meta, shared.key_service,
-                                host.options.has_room};
+    return copy::LocalStore{
+        loop.env,           loop.objects,          loop.meta,
+        shared.key_service, host.options.has_room, copy::make_pull_runner(standby::select_task)};
   };
-  auto& worker = registry.create<importer::Worker>(store_of(host), "standby-worker");
-  auto& sources = registry.create<importer::SourceLeases>(host.env);
+  auto& worker = registry.create<copy::Worker>(store_of(host), "standby-worker");
+  auto& sources = registry.create<copy::SourceLeases>(host.env);
   auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
       {host.env, host.meta, shared.key_service, &host.identities, &sources},
       {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
   context.mirror.region = host.options.config.region;
-  importer::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
-                                       host.meta};
+  context.mirror.install_replication = replication::install_rules;
+  copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
+                                   host.meta};
   workers.message = rpc::MessageType::standby_order;
 
   registry.task(worker);

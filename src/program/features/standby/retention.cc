@@ -1,5 +1,3 @@
-#include "features/standby/retention.h"
-
 #include <array>
 #include <optional>
 #include <string>
@@ -9,6 +7,7 @@
 #include "admin/handlers/restore.h"
 #include "base/reason.h"
 #include "base/text.h"
+#include "features/standby/routes.h"
 #include "meta/standby.h"
 #include "standby/retain/expiry.h"
 #include "standby/retain/restore.h"

@@ -29,7 +29,7 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
   PREDA_CO_TRY(const auto notes, co_await standby::fetch_mirror_notes(&call.meta, call.deadline()));
   api::StandbyProblemPage page{.truncated = notes.size() == standby::kListedNotesMax};
   for (const standby::MirrorNote& note : notes) {
-    const char* kind = note.bucket.empty() ? "identity" : importer::kSetting;
+    const char* kind = note.bucket.empty() ? "identity" : "setting";
     if (note.is_uncopied_bucket()) kind = "bucket";
     page.problems.push_back({note.bucket, kind, note.subject, "", note.detail});
   }
@@ -43,7 +43,7 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
       break;
     }
     page.problems.push_back(
-        {bucket, importer::kSetting, "reads", "",
+        {bucket, "setting", "reads", "",
          "are withheld, because access changed while the bucket was behind. Until it has caught "
          "up, only this cluster's own root keys can read it"});
   }

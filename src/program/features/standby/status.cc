@@ -175,7 +175,7 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
 void append_standby_problems(std::vector<api::StandbyProblem>& problems, const std::string& bucket,
                              const std::vector<standby::Difference>& differences) {
   for (const standby::Difference& each : differences)
-    problems.push_back({bucket, each.kind, each.key, each.version_id, each.detail});
+    problems.push_back({bucket, outcome_name(each.kind), each.key, each.version_id, each.detail});
 }
 
 admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,

@@ -8,22 +8,29 @@
 #include "copy/source/source.h"
 #include "rpc/rpc.h"
 
-// The messages between the leader and the workers of an import, as JSON.
-namespace predastore::importer {
+// The messages between the leader and the workers, as JSON.
+namespace predastore::copy {
 
-// Values of VersionTask::action.
-inline constexpr const char* kCopyAction = "copy";
-inline constexpr const char* kRemoveAction = "remove";  // if the source confirms that it is gone
-inline constexpr const char* kCheckAction = "check";    // compares, and updates tags and lock
-// Only requests that confirmation. Other nodes get it from feature::kImportMarks on.
-inline constexpr const char* kMarkAction = "mark";
-// Only for the workers of a standby. The first gives a version the state that the source has now.
-inline constexpr const char* kSyncAction = "sync";
-inline constexpr const char* kVerifyAction = "verify";  // compares, and changes nothing
+enum class Action : std::uint8_t {
+  unknown,  // a name that this release cannot decode; the task fails
+  copy,
+  remove,   // if the source confirms that the version is gone
+  mark,     // only requests that confirmation; from feature::kImportMarks on
+  check,    // compares, and updates tags and lock
+  sync,     // standby: gives a version the state that the source has now
+  verify,   // standby: compares, and changes nothing
+  send,     // replication
+  recheck,  // replication: after a request may have arrived late
+};
+constexpr std::array<std::string_view, 9> json_names(Action /*tag*/) {
+  return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck"};
+}
+inline constexpr const char* kUnknownTask =
+    "a node does not know the task or its result. Run the same release on all nodes";
 
 // What a standby knows about the changes of a version. A time of 0 is unknown.
 struct SyncRequest {
-  std::string expected{};     // the probable action: copy, check, verify or remove
+  Action expected{};          // the probable action: copy, check, verify or remove
   std::int64_t after_ms = 0;  // no change is dated at or before this time
   std::int64_t first_ms = 0;  // of the first and the last write or removal
   std::int64_t last_ms = 0;
@@ -32,7 +39,7 @@ struct SyncRequest {
 BOOST_DESCRIBE_STRUCT(SyncRequest, (), (expected, after_ms, first_ms, last_ms, removed_ms))
 
 struct VersionTask {
-  std::string action{};
+  Action action{};
   SourceVersion version{};
   std::string position{};  // in hexadecimal
   std::string argument{};  // for a TaskRunner
@@ -74,16 +81,10 @@ struct OrderRequest {
 };
 BOOST_DESCRIBE_STRUCT(OrderRequest, (), (id, order, cancels, bytes_per_second, requests_max))
 
-// Values of TaskResult::outcome, besides kSkipped, kFailed and kContent.
-inline constexpr const char* kDone = "done";
-inline constexpr const char* kGone = "gone";  // deleted or replaced at the source since the listing
-inline constexpr const char* kKept = "kept";  // not removed, because the source still has it
-inline constexpr const char* kCopied = "copied";  // by kSyncAction
-
 struct TaskResult {
-  std::string outcome{};
+  Outcome outcome{};
   std::string detail{};
-  std::uint64_t fingerprint = 0;  // of what kVerifyAction has found on both sides
+  std::uint64_t fingerprint = 0;  // of what Action::verify has found on both sides
   bool is_removal_late = false;   // the source may have removed it before the recorded time
 };
 BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late))
@@ -100,4 +101,4 @@ struct OrderStatus {
 BOOST_DESCRIBE_STRUCT(OrderStatus, (),
                       (has_ended, bytes_read, versions_copied, results, abort_reason))
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

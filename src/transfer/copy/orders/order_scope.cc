@@ -5,7 +5,7 @@
 
 #include "base/reason.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr Duration kOrderCallTimeout = 30s;
@@ -68,6 +68,15 @@ Result<void> OrderScope::check_wanted() const {
   return make_error(ErrorCode::Cancelled, "the order was cancelled");
 }
 
+Task<Result<void>> OrderScope::probe_source() {
+  if (std::exchange(is_probing_, true)) co_return Result<void>{};
+  const std::string subresource = "versioning";
+  const auto probe = co_await source_->fetch_setting(context_.source_bucket.name, subresource);
+  is_probing_ = false;
+  if (!probe) co_return probe.error();
+  co_return Result<void>{};
+}
+
 Error source_error(Error error) {
   error.detail = make_error(Reason::source_failed, error.detail).detail;
   return error;
@@ -78,4 +87,4 @@ std::optional<Error> as_source_error(const Error& error) {
   return make_error(error.code, std::string{argument_of(error)});
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -1,16 +1,32 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "copy/orders/local_store.h"
 #include "copy/orders/order.h"
+#include "env/environment.h"
 #include "env/sync.h"
 #include "jobs/throttle.h"
+#include "kms/key_service.h"
+#include "meta/meta_service.h"
+#include "object/object_store.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
+
+class TaskRunner;
+
+// The parts of one event loop that a worker writes through. They outlive the worker.
+struct LocalStore {
+  Environment env;
+  object::ObjectStore& objects;
+  meta::MetaService& meta;
+  kms::KeyService* keys = nullptr;
+  std::function<bool()> has_room{};  // for more metadata; may be empty
+  std::shared_ptr<TaskRunner> runner{};
+};
 
 inline constexpr Duration kOrderLease = 15s;
 
@@ -59,6 +75,8 @@ class OrderScope {
   void cancel() { lease_end_ = Instant{}; }
   // Cancelled once the leader no longer waits for the order.
   Result<void> check_wanted() const;
+  // Fails if the source's bucket is unavailable. Succeeds while another task is checking.
+  Task<Result<void>> probe_source();
 
  private:
   LocalStore local_;
@@ -67,6 +85,19 @@ class OrderScope {
   OrderContext context_;
   Instant lease_end_;
   std::uint64_t bytes_read_ = 0;
+  bool is_probing_ = false;
+};
+
+// Executes the tasks of one feature for a Worker. Used on one loop.
+class TaskRunner {
+ public:
+  virtual ~TaskRunner() = default;
+  // The arguments outlive the task. An error aborts the whole order.
+  virtual Task<Result<TaskResult>> run(OrderScope* scope, const VersionTask* task) = 0;
+  // Closes the connections that no task uses.
+  virtual void sweep() {}
+  // Makes running tasks fail promptly, and releases everything that belongs to the loop.
+  virtual void stop() {}
 };
 
 // Errors of the source and of this cluster have the same codes, but call for different reactions.
@@ -81,4 +112,4 @@ Result<T> from_source(Result<T> result) {
   return source_error(std::move(result).error());
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -9,7 +9,7 @@
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // An order ends with few tasks running, and uses one event loop, so a node needs several.
@@ -64,7 +64,7 @@ std::size_t OrderSender::slot_count() const {
 
 Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   jobs::WorkerPool::Request request{.is_cancelled = &caller->is_cancelled};
-  const auto marks = [](const VersionTask& task) { return task.action == kMarkAction; };
+  const auto marks = [](const VersionTask& task) { return task.action == Action::mark; };
   if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
     request.required = parts_.self;
   co_return co_await pool_of(*order).reserve(request);
@@ -107,6 +107,11 @@ Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const
     if (!status.has_ended) continue;
     if (status.abort_reason.empty() && status.results.size() != order->tasks.size())
       co_return make_error(ErrorCode::Unavailable, "the worker gave up the order");
+    for (TaskResult& result : status.results) {
+      if (result.outcome != Outcome::unknown) continue;
+      result.outcome = Outcome::failed;
+      if (result.detail.empty()) result.detail = kUnknownTask;
+    }
     // Only this node may be unable to reach the source.
     if (!status.abort_reason.empty() && reason_of(status.abort_error()) != Reason::import_fenced)
       status.abort_reason += " (on node " + telemetry::node_name(node) + ")";
@@ -125,4 +130,4 @@ Task<Result<OrderStatus>> OrderSender::send(NodeId node, OrderRequest request) {
   co_return status;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

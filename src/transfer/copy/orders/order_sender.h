@@ -8,7 +8,7 @@
 #include "meta/settings.h"
 #include "repair/healing/healer.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 inline constexpr std::uint32_t kDefaultRequestsPerNode = 16;
 
@@ -70,4 +70,4 @@ class OrderSender {
   std::map<NodeId, std::size_t> running_;  // orders of both pools; none is 0
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -3,17 +3,181 @@
 #include <algorithm>
 #include <utility>
 
-#include "copy/orders/loop_worker.h"
 #include "env/call_on.h"
-#include "importer/import_store.h"
 #include "rpc/respond.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // With so many loops, the home loop is left to the metadata and the drives, as it is by S3.
 constexpr std::size_t kLoopsToSpareHome = 4;
-constexpr Duration kLegacyRemovalsTimeout = 2s;  // a shutdown waits for it
+constexpr Duration kOrderPollTime = 1s;
+constexpr std::uint32_t kWorkerRequestsMax = 256;
+
+Action expected_action(const VersionTask& task) {
+  return task.sync ? task.sync->expected : task.action;
+}
+
+}  // namespace
+
+// Executes the tasks of one order. A task that fails does not stop the others, unless its cause
+// would fail them all. Used on one loop.
+class OrderRun {
+ public:
+  OrderRun(const LocalStore& store, WorkerLimits& limits, std::shared_ptr<Source> source,
+           Order order)
+      : scope_(store, limits, std::move(source), std::move(order.context)),
+        tasks_(std::move(order.tasks)),
+        results_(tasks_.size()),
+        ended_(store.env.clock),
+        running_(store.env.executor, store.env.clock) {}
+
+  Task<void> run() {
+    for (std::size_t first = 0, end = 0; first < tasks_.size(); first = end) {
+      while (end < tasks_.size() && tasks_[end].version.key == tasks_[first].version.key) ++end;
+      running_.spawn(run_key(first, end));
+    }
+    (void)co_await running_.join();
+    has_ended_ = true;
+    ended_.notify_all();
+  }
+
+  // Returns at the end of the order, or at the deadline.
+  Task<OrderStatus> wait(Instant deadline) {
+    if (!has_ended_) (void)co_await ended_.wait_until(deadline);
+    OrderStatus status{has_ended_, scope_.bytes_read(), versions_copied_, {}, abort_reason_};
+    if (has_ended_ && scope_.check_wanted()) status.results = results_;
+    co_return status;
+  }
+
+  OrderScope& scope() { return scope_; }
+  bool has_ended() const { return has_ended_; }
+
+ private:
+  // Removals and the newest copy go first, so that readers do not see an old version as current.
+  Task<void> run_key(std::size_t first, std::size_t end) {
+    while (first < end && expected_action(tasks_[first]) == Action::remove)
+      co_await run_task(first++);
+    if (first < end && expected_action(tasks_[first]) == Action::copy) co_await run_task(first++);
+    while (first < end) running_.spawn(run_task(first++));
+  }
+
+  Task<void> run_task(std::size_t index) {
+    const VersionTask& task = tasks_[index];
+    Result<TaskResult> result = co_await scope_.local().runner->run(&scope_, &task);
+    if (result) {
+      PREDA_ASSERT(result->outcome != Outcome::unknown &&
+                   results_[index].outcome == Outcome::unknown);
+      if (result->outcome == (task.action == Action::copy ? Outcome::done : Outcome::copied))
+        ++versions_copied_;
+      results_[index] = *std::move(result);
+    } else if (scope_.check_wanted()) {
+      abort_reason_ = result.error().detail;
+      scope_.cancel();
+    }
+  }
+
+  OrderScope scope_;
+  std::vector<VersionTask> tasks_;
+  std::vector<TaskResult> results_;
+  std::uint64_t versions_copied_ = 0;
+  std::string abort_reason_;
+  bool has_ended_ = false;
+  Signal ended_;
+  TaskGroup running_;
+};
+
+// Executes orders on one event loop. Created, used and destroyed on that loop.
+class LoopWorker {
+ public:
+  LoopWorker(LocalStore store, const WorkerLimits::NodeShares& shares)
+      : store_(std::move(store)),
+        stopping_(store_.env.clock),
+        limits_(store_.env, stopping_, shares),
+        tasks_(store_.env.executor, store_.env.clock) {}
+
+  // Waits up to a second for the end of the order. NotFound if the order is unknown.
+  Task<Result<OrderStatus>> serve(OrderRequest request) {
+    limits_.rate.set_rate(request.bytes_per_second);
+    limits_.requests_max = std::clamp(request.requests_max, 1U, kWorkerRequestsMax);
+    if (request.order) {
+      PREDA_CO_CHECK(start(request.id, *std::move(request.order)));
+    }
+    const auto found = orders_.find(request.id);
+    if (found == orders_.end()) co_return make_error(ErrorCode::NotFound, "unknown import order");
+    const std::shared_ptr<OrderRun> order = found->second;
+    if (request.cancels) {
+      order->scope().cancel();
+      co_return OrderStatus{};
+    }
+    order->scope().renew_lease();
+    OrderStatus status = co_await order->wait(store_.env.clock.now() + kOrderPollTime);
+    if (status.has_ended) orders_.erase(request.id);
+    co_return status;
+  }
+
+  // Forgets the orders that no leader has collected, and the credentials that no order uses.
+  Task<void> sweep() {
+    std::erase_if(orders_, [](const auto& entry) {
+      return entry.second->has_ended() && !entry.second->scope().check_wanted();
+    });
+    std::erase_if(sources_, [](const OpenSource& open) { return open.source.use_count() == 1; });
+    store_.runner->sweep();
+    co_return;
+  }
+
+  // Cancels the orders, and waits for them.
+  Task<void> stop() {
+    stopping_.stop();
+    for (const auto& [id, order] : orders_) order->scope().cancel();
+    for (const OpenSource& open : sources_) open.source->stop();
+    store_.runner->stop();
+    (void)co_await tasks_.join();
+  }
+
+ private:
+  struct OpenSource {
+    SourceSpec spec;
+    std::uint32_t requests_max = 0;
+    bool is_urgent = false;
+    std::shared_ptr<Source> source;
+  };
+
+  Result<std::shared_ptr<Source>> source_for(const SourceSpec& spec, bool is_urgent) {
+    for (const OpenSource& open : sources_) {
+      if (open.spec == spec && open.requests_max == limits_.requests_max &&
+          open.is_urgent == is_urgent)
+        return open.source;
+    }
+    SourceOptions options{.connections_max = limits_.requests_max};
+    if (is_urgent) options.connections_max *= WorkerLimits::kSmallPerRequest;
+    PREDA_TRY(auto source, make_source(store_.env, spec, options));
+    sources_.push_back({spec, limits_.requests_max, is_urgent, std::move(source)});
+    return sources_.back().source;
+  }
+
+  static Task<void> run_order(std::shared_ptr<OrderRun> order) { co_await order->run(); }
+
+  Result<void> start(std::uint64_t id, Order order) {
+    if (stopping_.is_stopping())
+      return make_error(ErrorCode::Unavailable, "the node is shutting down");
+    if (orders_.contains(id)) return {};
+    PREDA_TRY(auto source, source_for(order.context.source, order.context.is_urgent));
+    auto started = std::make_shared<OrderRun>(store_, limits_, std::move(source), std::move(order));
+    orders_.emplace(id, started);
+    tasks_.spawn(run_order(std::move(started)));
+    return {};
+  }
+
+  LocalStore store_;
+  StopSignal stopping_;
+  WorkerLimits limits_;
+  std::vector<OpenSource> sources_;
+  std::map<std::uint64_t, std::shared_ptr<OrderRun>> orders_;
+  TaskGroup tasks_;
+};
+
+namespace {
 
 Task<std::unique_ptr<LoopWorker>> make_loop_worker(LocalStore store,
                                                    WorkerLimits::NodeShares shares) {
@@ -27,11 +191,10 @@ Task<void> destroy_loop_worker(std::unique_ptr<LoopWorker>* worker) {
 
 }  // namespace
 
-Worker::Worker(const LocalStore& home, std::string_view name)
+Worker::Worker(const LocalStore& home, std::string_view name, Upkeep upkeep)
     : PeriodicTask(home.env.clock, {.name = name, .interval = 30s}),
       home_clock_(home.env.clock),
-      meta_(home.meta),
-      serves_imports_(name == "import-worker"),
+      upkeep_(std::move(upkeep)),
       call_ended_(home.env.clock) {
   loops_.push_back({home.env.executor, std::make_unique<LoopWorker>(home, shares_)});
 }
@@ -98,10 +261,7 @@ Task<Result<void>> Worker::run_once() {
     auto sweep = [worker = loops_[i].worker.get()] { return worker->sweep(); };
     co_await call_on(loops_[i].executor, std::move(sweep));
   }
-  if (!serves_imports_) co_return Result<void>{};
-  // The next run continues after a failure.
-  ImportStore store{meta_};
-  (void)co_await store.disable_legacy_removals(home_clock_.now() + kLegacyRemovalsTimeout);
+  if (upkeep_) (void)co_await upkeep_();  // the next run continues after a failure
   co_return Result<void>{};
 }
 
@@ -120,4 +280,4 @@ Task<void> Worker::run() {
   loops_.clear();
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -6,21 +6,22 @@
 #include <string_view>
 #include <vector>
 
-#include "copy/orders/local_store.h"
 #include "copy/orders/order_scope.h"
 #include "env/periodic_task.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 class LoopWorker;
 
-// Receives the import orders of this node, and distributes them over its event loops. An order runs
+// Receives the orders of this node, and distributes them over its event loops. An order runs
 // for as long as the leader polls it, so it needs no deadline, and stops soon after its leader.
 // Used on the home loop.
 class Worker final : public PeriodicTask {
  public:
-  // `name` is a literal.
-  explicit Worker(const LocalStore& home, std::string_view name = "import-worker");
+  using Upkeep = std::function<Task<Result<void>>()>;
+
+  // `name` is a literal. `upkeep` runs every 30 s, and a shutdown waits for it.
+  Worker(const LocalStore& home, std::string_view name, Upkeep upkeep = {});
   ~Worker() override;
 
   // That loop must run until run() has returned.
@@ -46,8 +47,7 @@ class Worker final : public PeriodicTask {
   std::vector<std::size_t> count_orders_by_loop();
 
   Clock& home_clock_;
-  meta::MetaService& meta_;
-  bool serves_imports_;
+  Upkeep upkeep_;
   WorkerLimits::NodeShares shares_;
   std::vector<Loop> loops_;                // the home loop is first
   std::map<std::uint64_t, Route> routes_;  // by order
@@ -56,4 +56,4 @@ class Worker final : public PeriodicTask {
   Signal call_ended_;
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "meta/state/position.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 __extension__ using Rank = unsigned __int128;  // a position as a number
@@ -117,24 +117,24 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
   std::vector<VersionTask> tasks;
   for (auto each = local.rbegin(); each != local.rend(); ++each) {
     if (unlisted.contains(each->version.version_id))
-      tasks.push_back({kRemoveAction, each->version});
+      tasks.push_back({Action::remove, each->version});
   }
-  const auto add = [&](const char* action, std::size_t newest_first) {
+  const auto add = [&](Action action, std::size_t newest_first) {
     const std::string position = position_of(ranks[source.size() - 1 - newest_first]);
     tasks.push_back({action, source[newest_first], to_hex(as_bytes(position))});
   };
   for (std::size_t i = 0; i < source.size(); ++i) {
-    if (!is_present[source.size() - 1 - i]) add(kCopyAction, i);
+    if (!is_present[source.size() - 1 - i]) add(Action::copy, i);
   }
   for (std::size_t i = 0; checks && i < source.size(); ++i) {
-    if (is_present[source.size() - 1 - i] && !source[i].is_delete_marker) add(kCheckAction, i);
+    if (is_present[source.size() - 1 - i] && !source[i].is_delete_marker) add(Action::check, i);
   }
   return tasks;
 }
 
 const SourceVersion* version_deleted_by(const VersionTask& task,
                                         const std::vector<LocalVersion>& local) {
-  if (task.action == kRemoveAction) return &task.version;
+  if (task.action == Action::remove) return &task.version;
   if (!task.version.is_delete_marker || task.version.version_id != kNullVersionId) return nullptr;
   for (const LocalVersion& each : local) {
     if (each.version.version_id == kNullVersionId && !each.version.is_delete_marker)
@@ -151,4 +151,4 @@ bool is_hidden_since(const std::vector<SourceVersion>& source, std::int64_t time
   return marker_ms >= time_ms || marker_ms == time_ms - time_ms % 1000;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

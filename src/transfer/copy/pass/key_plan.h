@@ -6,7 +6,7 @@
 
 #include "copy/orders/order.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 struct LocalVersion {
   SourceVersion version;
@@ -30,4 +30,4 @@ const SourceVersion* version_deleted_by(const VersionTask& task,
 // Whether the key has an object that only delete markers from `time_ms` on hide.
 bool is_hidden_since(const std::vector<SourceVersion>& source, std::int64_t time_ms);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

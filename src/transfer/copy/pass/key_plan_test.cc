@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "copy/pass/pass_ledger.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // The local versions of one key, as the metadata orders them.
@@ -20,7 +20,7 @@ class KeyModel {
       return entry.second.version_id == task.version.version_id;
     });
     // As in apply, a position that is taken rejects the version until the next pass.
-    if (task.action == kCopyAction) by_position_.emplace(*from_hex(task.position), task.version);
+    if (task.action == Action::copy) by_position_.emplace(*from_hex(task.position), task.version);
   }
   std::vector<LocalVersion> listing() const {
     std::vector<LocalVersion> versions;
@@ -49,7 +49,7 @@ TEST(KeyPlan, the_order_follows_the_source_through_ties_deletions_and_interrupte
       else
         source.erase(source.begin() + place());
       for (const VersionTask& task : plan_key(source, local.listing(), false)) {
-        if (task.action == kRemoveAction || random() % 3 > 0) local.execute(task);
+        if (task.action == Action::remove || random() % 3 > 0) local.execute(task);
       }
     }
     const std::size_t missing = source.size() - local.listing().size();
@@ -85,8 +85,10 @@ TEST(KeyPlan, a_replaced_null_version_is_copied_and_only_objects_are_checked) {
   source.front().etag = "new";
   const std::vector<VersionTask> tasks = plan_key(source, local.listing(), true);
   ASSERT_EQ(tasks.size(), 2U);
-  EXPECT_EQ(tasks[0].action + " " + tasks[0].version.etag, "copy new");
-  EXPECT_EQ(tasks[1].action + " " + tasks[1].version.version_id, "check v");
+  EXPECT_EQ(tasks[0].action, Action::copy);
+  EXPECT_EQ(tasks[0].version.etag, "new");
+  EXPECT_EQ(tasks[1].action, Action::check);
+  EXPECT_EQ(tasks[1].version.version_id, "v");
 }
 
 TEST(KeyPlan, a_new_version_goes_above_marked_versions_of_the_same_second) {
@@ -106,7 +108,7 @@ TEST(PassLedger, the_cursor_passes_only_whole_keys_whose_orders_have_ended) {
   const auto third = ledger.begin();
   ledger.end(third, {"c", {.versions = 4}});
   EXPECT_FALSE(ledger.take_complete());
-  ledger.end(first, {std::nullopt, {.versions = 1}, {}, {{kSkipped}}});
+  ledger.end(first, {std::nullopt, {.versions = 1}, {}, {{Outcome::skipped}}});
   EXPECT_FALSE(ledger.take_complete());
   ledger.end(second, {"b", {.versions = 2}});
   const Tally complete = ledger.take_complete().value();
@@ -117,4 +119,4 @@ TEST(PassLedger, the_cursor_passes_only_whole_keys_whose_orders_have_ended) {
 }
 
 }  // namespace
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -8,7 +8,7 @@
 #include "digest/hash.h"
 #include "meta/state/position.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr Duration kLocalListingTimeout = 30s;
@@ -164,4 +164,4 @@ Task<Result<void>> LocalListing::fill() {
   co_return Result<void>{};
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

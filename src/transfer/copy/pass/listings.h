@@ -10,7 +10,7 @@
 #include "meta/meta_service.h"
 
 // Both sides of a pass, key by key, with one page and one key in memory. Used on one loop.
-namespace predastore::importer {
+namespace predastore::copy {
 
 // 64 bits of a SHA-256.
 std::uint64_t fingerprint_of(std::string_view text);
@@ -67,4 +67,4 @@ class LocalListing {
   std::deque<LocalVersion> page_;
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

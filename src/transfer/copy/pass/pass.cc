@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr std::size_t kBatchTasks = 32;
@@ -20,7 +20,7 @@ meta::VersionQuery local_query(const PassOptions& options) {
 
 }  // namespace
 
-Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail) {
+Difference difference_of(Outcome kind, const SourceVersion& version, std::string_view detail) {
   return {kind, version.key.substr(0, kDifferenceFieldMaxBytes),
           version.version_id.substr(0, kDifferenceFieldMaxBytes),
           std::string{detail.substr(0, kDifferenceFieldMaxBytes)}};
@@ -147,13 +147,13 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
   if (is_hidden_since(found.versions, options_.import_started_ms)) of_key.counts.hidden = 1;
   report_shadowed(found, local, of_key);
   if (!found.skip_reason.empty() && copies())
-    count({kCopyAction, {found.key}}, {kSkipped, found.skip_reason}, of_key);
+    count({Action::copy, {found.key}}, {Outcome::skipped, found.skip_reason}, of_key);
   for (VersionTask& task : tasks) {
     // A key that is listed out of order has already been visited as one that is only here.
-    if (task.action == kRemoveAction && found.key <= last_key_) continue;
+    if (task.action == Action::remove && found.key <= last_key_) continue;
     const SourceVersion* deleted =
         options_.delegate == nullptr ? version_deleted_by(task, local) : nullptr;
-    const bool reads_bytes = task.action == kCopyAction || options_.context.verifies_bytes;
+    const bool reads_bytes = task.action == Action::copy || options_.context.verifies_bytes;
     if (!(deleted != nullptr ? prepare_delete(task, *deleted, of_key) : prepare_copy(task, of_key)))
       continue;
     if (is_batch_full()) {
@@ -163,6 +163,7 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
       batch_.deleted.emplace(batch_.order.tasks.size(), *deleted);
     else if (reads_bytes)
       batch_.transfer_bytes += task.version.size_bytes;
+    PREDA_ASSERT(task.action != Action::remove || options_.mode == PassMode::remove);
     batch_.order.tasks.push_back(std::move(task));
     batch_.tally.through_key.reset();
   }
@@ -177,25 +178,23 @@ Task<Result<void>> Pass::add_key(SourceKey found, std::vector<LocalVersion> loca
 bool Pass::prepare_copy(VersionTask& task, Tally& tally) const {
   if (options_.delegate != nullptr) return options_.delegate->begin(task);
   if (options_.expects_no_changes)
-    tally.differences.push_back(
-        difference_of(kChanged, task.version, "was written at the source after the comparison"));
+    tally.differences.push_back(difference_of(Outcome::changed, task.version,
+                                              "was written at the source after the comparison"));
   if (!copies()) return false;
   const Result<void> importable = check_importable(task.version);
-  if (importable || task.action != kCopyAction) return true;
-  count(task, {kSkipped, importable.error().detail}, tally);
+  if (importable || task.action != Action::copy) return true;
+  count(task, {Outcome::skipped, importable.error().detail}, tally);
   return false;
 }
 
 bool Pass::prepare_delete(VersionTask& task, const SourceVersion& deleted, Tally& tally) {
-  const bool was_marked = previous_.contains(deleted);
-  if (was_marked && options_.mode == PassMode::remove) return true;
-  // A delete marker in the place of the version needs no confirmation.
-  if (was_marked || task.action == kCopyAction) {
-    mark(deleted, tally);
-    return false;
-  }
-  task.action = kMarkAction;
-  return true;
+  Evidence evidence =
+      task.action == Action::copy ? Evidence::replaced_by_marker : Evidence::unlisted;
+  if (previous_.contains(deleted)) evidence = Evidence::marked_earlier;
+  const DeletionStep step = decide_deletion(options_.mode, evidence);
+  if (step == DeletionStep::confirm) task.action = Action::mark;
+  if (step == DeletionStep::mark) mark(deleted, tally);
+  return step != DeletionStep::mark;
 }
 
 void Pass::mark(const SourceVersion& version, Tally& tally) {
@@ -204,7 +203,7 @@ void Pass::mark(const SourceVersion& version, Tally& tally) {
   if ((compares() || options_.expects_no_changes) && previous_.contains_all() &&
       !previous_.contains(version))
     tally.differences.push_back(
-        difference_of(kChanged, version, "was deleted at the source after the last pass"));
+        difference_of(Outcome::changed, version, "was deleted at the source after the last pass"));
 }
 
 // The source has restored an object by deleting a newer version or a delete marker.
@@ -216,7 +215,7 @@ void Pass::report_shadowed(const SourceKey& found, const std::vector<LocalVersio
   if (std::ranges::count(found.versions, current.version_id, &SourceVersion::version_id) > 0)
     return;
   tally.differences.push_back(difference_of(
-      kContent, current,
+      Outcome::content, current,
       "was deleted at the source, and hides the source's current version here. If you keep it with "
       "--force, delete it before a lifecycle rule expires that version"));
 }
@@ -256,6 +255,7 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
     fail(status->abort_error());
     co_return;
   }
+  PREDA_ASSERT(status->results.size() == batch.order.tasks.size());  // OrderSender has checked it
   for (std::size_t i = 0; i < status->results.size(); ++i) {
     if (const auto deleted = batch.deleted.find(i); deleted != batch.deleted.end())
       count_delete(batch.order.tasks[i], deleted->second, status->results[i], batch.tally);
@@ -267,30 +267,31 @@ Task<void> Pass::run_batch(NodeId node, PassLedger::Ticket ticket, Batch batch) 
 
 void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally) const {
   if (options_.delegate != nullptr) return options_.delegate->end(task, result);
-  const auto report = [&](const char* kind, std::string_view detail) {
-    if (options_.mode != PassMode::report_changes || std::string_view{kind} == kChanged)
+  const auto report = [&](Outcome kind, std::string_view detail) {
+    if (options_.mode != PassMode::report_changes || kind == Outcome::changed)
       tally.differences.push_back(difference_of(kind, task.version, detail));
   };
-  const bool is_change = result.outcome == kDone && task.action != kCheckAction;
+  const bool is_change = result.outcome == Outcome::done && task.action != Action::check;
   if (is_change) tally.counts.changes += 1;
-  if (result.outcome == kGone && task.action == kCopyAction) tally.counts.gone += 1;
-  if (result.outcome == kSkipped) {
+  if (result.outcome == Outcome::gone && task.action == Action::copy) tally.counts.gone += 1;
+  if (result.outcome == Outcome::skipped) {
     tally.counts.skipped += 1;
-    report(kSkipped, result.detail);
-  } else if (result.outcome == kFailed) {
+    report(Outcome::skipped, result.detail);
+  } else if (result.outcome == Outcome::failed) {
     tally.counts.failed += 1;
-    report(kFailed, result.detail);
+    report(Outcome::failed, result.detail);
   } else if (!compares()) {
     return;
-  } else if (result.outcome == kContent) {
-    report(kContent, result.detail);
-  } else if (result.outcome == kGone) {
-    report(kChanged, "was replaced or deleted at the source during the comparison");
+  } else if (result.outcome == Outcome::content) {
+    report(Outcome::content, result.detail);
+  } else if (result.outcome == Outcome::gone) {
+    report(Outcome::changed, "was replaced or deleted at the source during the comparison");
   } else if (is_change) {
-    report(kChanged, "was written at the source after the last pass, and has been copied now");
-  } else if (result.outcome == kKept && !source_.is_seaweedfs() &&
+    report(Outcome::changed,
+           "was written at the source after the last pass, and has been copied now");
+  } else if (result.outcome == Outcome::kept && !source_.is_seaweedfs() &&
              !options_.unlisted_keys.contains(task.version.key)) {
-    report(kFailed,
+    report(Outcome::failed,
            "exists at the source, but is missing from its listing; if the source never lists it, "
            "name it in `import start --keys`");
   }
@@ -298,10 +299,11 @@ void Pass::count(const VersionTask& task, const TaskResult& result, Tally& tally
 
 void Pass::count_delete(const VersionTask& task, const SourceVersion& deleted,
                         const TaskResult& result, Tally& tally) {
-  const bool is_removal = task.action != kMarkAction;
-  if (result.outcome != kDone) {
+  const bool is_removal = task.action != Action::mark;
+  PREDA_ASSERT(!is_removal || previous_.contains(deleted));
+  if (result.outcome != Outcome::done) {
     count(task, result, tally);
-    if (is_removal && result.outcome != kKept) mark(deleted, tally);
+    if (is_removal && result.outcome != Outcome::kept) mark(deleted, tally);
   } else if (is_removal) {
     tally.removed += {1, deleted.size_bytes};
   } else {
@@ -314,4 +316,4 @@ void Pass::fail(Error error) {
   cancel();
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -8,10 +10,44 @@
 
 #include "copy/orders/order_sender.h"
 #include "copy/pass/listings.h"
-#include "copy/pass/marks.h"
 #include "copy/pass/pass_ledger.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
+
+// The local versions that one pass has found deleted at the source. They save the next pass its
+// requests, and restrict a removal to the versions that were counted. Only the leader's memory
+// holds them, because any pass can find them again.
+class Marks {
+ public:
+  void add(const SourceVersion& version) {
+    amount_ += {1, version.size_bytes};
+    if (fingerprints_.size() < kRememberedMax) fingerprints_.push_back(fingerprint(version));
+  }
+  // After the last add(), and before contains().
+  void seal(bool covers_bucket) {
+    std::ranges::sort(fingerprints_);
+    covers_bucket_ = covers_bucket;
+  }
+
+  bool contains(const SourceVersion& version) const {
+    return std::ranges::binary_search(fingerprints_, fingerprint(version));
+  }
+  const Amount& amount() const { return amount_; }
+  bool covers_bucket() const { return covers_bucket_; }
+  bool contains_all() const { return covers_bucket_ && fingerprints_.size() == amount_.versions; }
+
+ private:
+  static constexpr std::size_t kRememberedMax = std::size_t{4} << 20;  // 32 MiB
+
+  static std::uint64_t fingerprint(const SourceVersion& version) {
+    return fingerprint_of(version.key + '\0' + version.version_id + '\0' + version.etag + '\0' +
+                          std::to_string(version.last_modified_ms));
+  }
+
+  std::vector<std::uint64_t> fingerprints_;
+  Amount amount_;
+  bool covers_bucket_ = false;
+};
 
 enum class PassMode : std::uint8_t {
   copy,
@@ -22,6 +58,17 @@ enum class PassMode : std::uint8_t {
   mark,        // copies nothing
   remove,      // copies nothing, and removes the versions that the previous pass has marked
 };
+
+// Why a pass considers a local version deleted at the source.
+enum class Evidence : std::uint8_t { unlisted, replaced_by_marker, marked_earlier };
+enum class DeletionStep : std::uint8_t { confirm, mark, remove };
+
+// A listing can be incomplete, and the operator's consent covers only what was marked before it.
+constexpr DeletionStep decide_deletion(PassMode mode, Evidence evidence) {
+  if (evidence == Evidence::unlisted) return DeletionStep::confirm;
+  const bool is_accepted = evidence == Evidence::marked_earlier && mode == PassMode::remove;
+  return is_accepted ? DeletionStep::remove : DeletionStep::mark;
+}
 
 // Takes over the decisions about a pass's tasks, and their results. Such a pass marks nothing, and
 // its tallies count only what is listed.
@@ -37,7 +84,7 @@ class PassDelegate {
 };
 
 // Shortens the texts, which the source chooses, so that a stored page can hold them.
-Difference difference_of(const char* kind, const SourceVersion& version, std::string_view detail);
+Difference difference_of(Outcome kind, const SourceVersion& version, std::string_view detail);
 
 struct PassOptions {
   OrderContext context;
@@ -114,4 +161,4 @@ class Pass {
   TaskGroup batches_;
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

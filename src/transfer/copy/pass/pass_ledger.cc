@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 void Tally::append(Tally later) {
   through_key = std::move(later.through_key);
@@ -37,4 +37,4 @@ std::optional<Tally> PassLedger::take_complete() {
   return complete;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "importer/records.h"
+#include "copy/records.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 // What a pass has found and done in a range of keys.
 struct Tally {
@@ -44,4 +44,4 @@ class PassLedger {
   std::size_t difference_count_ = 0;
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

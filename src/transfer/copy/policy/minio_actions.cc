@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr auto kActionMappings = std::to_array<ActionMapping>({
@@ -75,4 +75,4 @@ bool covers_action(const MinioStatement& statement, std::string_view action) {
   return std::ranges::any_of(statement.actions, matches) != statement.is_not_action;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -6,7 +6,7 @@
 
 #include "copy/policy/minio_statement.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 enum class ActionTarget : std::uint8_t {
   service,
@@ -31,4 +31,4 @@ std::span<const ActionMapping> action_mappings();
 // Whether MinIO applies the statement's Action or NotAction to one of its own actions.
 bool covers_action(const MinioStatement& statement, std::string_view action);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -8,7 +8,7 @@
 #include "access/policy/condition.h"
 #include "copy/policy/minio_patterns.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 using ConditionOperator = access::policy::Operator;
@@ -149,4 +149,4 @@ bool is_condition_valid_for(const MinioCondition& source, const ActionMapping& a
   return !is_tag_condition_key(source.key) || !has_stored_tags;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

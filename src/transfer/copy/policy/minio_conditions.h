@@ -7,7 +7,7 @@
 #include "copy/policy/minio_actions.h"
 #include "copy/policy/minio_statement.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 struct ConditionTranslation {
   std::vector<MinioCondition> conditions{};  // in this cluster's terms; all must hold
@@ -23,4 +23,4 @@ bool is_tag_condition_key(std::string_view key);
 // False if the condition's key has another value in MinIO for requests with this action.
 bool is_condition_valid_for(const MinioCondition& source, const ActionMapping& action);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

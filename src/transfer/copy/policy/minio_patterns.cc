@@ -6,7 +6,7 @@
 
 #include "copy/policy/minio_statement.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr char kUserNamePlaceholder = '\xfd';  // not valid in UTF-8
@@ -135,4 +135,4 @@ bool has_wildcard(std::string_view pattern) {
   return pattern.find_first_of("*?") != std::string_view::npos;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

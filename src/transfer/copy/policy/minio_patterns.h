@@ -5,7 +5,7 @@
 #include <string_view>
 
 // Resources and condition values of MinIO's policies. Resources lack the prefix of their ARN.
-namespace predastore::importer {
+namespace predastore::copy {
 
 struct MinioPattern {
   std::string text{};    // the user's name is a placeholder, until render_pattern()
@@ -33,4 +33,4 @@ struct ResourcePatterns {
 
 bool has_wildcard(std::string_view pattern);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

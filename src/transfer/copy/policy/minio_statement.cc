@@ -8,7 +8,7 @@
 #include "access/policy/json_tree.h"
 #include "access/policy/pattern.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 using access::policy::JsonNode;
@@ -132,4 +132,4 @@ bool matches_wildcards(std::string_view pattern, std::string_view text) {
   return access::policy::Pattern::glob(pattern).matches(text, state);
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 // One key under one operator.
 struct MinioCondition {
@@ -33,4 +33,4 @@ Result<std::vector<MinioStatement>> parse_minio_policy(std::string_view text);
 // Whether `text` matches `pattern`, which has the wildcards "*" and "?".
 bool matches_wildcards(std::string_view pattern, std::string_view text);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

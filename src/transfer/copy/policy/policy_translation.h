@@ -9,7 +9,7 @@
 // Translates MinIO's policies, whose syntax is AWS's but whose meaning is not. The result never
 // grants more than the source did: an Allow that cannot be translated is dropped, and a Deny that
 // cannot be translated is widened until it can. docs/reference/minio_policies.md has the rules.
-namespace predastore::importer {
+namespace predastore::copy {
 
 struct PolicyChange {
   std::string detail;           // such as "statement 2: added s3:GetObjectVersion, ..."
@@ -49,4 +49,4 @@ Result<PolicyTranslation> translate_identity_policy(std::string_view text,
 Result<PolicyTranslation> translate_bucket_policy(std::string_view text,
                                                   const BucketRename& bucket);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -6,12 +6,12 @@
 #include "copy/policy/policy_translation.h"
 
 namespace policy = predastore::access::policy;
-namespace importer = predastore::importer;
+namespace copy = predastore::copy;
 
 namespace {
 
 // A policy that can be read translates into a valid one, unless the result is too large.
-bool has_document(const predastore::Result<importer::PolicyTranslation>& translation) {
+bool has_document(const predastore::Result<copy::PolicyTranslation>& translation) {
   if (translation) return !translation->document.empty();
   PREDA_ASSERT(translation.error().code == predastore::ErrorCode::NoSpace ||
                translation.error().detail.starts_with("line "));
@@ -26,15 +26,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const policy::Caller user{.type = policy::Caller::Type::user, .account = "1"};
   policy::MapContext context;
   context.add("aws:PrincipalType", "User");
-  if (const auto identity = importer::translate_identity_policy(text); has_document(identity)) {
+  if (const auto identity = copy::translate_identity_policy(text); has_document(identity)) {
     const policy::PolicyPtr compiled = policy::parse_policy(identity->document, {}).value();
     for (const char* action : {"s3:PutBucketAcl", "iam:CreateUser", "predastore:Apply"}) {
       const policy::Request request{user, action, "arn:aws:s3:::b", "1", context};
       PREDA_ASSERT(!policy::evaluate(request, {.identity = {&compiled, 1}}).is_allowed());
     }
   }
-  if (const auto bucket = importer::translate_bucket_policy(text, {"b", "c"});
-      has_document(bucket)) {
+  if (const auto bucket = copy::translate_bucket_policy(text, {"b", "c"}); has_document(bucket)) {
     const policy::PolicyPtr compiled =
         policy::parse_policy(bucket->document, {.kind = policy::PolicyKind::bucket}).value();
     const policy::Request request{user, "s3:GetObject", "arn:aws:s3:::c/key", "1", context};

@@ -11,7 +11,7 @@
 #include "access/policy/parse.h"
 
 // tests/e2e/test_import_iam.py compares the decisions with those of a real MinIO.
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 using RequestKeys = std::map<std::string, std::string>;
@@ -178,4 +178,4 @@ TEST(PolicyTranslation, an_unknown_field_is_an_error) {
 }
 
 }  // namespace
-}  // namespace predastore::importer
+}  // namespace predastore::copy

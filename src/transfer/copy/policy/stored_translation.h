@@ -5,7 +5,7 @@
 
 #include "base/parse.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 // Whether `stored` is this translation of a MinIO policy, or that of a release without
 // s3:ListenBucketNotification. Translations have one statement per line.
@@ -26,4 +26,4 @@ inline bool is_stored_translation(std::string_view stored, std::string_view tran
   return stored.empty();
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -12,7 +12,7 @@
 #include "copy/settings/translation.h"
 #include "s3wire/settings/settings.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // Replaces a policy whose Deny statements cannot be stored. The root user can change it.
@@ -276,4 +276,4 @@ void translate_access_settings(SettingsTranslation& translation) {
     translator.translate_other();
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -16,7 +16,7 @@
 #include "s3wire/object_lock.h"
 #include "s3wire/versioning.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr Duration kSettingWriteTimeout = 30s;
@@ -328,4 +328,4 @@ Task<Result<std::vector<SettingNote>>> apply_settings(SettingsTarget target, Buc
   co_return co_await writer.run(stage);
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "access/identity/access_store.h"
+#include "copy/records.h"
 #include "copy/source/source.h"
-#include "importer/records.h"
 #include "kms/key_service.h"
 #include "meta/meta_service.h"
 
 // Copies the settings of a bucket. References and pointers outlive the tasks.
-namespace predastore::importer {
+namespace predastore::copy {
 
 // A setting that is not imported as it is.
 struct SettingNote {
@@ -61,4 +61,4 @@ Task<Result<std::vector<SettingNote>>> apply_settings(SettingsTarget target, Buc
                                                       SettingsStage stage,
                                                       AppliedSettings* applied);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

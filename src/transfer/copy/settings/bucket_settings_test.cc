@@ -11,7 +11,7 @@
 #include "lifecycle/rules.h"
 #include "meta/testing/meta_fixture.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // A source that has only settings.
@@ -400,4 +400,4 @@ TEST_F(ImportedSettings, omit_a_version_limit_that_minio_may_ignore) {
 }
 
 }  // namespace
-}  // namespace predastore::importer
+}  // namespace predastore::copy

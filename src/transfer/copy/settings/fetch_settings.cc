@@ -9,7 +9,7 @@
 #include "env/sync.h"
 #include "s3wire/encryption/headers.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr Duration kSettingsLookupTimeout = 30s;
@@ -166,4 +166,4 @@ Task<Result<SourceSettings>> fetch_settings(Source* source, std::string source_b
   co_return std::move(translation.result);
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -16,7 +16,7 @@
 #include "access/policy/s3_actions.h"
 #include "base/reason.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // A policy that AWS accepts has at most 20 KiB, but may be returned with more white space.
@@ -345,4 +345,4 @@ std::string policy_without_allows(std::string_view text) {
   return boost::json::serialize(*policy);
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

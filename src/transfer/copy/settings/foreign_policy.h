@@ -8,7 +8,7 @@
 
 // Bucket policies of other stores. Errors: InvalidArgument if the text is not a policy, NoSpace if
 // it is too large.
-namespace predastore::importer {
+namespace predastore::copy {
 
 // For a source whose policies mean the same as AWS's. Its accounts, users and networks are not this
 // cluster's, so an Allow that names them is narrowed or dropped, and a Deny is widened where that
@@ -23,4 +23,4 @@ Result<std::string> sort_policy_lists(std::string_view text);
 // The Deny statements of a valid policy. Empty if it has none.
 std::string policy_without_allows(std::string_view text);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

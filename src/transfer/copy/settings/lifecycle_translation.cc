@@ -11,7 +11,7 @@
 #include "copy/settings/translation.h"
 #include "lifecycle/lifecycle_xml.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr auto kLifecycleActionNames = std::to_array<std::string_view>(
@@ -219,4 +219,4 @@ void translate_lifecycle(SettingsTranslation& translation) {
   translation.note(meta::kLifecycleDocument, "takes effect when the import finishes");
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -8,7 +8,7 @@
 #include "copy/settings/translation.h"
 #include "events/rules.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 // Empty if the bucket can use the target.
@@ -109,4 +109,4 @@ Task<Result<void>> translate_notification_rules(meta::Client* metadata,
   co_return Result<void>{};
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -10,7 +10,7 @@
 #include "lifecycle/validation.h"
 #include "meta/access_records.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 access::AccessStatePtr initial_identities() {
@@ -47,11 +47,11 @@ void translate_as_every_setting(std::string_view document, bool is_minio) {
 }
 
 }  // namespace
-}  // namespace predastore::importer
+}  // namespace predastore::copy
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view document{reinterpret_cast<const char*>(data), size};
-  predastore::importer::translate_as_every_setting(document, false);
-  predastore::importer::translate_as_every_setting(document, true);
+  predastore::copy::translate_as_every_setting(document, false);
+  predastore::copy::translate_as_every_setting(document, true);
   return 0;
 }

@@ -13,7 +13,7 @@
 #include "s3wire/versioning.h"
 #include "s3wire/xml_reader.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 struct MinioQuota {
   std::uint64_t quota = 0;
@@ -236,4 +236,4 @@ void translate_settings(SettingsTranslation& translation) {
   report_unsupported_settings(translation);
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -10,7 +10,7 @@
 #include "s3wire/settings/schema.h"
 
 // The translation of a source's documents into SourceSettings. It changes nothing.
-namespace predastore::importer {
+namespace predastore::copy {
 
 // Names of settings. Those that are stored as documents have the name of the document.
 inline constexpr const char* kVersioningSetting = "versioning";
@@ -59,4 +59,4 @@ void translate_settings(SettingsTranslation& translation);
 void translate_access_settings(SettingsTranslation& translation);
 void translate_lifecycle(SettingsTranslation& translation);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

@@ -17,7 +17,7 @@
 #include "s3wire/origin_protocol.h"
 #include "s3wire/tagging.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 using s3client::printable;
@@ -202,4 +202,4 @@ Result<VersionDetails> details_of(const SourceBucket& bucket, const SourceVersio
   return details;
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -4,7 +4,7 @@
 #include "copy/source/source.h"
 #include "http/message.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 // Above the limits of a PUT, because the record can hold it, and the data already exists.
 inline constexpr std::size_t kImportedHeadersMaxBytes = 24 * 1024;
@@ -14,4 +14,4 @@ inline constexpr std::size_t kImportedHeadersMaxBytes = 24 * 1024;
 Result<VersionDetails> details_of(const SourceBucket& bucket, const SourceVersion& version,
                                   const http::Headers& response, const SourceTags& tags);
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

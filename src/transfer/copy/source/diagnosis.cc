@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "s3wire/damaged_data.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 constexpr std::string_view kNotS3Remedy =
@@ -177,4 +177,4 @@ Error diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached
   return make_error(ErrorCode::Unavailable, fmt::format("{}. {}", cause.detail, remedy));
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

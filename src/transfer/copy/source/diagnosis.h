@@ -5,7 +5,7 @@
 #include "copy/source/request.h"
 
 // Classifies the source's failures, and states the remedy. The errors do not name the request.
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 enum class ServerKind : std::uint8_t { unknown, minio, predastore, seaweedfs };
 ServerKind server_kind_of(const Response& response);
@@ -22,4 +22,4 @@ Error unexpected_response(const Response& response, const std::string& problem);
 // `was_reached`: the endpoint has responded before, so its URL is correct.
 Error diagnose_network_error(const Error& cause, bool uses_tls, bool was_reached);
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -13,7 +13,7 @@
 #include "s3wire/query.h"
 #include "s3wire/range.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 Error bad_document(std::string problem) {
@@ -220,4 +220,4 @@ std::string_view unquoted_etag(std::string_view etag) {
   return is_quoted ? etag.substr(1, etag.size() - 2) : etag;
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

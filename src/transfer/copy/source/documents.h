@@ -8,7 +8,7 @@
 #include "copy/source/source.h"
 
 // Parses the source's XML responses. Unavailable: the document is incomplete or wrong.
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 // `after` is the marker of the request. A page that does not continue after it is rejected.
 Result<SourcePage> parse_version_listing(std::string_view xml, const ListMarker& after);
@@ -37,4 +37,4 @@ bool is_object_listing(std::string_view xml);
 
 std::string_view unquoted_etag(std::string_view etag);
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

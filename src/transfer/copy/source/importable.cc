@@ -7,7 +7,7 @@
 #include "model/limits.h"
 #include "s3wire/range.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr std::size_t kSourceEtagMaxBytes = 128;
@@ -51,4 +51,4 @@ std::uint32_t part_count_of(std::string_view etag) {
   return count && *count <= s3::kPartsMax ? static_cast<std::uint32_t>(*count) : 0;
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

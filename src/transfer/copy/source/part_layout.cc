@@ -5,12 +5,18 @@
 
 #include "copy/source/documents.h"
 #include "copy/source/version_checks.h"
+#include "model/limits.h"
 #include "s3wire/range.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy {
 namespace {
 
+using s3source::Request;
+using s3source::Requester;
+using s3source::Response;
 using PartList = std::vector<SourcePart>;
+
+constexpr std::uint64_t kDividedPartBytes = std::uint64_t{1} << 30;
 
 // The numbers and stored sizes, by GetObjectAttributes. Empty unless it lists all parts: AWS does
 // so only for uploads with checksums.
@@ -25,10 +31,10 @@ Task<Result<PartList>> list_stored_parts(Requester& requester, Request request,
     if (!parts.empty())
       request.headers["x-amz-part-number-marker"] = std::to_string(parts.back().number.value());
     PREDA_CO_TRY(const Response response, co_await requester.send(request));
-    if (is_absent(response)) co_return requester.failure(request, response);
-    const Result<PartPage> page = parse_part_page(response.body.text());
+    if (s3source::is_absent(response)) co_return requester.failure(request, response);
+    const Result<s3source::PartPage> page = s3source::parse_part_page(response.body.text());
     if (!response.is_success() || !page || page->parts.empty()) co_return PartList{};
-    const Result<void> checked = check_etag(version, response, page->etag);
+    const Result<void> checked = s3source::check_etag(version, response, page->etag);
     if (!checked && !page->etag.empty()) co_return requester.failure(request, checked.error());
     for (const SourcePart& part : page->parts) {
       if (!parts.empty() && part.number <= parts.back().number) co_return PartList{};
@@ -55,11 +61,11 @@ Task<Result<std::optional<ProbedPart>>> probe_part(Requester& requester, Request
   PREDA_CO_TRY(const Response response, co_await requester.send(request));
   std::optional<ProbedPart> part;
   if (!response.is_success()) co_return part;
-  const Result<void> checked = check_identity(version, response);
+  const Result<void> checked = s3source::check_identity(version, response);
   if (!checked) co_return requester.failure(request, checked.error());
   // A server that ignores partNumber describes the whole object.
   if (s3::parse_decimal(response.headers.get("x-amz-mp-parts-count")) != count) co_return part;
-  if (const auto range = parse_content_range(response.headers.get("content-range"))) {
+  if (const auto range = s3source::parse_content_range(response.headers.get("content-range"))) {
     part = ProbedPart{range->first_byte, range->size_bytes};
   } else if (const auto length = s3::parse_decimal(response.headers.get("content-length"))) {
     part = ProbedPart{std::nullopt, *length};
@@ -98,6 +104,15 @@ Task<Result<std::vector<std::uint64_t>>> probe_part_sizes(Requester& requester,
   co_return sizes;
 }
 
+// MinIO's format (DARE) adds a header and a tag to each package of 64 KiB.
+std::uint64_t minio_plaintext_size(std::uint64_t stored_bytes) {
+  constexpr std::uint64_t kOverheadBytes = 32;
+  constexpr std::uint64_t kPackageBytes = 64 * 1024 + kOverheadBytes;
+  const std::uint64_t rest_bytes = stored_bytes % kPackageBytes;
+  return stored_bytes - stored_bytes / kPackageBytes * kOverheadBytes -
+         std::min(rest_bytes, kOverheadBytes);
+}
+
 }  // namespace
 
 Task<Result<std::vector<SourcePart>>> fetch_part_layout(Requester& requester,
@@ -108,10 +123,10 @@ Task<Result<std::vector<SourcePart>>> fetch_part_layout(Requester& requester,
   if (count == 1) parts.push_back({PartNumber{1}, 0, version.size_bytes});
   if (count <= 1) co_return parts;
 
-  const Request request = object_request(bucket, version.key, version.version_id);
+  const Request request = s3source::object_request(bucket, version.key, version.version_id);
   PREDA_CO_TRY(parts, co_await list_stored_parts(requester, request, version, count));
   if (lay_out_parts(parts, version.size_bytes)) co_return parts;
-  if (requester.server_kind() == ServerKind::minio) {
+  if (requester.server_kind() == s3source::ServerKind::minio) {
     for (SourcePart& part : parts) part.size_bytes = minio_plaintext_size(part.size_bytes);
     if (lay_out_parts(parts, version.size_bytes)) co_return parts;
   }
@@ -138,13 +153,31 @@ bool lay_out_parts(std::vector<SourcePart>& parts, std::uint64_t total_bytes) {
   return !parts.empty() && offset == total_bytes;
 }
 
-// MinIO's format (DARE) adds a header and a tag to each package of 64 KiB.
-std::uint64_t minio_plaintext_size(std::uint64_t stored_bytes) {
-  constexpr std::uint64_t kOverheadBytes = 32;
-  constexpr std::uint64_t kPackageBytes = 64 * 1024 + kOverheadBytes;
-  const std::uint64_t rest_bytes = stored_bytes % kPackageBytes;
-  return stored_bytes - stored_bytes / kPackageBytes * kOverheadBytes -
-         std::min(rest_bytes, kOverheadBytes);
+std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_t count) {
+  constexpr std::uint64_t kPartsMax = 10'000;
+  std::uint64_t total = count;
+  if (total == 0 || size_bytes > total * kPutSizeMaxBytes)
+    total = std::min(kPartsMax, size_bytes / kDividedPartBytes + 1);
+  std::vector<SourcePart> parts;
+  std::uint64_t first_byte = 0;
+  for (std::uint64_t i = 0; i < total; ++i) {
+    const std::uint64_t part_bytes = size_bytes / total + (i < size_bytes % total ? 1 : 0);
+    parts.push_back({PartNumber{static_cast<PartNumber::raw_type>(i + 1)}, first_byte, part_bytes});
+    first_byte += part_bytes;
+  }
+  return parts;
 }
 
-}  // namespace predastore::importer::s3source
+std::vector<SourcePart> uniform_parts(std::vector<SourcePart> parts) {
+  const std::uint64_t total_bytes = parts.back().first_byte + parts.back().size_bytes;
+  std::uint64_t part_bytes = std::uint64_t{5} << 20;
+  for (const SourcePart& part : parts) part_bytes = std::max(part_bytes, part.size_bytes);
+  for (std::uint64_t offset = 0; SourcePart & part : parts) {
+    part = {part.number, offset, std::min(part_bytes, total_bytes - offset)};
+    offset += part.size_bytes;
+  }
+  while (parts.size() > 1 && parts.back().size_bytes == 0) parts.pop_back();
+  return parts;
+}
+
+}  // namespace predastore::copy

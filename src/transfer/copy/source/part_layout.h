@@ -4,17 +4,22 @@
 
 #include "copy/source/requester.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy {
 
 // Source::fetch_parts. The sizes are never guessed: a wrong layout would fail the ETag check.
-Task<Result<std::vector<SourcePart>>> fetch_part_layout(Requester& requester,
+Task<Result<std::vector<SourcePart>>> fetch_part_layout(s3source::Requester& requester,
                                                         const SourceBucket& bucket,
                                                         const SourceVersion& version,
                                                         std::uint32_t count);
 
 // Sets `first_byte`. False unless the sizes add up to `total_bytes`.
 bool lay_out_parts(std::vector<SourcePart>& parts, std::uint64_t total_bytes);
-// The size of the plaintext in a part that MinIO has encrypted.
-std::uint64_t minio_plaintext_size(std::uint64_t stored_bytes);
+// Parts for a version whose own are unknown or too large: `count` of them if they fit, so that
+// their number agrees with the ETag. 0: any number.
+std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_t count);
 
-}  // namespace predastore::importer::s3source
+// Parts that every service accepts: all but the last have one size, of at least 5 MiB. Those of
+// `parts`, which are laid out and not empty, if they qualify.
+std::vector<SourcePart> uniform_parts(std::vector<SourcePart> parts);
+
+}  // namespace predastore::copy

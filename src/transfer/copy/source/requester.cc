@@ -5,10 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "copy/source/version_checks.h"
-#include "s3wire/range.h"
-
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 bool is_signable(std::string_view text) {
@@ -31,30 +28,17 @@ Result<void> check_credentials(const SourceSpec& spec) {
   return {};
 }
 
-// A server that changes the encoding also changes or omits the length, or weakens the ETag.
-bool has_stored_bytes(const Response& response, std::uint64_t stored_bytes) {
-  if (response.headers.get("etag").starts_with("W/")) return false;
-  if (const auto range = parse_content_range(response.headers.get("content-range")))
-    return range->total_bytes == stored_bytes;
-  return s3::parse_decimal(response.headers.get("content-length")) == stored_bytes;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Requester>> Requester::create(Environment env, SourceSpec spec,
                                                      SourceOptions options) {
-  s3client::ClientOptions client{
-      .region = spec.region,
-      .credentials = {spec.access_key_id, spec.secret_access_key, spec.session_token},
-      .is_virtual_hosted = spec.is_virtual_hosted,
-      .user_agent = "predastore-import",
-      .retry_timeout = options.retry_timeout};
-  PREDA_TRY(client.endpoint, outbound::parse_endpoint(spec.endpoint));
+  PREDA_TRY(s3client::ClientOptions client, client_options(spec));
   PREDA_CHECK(check_credentials(spec));
   if (spec.is_virtual_hosted && !client.endpoint.ip_address.empty())
     return make_error(ErrorCode::InvalidArgument,
                       "--virtual-hosted needs a host name in the source's URL, not an IP address");
-  client.http.ca_pem = spec.ca_pem;
+  client.user_agent = "predastore-import";
+  client.retry_timeout = options.retry_timeout;
   client.http.skips_invalid_headers = false;  // they may be the metadata of an object
   client.http.connect_timeout = std::clamp<Duration>(options.retry_timeout, 2s, 10s);
   client.http.idle_timeout = std::clamp<Duration>(2 * options.retry_timeout, 10s, 60s);
@@ -68,26 +52,8 @@ Task<Result<Response>> Requester::send(const Request& request) {
   co_return co_await send(request, budget);
 }
 
-// Google Cloud Storage, Cloudflare R2 and some proxies decompress an object whose Content-Encoding
-// the client does not accept. Accepting encodings from the start would make other proxies compress.
 Task<Result<Response>> Requester::send(const Request& request, RetryBudget& budget) {
-  PREDA_CO_TRY(Response response, co_await send_with_retries(request, budget));
-  if (!request.stored_bytes || !response.is_success() ||
-      has_stored_bytes(response, *request.stored_bytes))
-    co_return response;
-  response.connection.reset();
-  Request accepting = request;
-  accepting.accepts_encodings = true;
-  PREDA_CO_TRY(response, co_await send_with_retries(accepting, budget));
-  if (response.headers.find("content-encoding") == nullptr ||
-      has_stored_bytes(response, *request.stored_bytes))
-    co_return response;
-  response.connection.reset();  // it may have been compressed in transit
-  co_return co_await send_with_retries(request, budget);
-}
-
-Task<Result<Response>> Requester::send_with_retries(const Request& request, RetryBudget& budget) {
-  Result<Response> response = co_await client_->send(request, budget);
+  Result<Response> response = co_await send_request(*client_, request, budget);
   if (is_stopped()) co_return s3client::stopped_error();
   if (!response) {
     const bool uses_tls = client_->options().endpoint.is_https;
@@ -99,13 +65,8 @@ Task<Result<Response>> Requester::send_with_retries(const Request& request, Retr
   co_return response;
 }
 
-Task<Result<Response>> Requester::send_head(const Request& request) {
-  PREDA_CO_TRY(Response response, co_await send(request));
-  if (response.is_success() || !response.error.code.empty()) co_return response;
-  const Request probe = first_byte_request(request);
-  PREDA_CO_TRY(response, co_await send(probe));
-  if (!response.is_success() && response.status != 416) co_return response;
-  // The object is readable now, for example because the GET has revealed the region.
+Task<Result<Response>> Requester::send_head(Request request) {
+  request.explain = Explain::always;
   co_return co_await send(request);
 }
 
@@ -130,4 +91,4 @@ Error Requester::failure(const Request& request, const Response& response) const
   return failure(request, error_of_response(request, response));
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

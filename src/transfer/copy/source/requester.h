@@ -6,11 +6,11 @@
 #include "copy/source/request.h"
 #include "s3client/client.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 using s3client::RetryBudget;
 
-// Adds to the S3 client what only an import needs: diagnoses, and the quirks of sources.
+// Adds to the S3 client the diagnoses of a source.
 class Requester {
  public:
   static Result<std::unique_ptr<Requester>> create(Environment env, SourceSpec spec,
@@ -21,7 +21,7 @@ class Requester {
   Task<Result<Response>> send(const Request& request, RetryBudget& budget);
   Task<Result<Response>> send(const Request& request);
   // For HEAD. After an error without a code, it returns the response to a GET that has one.
-  Task<Result<Response>> send_head(const Request& request);
+  Task<Result<Response>> send_head(Request request);
 
   // Sends until `parse` accepts the body. A cut document is retried like a cut connection.
   template <class T, class Parse>
@@ -40,8 +40,6 @@ class Requester {
   void stop() { client_->stop(); }
 
  private:
-  Task<Result<Response>> send_with_retries(const Request& request, RetryBudget& budget);
-
   std::unique_ptr<s3client::Client> client_;
   ServerKind server_kind_ = ServerKind::unknown;
 };
@@ -60,4 +58,4 @@ Task<Result<T>> Requester::fetch_document(const Request& request, const Parse& p
   }
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

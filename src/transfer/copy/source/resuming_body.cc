@@ -8,7 +8,7 @@
 #include "copy/source/version_checks.h"
 #include "s3wire/object_headers.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 ResumingBody::ResumingBody(Requester& requester, const SourceBucket& bucket, SourceVersion version,
                            SourcePart range, std::unique_ptr<s3client::Connection> connection)
@@ -82,4 +82,4 @@ Task<Result<void>> ResumingBody::finish_response() {
                            "proxy in front of it"));
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -4,7 +4,7 @@
 
 #include "copy/source/requester.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 // A range of one version. After a broken response, it requests the remaining bytes.
 class ResumingBody final : public SourceBody {
@@ -27,4 +27,4 @@ class ResumingBody final : public SourceBody {
   std::unique_ptr<s3client::Connection> connection_;
 };
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -1,12 +1,15 @@
 #include <algorithm>
+#include <map>
 #include <set>
+#include <string>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "base/parse.h"
 #include "copy/source/details.h"
 #include "copy/source/documents.h"
 #include "copy/source/part_layout.h"
-#include "copy/source/permission_probe.h"
 #include "copy/source/requester.h"
 #include "copy/source/resuming_body.h"
 #include "copy/source/source.h"
@@ -17,7 +20,7 @@
 #include "s3wire/origin_protocol.h"
 #include "s3wire/range.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 constexpr std::size_t kListingMaxBytes = std::size_t{16} << 20;  // 1,000 encoded keys need 4 MiB
@@ -138,6 +141,84 @@ Result<PresentVersion> present_elsewhere(const SourceVersion& expected, const Re
   }
   return present;
 }
+
+Request tagging_request(const SourceBucket& bucket, const std::string& key,
+                        const std::string& version_id) {
+  Request request = object_request(bucket, key, version_id);
+  request.permission = request.query.empty() ? "s3:GetObjectTagging"
+                                             : "s3:GetObjectTagging and s3:GetObjectVersionTagging";
+  request.query["tagging"] = "";
+  return request;
+}
+
+constexpr Duration kProbeValidity = 60s;
+
+std::vector<Request> probe_requests(const SourceBucket& bucket, const SourceVersion& version) {
+  std::vector<Request> requests{tagging_request(bucket, version.key, version.version_id)};
+  // Services differ in which of the two permissions reveals the tag count of a named version.
+  if (bucket.was_versioned) requests.push_back(tagging_request(bucket, version.key, {}));
+  if (!bucket.has_object_lock) return requests;
+  for (const auto& [subresource, permission] : {std::pair{"retention", "s3:GetObjectRetention"},
+                                                std::pair{"legal-hold", "s3:GetObjectLegalHold"}}) {
+    Request& request =
+        requests.emplace_back(object_request(bucket, version.key, version.version_id));
+    request.query[subresource] = "";
+    request.permission = permission;
+  }
+  return requests;
+}
+
+// Without the permission to read them, S3 omits the tag count and the lock from GET and HEAD, and
+// reports no error. The probe requests them explicitly for one version of a bucket. It repeats that
+// every minute, because a policy can change during an import.
+class PermissionProbe {
+ public:
+  PermissionProbe(Clock& clock, Requester& requester)
+      : clock_(clock), requester_(requester), finished_(clock) {}
+
+  // Unauthorized names the missing permission. Call it without holding a connection.
+  Task<Result<void>> check(const SourceBucket& bucket, const SourceVersion& version) {
+    State& state = states_[{bucket.name, bucket.was_versioned, bucket.has_object_lock}];
+    if (clock_.now() < state.valid_until) co_return Result<void>{};
+    // Wait for one probe only. If it fails, all waiters probe concurrently rather than in turn.
+    if (state.is_running) {
+      co_await finished_.wait();
+      if (clock_.now() < state.valid_until) co_return Result<void>{};
+    }
+    state.is_running = true;
+    Result<void> result = co_await probe(bucket, version);
+    if (result) state.valid_until = clock_.now() + kProbeValidity;
+    state.is_running = false;
+    finished_.notify_all();
+    co_return result;
+  }
+
+ private:
+  struct State {
+    Instant valid_until = Instant::min();
+    bool is_running = false;
+  };
+
+  // Servers authorize a request before they look for the object, so any other error from S3, such
+  // as NoSuchObjectLockConfiguration, shows that the permission is granted.
+  Task<Result<void>> probe(const SourceBucket& bucket, const SourceVersion& version) {
+    const std::vector<Request> requests = probe_requests(bucket, version);
+    for (const Request& request : requests) {
+      PREDA_CO_TRY(const Response response, co_await requester_.send(request));
+      if (response.is_success()) continue;
+      Error error = requester_.failure(request, response);
+      if (error.code == ErrorCode::Unauthorized || error.code == ErrorCode::NotFound ||
+          !is_from_s3(response))
+        co_return error;
+    }
+    co_return Result<void>{};
+  }
+
+  Clock& clock_;
+  Requester& requester_;
+  Signal finished_;
+  std::map<std::tuple<std::string, bool, bool>, State> states_;  // by the fields of SourceBucket
+};
 
 class S3Source final : public Source {
  public:
@@ -360,9 +441,9 @@ class S3Source final : public Source {
 };
 
 }  // namespace
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 // SeaweedFS also responds with NoSuchKey for a delete marker that exists.
 Task<Result<bool>> confirm_deleted(Source* source, SourceBucket bucket, SourceVersion version) {
@@ -383,4 +464,4 @@ Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,
       std::make_unique<s3source::S3Source>(env.clock, std::move(requester)));
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

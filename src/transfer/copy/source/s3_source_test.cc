@@ -8,7 +8,7 @@
 #include "http/server.h"
 
 // Responses that neither MinIO nor Predastore gives. The end-to-end tests cover those two.
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 struct ScriptedReply {
@@ -181,4 +181,4 @@ TEST_F(ScriptedSource, stop_ends_a_call_that_waits_for_a_connection) {
 }
 
 }  // namespace
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

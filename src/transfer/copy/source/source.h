@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "base/buffer.h"
+#include "copy/records.h"
 #include "env/environment.h"
-#include "importer/records.h"
 #include "model/layout.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 // One entry of the source's listing.
 struct SourceVersion {
@@ -65,6 +65,7 @@ struct SourcePart {
   PartNumber number;
   std::uint64_t first_byte = 0;
   std::uint64_t size_bytes = 0;
+  friend bool operator==(const SourcePart&, const SourcePart&) = default;
 };
 
 // The body of a GET. Destroying it before its end closes the connection.
@@ -167,4 +168,4 @@ Result<void> check_importable(const SourceVersion& version);
 // N of an ETag that ends in "-N", from 1 to 10,000. Otherwise 0.
 std::uint32_t part_count_of(std::string_view etag);
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

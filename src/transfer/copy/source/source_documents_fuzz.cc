@@ -8,7 +8,7 @@
 namespace {
 
 using namespace predastore;
-using namespace predastore::importer;
+using namespace predastore::copy;
 
 void check_page(const Result<SourcePage>& page, const ListMarker& after) {
   if (!page) return;

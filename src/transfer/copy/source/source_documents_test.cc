@@ -4,7 +4,7 @@
 #include "copy/source/details.h"
 #include "copy/source/documents.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 std::string listed_entry(std::string_view element, std::string_view key, std::string_view id) {
@@ -187,4 +187,4 @@ TEST(SourceDetails, are_unsupported_if_the_record_cannot_hold_them) {
 }
 
 }  // namespace
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr std::size_t kSourceLeasesMax = 8;
@@ -56,4 +56,4 @@ Error SourceLease::failure(Error error) const {
                   endpoint_, kSourceLeaseDuration / 1s));
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

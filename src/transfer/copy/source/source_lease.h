@@ -7,7 +7,7 @@
 
 #include "copy/source/source.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 
 class SourceLease;
 
@@ -55,4 +55,4 @@ class SourceLease {
   Clock::TimerId timer_;
 };
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

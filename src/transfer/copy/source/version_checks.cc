@@ -6,7 +6,7 @@
 #include "copy/source/documents.h"
 #include "s3wire/range.h"
 
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 namespace {
 
 Error mismatch_of(const Response& response, std::string_view what, std::string_view actual,
@@ -78,4 +78,4 @@ Result<void> check_content(const SourceVersion& version, const Response& respons
   return {};
 }
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

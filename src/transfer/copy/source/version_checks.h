@@ -7,7 +7,7 @@
 
 // Verifies that a successful response is about the listed version. Conflict: a null version was
 // replaced. Unavailable: any other mismatch.
-namespace predastore::importer::s3source {
+namespace predastore::copy::s3source {
 
 struct ContentRange {
   std::uint64_t first_byte = 0;
@@ -24,4 +24,4 @@ Result<void> check_identity(const SourceVersion& version, const Response& respon
 Result<void> check_content(const SourceVersion& version, const Response& response,
                            std::uint64_t first_byte, std::uint64_t size_bytes);
 
-}  // namespace predastore::importer::s3source
+}  // namespace predastore::copy::s3source

@@ -1,11 +1,9 @@
 #include <utility>
 
-#include "copy/versions/staged_copy.h"
-#include "copy/versions/version_data.h"
 #include "copy/versions/version_tasks.h"
 #include "model/limits.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 Task<Result<void>> copy_delete_marker(OrderScope& scope, const VersionTask& task) {
@@ -89,7 +87,7 @@ Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task
     co_return make_error(ErrorCode::NoSpace, "the file system of the metadata is full");
   const Result<void> stored = co_await store_version(scope, task, opened);
   if (!stored && stored.error().code != ErrorCode::AlreadyExists) co_return stored.error();
-  co_return TaskResult{kDone};
+  co_return TaskResult{Outcome::done};
 }
 
-}  // namespace predastore::importer
+}  // namespace predastore::copy

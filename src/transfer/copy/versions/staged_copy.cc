@@ -1,23 +1,21 @@
-#include "copy/versions/staged_copy.h"
-
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "base/codec.h"
 #include "base/text.h"
-#include "copy/versions/version_data.h"
+#include "copy/source/part_layout.h"
+#include "copy/versions/version_tasks.h"
 #include "digest/hash.h"
 #include "meta/client/requests.h"
 #include "meta/state/records.h"
 #include "model/limits.h"
 #include "s3wire/checksums.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr std::size_t kStagedLanesMax = 4;  // parts of one version that are copied concurrently
-constexpr std::uint64_t kDividedPartBytes = std::uint64_t{1} << 30;
 constexpr std::uint32_t kStagedPageParts = 1000;
 
 // The next bytes of a longer body, which outlives this.
@@ -255,19 +253,4 @@ Task<Result<void>> stream_in_parts(OrderScope& scope, const VersionTask& task) {
   co_return co_await copy.run(true);
 }
 
-std::vector<SourcePart> divide_into_parts(std::uint64_t size_bytes, std::uint32_t count) {
-  constexpr std::uint64_t kPartsMax = 10'000;
-  std::uint64_t total = count;
-  if (total == 0 || size_bytes > total * kPutSizeMaxBytes)
-    total = std::min(kPartsMax, size_bytes / kDividedPartBytes + 1);
-  std::vector<SourcePart> parts;
-  std::uint64_t first_byte = 0;
-  for (std::uint64_t i = 0; i < total; ++i) {
-    const std::uint64_t part_bytes = size_bytes / total + (i < size_bytes % total ? 1 : 0);
-    parts.push_back({PartNumber{static_cast<PartNumber::raw_type>(i + 1)}, first_byte, part_bytes});
-    first_byte += part_bytes;
-  }
-  return parts;
-}
-
-}  // namespace predastore::importer
+}  // namespace predastore::copy

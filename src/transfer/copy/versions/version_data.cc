@@ -1,13 +1,14 @@
-#include "copy/versions/version_data.h"
-
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
+#include "copy/versions/version_tasks.h"
 #include "kms/object_keys.h"
 
-namespace predastore::importer {
+namespace predastore::copy {
 namespace {
 
 constexpr std::size_t kEtagMd5Digits = 32;
@@ -29,6 +30,40 @@ Error mismatch_of(const OrderContext& context, std::string_view what) {
                     fmt::format("the source's data does not match its {}. Repair the object there, "
                                 "or repeat `import start` with --no-etag-check to copy it as it is",
                                 what));
+}
+
+// Compares the bytes of a local download with those of the source.
+class ComparingSink final : public object::BodySink {
+ public:
+  ComparingSink(OrderScope& scope, SourceBody& body) : scope_(scope), body_(body) {}
+
+  Task<Result<void>> write(Buffer bytes) override {
+    for (std::string_view local = bytes.text(); !local.empty();) {
+      PREDA_CO_TRY(const Buffer piece, co_await scope_.read(body_, local.size()));
+      const std::string_view remote = piece.text();
+      if (remote.empty() || !local.starts_with(remote)) {
+        const auto equal_end = std::ranges::mismatch(remote, local).in1;
+        first_difference_ = offset_ + static_cast<std::uint64_t>(equal_end - remote.begin());
+        co_return make_error(ErrorCode::Corruption, "the bytes differ");
+      }
+      offset_ += remote.size();
+      local.remove_prefix(remote.size());
+    }
+    co_return Result<void>{};
+  }
+
+  const std::optional<std::uint64_t>& first_difference() const { return first_difference_; }
+
+ private:
+  OrderScope& scope_;
+  SourceBody& body_;
+  std::uint64_t offset_ = 0;
+  std::optional<std::uint64_t> first_difference_;
+};
+
+std::string take_tagging(std::map<std::string, std::string>& headers) {
+  auto node = headers.extract(kTaggingHeader);
+  return node ? std::move(node.mapped()) : std::string{};
 }
 
 }  // namespace
@@ -67,7 +102,7 @@ void set_identity(const VersionTask& task, ObjectRecord& record) {
 
 meta::Precondition repair_precondition(const VersionTask& task) {
   meta::Precondition precondition;
-  if (task.sync && task.sync->expected == kVerifyAction) precondition.if_match = task.version.etag;
+  if (task.sync && task.sync->expected == Action::verify) precondition.if_match = task.version.etag;
   return precondition;
 }
 
@@ -133,4 +168,33 @@ Result<void> verify_checksum(const OrderContext& context, const ObjectChecksum& 
 
 Error etag_mismatch(const OrderContext& context) { return mismatch_of(context, "ETag"); }
 
-}  // namespace predastore::importer
+Task<Result<std::optional<std::uint64_t>>> compare_bytes(OrderScope& scope, object::ObjectName name,
+                                                         SourceBody& body) {
+  ComparingSink sink{scope, body};
+  const Result<std::uint64_t> sent = co_await read_local_data(scope, std::move(name), sink);
+  if (sent && *sent == 0) co_return std::optional<std::uint64_t>{0};
+  if (!sent && !sink.first_difference()) co_return sent.error();
+  co_return sink.first_difference();
+}
+
+// Tags and locks change without a trace in the listing, so no earlier pass has followed them.
+Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName name,
+                                        VersionDetails details) {
+  meta::MetaService& meta = scope.local().meta;
+  PREDA_CO_TRY(ObjectRecord local,
+               co_await scope.local().objects.find(name, object::PartList::omitted));
+  const std::string tagging = take_tagging(details.headers);
+  if (take_tagging(local.headers) != tagging) {
+    PREDA_CO_CHECK(co_await meta.set_tagging(name.bucket, name.key, tagging, scope.write_deadline(),
+                                             name.version_id));
+  }
+  if (local.lock != details.lock) {
+    meta::ObjectLockChange change{
+        name.bucket, name.key, name.version_id, details.lock.retention, details.lock.legal_hold,
+        true};
+    PREDA_CO_CHECK(co_await meta.set_object_lock(std::move(change), scope.write_deadline()));
+  }
+  co_return local.headers == details.headers&& local.user_metadata == details.user_metadata;
+}
+
+}  // namespace predastore::copy

@@ -42,12 +42,12 @@ TEST(ImportStart, recognizes_the_nodes_of_this_cluster) {
   nodes[0] = {NodeId{1}, "n1", "", "127.0.0.1:9000", ""};
   nodes[1] = {NodeId{2}, "n2", "", "n2.example.org:443", ""};
   nodes[2] = {NodeId{3}, "n3", "", "0.0.0.0:9002", ""};
-  EXPECT_EQ(node_at_endpoint("http://localhost:9000", nodes), "n1");
-  EXPECT_EQ(node_at_endpoint("https://n2.example.org", nodes), "n2");
-  EXPECT_EQ(node_at_endpoint("http://127.0.0.1:9002", nodes), "n3");
+  EXPECT_EQ(copy::node_at_endpoint("http://localhost:9000", nodes), "n1");
+  EXPECT_EQ(copy::node_at_endpoint("https://n2.example.org", nodes), "n2");
+  EXPECT_EQ(copy::node_at_endpoint("http://127.0.0.1:9002", nodes), "n3");
   for (const char* other : {"http://127.0.0.1:9001", "http://127.0.0.2:9000",
                             "http://n2.example.org", "http://minio.example.org:9002"})
-    EXPECT_EQ(node_at_endpoint(other, nodes), std::nullopt) << other;
+    EXPECT_EQ(copy::node_at_endpoint(other, nodes), std::nullopt) << other;
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace {
 constexpr int kControlAttemptsMax = 5;  // of a change that conflicts with the job or an operator
 
 // Only the latest job can be active.
-Task<Result<std::optional<JobRecord>>> fetch_import_job(ControlContext context) {
+Task<Result<std::optional<JobRecord>>> fetch_import_job(copy::ControlContext context) {
   PREDA_CO_TRY(const auto jobs, co_await context.meta.jobs(context.deadline()));
   std::optional<JobRecord> latest;
   for (const JobRecord& job : jobs) {
@@ -22,20 +22,20 @@ Task<Result<std::optional<JobRecord>>> fetch_import_job(ControlContext context) 
   co_return latest;
 }
 
-Task<Result<ImportJobState>> fetch_import_job_state(ControlContext context) {
+Task<Result<ImportJobState>> fetch_import_job_state(copy::ControlContext context) {
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
   if (!job || !is_active(job->state)) co_return ImportJobState::stopped;
   co_return job->state == JobState::paused ? ImportJobState::paused : ImportJobState::running;
 }
 
-Task<Result<void>> require_active_import(ControlContext context) {
+Task<Result<void>> require_active_import(copy::ControlContext context) {
   PREDA_CO_TRY(const ImportOverview overview, co_await fetch_overview(context));
   if (overview.state != ImportJobState::idle) co_return Result<void>{};
   co_return make_error(ErrorCode::Conflict,
                        "no bucket is being imported; see `predastore import status`");
 }
 
-Task<Result<void>> store_finish_request(ControlContext context, BucketImport* import,
+Task<Result<void>> store_finish_request(copy::ControlContext context, BucketImport* import,
                                         FinishRequest request) {
   PREDA_CO_TRY(const ImportJobState state, co_await fetch_import_job_state(context));
   if (state != ImportJobState::running)
@@ -58,7 +58,7 @@ Task<Result<void>> store_finish_request(ControlContext context, BucketImport* im
 }
 
 // A paused job would otherwise stay in `job ls` after its last import is cancelled.
-Task<void> release_idle_import_job(ControlContext context) {
+Task<void> release_idle_import_job(copy::ControlContext context) {
   const auto state = co_await fetch_import_job_state(context);
   if (!state || *state != ImportJobState::paused) co_return;
   const auto overview = co_await fetch_overview(context);
@@ -67,7 +67,7 @@ Task<void> release_idle_import_job(ControlContext context) {
 
 }  // namespace
 
-Task<Result<ImportOverview>> fetch_overview(ControlContext context) {
+Task<Result<ImportOverview>> fetch_overview(copy::ControlContext context) {
   ImportOverview overview;
   PREDA_CO_TRY(overview.state, co_await fetch_import_job_state(context));
   ImportStore store{context.meta};
@@ -82,7 +82,7 @@ Task<Result<ImportOverview>> fetch_overview(ControlContext context) {
   co_return overview;
 }
 
-Task<Result<BucketImport>> require_import(ControlContext context, std::string bucket) {
+Task<Result<BucketImport>> require_import(copy::ControlContext context, std::string bucket) {
   ImportStore store{context.meta};
   PREDA_CO_TRY(auto import, co_await store.find(bucket, context.deadline()));
   if (import) co_return *std::move(import);
@@ -91,7 +91,8 @@ Task<Result<BucketImport>> require_import(ControlContext context, std::string bu
       fmt::format("bucket {:.255} has no import; see `predastore import status`", bucket));
 }
 
-Task<Result<BucketImport>> require_running_import(ControlContext context, std::string bucket) {
+Task<Result<BucketImport>> require_running_import(copy::ControlContext context,
+                                                  std::string bucket) {
   PREDA_CO_TRY(BucketImport import, co_await require_import(context, bucket));
   if (import.spec) co_return import;
   co_return make_error(
@@ -99,7 +100,7 @@ Task<Result<BucketImport>> require_running_import(ControlContext context, std::s
       fmt::format("the import of bucket {} has ended; see `predastore import status`", bucket));
 }
 
-Task<Result<void>> require_import_marks(ControlContext context, const char* instead) {
+Task<Result<void>> require_import_marks(copy::ControlContext context, const char* instead) {
   PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
   if (state.feature_level >= feature::kImportMarks) co_return Result<void>{};
   co_return make_error(ErrorCode::Conflict,
@@ -108,7 +109,7 @@ Task<Result<void>> require_import_marks(ControlContext context, const char* inst
                                    static_cast<std::uint32_t>(feature::kImportMarks), instead));
 }
 
-Task<Result<void>> pause_imports(ControlContext context) {
+Task<Result<void>> pause_imports(copy::ControlContext context) {
   PREDA_CO_CHECK(co_await require_active_import(context));
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
   if (!job || !is_active(job->state))
@@ -119,12 +120,12 @@ Task<Result<void>> pause_imports(ControlContext context) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> resume_imports(ControlContext context) {
+Task<Result<void>> resume_imports(copy::ControlContext context) {
   PREDA_CO_CHECK(co_await require_active_import(context));
   co_return co_await run_import_job(context);
 }
 
-Task<Result<void>> wake_imports(ControlContext context) {
+Task<Result<void>> wake_imports(copy::ControlContext context) {
   PREDA_CO_TRY(const bool may_back_off,
                co_await context.meta.has_reached(feature::kImportMarks, context.deadline()));
   if (!may_back_off) co_return Result<void>{};
@@ -132,13 +133,13 @@ Task<Result<void>> wake_imports(ControlContext context) {
   co_return co_await meta::settings::kImportWakeUp.put(context.meta, value, context.deadline());
 }
 
-Task<Result<void>> run_import_job_unless_paused(ControlContext context) {
+Task<Result<void>> run_import_job_unless_paused(copy::ControlContext context) {
   PREDA_CO_TRY(const ImportJobState state, co_await fetch_import_job_state(context));
   if (state == ImportJobState::paused) co_return Result<void>{};
   co_return co_await run_import_job(context);
 }
 
-Task<Result<void>> run_import_job(ControlContext context) {
+Task<Result<void>> run_import_job(copy::ControlContext context) {
   PREDA_CO_TRY(const auto job, co_await fetch_import_job(context));
   if (job && job->state == JobState::running) co_return Result<void>{};
   if (job && (job->state == JobState::paused || job->state == JobState::failed)) {
@@ -153,7 +154,7 @@ Task<Result<void>> run_import_job(ControlContext context) {
   co_return Result<void>{};
 }
 
-Task<Result<BucketImport>> request_finish(ControlContext context, std::string bucket,
+Task<Result<BucketImport>> request_finish(copy::ControlContext context, std::string bucket,
                                           FinishRequest request) {
   if (request.accepts_deletes || request.keeps_deleted || request.accepts_lost_settings) {
     PREDA_CO_CHECK(
@@ -179,8 +180,8 @@ std::uint64_t pending_finish_id(const BucketImport& import) {
   return import.spec->finish.id;
 }
 
-Task<Result<BucketImport>> request_removal(ControlContext context, std::string bucket,
-                                           Amount accepted) {
+Task<Result<BucketImport>> request_removal(copy::ControlContext context, std::string bucket,
+                                           copy::Amount accepted) {
   PREDA_CO_TRY(BucketImport import, co_await require_running_import(context, bucket));
   PREDA_CO_TRY(const ImportJobState state, co_await fetch_import_job_state(context));
   if (state != ImportJobState::running)
@@ -201,7 +202,7 @@ Task<Result<BucketImport>> request_removal(ControlContext context, std::string b
   co_return import;
 }
 
-Task<Result<BucketImport>> cancel_import(ControlContext context, std::string bucket) {
+Task<Result<BucketImport>> cancel_import(copy::ControlContext context, std::string bucket) {
   ImportStore store{context.meta};
   for (int attempt = 1;; ++attempt) {
     // The epoch is read first. If it still applies, the progress belongs to the same import.

@@ -7,12 +7,10 @@
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
-#include "base/host_port.h"
 #include "copy/source/source_lease.h"
 #include "importer/control/import_control.h"
 #include "model/bucket_name.h"
 #include "model/limits.h"
-#include "outbound/url.h"
 
 namespace predastore::importer {
 namespace {
@@ -39,7 +37,7 @@ Result<void> check_spec_limits(const ImportSpec& spec) {
   return {};
 }
 
-Task<Result<StartCheck>> check_destination(ControlContext context, std::string name,
+Task<Result<StartCheck>> check_destination(copy::ControlContext context, std::string name,
                                            const ImportSpec* spec) {
   StartCheck check;
   const std::string rename =
@@ -73,7 +71,7 @@ Task<Result<StartCheck>> check_destination(ControlContext context, std::string n
                                        rename));
     co_return check;
   }
-  PREDA_CO_TRY(std::string contents, co_await describe_contents(context, *bucket));
+  PREDA_CO_TRY(std::string contents, co_await copy::describe_contents(context, *bucket));
   if (contents.empty()) {
     check.destination = Destination::empty;
     co_return check;
@@ -86,13 +84,13 @@ Task<Result<StartCheck>> check_destination(ControlContext context, std::string n
 }
 
 // Lists the bucket, and reads one version. One damaged version must not prevent the import.
-Task<Result<void>> probe_source_bucket(Source* source, SourceBucket bucket) {
-  ListMarker start;
-  PREDA_CO_TRY(const SourcePage page, co_await source->list(bucket, std::move(start)));
+Task<Result<void>> probe_source_bucket(copy::Source* source, copy::SourceBucket bucket) {
+  copy::ListMarker start;
+  PREDA_CO_TRY(const copy::SourcePage page, co_await source->list(bucket, std::move(start)));
   Result<void> outcome;
   int attempts = 0;
-  for (const SourceVersion& version : page.versions) {
-    if (version.is_delete_marker || !check_importable(version)) continue;
+  for (const copy::SourceVersion& version : page.versions) {
+    if (version.is_delete_marker || !copy::check_importable(version)) continue;
     const auto opened = co_await source->open(bucket, version);
     if (opened) co_return Result<void>{};
     const ErrorCode code = opened.error().code;
@@ -102,19 +100,21 @@ Task<Result<void>> probe_source_bucket(Source* source, SourceBucket bucket) {
   co_return outcome;
 }
 
-Task<Result<void>> read_source_bucket(ControlContext context, Source* source, std::string bucket,
-                                      const ImportSpec* spec, StartCheck* check) {
-  const SettingsTarget target = context.settings_target();
-  PREDA_CO_TRY(SourceSettings settings,
-               co_await fetch_settings(source, spec->source_bucket, target, std::move(bucket)));
+Task<Result<void>> read_source_bucket(copy::ControlContext context, copy::Source* source,
+                                      std::string bucket, const ImportSpec* spec,
+                                      StartCheck* check) {
+  const copy::SettingsTarget target = context.settings_target();
+  PREDA_CO_TRY(
+      copy::SourceSettings settings,
+      co_await copy::fetch_settings(source, spec->source_bucket, target, std::move(bucket)));
   check->notes = std::move(settings.notes);
   check->source_quota_bytes = settings.quota_bytes;
   co_return co_await probe_source_bucket(source, settings.bucket);
 }
 
-Task<Result<StartCheck>> run_start_checks(ControlContext context, std::string bucket,
+Task<Result<StartCheck>> run_start_checks(copy::ControlContext context, std::string bucket,
                                           ImportSpec* spec) {
-  PREDA_CO_CHECK(co_await validate_source(context, &spec->source));
+  PREDA_CO_CHECK(co_await copy::validate_source(context, &spec->source));
   if (spec->source.is_virtual_hosted || spec->wants_all_buckets) {
     PREDA_CO_CHECK(co_await require_import_marks(context, "import without it"));
   }
@@ -133,7 +133,7 @@ Task<Result<StartCheck>> run_start_checks(ControlContext context, std::string bu
   co_return check;
 }
 
-Task<Result<BucketRecord>> ensure_destination(ControlContext context, std::string name,
+Task<Result<BucketRecord>> ensure_destination(copy::ControlContext context, std::string name,
                                               std::string region) {
   PREDA_CO_TRY(const auto identities, co_await context.identities->latest(context.deadline()));
   BucketRecord bucket;
@@ -151,7 +151,8 @@ Task<Result<BucketRecord>> ensure_destination(ControlContext context, std::strin
   co_return co_await context.meta.get_bucket(std::move(name), context.deadline());
 }
 
-Task<Result<void>> continue_import(ControlContext context, std::string bucket, ImportSpec spec) {
+Task<Result<void>> continue_import(copy::ControlContext context, std::string bucket,
+                                   ImportSpec spec) {
   PREDA_CO_TRY(const BucketImport import, co_await require_import(context, bucket));
   if (!import.spec || import.spec->source.endpoint != spec.source.endpoint ||
       import.spec->source_bucket != spec.source_bucket)
@@ -168,18 +169,15 @@ Task<Result<void>> continue_import(ControlContext context, std::string bucket, I
   co_return co_await run_import_job_unless_paused(context);
 }
 
-std::string canonical_s3_host(std::string_view host) {
-  return host == "localhost" ? "127.0.0.1" : std::string{host};
-}
-
 }  // namespace
 
-Task<Result<StartCheck>> check_start(ControlContext context, std::string bucket, ImportSpec spec) {
+Task<Result<StartCheck>> check_start(copy::ControlContext context, std::string bucket,
+                                     ImportSpec spec) {
   co_return co_await run_start_checks(context, std::move(bucket), &spec);
 }
 
-Task<Result<BucketImport>> start_import(ControlContext context, std::string bucket, ImportSpec spec,
-                                        std::string region) {
+Task<Result<BucketImport>> start_import(copy::ControlContext context, std::string bucket,
+                                        ImportSpec spec, std::string region) {
   PREDA_CO_TRY(const StartCheck check, co_await run_start_checks(context, bucket, &spec));
   if (!check.errors.empty())
     co_return make_error(ErrorCode::Conflict, fmt::format("{}", fmt::join(check.errors, "; ")));
@@ -197,56 +195,14 @@ Task<Result<BucketImport>> start_import(ControlContext context, std::string buck
   co_return BucketImport{std::move(bucket), std::move(spec), std::move(progress)};
 }
 
-Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext context,
-                                                           SourceSpec spec) {
-  PREDA_CO_CHECK(co_await validate_source(context, &spec));
+Task<Result<std::vector<std::string>>> list_source_buckets(copy::ControlContext context,
+                                                           copy::SourceSpec spec) {
+  PREDA_CO_CHECK(co_await copy::validate_source(context, &spec));
   PREDA_CO_TRY(const auto lease, context.sources->acquire(std::move(spec)));
   auto buckets = co_await lease->source().list_buckets();
   if (!buckets) co_return lease->failure(std::move(buckets).error());
   std::ranges::sort(*buckets);
   co_return buckets;
-}
-
-Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
-  PREDA_CO_TRY(const outbound::Url endpoint, outbound::parse_endpoint(source->endpoint));
-  source->endpoint = endpoint.origin;
-  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
-  if (const auto node = node_at_endpoint(source->endpoint, state.nodes))
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("{} is node {} of this cluster. Specify the source's URL",
-                                     source->endpoint, *node));
-  co_return Result<void>{};
-}
-
-Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket) {
-  if (bucket.is_standby) co_return std::string{"is a standby"};
-  meta::VersionQuery versions{.bucket = bucket.name, .max_entries = 1};
-  PREDA_CO_TRY(const auto page,
-               co_await context.meta.list_versions(std::move(versions), context.deadline()));
-  if (!page.versions.empty()) co_return std::string{"already holds objects"};
-  meta::ListUploadsQuery uploads;
-  uploads.bucket = bucket.name;
-  uploads.max_entries = 1;
-  PREDA_CO_TRY(const auto open,
-               co_await context.meta.list_uploads(std::move(uploads), context.deadline()));
-  if (!open.uploads.empty()) co_return std::string{"has incomplete multipart uploads"};
-  if (bucket.lifecycle.generation != 0) co_return std::string{"has lifecycle rules"};
-  co_return std::string{};
-}
-
-std::optional<std::string> node_at_endpoint(const std::string& endpoint,
-                                            const std::vector<NodeRecord>& nodes) {
-  const auto url = outbound::parse_endpoint(endpoint);
-  if (!url) return std::nullopt;
-  for (const NodeRecord& node : nodes) {
-    const auto own = parse_host_port(node.s3_address);
-    if (node.is_departed || !own || own->port != url->server.port) continue;
-    const bool is_wildcard = own->host == "0.0.0.0" || own->host == "::";
-    if (canonical_s3_host(own->host) == canonical_s3_host(url->server.host) ||
-        (is_wildcard && url->is_loopback))
-      return node.name;
-  }
-  return std::nullopt;
 }
 
 }  // namespace predastore::importer

@@ -24,30 +24,23 @@ struct StartCheck {
   std::vector<std::string> errors{};  // why the import cannot start
   bool is_source_readable = false;
   bool is_minio = false;
-  std::vector<SettingNote> notes{};
+  std::vector<copy::SettingNote> notes{};
   std::uint64_t quota_bytes = 0;         // of the local bucket; 0: none
   std::uint64_t source_quota_bytes = 0;  // 0: none
   std::uint64_t imported_bytes = 0;      // copied so far by the running import
 };
 
 // Changes nothing. Problems of this bucket are in the result. An unreachable source is an error.
-Task<Result<StartCheck>> check_start(ControlContext context, std::string bucket, ImportSpec spec);
+Task<Result<StartCheck>> check_start(copy::ControlContext context, std::string bucket,
+                                     ImportSpec spec);
 
 // Creates a missing bucket for the first account, and closes it. If the bucket is
 // already being imported from this source, replaces the credentials and options. Paused imports
 // stay paused. Conflict if check_start() finds a problem.
-Task<Result<BucketImport>> start_import(ControlContext context, std::string bucket, ImportSpec spec,
-                                        std::string region);
+Task<Result<BucketImport>> start_import(copy::ControlContext context, std::string bucket,
+                                        ImportSpec spec, std::string region);
 
-Task<Result<std::vector<std::string>>> list_source_buckets(ControlContext context, SourceSpec spec);
-
-// Also converts the endpoint to its stored form.
-Task<Result<void>> validate_source(ControlContext context, SourceSpec* source);
-// What keeps an existing bucket from being a destination. Empty if nothing does.
-Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket);
-
-// The node whose S3 address is `endpoint`. A load balancer is not recognized.
-std::optional<std::string> node_at_endpoint(const std::string& endpoint,
-                                            const std::vector<NodeRecord>& nodes);
+Task<Result<std::vector<std::string>>> list_source_buckets(copy::ControlContext context,
+                                                           copy::SourceSpec spec);
 
 }  // namespace predastore::importer

@@ -37,7 +37,8 @@ auto permissions_of_entity(const access::Entity& entity) {
 bool has_imported_permissions(const access::Entity& local, const access::Entity& imported) {
   const auto [local_links, local_texts] = permissions_of_entity(local);
   const auto [links, texts] = permissions_of_entity(imported);
-  return local_links == links && std::ranges::equal(local_texts, texts, is_stored_translation);
+  return local_links == links &&
+         std::ranges::equal(local_texts, texts, copy::is_stored_translation);
 }
 
 // Empty if there is no difference.
@@ -47,7 +48,7 @@ std::string_view key_difference(const access::pb::AccessKey& local,
   if (!digest::constant_time_equal(local.secret(), imported.secret())) return "secret";
   if (local.is_enabled() != imported.is_enabled()) return "status";
   if (local.expires_ms() != imported.expires_ms()) return "expiry";
-  return is_stored_translation(local.policy(), imported.policy()) ? "" : "policy";
+  return copy::is_stored_translation(local.policy(), imported.policy()) ? "" : "policy";
 }
 
 void set_item_conflict(IamItem& item, std::string_view difference) {

@@ -23,7 +23,7 @@ struct IamItem {
   std::string local_name{};  // if it differs
   IamOutcome outcome = IamOutcome::created;
   std::string reason{};  // of a conflict or skipped entry
-  std::vector<PolicyChange> changes{};
+  std::vector<copy::PolicyChange> changes{};
   std::string document{};      // the translated policy
   bool is_incomplete = false;  // a statement about S3 had no equivalent, or an expiry is unknown
 };

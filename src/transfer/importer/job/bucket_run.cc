@@ -7,6 +7,7 @@
 
 #include "base/reason.h"
 #include "base/text.h"
+#include "copy/control.h"
 #include "meta/imports.h"
 #include "telemetry/log.h"
 
@@ -33,16 +34,20 @@ bool is_lack_of_space(const Error& error) {
   return reason == Reason::import_over_quota || reason == Reason::import_cluster_full;
 }
 
-Difference further_deletes() {
-  return {kChanged, {}, {}, "the source has deleted more versions since they were counted"};
+copy::Difference further_deletes() {
+  return {copy::Outcome::changed,
+          {},
+          {},
+          "the source has deleted more versions since they were counted"};
 }
 
-void keep_first_problems(std::vector<Difference>& problems, const std::vector<Difference>& found) {
+void keep_first_problems(std::vector<copy::Difference>& problems,
+                         const std::vector<copy::Difference>& found) {
   std::size_t bytes = 0;
-  for (const Difference& problem : problems) bytes += encode_json(problem).size();
-  for (const Difference& problem : found) {
+  for (const copy::Difference& problem : problems) bytes += encode_json(problem).size();
+  for (const copy::Difference& problem : found) {
     if (problems.size() >= kProblemsMax) return;
-    if (problem.kind != kSkipped && problem.kind != kFailed) continue;
+    if (problem.kind != copy::Outcome::skipped && problem.kind != copy::Outcome::failed) continue;
     bytes += encode_json(problem).size();
     if (bytes > kProblemsMaxBytes) return;
     problems.push_back(problem);
@@ -51,8 +56,8 @@ void keep_first_problems(std::vector<Difference>& problems, const std::vector<Di
 
 }  // namespace
 
-BucketRun::BucketRun(SettingsTarget target, OrderSender& pool, Marks& marks, std::string bucket,
-                     ImportSpec spec)
+BucketRun::BucketRun(copy::SettingsTarget target, copy::OrderSender& pool, copy::Marks& marks,
+                     std::string bucket, ImportSpec spec)
     : target_(target),
       env_(target.env),
       pool_(pool),
@@ -69,7 +74,7 @@ Task<Result<void>> BucketRun::run() {
   if (!worked && is_lack_of_space(worked.error())) {
     // No pass can complete, but the operator needs to know what accepting the deletes would free.
     const Instant begin = env_.clock.now();
-    (void)co_await sweep(PassMode::mark);
+    (void)co_await sweep(copy::PassMode::mark);
     survey_time_ = env_.clock.now() - begin;
   }
   if (source_ != nullptr) source_->stop();
@@ -88,7 +93,7 @@ void BucketRun::cancel() {
 Task<Result<void>> BucketRun::open() {
   PREDA_CO_TRY(const BucketRecord current,
                co_await target_.meta.get_bucket(bucket_.name, deadline()));
-  PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(current, deadline()));
+  PREDA_CO_TRY(bucket_, co_await copy::advance_epoch(target_.meta, current, deadline()));
   PREDA_CO_TRY(auto stored, co_await store_.find(bucket_.name, deadline()));
   if (is_cancelled_ || !stored || stored->spec != spec_) co_return make_error(ErrorCode::Cancelled);
   progress_ = std::move(stored->progress);
@@ -109,13 +114,13 @@ Task<Result<void>> BucketRun::open() {
 
 Task<Result<void>> BucketRun::work() {
   PREDA_CO_CHECK(co_await open());
-  PREDA_CO_TRY(source_, make_source(env_, spec_.source));
+  PREDA_CO_TRY(source_, copy::make_source(env_, spec_.source));
   if (is_removing()) {
     PREDA_CO_CHECK(co_await serve_removal_request());
   }
   PREDA_CO_CHECK(co_await make_pass());
   if (progress_.phase == Phase::last_pass) {
-    const std::optional<Amount>& limit = progress_.cutover_limit;
+    const std::optional<copy::Amount>& limit = progress_.cutover_limit;
     const bool has_grown = limit && (progress_.removed() + progress_.marked).exceeds(*limit);
     if (has_grown || (!spec_.finish.is_dry_run && marked_action() == MarkedAction::undecided))
       co_return co_await reject_finish();
@@ -141,16 +146,16 @@ Task<Result<void>> BucketRun::work() {
 Task<Result<void>> BucketRun::make_comparing_pass() {
   advance(PhaseEvent::pass_completed);
   PREDA_CO_CHECK(co_await save());
-  PREDA_CO_TRY(bucket_, co_await store_.advance_epoch(bucket_, deadline()));
+  PREDA_CO_TRY(bucket_, co_await copy::advance_epoch(target_.meta, bucket_, deadline()));
   co_return co_await make_pass();
 }
 
-PassOptions BucketRun::pass_options() const {
-  PassOptions options;
-  if (progress_.phase == Phase::comparing) options.mode = PassMode::compare;
+copy::PassOptions BucketRun::pass_options() const {
+  copy::PassOptions options;
+  if (progress_.phase == Phase::comparing) options.mode = copy::PassMode::compare;
   const bool has_findings = spec_.finish.checks_versions && progress_.difference_count > 0;
   if (progress_.is_relisting)
-    options.mode = has_findings ? PassMode::report_changes : PassMode::report_all;
+    options.mode = has_findings ? copy::PassMode::report_changes : copy::PassMode::report_all;
   options.context = {
       .bucket = bucket_.name,
       .incarnation = bucket_.incarnation.value(),
@@ -158,7 +163,7 @@ PassOptions BucketRun::pass_options() const {
       .source = spec_.source,
       .source_bucket = settings_.bucket,
       .checks_etags = spec_.checks_etags,
-      .verifies_bytes = options.mode == PassMode::compare && spec_.finish.verifies_bytes};
+      .verifies_bytes = options.mode == copy::PassMode::compare && spec_.finish.verifies_bytes};
   options.import_started_ms = progress_.started_ms;
   options.keeps_marked = marked_action() == MarkedAction::keep;
   options.after_key = from_hex(progress_.cursor).value_or(std::string{});
@@ -166,25 +171,25 @@ PassOptions BucketRun::pass_options() const {
   return options;
 }
 
-Task<Result<void>> BucketRun::copy_settings(SettingsStage stage) {
-  if (stage == SettingsStage::during_import) {
-    PREDA_CO_TRY(settings_, co_await fetch_settings(source_.get(), spec_.source_bucket, target_,
-                                                    bucket_.name));
+Task<Result<void>> BucketRun::copy_settings(copy::SettingsStage stage) {
+  if (stage == copy::SettingsStage::during_import) {
+    PREDA_CO_TRY(settings_, co_await copy::fetch_settings(source_.get(), spec_.source_bucket,
+                                                          target_, bucket_.name));
   }
   PREDA_CO_TRY(BucketRecord current, co_await target_.meta.get_bucket(bucket_.name, deadline()));
   if (current.import_epoch != bucket_.import_epoch) co_return make_error(Reason::import_fenced);
   PREDA_CO_TRY(setting_differences_,
-               co_await apply_settings(target_, std::move(current), &settings_, stage,
-                                       &progress_.applied_settings));
+               co_await copy::apply_settings(target_, std::move(current), &settings_, stage,
+                                             &progress_.applied_settings));
   co_return Result<void>{};
 }
 
 Task<Result<void>> BucketRun::make_pass() {
-  PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
+  PREDA_CO_CHECK(co_await copy_settings(copy::SettingsStage::during_import));
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
   // SeaweedFS does not list in key order, so a cursor would skip keys.
   if (source_->is_seaweedfs() && !progress_.cursor.empty()) restart_pass();
-  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, pass_options());
+  pass_ = std::make_unique<copy::Pass>(env_, target_.meta, *source_, pool_, marks_, pass_options());
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
 
@@ -211,7 +216,7 @@ Task<Result<void>> BucketRun::make_pass() {
   PREDA_CO_CHECK(*passed);
   // Without failures, the uploads that remain belong to versions that the source has deleted.
   if (progress_.pass.failed == 0) {
-    PREDA_CO_CHECK(co_await store_.abort_staged(bucket_, deadline()));
+    PREDA_CO_CHECK(co_await copy::abort_staged(target_.meta, bucket_, deadline()));
   }
   complete_pass();
   co_return Result<void>{};
@@ -225,12 +230,12 @@ Task<void> BucketRun::run_pass(std::optional<Result<void>>* result) {
 
 // For the progress bar of the first pass, whose own listing advances only as fast as it copies.
 Task<void> BucketRun::count_source() {
-  PassCounts counts;
-  for (std::optional<ListMarker> marker = ListMarker{}; marker;) {
+  copy::PassCounts counts;
+  for (std::optional<copy::ListMarker> marker = copy::ListMarker{}; marker;) {
     auto page = co_await source_->list(settings_.bucket, *marker);
     if (!page || progress_.source_versions) co_return;
     counts.versions += page->versions.size();
-    for (const SourceVersion& version : page->versions) counts.bytes += version.size_bytes;
+    for (const copy::SourceVersion& version : page->versions) counts.bytes += version.size_bytes;
     marker = std::move(page->next);
   }
   progress_.source_versions = counts.versions;
@@ -251,52 +256,55 @@ Task<Result<void>> BucketRun::reject_finish() {
 }
 
 Task<Result<void>> BucketRun::serve_removal_request() {
-  PREDA_CO_CHECK(co_await copy_settings(SettingsStage::during_import));
+  PREDA_CO_CHECK(co_await copy_settings(copy::SettingsStage::during_import));
   restart_pass();  // the interrupted pass has counted versions that are now removed
   PREDA_CO_TRY(const auto failures, co_await remove_marked(spec_.removal.limit));
   progress_.removal_id = spec_.removal.id;
   progress_.removal_error.clear();
   if (!failures.empty()) {
-    const Difference& first = failures.front();
+    const copy::Difference& first = failures.front();
     progress_.removal_error = first.key.empty() ? first.detail : first.key + ": " + first.detail;
   }
   co_return co_await save();
 }
 
 // The only way in which an import deletes versions. Returns what has kept it from removing all.
-Task<Result<std::vector<Difference>>> BucketRun::remove_marked(Amount limit) {
+Task<Result<std::vector<copy::Difference>>> BucketRun::remove_marked(copy::Amount limit) {
   if (!marks_.covers_bucket()) {
-    PREDA_CO_CHECK(co_await sweep(PassMode::mark));
+    PREDA_CO_CHECK(co_await sweep(copy::PassMode::mark));
   }
   for (;;) {
-    const Amount total = progress_.removed() + marks_.amount();
-    if (total.exceeds(limit)) co_return std::vector<Difference>(1, further_deletes());
+    const copy::Amount total = progress_.removed() + marks_.amount();
+    if (total.exceeds(limit)) co_return std::vector<copy::Difference>(1, further_deletes());
     const bool is_last = marks_.contains_all();
-    PREDA_CO_TRY(auto failures, co_await sweep(PassMode::remove));
+    PREDA_CO_TRY(auto failures, co_await sweep(copy::PassMode::remove));
     if (is_last || !failures.empty()) co_return failures;
   }
 }
 
 // A walk over the whole bucket that leaves the cursor of the current pass alone. Returns the first
 // versions that failed.
-Task<Result<std::vector<Difference>>> BucketRun::sweep(PassMode mode) {
+Task<Result<std::vector<copy::Difference>>> BucketRun::sweep(copy::PassMode mode) {
   if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
-  PassOptions options = pass_options();
+  PREDA_ASSERT(mode == copy::PassMode::mark ||
+               (marks_.covers_bucket() && (is_removing() || may_open())));
+  copy::PassOptions options = pass_options();
   options.mode = mode;
   options.after_key.clear();
   // A forgotten client can also write during the removal.
   options.expects_no_changes =
       progress_.phase == Phase::comparing && progress_.difference_count == 0;
-  pass_ = std::make_unique<Pass>(env_, target_.meta, *source_, pool_, marks_, std::move(options));
+  pass_ =
+      std::make_unique<copy::Pass>(env_, target_.meta, *source_, pool_, marks_, std::move(options));
   std::optional<Result<void>> passed;
   tasks_.spawn(run_pass(&passed));
 
-  std::vector<Difference> failures;
+  std::vector<copy::Difference> failures;
   Result<void> saved;
   for (bool has_ended = false; !has_ended;) {
     if (!passed) (void)co_await pass_ended_.wait_until(env_.clock.now() + kSaveInterval);
     has_ended = passed.has_value();
-    Tally tally = pass_->take_complete().value_or(Tally{});
+    copy::Tally tally = pass_->take_complete().value_or(copy::Tally{});
     progress_.versions_removed += tally.removed.versions;
     progress_.bytes_removed += tally.removed.bytes;
     if (failures.size() < kSweepFailuresMax)
@@ -333,11 +341,12 @@ Task<Result<void>> BucketRun::conclude_comparison() {
     add_differences(std::move(failures));
   }
   if (may_open()) {
-    PREDA_CO_CHECK(co_await copy_settings(SettingsStage::at_end));
+    PREDA_CO_CHECK(co_await copy_settings(copy::SettingsStage::at_end));
   }
   const bool opens = may_open();
-  for (const SettingNote& note : setting_differences_)
-    unsaved_differences_.push_back({kSetting, note.setting, {}, note.detail.substr(0, 4096)});
+  for (const copy::SettingNote& note : setting_differences_)
+    unsaved_differences_.push_back(
+        {copy::Outcome::setting, note.setting, {}, note.detail.substr(0, 4096)});
   progress_.difference_count += setting_differences_.size();
   if (spec_.finish.accepts_lost_settings) progress_.accepted_settings = setting_differences_.size();
   progress_.finish_id = spec_.finish.id;
@@ -397,7 +406,7 @@ void BucketRun::restart_pass() {
 }
 
 void BucketRun::complete_pass() {
-  const PassCounts& counts = progress_.pass;
+  const copy::PassCounts& counts = progress_.pass;
   progress_.last_pass = counts;
   progress_.last_pass_started_ms = progress_.pass_started_ms;
   progress_.source_versions = counts.versions;
@@ -419,13 +428,13 @@ void BucketRun::complete_pass() {
 }
 
 // The problems of the previous pass stay visible until this one has its own.
-void BucketRun::collect(Tally tally) {
+void BucketRun::collect(copy::Tally tally) {
   const std::string cursor = to_hex(as_bytes(tally.through_key.value_or(std::string{})));
   if (cursor != std::exchange(progress_.cursor, cursor)) {
     has_advanced_ = !source_->is_seaweedfs();  // whose passes start again
     progress_.error.clear();
   }
-  const auto has_problems = [](const PassCounts& counts) {
+  const auto has_problems = [](const copy::PassCounts& counts) {
     return counts.skipped + counts.failed > 0;
   };
   if (!progress_.is_relisting) {
@@ -436,14 +445,14 @@ void BucketRun::collect(Tally tally) {
   if (progress_.phase == Phase::comparing) add_differences(std::move(tally.differences));
 }
 
-void BucketRun::add_differences(std::vector<Difference> differences) {
+void BucketRun::add_differences(std::vector<copy::Difference> differences) {
   progress_.difference_count += differences.size();
   std::ranges::move(differences, std::back_inserter(unsaved_differences_));
 }
 
 Task<Result<void>> BucketRun::save() {
   progress_.updated_ms = now_ms();
-  std::vector<Difference> added = std::exchange(unsaved_differences_, {});
+  std::vector<copy::Difference> added = std::exchange(unsaved_differences_, {});
   const auto pages = co_await store_.save(bucket_, progress_, std::move(added), deadline());
   if (!pages) {
     may_save_ = false;

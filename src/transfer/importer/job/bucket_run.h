@@ -17,8 +17,8 @@ namespace predastore::importer {
 class BucketRun {
  public:
   // `pool`, `marks` and what `target` refers to outlive this.
-  BucketRun(SettingsTarget target, OrderSender& pool, Marks& marks, std::string bucket,
-            ImportSpec spec);
+  BucketRun(copy::SettingsTarget target, copy::OrderSender& pool, copy::Marks& marks,
+            std::string bucket, ImportSpec spec);
 
   Task<Result<void>> run();
   void cancel();
@@ -31,16 +31,16 @@ class BucketRun {
  private:
   Task<Result<void>> open();
   Task<Result<void>> work();
-  Task<Result<void>> copy_settings(SettingsStage stage);
+  Task<Result<void>> copy_settings(copy::SettingsStage stage);
   Task<Result<void>> make_comparing_pass();
-  PassOptions pass_options() const;
+  copy::PassOptions pass_options() const;
   Task<Result<void>> make_pass();
   Task<void> run_pass(std::optional<Result<void>>* result);
   Task<void> count_source();
   Task<Result<void>> reject_finish();
   Task<Result<void>> serve_removal_request();
-  Task<Result<std::vector<Difference>>> remove_marked(Amount limit);
-  Task<Result<std::vector<Difference>>> sweep(PassMode mode);
+  Task<Result<std::vector<copy::Difference>>> remove_marked(copy::Amount limit);
+  Task<Result<std::vector<copy::Difference>>> sweep(copy::PassMode mode);
   bool may_open() const;
   Task<Result<void>> conclude_comparison();
   Task<void> record_failure(Error error);
@@ -48,8 +48,8 @@ class BucketRun {
   void advance(PhaseEvent event);
   void restart_pass();
   void complete_pass();
-  void collect(Tally tally);
-  void add_differences(std::vector<Difference> differences);
+  void collect(copy::Tally tally);
+  void add_differences(std::vector<copy::Difference> differences);
   Task<Result<void>> save();
   bool is_finishing() const { return spec_.finish.id > progress_.finish_id; }
   bool is_removing() const { return spec_.removal.id > progress_.removal_id; }
@@ -57,19 +57,19 @@ class BucketRun {
   Instant deadline() const;
   std::int64_t now_ms() const;
 
-  SettingsTarget target_;
+  copy::SettingsTarget target_;
   Environment env_;
-  OrderSender& pool_;
-  Marks& marks_;
+  copy::OrderSender& pool_;
+  copy::Marks& marks_;
   ImportStore store_;
   const ImportSpec spec_;
   BucketRecord bucket_;
   ImportProgress progress_;
-  std::vector<Difference> unsaved_differences_;
-  std::unique_ptr<Source> source_;
-  SourceSettings settings_;
-  std::vector<SettingNote> setting_differences_;
-  std::unique_ptr<Pass> pass_;
+  std::vector<copy::Difference> unsaved_differences_;
+  std::unique_ptr<copy::Source> source_;
+  copy::SourceSettings settings_;
+  std::vector<copy::SettingNote> setting_differences_;
+  std::unique_ptr<copy::Pass> pass_;
   Signal pass_ended_;
   Duration survey_time_{};
   bool has_advanced_ = false;       // the cursor, in this turn

@@ -42,7 +42,7 @@ JobProgress job_progress_of(const std::vector<BucketImport>& imports) {
 
 }  // namespace
 
-ImportJob::ImportJob(SettingsTarget target, OrderSender::Parts workers)
+ImportJob::ImportJob(copy::SettingsTarget target, copy::OrderSender::Parts workers)
     : target_(target), pool_(target.env, workers), turn_ended_(target.env.clock) {}
 
 Task<Result<void>> ImportJob::run(jobs::JobControl* control) {

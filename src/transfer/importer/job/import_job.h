@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "copy/versions/version_tasks.h"
 #include "env/backoff.h"
 #include "importer/job/bucket_run.h"
 #include "jobs/job_runner.h"
@@ -16,7 +17,7 @@ namespace predastore::importer {
 class ImportJob {
  public:
   // What the arguments refer to outlives this.
-  ImportJob(SettingsTarget target, OrderSender::Parts workers);
+  ImportJob(copy::SettingsTarget target, copy::OrderSender::Parts workers);
 
   // `control` outlives the call.
   Task<Result<void>> run(jobs::JobControl* control);
@@ -24,7 +25,7 @@ class ImportJob {
  private:
   struct Slot {
     ImportSpec spec;  // of the last turn
-    Marks marks;
+    copy::Marks marks;
     std::unique_ptr<BucketRun> running;
     bool is_finishing = false;
     Instant due{};
@@ -39,11 +40,14 @@ class ImportJob {
   void start_due_turns(TaskGroup& turns);
   Task<void> run_turn(Slot* slot);
 
-  SettingsTarget target_;
-  OrderSender pool_;
+  copy::SettingsTarget target_;
+  copy::OrderSender pool_;
   std::map<std::string, Slot> slots_;     // by bucket
   std::optional<std::uint64_t> wake_up_;  // as last read
   Signal turn_ended_;
 };
+
+// The tasks of an import's workers.
+copy::TaskFunction select_task(const copy::VersionTask& task);
 
 }  // namespace predastore::importer

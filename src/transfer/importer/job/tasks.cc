@@ -1,12 +1,16 @@
+#include <fmt/ranges.h>
+
 #include <utility>
 
 #include "base/reason.h"
 #include "copy/versions/version_tasks.h"
+#include "importer/job/import_job.h"
 
 namespace predastore::importer {
 namespace {
 
-Task<Result<void>> delete_local_version(OrderScope& scope, const SourceVersion& version) {
+Task<Result<void>> delete_local_version(copy::OrderScope& scope,
+                                        const copy::SourceVersion& version) {
   std::vector<meta::VersionToDelete> entries(1);
   entries.front() = {version.key, version.version_id, {}, true};
   PREDA_CO_TRY(const auto results,
@@ -20,23 +24,17 @@ bool is_protected(const Result<void>& deleted) {
   return reason_of(deleted) == Reason::protected_by_lock;
 }
 
-}  // namespace
-
-Task<Result<TaskResult>> mark_version(OrderScope& scope, const VersionTask& task) {
+// Both actions need the source to deny the version.
+Task<Result<copy::TaskResult>> mark_or_remove(copy::OrderScope& scope,
+                                              const copy::VersionTask& task) {
+  const copy::SourceVersion& version = task.version;
   PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(0));
   PREDA_CO_TRY(const bool is_deleted,
-               from_source(co_await confirm_deleted(&scope.source(), scope.context().source_bucket,
-                                                    task.version)));
-  co_return TaskResult{is_deleted ? kDone : kKept};
-}
-
-Task<Result<TaskResult>> remove_version(OrderScope& scope, const VersionTask& task) {
-  const SourceVersion& version = task.version;
-  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(0));
-  PREDA_CO_TRY(const bool is_deleted,
-               from_source(co_await confirm_deleted(&scope.source(), scope.context().source_bucket,
-                                                    version)));
-  if (!is_deleted) co_return TaskResult{kKept};
+               copy::from_source(co_await copy::confirm_deleted(
+                   &scope.source(), scope.context().source_bucket, version)));
+  if (!is_deleted) co_return copy::TaskResult{copy::Outcome::kept};
+  if (task.action == copy::Action::mark) co_return copy::TaskResult{copy::Outcome::done};
+  PREDA_ASSERT(task.action == copy::Action::remove);
   Result<void> deleted = co_await delete_local_version(scope, version);
   if (is_protected(deleted)) {
     // The source has deleted the version, so its legal hold was released there.
@@ -47,11 +45,62 @@ Task<Result<TaskResult>> remove_version(OrderScope& scope, const VersionTask& ta
     deleted = co_await delete_local_version(scope, version);
   }
   if (is_protected(deleted))
-    co_return TaskResult{kFailed,
-                         "the source has deleted this version, but its compliance retention has "
-                         "not ended"};
+    co_return copy::TaskResult{
+        copy::Outcome::failed,
+        "the source has deleted this version, but its compliance retention has "
+        "not ended"};
   PREDA_CO_CHECK(deleted);
-  co_return TaskResult{kDone};
+  co_return copy::TaskResult{copy::Outcome::done};
+}
+
+Task<Result<copy::TaskResult>> check_version(copy::OrderScope& scope,
+                                             const copy::VersionTask& task) {
+  const copy::OrderContext& context = scope.context();
+  const copy::SourceVersion& version = task.version;
+  const object::ObjectName name{context.bucket, version.key, version.version_id};
+  const bool reads_bytes = context.verifies_bytes && version.size_bytes > 0;
+  const std::uint64_t read_bytes = reads_bytes ? version.size_bytes : 0;
+  PREDA_CO_TRY(SemaphoreHold slot, co_await scope.admit(read_bytes));
+  copy::OpenedVersion remote;
+  if (reads_bytes) {
+    PREDA_CO_TRY(remote,
+                 copy::from_source(co_await scope.source().open(context.source_bucket, version)));
+    PREDA_CO_TRY(const auto offset, co_await copy::compare_bytes(scope, name, *remote.body));
+    if (offset)
+      co_return copy::TaskResult{copy::Outcome::content,
+                                 fmt::format("the data differs from byte {} on", *offset)};
+    remote.body.reset();
+  } else {
+    PREDA_CO_TRY(remote.details, copy::from_source(co_await scope.source().describe(
+                                     context.source_bucket, version)));
+  }
+  PREDA_CO_TRY(const bool is_equal,
+               co_await copy::update_tags_and_lock(scope, name, remote.details));
+  slot.release();
+  if (!is_equal) {
+    PREDA_CO_CHECK(co_await copy::copy_version(scope, task));
+    co_return copy::TaskResult{
+        copy::Outcome::content,
+        "the metadata had changed at the source; the version was copied again"};
+  }
+  if (remote.details.losses.empty()) co_return copy::TaskResult{copy::Outcome::done};
+  co_return copy::TaskResult{copy::Outcome::content,
+                             fmt::format("{}", fmt::join(remote.details.losses, "; "))};
+}
+
+}  // namespace
+
+copy::TaskFunction select_task(const copy::VersionTask& task) {
+  switch (task.action) {
+    case copy::Action::copy:
+      return [](copy::OrderScope& scope, const copy::VersionTask& each) {
+        return copy::copy_version(scope, each);
+      };
+    case copy::Action::mark:
+    case copy::Action::remove: return mark_or_remove;
+    case copy::Action::check: return check_version;
+    default: return nullptr;
+  }
 }
 
 }  // namespace predastore::importer

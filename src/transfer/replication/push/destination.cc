@@ -15,7 +15,7 @@ constexpr unsigned kSampledObjects = 16;
 // Predastore's rules name a target, which can be any bucket.
 bool may_lead_back(const s3client::Response& rules, const std::string& source_bucket) {
   const bool hides_buckets =
-      importer::s3source::server_kind_of(rules) == importer::s3source::ServerKind::predastore;
+      copy::s3source::server_kind_of(rules) == copy::s3source::ServerKind::predastore;
   pugi::xml_document document;
   document.load_buffer(rules.body.data(), rules.body.size());
   for (const pugi::xml_node rule : document.child("ReplicationConfiguration").children("Rule")) {
@@ -24,6 +24,34 @@ bool may_lead_back(const s3client::Response& rules, const std::string& source_bu
     if (hides_buckets || arn.substr(arn.find_last_of(":/") + 1) == source_bucket) return true;
   }
   return false;
+}
+
+// A key that is limited to some buckets is denied, but only after its signature was accepted.
+Task<Result<void>> probe_keys(const RemoteBucket& remote) {
+  s3client::Client& client = *remote.service().client;
+  const Request list_buckets;
+  s3client::RetryBudget budget = client.new_budget();
+  budget.failures = 1;  // no second attempt after a timeout
+  const Result<s3client::Response> response = co_await client.send(list_buckets, budget);
+  if (!response) co_return client.failure(list_buckets, response.error());
+  if (response->error.code == "AccessDenied" ||
+      response->body.text().find("<ListAllMyBucketsResult") != std::string_view::npos)
+    co_return Result<void>{};
+  co_return client.failure(
+      list_buckets, make_error(ErrorCode::Unavailable,
+                               status_text(*response) + " (check the target's URL and keys)"));
+}
+
+Task<Result<void>> probe_bucket(const RemoteBucket& remote) {
+  PREDA_CO_CHECK(co_await remote.ping());
+  Request request = remote.request("POST", "predastore-probe");
+  request.query["uploads"];
+  PREDA_CO_TRY(const s3client::Response created, co_await remote.call(request));
+  request.method = "DELETE";
+  request.query.clear();
+  PREDA_CO_TRY(request.query["uploadId"], s3client::parse_upload_id(created.body.text()));
+  PREDA_CO_CHECK(co_await remote.call(request));
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -89,9 +117,9 @@ Task<Result<std::string>> find_objection(const RemoteBucket& remote, const Bucke
         "them and resume. If they lead elsewhere, run `predastore replication resume {} "
         "--overwrite`",
         source.name);
-  const importer::ListMarker start;
-  PREDA_CO_TRY(const importer::SourcePage page, co_await remote.list(start, kSampledObjects));
-  for (const importer::SourceVersion& listed : page.versions) {
+  const copy::ListMarker start;
+  PREDA_CO_TRY(const copy::SourcePage page, co_await remote.list(start, kSampledObjects));
+  for (const copy::SourceVersion& listed : page.versions) {
     const bool is_folder = listed.size_bytes == 0 && listed.key.ends_with('/');
     if (is_folder || leaves_bucket(listed.key)) continue;
     const Result<RemoteObject> found = co_await remote.head(listed.key);
@@ -107,6 +135,15 @@ Task<Result<std::string>> find_objection(const RemoteBucket& remote, const Bucke
         source.name);
   }
   co_return std::string{};
+}
+
+Task<Result<void>> probe_target(Environment env, events::Target target) {
+  PREDA_CO_TRY(const events::S3Address address, events::parse_s3_address(target.url));
+  ServicePool services{env, kOperatorIdleTimeout};
+  PREDA_CO_TRY(const RemoteBucket remote,
+               services.open(service_of(target, address), address.bucket));
+  if (address.is_prefix) co_return co_await probe_keys(remote);
+  co_return co_await probe_bucket(remote);
 }
 
 }  // namespace predastore::push

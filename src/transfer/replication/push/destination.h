@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "env/environment.h"
 #include "events/s3_target.h"
 #include "events/target.h"
 #include "meta/replication.h"
@@ -33,5 +34,9 @@ Task<Result<bool>> is_lost_by_restore(meta::SettingsService& meta, KeyTimes time
 // Looks for a cycle, and samples the objects for other data. Returns the reason to pause, or an
 // empty text.
 Task<Result<std::string>> find_objection(const RemoteBucket& remote, const BucketRecord& source);
+
+// Tests the address and the keys of a target of the type s3. If the target names one bucket, this
+// also lists it, and starts and aborts an upload. It stores no object.
+Task<Result<void>> probe_target(Environment env, events::Target target);
 
 }  // namespace predastore::push

@@ -12,7 +12,7 @@ Task<void> run_sender(std::shared_ptr<Sender> sender) { co_await sender->run(); 
 
 }  // namespace
 
-Dispatcher::Dispatcher(Environment env, importer::OrderSender::Parts workers,
+Dispatcher::Dispatcher(Environment env, copy::OrderSender::Parts workers,
                        std::function<bool()> is_leader, FetchReplications fetch)
     : PeriodicTask(env.clock, {.name = "replication", .interval = 1s}),
       context_(std::make_unique<SenderContext>(env, workers, std::move(is_leader))),

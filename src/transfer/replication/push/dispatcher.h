@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "copy/orders/order_scope.h"
 #include "copy/orders/order_sender.h"
 #include "env/periodic_task.h"
 #include "meta/replication.h"
@@ -22,7 +23,7 @@ class Dispatcher final : public PeriodicTask {
   using FetchReplications =
       std::function<Task<Result<meta::pb::ReplicationList>>(Instant deadline)>;
 
-  Dispatcher(Environment env, importer::OrderSender::Parts workers, std::function<bool()> is_leader,
+  Dispatcher(Environment env, copy::OrderSender::Parts workers, std::function<bool()> is_leader,
              FetchReplications fetch);
   ~Dispatcher() override;
 
@@ -47,5 +48,8 @@ class Dispatcher final : public PeriodicTask {
   Instant next_sweep_{};
   TaskGroup tasks_;
 };
+
+// Sends the items of replication queues from the loop of `env`. Every item can be repeated.
+std::shared_ptr<copy::TaskRunner> make_item_runner(Environment env);
 
 }  // namespace predastore::push

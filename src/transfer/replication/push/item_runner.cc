@@ -1,5 +1,3 @@
-#include "replication/push/item_runner.h"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -11,10 +9,12 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "copy/versions/version_data.h"
+#include "copy/versions/version_tasks.h"
 #include "meta/records.pb.h"
 #include "meta/replication.h"
+#include "replication/push/decisions.h"
 #include "replication/push/destination.h"
+#include "replication/push/dispatcher.h"
 #include "replication/push/messages.h"
 #include "replication/push/replica_writer.h"
 #include "s3wire/object_lock.h"
@@ -23,8 +23,7 @@
 namespace predastore::push {
 namespace {
 
-using importer::from_source;
-using Outcome = const char*;  // of messages.h
+using copy::from_source;
 
 constexpr int kItemAttemptsMax = 3;
 constexpr std::size_t kHistoryCandidatesMax = 100;
@@ -48,7 +47,7 @@ std::string normalized_path(std::string_view key) {
 // One item, from the HEAD of its key to the report.
 class ItemRun {
  public:
-  ItemRun(importer::OrderScope& scope, const importer::VersionTask& task, RemoteBucket remote)
+  ItemRun(copy::OrderScope& scope, const copy::VersionTask& task, RemoteBucket remote)
       : scope_(scope),
         task_(task),
         key_(task.version.key),
@@ -56,48 +55,50 @@ class ItemRun {
         incarnation_(scope.context().incarnation),
         labels_(incarnation_, key_) {}
 
-  Task<Result<importer::TaskResult>> run() {
+  Task<Result<copy::TaskResult>> run() {
     PREDA_CO_CHECK(decode_json(scope_.context().argument, destination_));
     PREDA_CO_CHECK(decode_json(task_.argument, item_));
     PREDA_CO_TRY(const s3client::Gate::Permit permit, co_await remote_.service().items.enter());
-    Result<Outcome> outcome = ErrorCode::Conflict;
-    for (int i = 0; i < kItemAttemptsMax; ++i) {
+    Result<Outcome> outcome = make_error(ErrorCode::Unsupported, copy::kUnknownTask);
+    const bool is_known = task_.action == Action::send || task_.action == Action::recheck;
+    for (int i = 0; is_known && i < kItemAttemptsMax; ++i) {
       PREDA_CO_CHECK(scope_.check_wanted());
       outcome = co_await attempt();
       if (outcome || outcome.error().code != ErrorCode::Conflict) break;
     }
     if (!outcome) outcome = fail(outcome.error());
     if (mark_) report_.mark = to_base64(as_bytes(meta::to_message(*mark_).SerializeAsString()));
-    importer::TaskResult result{*outcome, encode_json(report_)};
+    copy::TaskResult result{*outcome, encode_json(report_)};
     co_return result;
   }
 
  private:
   Task<Result<Outcome>> attempt() {
+    PREDA_ASSERT(task_.action == Action::send || task_.action == Action::recheck);
     if (task_.version.is_delete_marker) return send_delete();
-    return task_.action == kRecheckAction ? recheck_object() : send_object();
+    return task_.action == Action::recheck ? recheck_object() : send_object();
   }
 
   Outcome fail(const Error& error) {
-    const std::optional<Error> local = importer::as_source_error(error);
+    const std::optional<Error> local = copy::as_source_error(error);
     report_.error = to_valid_utf8(
         local ? "failed to read the object in this cluster: " + local->to_string() : error.detail);
-    return !local && error.code == ErrorCode::NoSpace ? kFull : kFailed;
+    return !local && error.code == ErrorCode::NoSpace ? Outcome::full : Outcome::failed;
   }
   Outcome skip(const char* reason) {
     report_.error = reason;
-    return kSkipped;
+    return Outcome::skipped;
   }
 
   Task<Result<Outcome>> send_object() {
     const object::ObjectName name{scope_.context().bucket, key_, task_.version.version_id};
     const object::ReadScope everything;
     const auto reader = from_source(co_await scope_.local().objects.open(name, everything));
-    if (!reader && reader.error().code == ErrorCode::NotFound) co_return kObsolete;
+    if (!reader && reader.error().code == ErrorCode::NotFound) co_return Outcome::obsolete;
     if (!reader) co_return reader.error();
     const ObjectRecord& record = (*reader)->record();
     const ReplicaMark* const due = meta::find_due_mark(record, destination_.id, item_.sequence);
-    if (record.incarnation != incarnation_ || due == nullptr) co_return kObsolete;
+    if (record.incarnation != incarnation_ || due == nullptr) co_return Outcome::obsolete;
     mark_ = *due;
     if (const char* reason = reason_to_skip(record)) co_return skip(reason);
 
@@ -129,11 +130,12 @@ class ItemRun {
           co_return skip("the tags or the lock changed, but the replica no longer exists");
       }
     }
-    if (belongs_to_other_key(current))
+    const Verdict verdict = decide(Intent::write, current);
+    if (verdict == Verdict::leave)
       co_return make_error(ErrorCode::AlreadyExists,
                            "the destination treats keys as paths, and has the replica of another "
                            "key at this path. Rename the object");
-    if (!may_replace(current)) co_return other_data();
+    if (verdict == Verdict::needs_consent) co_return other_data();
     // A rename keeps the time of its object.
     const std::int64_t queued_ms = item_.may_exist ? 0 : task_.version.last_modified_ms;
     const std::int64_t changed_ms = std::max(queued_ms, record.last_modified_ms);
@@ -156,7 +158,7 @@ class ItemRun {
     const bool is_worthwhile =
         item_.may_exist && mark_->state == ReplicaState::pending &&
         mark_->replica_version_id.empty() && record.size_bytes <= kSpeculativePutMaxBytes &&
-        importer::part_count_of(record.etag) == 0 && !record.encryption.is_encrypted();
+        copy::part_count_of(record.etag) == 0 && !record.encryption.is_encrypted();
     if (!is_safe || !is_worthwhile) co_return false;
     if (record.version_id.empty()) co_return true;
     PREDA_CO_TRY(const auto latest, co_await find_latest());
@@ -184,16 +186,26 @@ class ItemRun {
     co_return is_same;
   }
 
-  // Even with --overwrite, a//b must not replace or delete the replica of a/b.
-  bool belongs_to_other_key(const RemoteObject& found) const {
-    return !found.label.empty() && !labels_.is_own(found) &&
-           ReplicaLabels{incarnation_, normalized_path(key_)}.is_own(found);
+  Occupant classify(const RemoteObject& found) const {
+    if (!found.exists) return Occupant::none;
+    if (labels_.is_own(found)) return Occupant::own_replica;
+    if (ReplicaLabels{incarnation_, normalized_path(key_)}.is_own(found))
+      return Occupant::replica_of_other_key;
+    if (!found.label.empty()) return Occupant::replica_of_other_bucket;
+    const bool is_folder = is_bare_folder(key_, found);
+    if (!may_be_unlabeled_replica(found))
+      return is_folder ? Occupant::bare_folder : Occupant::other_data;
+    return is_folder || !found.version_id.empty() ? Occupant::unlabeled_version
+                                                  : Occupant::unlabeled_object;
   }
 
-  // Deletes the replica of /a, because it would block the key a. With --overwrite, a can replace it
-  // at any time, so a DELETE could remove the replica of a instead.
+  Verdict decide(Intent intent, const RemoteObject& found) const {
+    return decide_change(intent, classify(found),
+                         destination_.accepts_other_data ? Consent::overwrite : Consent::none);
+  }
+
   Task<Result<Outcome>> skip_misnamed(const RemoteObject& found) {
-    if (labels_.is_own(found) && !destination_.accepts_other_data) {
+    if (decide(Intent::remove_misnamed, found) == Verdict::proceed) {
       ReplicaWriter writer{scope_, remote_, key_, found};
       PREDA_CO_CHECK(co_await writer.remove());
     }
@@ -209,12 +221,6 @@ class ItemRun {
                       "a cycle. Use another destination");
   }
 
-  // Without a label, an object is replaced only if the destination keeps it as a version.
-  bool may_replace(const RemoteObject& current) const {
-    return !current.exists || labels_.is_own(current) || destination_.accepts_other_data ||
-           (may_be_unlabeled_replica(current) && !current.version_id.empty()) ||
-           is_bare_folder(key_, current);
-  }
   Error other_data() const {
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("the destination has other data under this key. Delete it there, "
@@ -225,7 +231,7 @@ class ItemRun {
   // An object without a version id may not survive its replacement.
   Task<Result<void>> check_expendable(const RemoteObject& current, std::int64_t changed_ms) {
     if (!current.exists || !current.version_id.empty()) co_return Result<void>{};
-    if (task_.action == kSendAction && task_.version.version_id != kNullVersionId)
+    if (task_.action == Action::send && task_.version.version_id != kNullVersionId)
       co_return co_await check_versioning(remote_);
     const KeyTimes times{changed_ms, labels_.time_ms_of(current)};
     PREDA_CO_TRY(const bool is_lost, from_source(co_await is_lost_by_restore(
@@ -239,10 +245,11 @@ class ItemRun {
   }
 
   Task<Result<Outcome>> upload(object::ObjectReader& reader, const RemoteObject& current) {
+    PREDA_ASSERT(mark_ && decide(Intent::write, current) == Verdict::proceed);
     const ObjectRecord& record = reader.record();
     if (record.encryption.is_encrypted()) {
       PREDA_CO_TRY(crypto::Secret key,
-                   from_source(co_await importer::unwrap_data_key(scope_, record.encryption)));
+                   from_source(co_await copy::unwrap_data_key(scope_, record.encryption)));
       PREDA_CO_CHECK(from_source(reader.unlock(std::move(key))));
     }
     const ReplicaOptions options{labels_.label_of(record), task_.version.storage_class,
@@ -258,7 +265,7 @@ class ItemRun {
     const bool is_plain = !record.encryption.is_encrypted() && record.lock == ObjectLock{} &&
                           !key_.ends_with('/') && !key_.starts_with('/');
     if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos)
-      co_return kSent;
+      co_return Outcome::sent;
     PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
     PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(stored));
     if (is_misnamed) co_return co_await skip_misnamed(stored);
@@ -284,13 +291,13 @@ class ItemRun {
   }
 
   Task<Result<Outcome>> protect(const ObjectRecord& record, const RemoteObject& replica) {
-    if (is_bare_folder(key_, replica)) co_return kSent;
+    if (is_bare_folder(key_, replica)) co_return Outcome::sent;
     if (record.encryption.is_encrypted() && !replica.is_encrypted) {
       report_.error = fmt::format(
           "the destination has stored {} without encryption. Enable encryption there, delete the "
           "replicas of encrypted objects, and resume",
           s3client::printable(key_));
-      co_return kUnsafe;
+      co_return Outcome::unsafe;
     }
     const ObjectLock missing = missing_lock(record.lock, replica.lock, now_ms());
     if (missing.retention.mode != RetentionMode::none) {
@@ -301,13 +308,13 @@ class ItemRun {
       PREDA_CO_CHECK(
           co_await set_detail(replica, "legal-hold", s3::legal_hold_xml(missing.legal_hold)));
     }
-    co_return kSent;
+    co_return Outcome::sent;
   }
 
   Task<Result<void>> set_detail(const RemoteObject& replica, const char* subresource,
                                 std::string document) {
     PREDA_CO_CHECK(scope_.check_wanted());
-    s3client::Request request =
+    Request request =
         remote_.request(document.empty() ? "DELETE" : "PUT", key_, replica.version_id);
     request.query[subresource];
     request.body = Buffer::take(std::move(document));
@@ -328,7 +335,7 @@ class ItemRun {
   // The ETag of a replica differs only if one side encrypts it.
   Task<Result<RemoteObject>> find_in_history(const ObjectRecord& record) {
     PREDA_CO_TRY(auto candidates, co_await remote_.list_versions(key_));
-    std::erase_if(candidates, [&record](const importer::SourceVersion& version) {
+    std::erase_if(candidates, [&record](const copy::SourceVersion& version) {
       return version.is_delete_marker || version.size_bytes != record.size_bytes;
     });
     if (candidates.size() > kHistoryCandidatesMax) {
@@ -338,7 +345,7 @@ class ItemRun {
     std::stable_partition(candidates.begin(), candidates.end(),
                           [&record](const auto& version) { return version.etag == record.etag; });
     candidates.resize(std::min(candidates.size(), kHistoryCandidatesMax));
-    for (const importer::SourceVersion& candidate : candidates) {
+    for (const copy::SourceVersion& candidate : candidates) {
       PREDA_CO_TRY(RemoteObject found, co_await remote_.head_version(key_, candidate.version_id));
       found.version_id = candidate.version_id;
       if (labels_.is_replica_of(found, record)) co_return found;
@@ -349,7 +356,7 @@ class ItemRun {
   // Replicas are listed from the newest. Repeated and foreign versions can cause a miss, or the
   // choice of an earlier repetition.
   Task<Result<RemoteObject>> bisect_history(const ObjectRecord& record,
-                                            std::span<const importer::SourceVersion> candidates) {
+                                            std::span<const copy::SourceVersion> candidates) {
     while (!candidates.empty()) {
       const std::size_t middle = candidates.size() / 2;
       const std::string& version_id = candidates[middle].version_id;
@@ -364,11 +371,11 @@ class ItemRun {
 
   // The local state is read after the HEAD, so that an old order spares a newer replica.
   Task<Result<Outcome>> send_delete() {
-    if (leaves_bucket(key_)) co_return kObsolete;
+    if (leaves_bucket(key_)) co_return Outcome::obsolete;
     const Result<RemoteObject> found = co_await remote_.head(key_);
     if (!found && found.error().code == ErrorCode::InvalidArgument) {
       PREDA_CO_TRY(const bool is_rejected, co_await remote_.rejects_key(key_));
-      if (is_rejected) co_return kObsolete;
+      if (is_rejected) co_return Outcome::obsolete;
     }
     if (!found) co_return found.error();
     const RemoteObject& current = *found;
@@ -376,29 +383,27 @@ class ItemRun {
       if (!current.is_from_s3) {
         PREDA_CO_CHECK(co_await remote_.ping());
       }
-      co_return kSent;
+      co_return Outcome::sent;
     }
     PREDA_CO_CHECK(check_not_itself(current));
     PREDA_CO_TRY(const auto latest, co_await find_latest());
     if (latest) {
       const bool is_replaced =
           latest->version_id.empty() && meta::find_mark(*latest, destination_.id) != nullptr;
-      if (is_replaced || task_.action == kRecheckAction || labels_.is_replica_of(current, *latest))
-        co_return kObsolete;
+      if (is_replaced || task_.action == Action::recheck || labels_.is_replica_of(current, *latest))
+        co_return Outcome::obsolete;
     }
     if (labels_.is_newer_than_marker(current, task_.version.version_id)) {
       PREDA_CO_TRY(const bool is_current, co_await is_current_marker());
-      if (!is_current) co_return kObsolete;
+      if (!is_current) co_return Outcome::obsolete;
     }
-    if (belongs_to_other_key(current)) co_return kObsolete;
-    if (!labels_.is_own(current) || destination_.accepts_other_data) {  // see skip_misnamed()
+    PREDA_CO_TRY(const Verdict verdict, co_await decide_removal(current));
+    if (verdict == Verdict::leave) co_return Outcome::obsolete;
+    if (!labels_.is_own(current) || destination_.accepts_other_data) {
       PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(current));
-      if (is_misnamed) co_return kObsolete;
+      if (is_misnamed) co_return Outcome::obsolete;
     }
-    if (!labels_.is_own(current)) {
-      PREDA_CO_TRY(const bool is_adopted, co_await counts_as_own(current));
-      if (!is_adopted) co_return kObsolete;
-    }
+    if (verdict == Verdict::needs_consent) co_return other_data();
     PREDA_CO_CHECK(co_await check_expendable(current, task_.version.last_modified_ms));
     if (item_.may_be_last_name && current.version_id.empty()) {
       const Result<void> versioned = co_await check_versioning(remote_);
@@ -411,30 +416,27 @@ class ItemRun {
     const Result<void> removed = co_await writer.remove();
     if (writer.may_arrive_late()) report_.may_arrive_late = true;
     if (!removed) co_return removed.error();
-    co_return kSent;
+    co_return Outcome::sent;
   }
 
-  // For a deletion. After an import or a promotion, the replicas have the label of another bucket.
-  // But if this bucket was deleted, they may be those of its successor.
-  Task<Result<bool>> counts_as_own(const RemoteObject& current) {
-    const bool is_unlabeled = may_be_unlabeled_replica(current);
-    if (!is_unlabeled && (current.label.empty() || !destination_.accepts_other_data))
-      co_return false;
+  Task<Result<Verdict>> decide_removal(const RemoteObject& current) {
+    const Verdict if_deleted = decide(Intent::remove_for_deleted_bucket, current);
+    const Verdict verdict = decide(Intent::remove, current);
+    if (verdict == if_deleted) co_return verdict;
     const auto bucket = from_source(
         co_await scope_.local().meta.get_bucket(scope_.context().bucket, scope_.deadline()));
     if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
-    if (!bucket || bucket->incarnation != incarnation_) co_return false;
-    if (!may_replace(current)) co_return other_data();
-    co_return true;
+    const bool exists = bucket && bucket->incarnation == incarnation_;
+    co_return exists ? verdict : if_deleted;
   }
 
   Task<Result<Outcome>> recheck_object() {
     PREDA_CO_TRY(const auto latest, co_await find_latest());
     const ReplicaMark* const mark = latest ? meta::find_mark(*latest, destination_.id) : nullptr;
-    if (mark == nullptr || mark->state != ReplicaState::completed) co_return kObsolete;
+    if (mark == nullptr || mark->state != ReplicaState::completed) co_return Outcome::obsolete;
     PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
-    if (labels_.is_newer(current, *latest)) co_return kObsolete;  // deleted here by its id
-    co_return labels_.is_replica_of(current, *latest) ? kObsolete : kDisplaced;
+    if (labels_.is_newer(current, *latest)) co_return Outcome::obsolete;  // deleted here by its id
+    co_return labels_.is_replica_of(current, *latest) ? Outcome::obsolete : Outcome::displaced;
   }
 
   // None if the key has no current object.
@@ -455,15 +457,15 @@ class ItemRun {
     if (const auto marker = meta::delete_marker_in(found.error()))
       co_return marker->version_id == task_.version.version_id;
     if (found.error().code == ErrorCode::NotFound) co_return false;
-    co_return importer::source_error(found.error());
+    co_return copy::source_error(found.error());
   }
 
   std::int64_t now_ms() const {
     return scope_.local().env.clock.wall_now().time_since_epoch().count();
   }
 
-  importer::OrderScope& scope_;
-  const importer::VersionTask& task_;
+  copy::OrderScope& scope_;
+  const copy::VersionTask& task_;
   const std::string& key_;
   RemoteBucket remote_;
   Incarnation incarnation_;
@@ -474,13 +476,13 @@ class ItemRun {
   ItemReport report_;
 };
 
-class ItemRunner final : public importer::TaskRunner {
+class ItemRunner final : public copy::TaskRunner {
  public:
   explicit ItemRunner(Environment env) : services_(env, kRequestIdleTimeout) {}
 
-  Task<Result<importer::TaskResult>> run(importer::OrderScope* scope,
-                                         const importer::VersionTask* task) override {
-    const importer::OrderContext& context = scope->context();
+  Task<Result<copy::TaskResult>> run(copy::OrderScope* scope,
+                                     const copy::VersionTask* task) override {
+    const copy::OrderContext& context = scope->context();
     PREDA_CO_TRY(RemoteBucket remote, services_.open(context.source, context.source_bucket.name));
     ItemRun item{*scope, *task, std::move(remote)};
     co_return co_await item.run();
@@ -494,7 +496,7 @@ class ItemRunner final : public importer::TaskRunner {
 
 }  // namespace
 
-std::shared_ptr<importer::TaskRunner> make_item_runner(Environment env) {
+std::shared_ptr<copy::TaskRunner> make_item_runner(Environment env) {
   return std::make_shared<ItemRunner>(env);
 }
 

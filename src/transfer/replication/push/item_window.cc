@@ -156,12 +156,14 @@ void ItemWindow::on_stored(std::size_t count) {
 
 void ItemWindow::release(const std::string& name) {
   Key& key = keys_.at(name);
+  PREDA_ASSERT(key.holds > 0);
   if (--key.holds > 0) return;
   if (!key.waiting.empty()) return make_ready(key);
   keys_.erase(name);
 }
 
 void ItemWindow::make_ready(Key& key) {
+  PREDA_ASSERT(key.holds == 0);  // one item of a key at a time
   const WindowItem& first = key.waiting.front();
   ++key.holds;
   if (may_be_move(first)) return moved_keys_.push_back(first.stored.key());

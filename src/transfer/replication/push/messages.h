@@ -5,14 +5,13 @@
 
 #include "copy/orders/order.h"
 
-// What replication adds to the orders of importer/copy/order.h, as JSON. The source of such an
-// order is the destination.
+// What replication adds to the orders of copy/orders/order.h, as JSON. The source of such an
+// order is the destination. An item that deletes has `is_delete_marker`. `last_modified_ms` is the
+// time at which it was queued.
 namespace predastore::push {
 
-// Values of VersionTask::action. An item that deletes has `is_delete_marker`. `last_modified_ms` is
-// the time at which it was queued.
-inline constexpr const char* kSendAction = "send";
-inline constexpr const char* kRecheckAction = "recheck";  // after a request may have arrived late
+using copy::Action;
+using copy::Outcome;
 
 // OrderContext::argument.
 struct DestinationArgument {
@@ -30,15 +29,6 @@ struct ItemArgument {
   bool may_be_last_name = false;
 };
 BOOST_DESCRIBE_STRUCT(ItemArgument, (), (sequence, may_exist, kms_key_id, may_be_last_name))
-
-// Values of TaskResult::outcome.
-inline constexpr const char* kSent = "sent";
-inline constexpr const char* kObsolete = "obsolete";
-inline constexpr const char* kFailed = "failed";
-inline constexpr const char* kSkipped = "skipped";
-inline constexpr const char* kFull = "full";
-inline constexpr const char* kUnsafe = "unsafe";        // the destination must be paused
-inline constexpr const char* kDisplaced = "displaced";  // a recheck found an older replica, or none
 
 // TaskResult::detail.
 struct ItemReport {

@@ -9,11 +9,11 @@ namespace {
 
 constexpr Duration kWorkersRefreshInterval = 1s;
 
-importer::VersionTask task_of(const WindowItem& item) {
+copy::VersionTask task_of(const WindowItem& item) {
   const meta::pb::ReplicationItem& stored = item.stored;
   const ItemArgument argument{stored.sequence(), stored.may_exist(), stored.kms_key_id(),
                               item.may_be_last_name};
-  return {.action = item.kind == WindowItem::Kind::recheck ? kRecheckAction : kSendAction,
+  return {.action = item.kind == WindowItem::Kind::recheck ? Action::recheck : Action::send,
           .version = {.key = stored.key(),
                       .version_id = stored.version_id(),
                       .last_modified_ms = stored.time_ms(),
@@ -47,7 +47,7 @@ OrderFlights::OrderFlights(Environment env, Workers& workers, ItemWindow& window
       target_(std::move(target)),
       tasks_(env.executor, env.clock) {}
 
-void OrderFlights::send(importer::OrderContext context) {
+void OrderFlights::send(copy::OrderContext context) {
   context_ = std::move(context);
   launch(SizeClass::small);
   launch(SizeClass::large);
@@ -73,7 +73,7 @@ Task<void> OrderFlights::fly(SizeClass size) {
   awaits_slot_[static_cast<std::size_t>(size)] = false;
   if (!context_ || !window_.has_ready(size)) co_return;
   EndedOrder ended{window_.take(size)};
-  importer::Order order{*context_};
+  copy::Order order{*context_};
   for (const WindowItem& item : ended.items) order.tasks.push_back(task_of(item));
   launch(size);
 

@@ -18,17 +18,17 @@ namespace predastore::push {
 // slow or frozen leaves room for the others. Used on the leader's home loop.
 class Workers {
  public:
-  Workers(Environment env, importer::OrderSender::Parts parts)
+  Workers(Environment env, copy::OrderSender::Parts parts)
       : clock_(env.clock), orders_(env, parts) {}
 
   Task<Result<void>> refresh();  // as OrderSender::refresh(), at most once a second
-  importer::OrderSender& orders() { return orders_; }
+  copy::OrderSender& orders() { return orders_; }
   s3client::Gate& slots_of(const std::string& target, SizeClass size);
   s3client::Gate& large_slots() { return large_slots_; }  // of all targets together
 
  private:
   Clock& clock_;
-  importer::OrderSender orders_;
+  copy::OrderSender orders_;
   std::map<std::pair<std::string, SizeClass>, s3client::Gate> slots_;
   s3client::Gate large_slots_{clock_, 1};
   Instant next_refresh_{};
@@ -36,7 +36,7 @@ class Workers {
 
 struct EndedOrder {
   std::vector<WindowItem> items{};
-  std::vector<importer::TaskResult> results{};  // empty if it was cancelled or aborted
+  std::vector<copy::TaskResult> results{};  // empty if it was cancelled or aborted
   std::string abort_reason{};
   bool was_resent = false;
 };
@@ -49,7 +49,7 @@ class OrderFlights {
                std::string target);
 
   // Sends the window's items until hold().
-  void send(importer::OrderContext context);
+  void send(copy::OrderContext context);
   void hold() { context_.reset(); }
   void cancel(SizeClass size);
   Task<void> join();
@@ -60,7 +60,7 @@ class OrderFlights {
  private:
   struct Flight {
     SizeClass size = SizeClass::small;
-    importer::OrderSender::Caller caller{};
+    copy::OrderSender::Caller caller{};
   };
 
   void launch(SizeClass size);
@@ -70,7 +70,7 @@ class OrderFlights {
   ItemWindow& window_;
   Signal& order_ended_;
   std::string target_;
-  std::optional<importer::OrderContext> context_;
+  std::optional<copy::OrderContext> context_;
   std::array<bool, 2> awaits_slot_{};  // by SizeClass
   std::list<Flight> flights_;
   std::vector<EndedOrder> ended_;

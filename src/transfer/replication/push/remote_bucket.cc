@@ -15,7 +15,7 @@
 namespace predastore::push {
 namespace {
 
-namespace s3source = importer::s3source;
+namespace s3source = copy::s3source;
 
 constexpr std::size_t kServiceItemsMax = 32;
 constexpr std::size_t kServiceConnectionsMax = 48;
@@ -24,7 +24,7 @@ constexpr Duration kRequestRetryTime = 1s;  // the queue makes all later retries
 
 Error rejection_in(const s3client::Response& response) {
   const std::string& code = response.error.code;
-  const auto error = [&response](ErrorCode kind, const char* remedy = "") {
+  const auto error = [&response](ErrorCode kind, const std::string& remedy = {}) {
     std::string text = status_text(response);
     if (text.ends_with('.')) text.pop_back();
     return make_error(kind, text + remedy);
@@ -39,8 +39,12 @@ Error rejection_in(const s3client::Response& response) {
     return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
   if (code == "RequestTimeTooSkewed")
     return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
-  if (response.status / 100 == 3 || !demanded_region(response).empty())
-    return error(ErrorCode::InvalidArgument, ". Check the target's URL and region");
+  if (response.status / 100 == 3 || !demanded_region(response).empty()) {
+    const std::string region = reported_region(response);
+    return error(ErrorCode::InvalidArgument,
+                 ". Check the target's URL and region" +
+                     (region.empty() ? "" : ": the bucket is in " + region));
+  }
   if (response.status == 404 && !is_from_s3(response))
     return error(ErrorCode::NotFound,
                  ". The response is not from an S3 service: check the target's URL and port");
@@ -86,24 +90,24 @@ Error invalid_document() {
 Service::Service(Clock& clock, ServiceSpec its_spec, std::unique_ptr<s3client::Client> its_client)
     : spec(std::move(its_spec)), client(std::move(its_client)), items(clock, kServiceItemsMax) {}
 
-s3client::Request RemoteBucket::request(const char* method, const std::string& key,
-                                        const std::string& version_id) const {
-  s3client::Request made{.method = method, .bucket = name_, .has_bucket_path = true};
-  made.path.append(name_);
+Request RemoteBucket::request(const char* method, const std::string& key,
+                              const std::string& version_id) const {
+  Request made = s3source::bucket_request(name_, {});
+  made.method = method;
   if (!key.empty()) made.path.append("/").append(key);
   if (!version_id.empty()) made.query["versionId"] = version_id;
   return made;
 }
 
-Task<Result<s3client::Response>> RemoteBucket::send(const s3client::Request& request) const {
+Task<Result<s3client::Response>> RemoteBucket::send(const Request& request) const {
   s3client::Client& client = *service_->client;
   s3client::RetryBudget budget = client.new_budget();
   budget.failures = 1;  // no second attempt after a timeout
-  Result<s3client::Response> response = co_await client.send(request, budget);
+  Result<s3client::Response> response = co_await s3source::send_request(client, request, budget);
   if (response) co_return response;
   Error& error = response.error();
   // A source error means that reading the local object failed.
-  if (error.code == ErrorCode::Cancelled || importer::as_source_error(error)) co_return response;
+  if (error.code == ErrorCode::Cancelled || copy::as_source_error(error)) co_return response;
   error.detail += error.code == ErrorCode::Unauthorized
                       ? ". Check the destination's certificate and the target's CA"
                       : ". Check the target's URL, and that every node can reach it";
@@ -111,7 +115,7 @@ Task<Result<s3client::Response>> RemoteBucket::send(const s3client::Request& req
   co_return client.failure(request, error);
 }
 
-Task<Result<s3client::Response>> RemoteBucket::call(const s3client::Request& request) const {
+Task<Result<s3client::Response>> RemoteBucket::call(const Request& request) const {
   PREDA_CO_TRY(s3client::Response response, co_await send(request));
   if (!response.is_success()) co_return service_->client->failure(request, rejection_in(response));
   co_return response;
@@ -119,7 +123,9 @@ Task<Result<s3client::Response>> RemoteBucket::call(const s3client::Request& req
 
 Task<Result<RemoteObject>> RemoteBucket::head_version(std::string key,
                                                       std::string version_id) const {
-  const s3client::Request sent = request("HEAD", key, version_id);
+  Request sent = request("HEAD", key, version_id);
+  sent.stored_bytes = s3source::kAnySize;
+  sent.explain = s3source::Explain::unless_absent;
   PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
   if (!response.is_success() && response.status != 404 && !s3source::is_delete_marker(response))
     co_return service_->client->failure(sent, rejection_in(response));
@@ -127,8 +133,7 @@ Task<Result<RemoteObject>> RemoteBucket::head_version(std::string key,
 }
 
 Task<Result<bool>> RemoteBucket::rejects_key(std::string key) const {
-  s3client::Request sent = request("GET", key);
-  sent.headers.emplace("range", "bytes=0-0");
+  const Request sent = s3source::first_byte_request(request("GET", key));
   PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
   const std::string& code = response.error.code;
   co_return code == "KeyTooLongError" || code == "XMinioInvalidObjectName" ||
@@ -136,7 +141,7 @@ Task<Result<bool>> RemoteBucket::rejects_key(std::string key) const {
 }
 
 Task<Result<Fields>> RemoteBucket::fetch_tags(std::string key, std::string version_id) const {
-  s3client::Request sent = request("GET", key, version_id);
+  Request sent = request("GET", key, version_id);
   sent.query["tagging"];
   PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
   if (s3source::is_unimplemented(response) || response.error.code == "NoSuchTagSet")
@@ -148,14 +153,13 @@ Task<Result<Fields>> RemoteBucket::fetch_tags(std::string key, std::string versi
 }
 
 Task<Result<s3client::Response>> RemoteBucket::fetch_setting(const char* subresource) const {
-  s3client::Request sent = request("GET", {});
+  Request sent = request("GET", {});
   sent.query[subresource];
   co_return co_await call(sent);
 }
 
-Task<Result<importer::SourcePage>> RemoteBucket::list(importer::ListMarker after,
-                                                      unsigned keys_max) const {
-  s3client::Request sent = request("GET", {});
+Task<Result<copy::SourcePage>> RemoteBucket::list(copy::ListMarker after, unsigned keys_max) const {
+  Request sent = request("GET", {});
   sent.query.emplace("list-type", "2");
   sent.query.emplace("encoding-type", "url");
   sent.query.emplace("max-keys", std::to_string(keys_max));
@@ -167,9 +171,8 @@ Task<Result<importer::SourcePage>> RemoteBucket::list(importer::ListMarker after
   co_return page;
 }
 
-Task<Result<std::vector<importer::SourceVersion>>> RemoteBucket::list_versions(
-    std::string key) const {
-  s3client::Request sent = request("GET", {});
+Task<Result<std::vector<copy::SourceVersion>>> RemoteBucket::list_versions(std::string key) const {
+  Request sent = request("GET", {});
   sent.query["versions"];
   sent.query.emplace("encoding-type", "url");
   sent.query.emplace("prefix", key);
@@ -183,13 +186,13 @@ Task<Result<std::vector<importer::SourceVersion>>> RemoteBucket::list_versions(
 
 // Unlike HeadBucket, a listing explains its failure. The prefix makes it cheap.
 Task<Result<void>> RemoteBucket::ping() const {
-  const importer::ListMarker nothing{.prefix = "predastore-probe/"};
+  const copy::ListMarker nothing{.prefix = "predastore-probe/"};
   PREDA_CO_CHECK(co_await list(nothing, 1));
   co_return Result<void>{};
 }
 
 Task<Result<std::string>> RemoteBucket::fetch_lineage() const {
-  s3client::Request sent = request("HEAD", {});
+  Request sent = request("HEAD", {});
   sent.headers.emplace(s3::kLineageHeader, "true");
   PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
   co_return std::string{response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars)};
@@ -207,14 +210,9 @@ Result<RemoteBucket> ServicePool::open(const ServiceSpec& spec, std::string buck
   for (const std::shared_ptr<Service>& service : services_) {
     if (service->spec == spec) return RemoteBucket{service, std::move(bucket)};
   }
-  s3client::ClientOptions options{
-      .region = spec.region,
-      .credentials = {spec.access_key_id, spec.secret_access_key, spec.session_token},
-      .is_virtual_hosted = spec.is_virtual_hosted,
-      .user_agent = "predastore-replication",
-      .retry_timeout = kRequestRetryTime};
-  PREDA_TRY(options.endpoint, outbound::parse_endpoint(spec.endpoint));
-  options.http.ca_pem = spec.ca_pem;
+  PREDA_TRY(s3client::ClientOptions options, s3source::client_options(spec));
+  options.user_agent = "predastore-replication";
+  options.retry_timeout = kRequestRetryTime;
   options.http.idle_timeout = idle_timeout_;
   options.http.connections_max = kServiceConnectionsMax;
   PREDA_TRY(auto client, s3client::Client::create(env_, std::move(options)));

@@ -5,13 +5,14 @@
 #include <utility>
 #include <vector>
 
-#include "copy/source/source.h"
+#include "copy/source/request.h"
 #include "replication/push/replica.h"
 #include "s3client/client.h"
 
 namespace predastore::push {
 
-using ServiceSpec = importer::SourceSpec;
+using copy::s3source::Request;
+using ServiceSpec = copy::SourceSpec;
 
 // The connections of one loop to one target.
 struct Service {
@@ -41,9 +42,9 @@ class RemoteBucket {
   const std::string& name() const { return name_; }
 
   // For the bucket, if the key is empty.
-  s3client::Request request(const char* method, const std::string& key,
-                            const std::string& version_id = {}) const;
-  Task<Result<s3client::Response>> call(const s3client::Request& request) const;
+  Request request(const char* method, const std::string& key,
+                  const std::string& version_id = {}) const;
+  Task<Result<s3client::Response>> call(const Request& request) const;
 
   Task<Result<RemoteObject>> head(std::string key) const {
     return head_version(std::move(key), {});
@@ -54,16 +55,16 @@ class RemoteBucket {
   Task<Result<Fields>> fetch_tags(std::string key, std::string version_id) const;
   Task<Result<s3client::Response>> fetch_setting(const char* subresource) const;
   // Uses the token and the prefix of `after`.
-  Task<Result<importer::SourcePage>> list(importer::ListMarker after, unsigned keys_max) const;
+  Task<Result<copy::SourcePage>> list(copy::ListMarker after, unsigned keys_max) const;
   // The newest 1,000.
-  Task<Result<std::vector<importer::SourceVersion>>> list_versions(std::string key) const;
+  Task<Result<std::vector<copy::SourceVersion>>> list_versions(std::string key) const;
   // Succeeds if the bucket exists, and the keys may list it.
   Task<Result<void>> ping() const;
   // The value of s3::kLineageHeader. Empty for other services than Predastore.
   Task<Result<std::string>> fetch_lineage() const;
 
  private:
-  Task<Result<s3client::Response>> send(const s3client::Request& request) const;
+  Task<Result<s3client::Response>> send(const Request& request) const;
 
   std::shared_ptr<Service> service_;
   std::string name_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "copy/source/part_layout.h"
 #include "digest/hash.h"
 #include "s3wire/object_headers.h"
 
@@ -18,11 +19,11 @@ constexpr Backoff kWriteBackoff{100ms, 1s};
 constexpr Duration kPartRetryTime = 60s;  // a failed part loses the whole upload
 
 bool has_unknown_outcome(const Error& error) {
-  return error.code == ErrorCode::Unavailable && !importer::as_source_error(error);
+  return error.code == ErrorCode::Unavailable && !copy::as_source_error(error);
 }
 
 // Reads a range of a local version on demand.
-class LocalRange final : public importer::SourceBody, private object::BodySink {
+class LocalRange final : public copy::SourceBody, private object::BodySink {
  public:
   LocalRange(object::ObjectReader& reader, std::uint64_t first_byte, std::uint64_t size_bytes)
       : reader_(reader), next_(first_byte), end_(first_byte + size_bytes) {}
@@ -54,7 +55,7 @@ class LocalRange final : public importer::SourceBody, private object::BodySink {
 // Applies the rate limit, and aborts the request once the order is cancelled.
 class PartBody final : public outbound::Body {
  public:
-  PartBody(importer::OrderScope& scope, object::ObjectReader& reader, std::uint64_t first_byte,
+  PartBody(copy::OrderScope& scope, object::ObjectReader& reader, std::uint64_t first_byte,
            std::uint64_t size_bytes)
       : scope_(scope), range_(reader, first_byte, size_bytes) {}
 
@@ -65,45 +66,54 @@ class PartBody final : public outbound::Body {
   }
 
  private:
-  importer::OrderScope& scope_;
+  copy::OrderScope& scope_;
   LocalRange range_;
 };
 
 }  // namespace
 
-ReplicaWriter::ReplicaWriter(importer::OrderScope& scope, const RemoteBucket& remote,
-                             std::string key, RemoteObject seen)
+ReplicaWriter::ReplicaWriter(copy::OrderScope& scope, const RemoteBucket& remote, std::string key,
+                             RemoteObject seen)
     : scope_(scope), remote_(remote), key_(std::move(key)), seen_(std::move(seen)) {}
 
 Task<Result<s3client::Response>> ReplicaWriter::upload(object::ObjectReader& reader,
                                                        Fields headers) {
+  PREDA_ASSERT(reader_ == nullptr && !leaves_bucket(key_));
   reader_ = &reader;
   const ObjectRecord& record = reader.record();
-  std::uint64_t first_byte = 0;
-  for (const ObjectPart& part : record.parts) {
-    parts_.push_back({first_byte, part.size_bytes});
-    if (!record.encryption.hides_digests()) parts_.back().md5 = part.etag_md5;
-    first_byte += part.size_bytes;
-  }
-  if (first_byte != record.size_bytes)
-    co_return importer::source_error(
+  std::vector<copy::SourcePart> layout(std::max<std::size_t>(1, record.parts.size()));
+  for (std::size_t i = 0; i < record.parts.size(); ++i)
+    layout[i].size_bytes = record.parts[i].size_bytes;
+  if (!copy::lay_out_parts(layout, record.size_bytes))
+    co_return copy::source_error(
         make_error(ErrorCode::Corruption, "the parts do not match the object size"));
-  if (parts_.empty()) parts_.emplace_back();
-  if (parts_.size() > 1 || importer::part_count_of(record.etag) > 0)
-    co_return co_await upload_parts(std::move(headers));
-  s3client::Request request = remote_.request("PUT", key_);
-  request.headers = std::move(headers);
-  co_return co_await commit(std::move(request), &parts_.front());
+  parts_ = std::vector<Part>(layout.begin(), layout.end());
+  for (std::size_t i = 0; i < record.parts.size() && !record.encryption.hides_digests(); ++i)
+    parts_[i].md5 = record.parts[i].etag_md5;
+  if (parts_.size() == 1 && copy::part_count_of(record.etag) == 0) {
+    Request request = remote_.request("PUT", key_);
+    request.headers = std::move(headers);
+    co_return co_await commit(std::move(request), &parts_.front());
+  }
+  Result<s3client::Response> stored = co_await upload_parts(headers);
+  // R2 rejects unequal parts. Other parts change the ETag, so they are the second choice.
+  const std::vector<copy::SourcePart> uniform = copy::uniform_parts(layout);
+  if (stored || stored.error().code != ErrorCode::InvalidArgument || upload_id_.empty() ||
+      uniform == layout)
+    co_return stored;
+  parts_ = std::vector<Part>(uniform.begin(), uniform.end());
+  co_return co_await upload_parts(std::move(headers));
 }
 
 Task<Result<void>> ReplicaWriter::remove() {
-  s3client::Request request = remote_.request("DELETE", key_);
+  PREDA_ASSERT(seen_.exists && !leaves_bucket(key_));
+  Request request = remote_.request("DELETE", key_);
   PREDA_CO_CHECK(co_await commit(std::move(request), nullptr));
   co_return Result<void>{};
 }
 
 Task<Result<s3client::Response>> ReplicaWriter::upload_parts(Fields headers) {
-  s3client::Request request = remote_.request("POST", key_);
+  Request request = remote_.request("POST", key_);
   request.query["uploads"];
   request.headers = std::move(headers);
   PREDA_CO_TRY(const s3client::Response created, co_await remote_.call(request));
@@ -118,13 +128,14 @@ Task<Result<s3client::Response>> ReplicaWriter::upload_parts(Fields headers) {
 }
 
 Task<Result<s3client::Response>> ReplicaWriter::fill_and_complete() {
+  next_part_ = 0;
   part_etags_.resize(parts_.size());
   const Environment& env = scope_.local().env;
   TaskGroup senders{env.executor, env.clock};
   for (std::size_t i = 0; i < kParallelParts; ++i) senders.spawn(send_next_parts());
   PREDA_CO_CHECK(co_await senders.join());
   PREDA_CO_CHECK(co_await check_unchanged());  // for servers that ignore conditions
-  s3client::Request request = remote_.request("POST", key_);
+  Request request = remote_.request("POST", key_);
   request.query["uploadId"] = upload_id_;
   request.headers.emplace("content-type", "application/xml");
   request.body = Buffer::take(s3client::completion_document(part_etags_));
@@ -143,7 +154,7 @@ Task<Result<void>> ReplicaWriter::send_next_parts() {
 
 Task<Result<void>> ReplicaWriter::send_part(std::size_t index) {
   const Environment& env = scope_.local().env;
-  s3client::Request request = remote_.request("PUT", key_);
+  Request request = remote_.request("PUT", key_);
   request.query["partNumber"] = std::to_string(index + 1);
   request.query["uploadId"] = upload_id_;
   Result<s3client::Response> response = co_await attempt(request, &parts_[index]);
@@ -160,7 +171,7 @@ Task<Result<void>> ReplicaWriter::send_part(std::size_t index) {
 
 // The condition keeps a request that arrives late from replacing a newer replica. If the server
 // rejects a condition that holds, the request is repeated without it.
-Task<Result<s3client::Response>> ReplicaWriter::commit(s3client::Request request, Part* body) {
+Task<Result<s3client::Response>> ReplicaWriter::commit(Request request, Part* body) {
   const Environment& env = scope_.local().env;
   const char* const condition = seen_.exists ? "if-match" : "if-none-match";
   if (remote_.service().has_conditional_writes)
@@ -192,7 +203,7 @@ Task<Result<s3client::Response>> ReplicaWriter::commit(s3client::Request request
 }
 
 // The MD5 is that of the client's upload, so the destination verifies the bytes end to end.
-Task<Result<s3client::Response>> ReplicaWriter::attempt(s3client::Request request, Part* body) {
+Task<Result<s3client::Response>> ReplicaWriter::attempt(Request request, Part* body) {
   std::optional<PartBody> stream;
   if (body != nullptr && body->size_bytes > 0) {
     if (body->md5.empty()) {
@@ -211,7 +222,7 @@ Task<Result<void>> ReplicaWriter::compute_md5(Part* part) {
   digest::Md5 md5;
   for (;;) {
     PREDA_CO_CHECK(scope_.check_wanted());
-    PREDA_CO_TRY(const Buffer piece, importer::from_source(co_await range.read(kLocalReadBytes)));
+    PREDA_CO_TRY(const Buffer piece, copy::from_source(co_await range.read(kLocalReadBytes)));
     if (piece.empty()) break;
     const auto hash = [&md5, &piece] { md5.update(piece.text()); };
     co_await run_blocking(scope_.local().env.blocking, hash);

@@ -11,23 +11,22 @@ namespace predastore::push {
 
 // Replaces or deletes the current object of one key at the destination. It repeats a write only
 // after HEAD has shown that the key is unchanged. Conflict: the key has changed, possibly through
-// this writer. Errors of this cluster are an importer::source_error(). References outlive it.
+// this writer. Errors of this cluster are an copy::source_error(). References outlive it.
 class ReplicaWriter {
  public:
   // `seen` is the current object.
-  ReplicaWriter(importer::OrderScope& scope, const RemoteBucket& remote, std::string key,
+  ReplicaWriter(copy::OrderScope& scope, const RemoteBucket& remote, std::string key,
                 RemoteObject seen);
 
-  // Streams the version with its own part sizes. Returns the response that has committed it.
+  // Keeps the part sizes if it can. Returns the response that has committed it.
   Task<Result<s3client::Response>> upload(object::ObjectReader& reader, Fields headers);
   Task<Result<void>> remove();
 
   bool may_arrive_late() const { return may_arrive_late_; }
 
  private:
-  struct Part {
-    std::uint64_t first_byte = 0;
-    std::uint64_t size_bytes = 0;
+  struct Part : copy::SourcePart {
+    explicit Part(const SourcePart& range) : SourcePart(range) {}
     std::string md5{};  // raw; empty until it is known
   };
 
@@ -35,12 +34,12 @@ class ReplicaWriter {
   Task<Result<s3client::Response>> fill_and_complete();
   Task<Result<void>> send_next_parts();
   Task<Result<void>> send_part(std::size_t index);
-  Task<Result<s3client::Response>> commit(s3client::Request request, Part* body);
-  Task<Result<s3client::Response>> attempt(s3client::Request request, Part* body);
+  Task<Result<s3client::Response>> commit(Request request, Part* body);
+  Task<Result<s3client::Response>> attempt(Request request, Part* body);
   Task<Result<void>> compute_md5(Part* part);
   Task<Result<void>> check_unchanged();
 
-  importer::OrderScope& scope_;
+  copy::OrderScope& scope_;
   const RemoteBucket& remote_;
   std::string key_;
   RemoteObject seen_;

@@ -34,11 +34,11 @@ std::string fit_error(const std::string& text) {
   return to_valid_utf8(text.substr(0, kHeadBytes) + "..." + text.substr(text.size() - kTailBytes));
 }
 
-meta::pb::ReplicationResult result_of(const std::string& outcome, const ItemReport& report) {
+meta::pb::ReplicationResult result_of(Outcome outcome, const ItemReport& report) {
   meta::ItemOutcome stored = meta::ItemOutcome::failed;
-  if (outcome == kSent) stored = meta::ItemOutcome::sent;
-  if (outcome == kObsolete) stored = meta::ItemOutcome::obsolete;
-  if (outcome == kSkipped) stored = meta::ItemOutcome::skipped;
+  if (outcome == Outcome::sent) stored = meta::ItemOutcome::sent;
+  if (outcome == Outcome::obsolete) stored = meta::ItemOutcome::obsolete;
+  if (outcome == Outcome::skipped) stored = meta::ItemOutcome::skipped;
   meta::pb::ReplicationResult result;
   if (!report.mark.empty() &&
       !result.mutable_mark()->ParseFromString(from_base64(report.mark).value_or("")))
@@ -58,7 +58,7 @@ void log_state(const std::string& bucket, const std::string& target, const std::
 
 bool has_failed_item(const EndedOrder& order) {
   return std::ranges::any_of(order.results,
-                             [](const auto& result) { return result.outcome == kFailed; });
+                             [](const auto& result) { return result.outcome == Outcome::failed; });
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ Sender::Sender(SenderContext& context, const meta::pb::Replication& replication,
       error_(destination.last_error()) {}
 
 Task<void> Sender::run() {
-  while (!is_stopping_) {
+  while (!is_stopped()) {
     const Instant started = now();
     is_woken_ = false;
     const Result<void> stepped = co_await step();
@@ -84,7 +84,7 @@ Task<void> Sender::run() {
     if (!stepped) flights_.hold();
     const Instant earliest = stepped ? started + kStepIntervalMin : now() + kBusyStepInterval;
     const Instant latest = stepped ? next_step() : earliest;
-    while (!is_stopping_) {
+    while (!is_stopped()) {
       const bool has_news = is_woken_ || !flights_.ended().empty();
       const Instant due = has_news ? earliest : std::max(earliest, latest);
       if (now() >= due) break;
@@ -96,7 +96,7 @@ Task<void> Sender::run() {
 }
 
 void Sender::stop() {
-  is_stopping_ = true;
+  state_ = SenderState::stopped;
   cancel_orders();
   changed_.notify_all();
 }
@@ -132,16 +132,16 @@ Instant Sender::next_step() const {
   if (!window_.results().empty() || current_error() != stored_.last_error()) return now();
   if (!is_active()) return kNever;
   if (has_work())
-    return is_usable_ ? std::min(next_probe_, now() + kBusyStepInterval) : next_probe_;
+    return may_send(state_) ? std::min(next_probe_, now() + kBusyStepInterval) : next_probe_;
   return std::min({late_writes_.next_due(), next_lineage_check_,
                    stored_.failed_count() > 0 ? next_retry_ : kNever});
 }
 
 bool Sender::is_active() const {
-  return !is_stopping_ && !stored_.is_removed() && stored_.pause_reason().empty();
+  return !is_stopped() && !stored_.is_removed() && stored_.pause_reason().empty();
 }
 
-bool Sender::is_sending() const { return is_active() && is_usable_ && now() < next_probe_; }
+bool Sender::is_sending() const { return is_active() && may_send(state_) && now() < next_probe_; }
 
 bool Sender::has_work() const {
   return !stored_.is_checked() || !error_.empty() || stored_.queued_count() > 0 ||
@@ -154,10 +154,10 @@ bool Sender::has_work() const {
 Task<Result<void>> Sender::collect() {
   const std::vector<EndedOrder> orders = flights_.take_ended();
   Result<void> probed;
-  if (is_active() && is_usable_ && std::ranges::any_of(orders, has_failed_item))
+  if (is_active() && may_send(state_) && std::ranges::any_of(orders, has_failed_item))
     probed = co_await probe();
   for (const EndedOrder& order : orders) {
-    if (!order.abort_reason.empty()) begin_outage(order.abort_reason, Cause::writes);
+    if (!order.abort_reason.empty()) begin_outage(order.abort_reason, SenderEvent::write_failed);
     std::vector<WindowItem> unfinished;
     for (std::size_t i = 0; i < order.items.size(); ++i) {
       const WindowItem& item = order.items[i];
@@ -171,22 +171,22 @@ Task<Result<void>> Sender::collect() {
 }
 
 // False if the item has no result.
-bool Sender::record(const WindowItem& item, const importer::TaskResult& ended) {
+bool Sender::record(const WindowItem& item, const copy::TaskResult& ended) {
   const std::string& key = item.stored.key();
   ItemReport report;
   if (!decode_json(ended.detail, report)) return false;
   if (report.may_arrive_late) late_writes_.suspect(key, now());
-  if (ended.outcome == kUnsafe) {
+  if (ended.outcome == Outcome::unsafe) {
     pause_reason_ = fit_error(report.error);
     cancel_orders();
     return false;
   }
-  if (ended.outcome == kFull) begin_outage(report.error, Cause::writes);
-  const bool has_failed = ended.outcome == kFailed || ended.outcome == kFull;
-  if (has_failed && !is_usable_) return false;
-  if (ended.outcome == kSent) late_writes_.on_sent(item);
-  if (report.sent_bytes > 0 && is_usable_) end_outage();
-  if (ended.outcome == kDisplaced) displaced_keys_.insert(key);
+  if (ended.outcome == Outcome::full) begin_outage(report.error, SenderEvent::write_failed);
+  const bool has_failed = ended.outcome == Outcome::failed || ended.outcome == Outcome::full;
+  if (has_failed && !may_send(state_)) return false;
+  if (ended.outcome == Outcome::sent) late_writes_.on_sent(item);
+  if (report.sent_bytes > 0 && may_send(state_)) end_outage();
+  if (ended.outcome == Outcome::displaced) displaced_keys_.insert(key);
   if (item.kind == WindowItem::Kind::recheck) late_writes_.on_rechecked(key, !has_failed);
   // The first retry comes soon, and so do the items that waited behind a successful one.
   if (item.kind == (has_failed ? WindowItem::Kind::queued : WindowItem::Kind::retry)) {
@@ -234,7 +234,7 @@ Task<Result<void>> Sender::advance(meta::pb::AdvanceReplication command) {
 // A command whose destination or key is gone has nothing left to do.
 template <class Command>
 Task<Result<void>> Sender::submit(Command command) {
-  if (is_stopping_ || !context_.is_leader()) co_return ErrorCode::NotLeader;
+  if (is_stopped() || !context_.is_leader()) co_return ErrorCode::NotLeader;
   command.set_incarnation(incarnation_.value());
   command.set_destination(stored_.id());
   const meta::WriteDeadline deadline{now() + kMetadataTimeout, context_.is_leader};
@@ -263,19 +263,21 @@ Task<Result<void>> Sender::probe() {
   if (!is_allowed) co_return Result<void>{};
   const Result<std::string> objection = co_await examine(*source);
   if (!objection) {
-    begin_outage(objection.error().detail, Cause::probe);
+    begin_outage(objection.error().detail, SenderEvent::probe_failed);
     co_return Result<void>{};
   }
   PREDA_CO_TRY(const bool has_responded, co_await check_lineage());
   if (!has_responded) co_return Result<void>{};
-  if (cause_ == Cause::probe || stored_.queued_count() == 0) end_outage();
+  if (!awaits_write(state_) || stored_.queued_count() == 0) end_outage();
   if (!stored_.is_checked()) {
     meta::pb::AdvanceReplication command;
     command.set_pause_reason(*objection);
     command.set_is_checked(objection->empty());
     PREDA_CO_CHECK(co_await advance(std::move(command)));
   }
-  is_usable_ = objection->empty();
+  state_ = next_state(state_,
+                      objection->empty() ? SenderEvent::probe_passed : SenderEvent::probe_objected);
+  PREDA_ASSERT(state_ != SenderState::sending || error_.empty());
   next_probe_ = now() + kProbeInterval;
   co_return Result<void>{};
 }
@@ -295,14 +297,14 @@ Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
 Task<Result<bool>> Sender::check_lineage() {
   const Result<RemoteBucket> remote = context_.services.open(service_, stored_.bucket());
   if (!remote) {
-    begin_outage(remote.error().detail, Cause::probe);
+    begin_outage(remote.error().detail, SenderEvent::probe_failed);
     co_return false;
   }
   const Result<std::string> lineage = co_await remote->fetch_lineage();
   // An idle destination may be offline, and other services need not permit HeadBucket.
   if (!lineage &&
       (lineage.error().code == ErrorCode::Unavailable ? has_work() : !stored_.lineage().empty())) {
-    begin_outage(lineage.error().detail, Cause::probe);
+    begin_outage(lineage.error().detail, SenderEvent::probe_failed);
     co_return false;
   }
   is_predastore_ = lineage && !lineage->empty();
@@ -326,22 +328,24 @@ Task<Result<bool>> Sender::load_service() {
   }
   if (service.error().code != ErrorCode::Unauthorized) co_return service.error();
   cancel_orders();
-  begin_outage(service.error().detail, Cause::probe);
+  begin_outage(service.error().detail, SenderEvent::probe_failed);
   co_return false;
 }
 
 // A large upload continues, because it may outlast the outage.
-void Sender::begin_outage(const std::string& error, Cause cause) {
-  if (cause == Cause::probe) flights_.cancel(SizeClass::small);
-  if (!std::exchange(is_usable_, false) && now() < next_probe_) return;
+void Sender::begin_outage(const std::string& error, SenderEvent cause) {
+  if (cause == SenderEvent::probe_failed) flights_.cancel(SizeClass::small);
+  if (!may_send(state_) && now() < next_probe_) return;
   error_ = fit_error(error);
-  cause_ = cause;
+  state_ = next_state(state_, cause);
+  PREDA_ASSERT(!may_send(state_));
   next_probe_ = now() + probe_backoff_.next(context_.env.random);
   flights_.hold();
   window_.rewind();
 }
 
 void Sender::end_outage() {
+  state_ = next_state(state_, SenderEvent::outage_ended);
   error_.clear();
   probe_backoff_.reset();
 }
@@ -398,7 +402,7 @@ Task<Result<void>> Sender::read_queue() {
 }
 
 Task<Result<meta::pb::ReplicationPage>> Sender::read(meta::pb::ReadReplication query) {
-  if (is_stopping_) co_return ErrorCode::Cancelled;
+  if (is_stopped()) co_return ErrorCode::Cancelled;
   query.set_incarnation(incarnation_.value());
   query.set_destination(stored_.id());
   PREDA_CO_TRY(meta::pb::ReplicationPage page,
@@ -438,7 +442,7 @@ std::string Sender::current_error() const {
       meta::kFailedItemsMax, bucket_);
 }
 
-importer::OrderContext Sender::order_context() const {
+copy::OrderContext Sender::order_context() const {
   const DestinationArgument argument{stored_.id(), stored_.accepts_other_data(), is_predastore_};
   return {.bucket = bucket_,
           .incarnation = incarnation_.value(),

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "env/backoff.h"
+#include "replication/push/decisions.h"
 #include "replication/push/late_writes.h"
 #include "replication/push/order_flights.h"
 #include "replication/push/remote_bucket.h"
@@ -14,8 +15,7 @@ namespace predastore::push {
 
 // What the senders of a node share. It outlives them.
 struct SenderContext {
-  SenderContext(Environment its_env, importer::OrderSender::Parts parts,
-                std::function<bool()> leads)
+  SenderContext(Environment its_env, copy::OrderSender::Parts parts, std::function<bool()> leads)
       : env(its_env), meta(parts.meta), is_leader(std::move(leads)), workers(env, parts) {}
 
   Environment env;
@@ -39,17 +39,15 @@ class Sender {
   void wake();  // after its stored state has changed
 
  private:
-  // What has revealed an outage. Only the same can show its end.
-  enum class Cause : std::uint8_t { probe, writes };
-
   Task<Result<void>> step();
   Instant next_step() const;
+  bool is_stopped() const { return state_ == SenderState::stopped; }
   bool is_active() const;
   bool is_sending() const;
   bool has_work() const;
 
   Task<Result<void>> collect();
-  bool record(const WindowItem& item, const importer::TaskResult& ended);
+  bool record(const WindowItem& item, const copy::TaskResult& ended);
   Task<Result<void>> store();
   Task<Result<void>> advance(meta::pb::AdvanceReplication command);
   template <class Command>
@@ -60,7 +58,7 @@ class Sender {
   Task<Result<std::string>> examine(const BucketRecord& source);
   Task<Result<bool>> check_lineage();
   Task<Result<bool>> load_service();
-  void begin_outage(const std::string& error, Cause cause);
+  void begin_outage(const std::string& error, SenderEvent cause);
   void end_outage();
   void cancel_orders();
 
@@ -69,7 +67,7 @@ class Sender {
   Task<Result<meta::pb::ReplicationPage>> read(meta::pb::ReadReplication query);
   std::uint32_t room() const;
   std::string current_error() const;
-  importer::OrderContext order_context() const;
+  copy::OrderContext order_context() const;
 
   Instant now() const { return context_.env.clock.now(); }
 
@@ -93,10 +91,9 @@ class Sender {
   bool has_retried_all_ = false;
   std::size_t counted_items_ = 0;  // in SenderContext::item_count
 
-  std::string error_;       // of the destination as a whole
-  bool is_usable_ = false;  // by the last probe
+  std::string error_;  // of the destination as a whole
+  SenderState state_ = SenderState::unchecked;
   bool is_predastore_ = false;
-  Cause cause_ = Cause::probe;
   Instant next_probe_{};
   Instant next_lineage_check_{};
   Backoff probe_backoff_{500ms, 15s};
@@ -106,7 +103,6 @@ class Sender {
   Backoff retry_backoff_{1s, 5min};
 
   bool is_woken_ = true;
-  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::push

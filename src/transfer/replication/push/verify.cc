@@ -42,10 +42,10 @@ class PageComparison {
   }
 
   Task<Result<Comparison>> compare_remote_page(std::string marker) {
-    const importer::ListMarker after{.token = std::move(marker)};
+    const copy::ListMarker after{.token = std::move(marker)};
     PREDA_CO_TRY(const auto page,
                  from_destination(co_await remote_.list(after, kComparedPageKeys)));
-    for (const importer::SourceVersion& listed : page.versions) keys_.push_back(listed.key);
+    for (const copy::SourceVersion& listed : page.versions) keys_.push_back(listed.key);
     if (page.next && page.next->token.empty())
       co_return make_error(ErrorCode::Io, "the destination does not support ListObjectsV2");
     if (page.next) found_.token = kRemoteSide + to_hex(as_bytes(page.next->token));

@@ -2,17 +2,24 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "access/bucket/bucket_access.h"
-#include "importer/import_store.h"
+#include "copy/control.h"
+#include "copy/orders/order_sender.h"
+#include "jobs/job_runner.h"
 #include "standby/control/snapshot.h"
-#include "standby/control/undeleter.h"
-#include "standby/follow/follow.h"
+#include "standby/follow/follower.h"
+#include "standby/follow/verifier.h"
+#include "standby/mirror/mirror.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/retain/rewind.h"
 #include "telemetry/log.h"
@@ -24,6 +31,167 @@ constexpr Duration kOperationRetryDelay = 3s;
 constexpr std::array kSourceAccessDocuments{access::kPolicyDocument, access::kAclDocument,
                                             access::kOwnershipDocument,
                                             access::kPublicAccessDocument};
+
+constexpr Duration kSpecPollInterval = 500ms;
+constexpr Duration kFollowerRestartDelay = 2s;
+
+// Starts and stops the follower and the verifier as the spec requires. It never waits for the
+// source, so a promotion does not either.
+class Supervisor {
+ public:
+  Supervisor(MirrorContext mirror, copy::OrderSender::Parts workers, jobs::JobControl& control)
+      : mirror_(std::move(mirror)),
+        control_(control),
+        store_(mirror_.meta, control.job()),
+        sender_(mirror_.env, workers),
+        tasks_(mirror_.env.executor, mirror_.env.clock) {}
+
+  // Returns when there is no spec or it has an operation, and all orders have ended.
+  Task<Result<void>> run() {
+    const Result<void> supervised = co_await supervise();
+    if (follower_ != nullptr) follower_->stop();
+    if (verifier_ != nullptr) verifier_->stop();
+    (void)co_await tasks_.join();
+    co_return supervised;
+  }
+
+ private:
+  Task<Result<void>> supervise() {
+    for (;;) {
+      // A resume changes the spec and erases this mark in one command.
+      PREDA_CO_TRY(const auto restored,
+                   co_await meta::kStandbyRestoredMs.get(mirror_.meta, mirror_.deadline()));
+      PREDA_CO_TRY(const auto spec, co_await store_.spec(mirror_.deadline()));
+      if (!spec || spec->operation) co_return Result<void>{};
+      PREDA_CO_CHECK(co_await sender_.refresh(spec->bytes_per_second, spec->requests_per_node));
+      steer_verifier(*spec);
+      PREDA_CO_CHECK(steer_follower(*spec, restored || !spec->pause_reason.empty()));
+      PREDA_CO_CHECK(co_await control_.wait(kSpecPollInterval));
+    }
+  }
+
+  Result<void> steer_follower(const Spec& spec, bool is_paused) {
+    if (follower_ != nullptr) {
+      follower_->set_verifying(verifier_ != nullptr);
+      if (follower_->take_has_added()) verified_id_ = 0;
+      follower_->report(control_.progress());
+      if (is_paused || !follower_->can_continue(spec)) follower_->stop();
+    } else if (!is_paused && mirror_.env.clock.now() >= restart_at_) {
+      PREDA_TRY(follower_, Follower::create(mirror_, store_, sender_, spec));
+      tasks_.spawn(run_follower());
+    }
+    return {};
+  }
+
+  void steer_verifier(const Spec& spec) {
+    if (verifier_ != nullptr) {
+      if (!verifier_->can_continue(spec)) verifier_->stop();
+    } else if (spec.verify.id != verified_id_) {
+      verifier_ = std::make_unique<Verifier>(mirror_, store_, sender_, spec);
+      verified_id_ = spec.verify.id;
+      tasks_.spawn(run_verifier());
+    }
+  }
+
+  Task<void> run_follower() {
+    const Result<void> ended = co_await follower_->run();
+    std::string error;
+    if (!ended) {
+      error = stored_text_of(ended.error());
+      restart_at_ = mirror_.env.clock.now() + kFollowerRestartDelay;
+    }
+    // If this fails, so does the job's next step.
+    (void)co_await record_end(std::move(error));
+    follower_.reset();
+    verified_id_ = 0;
+  }
+
+  // The follower's own state can be ahead of the stored progress of its buckets.
+  Task<Result<void>> record_end(std::string error) {
+    const Instant deadline = mirror_.env.clock.now() + kFollowerRestartDelay;
+    PREDA_CO_TRY(State state, co_await store_.state(deadline));
+    if (state.error == error && state.bytes_per_second == 0) co_return Result<void>{};
+    if (!error.empty())
+      telemetry::log_warn("failed to follow the source; retrying", {{"error", error}});
+    state.error = std::move(error);
+    state.bytes_per_second = 0;
+    const Store::Buckets unchanged;
+    co_return co_await store_.save(unchanged, std::move(state), deadline);
+  }
+
+  Task<void> run_verifier() {
+    const Result<void> ended = co_await verifier_->run();
+    if (!ended) verified_id_ = 0;
+    verifier_.reset();
+  }
+
+  MirrorContext mirror_;
+  jobs::JobControl& control_;
+  Store store_;
+  copy::OrderSender sender_;
+  std::unique_ptr<Follower> follower_;
+  Instant restart_at_{};
+  std::unique_ptr<Verifier> verifier_;
+  std::uint64_t verified_id_ = 0;  // reset if the last verifier may have missed a bucket
+  TaskGroup tasks_;
+};
+
+// For one attempt at a promotion: undoes the deletions after the complete time, except where the
+// objects could get readers that they never had. The arguments outlive this. Used on one loop.
+class Undeleter {
+ public:
+  Undeleter(const MirrorContext& context, const RewindContext& rewinder, const Snapshot& snapshot)
+      : context_(context), rewinder_(rewinder), snapshot_(snapshot) {}
+
+  // Stores a note if it leaves deletions in place. It can be repeated.
+  Task<Result<void>> undelete(BucketRecord bucket) {
+    const std::int64_t complete_ms = snapshot_.undo_after_ms();
+    PREDA_CO_TRY(const std::string change, co_await describe_access_change(&bucket));
+    if (change.empty()) {
+      PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, bucket));
+      co_return co_await undo_deletions(&rewinder_, bucket, std::max(complete_ms, owned_ms));
+    }
+    MirrorNotes notes;
+    notes.push_back(
+        {bucket.name, "deletions",
+         fmt::format("not undone, because {} changed around or after the complete time. "
+                     "If a moved object is missing, and the bucket's present readers may "
+                     "see it, remove its delete marker, or run `predastore standby "
+                     "restore BUCKET --key KEY` before it expires. Also look for objects "
+                     "whose deletion has not arrived",
+                     change)});
+    MirrorStore store{context_};
+    co_return co_await store.put_notes(kDeletionsNotes + bucket.name, std::move(notes));
+  }
+
+ private:
+  // Empty unless the bucket must keep its deletions.
+  // A removal can be dated by its discovery, so its time does not show whether it preceded a
+  // change.
+  Task<Result<std::string>> describe_access_change(const BucketRecord* bucket) {
+    if (snapshot_.spec->rewound_to_ms != 0) co_return std::string{};
+    const std::int64_t complete_ms = snapshot_.undo_after_ms();
+    const std::int64_t ordered_ms = snapshot_.withheld.ordered_until(complete_ms);
+    PREDA_CO_TRY(const bool is_regranted,
+                 co_await has_changed_grants(context_, *bucket, ordered_ms));
+    if (is_regranted) co_return std::string{"the bucket's grants"};
+
+    if (!changed_accounts_) {
+      PREDA_CO_TRY(changed_accounts_, co_await fetch_changed_accounts(context_, ordered_ms));
+    }
+    PREDA_CO_TRY(const bool is_exposed,
+                 co_await may_admit_any(context_, *bucket, &*changed_accounts_));
+    if (!is_exposed) co_return std::string{};
+    // One new key must not cause a note about every bucket.
+    PREDA_CO_TRY(const bool is_affected, co_await has_deletions(&rewinder_, *bucket, complete_ms));
+    co_return std::string{is_affected ? "identities" : ""};
+  }
+
+  const MirrorContext& context_;
+  const RewindContext& rewinder_;
+  const Snapshot& snapshot_;
+  std::optional<std::set<std::string>> changed_accounts_;
+};
 
 // One attempt at the pending operation. Every step can be repeated, and the spec changes last, so a
 // new leader simply starts again. A request that replaces the operation ends this job's claim.
@@ -97,8 +265,8 @@ class OperationRun {
   }
 
   Task<Result<void>> fence(BucketRecord* bucket) {
-    importer::ImportStore imports{context_.meta};
-    PREDA_CO_TRY(*bucket, co_await imports.advance_epoch(*bucket, context_.deadline()));
+    PREDA_CO_TRY(*bucket,
+                 co_await copy::advance_epoch(context_.meta, *bucket, context_.deadline()));
     co_return Result<void>{};
   }
 
@@ -163,7 +331,7 @@ class OperationRun {
   Task<Result<void>> revoke_access(BucketRecord* bucket) {
     for (const char* name : kSourceAccessDocuments) {
       const meta::BucketDocumentChange removal{bucket->name, name, std::nullopt, std::nullopt};
-      const meta::WriteDeadline deadline = importer::import_deadline(*bucket, context_.deadline());
+      const meta::WriteDeadline deadline = copy::import_deadline(*bucket, context_.deadline());
       PREDA_CO_CHECK(co_await context_.meta.set_bucket_document(removal, deadline));
     }
     co_return Result<void>{};
@@ -172,8 +340,7 @@ class OperationRun {
   Task<Result<void>> open(BucketRecord* bucket) {
     const auto keep_ms = static_cast<std::int64_t>(
         snapshot_.spec ? snapshot_.spec->keep_deleted_ms : snapshot_.outcome->keep_deleted_ms);
-    importer::ImportStore imports{context_.meta};
-    PREDA_CO_CHECK(co_await imports.abort_staged(*bucket, context_.deadline()));
+    PREDA_CO_CHECK(co_await copy::abort_staged(context_.meta, *bucket, context_.deadline()));
     co_return co_await meta::end_standby(&context_.meta, *bucket, keep_ms, context_.deadline());
   }
 
@@ -224,12 +391,13 @@ class OperationRun {
 
 }  // namespace
 
-Task<Result<void>> run_standby_job(MirrorContext context, importer::OrderSender::Parts workers,
+Task<Result<void>> run_standby_job(MirrorContext context, copy::OrderSender::Parts workers,
                                    jobs::JobControl* control) {
   context.job = control->job().id;
   context.claim = control->job().claim;
   for (;;) {
-    PREDA_CO_CHECK(co_await follow(context, workers, control));
+    Supervisor supervisor{context, workers, *control};
+    PREDA_CO_CHECK(co_await supervisor.run());
     PREDA_CO_TRY(const Snapshot snapshot,
                  co_await fetch_snapshot(&context.meta, &context.env.clock, context.deadline()));
     if (!snapshot.spec && !snapshot.outcome) co_return Result<void>{};

@@ -8,7 +8,7 @@ namespace predastore::standby {
 
 // The work of JobKind::standby: follows the source, and performs the spec's operations. Returns
 // when the standby has ended. What the arguments refer to outlives the call.
-Task<Result<void>> run_standby_job(MirrorContext context, importer::OrderSender::Parts workers,
+Task<Result<void>> run_standby_job(MirrorContext context, copy::OrderSender::Parts workers,
                                    jobs::JobControl* control);
 
 }  // namespace predastore::standby

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
+#include "copy/control.h"
 #include "copy/source/source_lease.h"
-#include "importer/control/import_start.h"
 #include "model/bucket_name.h"
 
 namespace predastore::standby {
@@ -19,7 +19,7 @@ constexpr std::uint64_t kDefaultKeepDeletedMs = std::uint64_t{30} * 86'400'000;
 constexpr std::size_t kStartedSpecMaxBytes = 48 * 1024;
 constexpr std::size_t kProbedBucketsMax = 20;
 constexpr std::size_t kBlockingBucketsMax = 50;  // in one error
-constexpr importer::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout = 4s};
+constexpr copy::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout = 4s};
 
 struct ProbedSource {
   std::optional<Overview> overview{};  // absent for a source without a feed
@@ -93,7 +93,7 @@ Result<void> adapt_to_source(Spec& spec, const Snapshot& snapshot, const StartRe
 }
 
 // Named buckets are listed rather than looked up, because a key need not have ListAllMyBuckets.
-Task<Result<ProbedSource>> read_source(Origin* origin, importer::Source* source, const Spec* spec,
+Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, const Spec* spec,
                                        const Snapshot* snapshot) {
   ProbedSource found;
   PREDA_CO_TRY(found.overview, co_await origin->fetch_overview(spec->buckets));
@@ -107,9 +107,9 @@ Task<Result<ProbedSource>> read_source(Origin* origin, importer::Source* source,
   }
   found.buckets.insert(names.begin(), names.end());
   names.resize(std::min(names.size(), kProbedBucketsMax));
-  const importer::ListMarker few_keys{.prefix = "predastore-standby/"};
+  const copy::ListMarker few_keys{.prefix = "predastore-standby/"};
   for (const std::string& name : names) {
-    const importer::SourceBucket bucket{name};
+    const copy::SourceBucket bucket{name};
     const auto page = co_await source->list(bucket, few_keys);
     if (page) continue;
     const bool is_deleted = page.error().code == ErrorCode::NotFound && snapshot->spec &&
@@ -152,7 +152,7 @@ Result<void> keep_added_buckets(std::set<std::string>& found, const Spec& spec,
 Task<Result<void>> check_local_buckets(const ControlContext* context,
                                        const std::set<std::string>* added,
                                        const Snapshot* snapshot) {
-  const importer::ControlContext& local = context->local;
+  const copy::ControlContext& local = context->local;
   PREDA_CO_TRY(const auto buckets, co_await local.meta.list_buckets(local.deadline()));
   std::string problems;
   std::size_t count = 0;
@@ -161,7 +161,7 @@ Task<Result<void>> check_local_buckets(const ControlContext* context,
     // These come first, because emptying the bucket would delete its replicas too.
     PREDA_CO_TRY(std::string contents, co_await describe_sending_rules(context->mirror, bucket));
     if (contents.empty()) {
-      PREDA_CO_TRY(contents, co_await importer::describe_contents(local, bucket));
+      PREDA_CO_TRY(contents, co_await copy::describe_contents(local, bucket));
     }
     if (bucket.is_importing()) contents = "is being imported";
     const auto retained = snapshot->retained.find(bucket.name);
@@ -182,8 +182,8 @@ Task<Result<void>> check_local_buckets(const ControlContext* context,
 }  // namespace
 
 Task<Result<void>> start_standby(const ControlContext* context, StartRequest wanted) {
-  const importer::ControlContext& local = context->local;
-  PREDA_CO_CHECK(co_await importer::validate_source(local, &wanted.source));
+  const copy::ControlContext& local = context->local;
+  PREDA_CO_CHECK(co_await copy::validate_source(local, &wanted.source));
   PREDA_CO_TRY(const Snapshot snapshot,
                co_await fetch_snapshot(&local.meta, &local.env.clock, local.deadline()));
   PREDA_CO_TRY(Spec spec, draft_spec(snapshot, wanted));

@@ -12,12 +12,12 @@ namespace predastore::standby {
 
 // The parts of a node that serve an operator's request. They outlive its task.
 struct ControlContext {
-  importer::ControlContext local;
+  copy::ControlContext local;
   MirrorContext mirror;
 };
 
 struct StartRequest {
-  importer::SourceSpec source{};
+  copy::SourceSpec source{};
   std::vector<std::string> buckets{};
   bool wants_all_buckets = false;
   std::optional<bool> follows_identities{};
@@ -26,7 +26,7 @@ struct StartRequest {
 
 // Checks the source and the local buckets, and starts the standby. For an existing one, it replaces
 // the source's address and credentials and extends the selection; a paused standby stays paused.
-// A failure of the source is Io; see importer::SourceLease.
+// A failure of the source is Io; see copy::SourceLease.
 Task<Result<void>> start_standby(const ControlContext* context, StartRequest wanted);
 
 }  // namespace predastore::standby

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/reason.h"
-#include "importer/import_store.h"
+#include "copy/control.h"
 #include "telemetry/log.h"
 
 namespace predastore::standby {
@@ -123,11 +123,13 @@ Task<Result<void>> BucketFollower::prepare_feed() {
   if (!seen.source) co_return co_await retire(seen.time_ms);
   const OriginBucket& source = *seen.source;
   PREDA_CO_CHECK(co_await open(source));
-  // Another cluster may have the same objects, but no new owner may get the old ones.
-  const bool is_recreated = progress_.source_cluster == context_.state.source_cluster &&
-                            progress_.source_incarnation != source.incarnation;
   const bool is_new_source = progress_.generation != context_.spec.generation;
-  if (is_recreated || (is_new_source && bucket_.record.owner != source.owner)) {
+  Lineage lineage = is_new_source ? Lineage::newly_accepted : Lineage::same;
+  if (progress_.source_cluster == context_.state.source_cluster &&
+      progress_.source_incarnation != source.incarnation)
+    lineage = Lineage::recreated;
+  if (retires_versions(lineage,
+                       bucket_.record.owner == source.owner ? Owner::same : Owner::other)) {
     PREDA_CO_CHECK(co_await retire(seen.time_ms));
   }
   PREDA_CO_CHECK(co_await end_deletion());
@@ -166,14 +168,14 @@ Task<Result<void>> BucketFollower::listing_turn() {
   due_ = context_.now() + std::clamp(taken, kListingPauseMin, kListingPauseMax);
   if (progress_.failed.count() > 0) co_return Result<void>{};
   if (lists_all) context_.gate().note_applied(bucket_.name, begin);
-  importer::ImportStore imports{context_.mirror.meta};
-  co_return co_await imports.abort_staged(bucket_.record, context_.mirror.deadline());
+  co_return co_await copy::abort_staged(context_.mirror.meta, bucket_.record,
+                                        context_.mirror.deadline());
 }
 
 // A list of buckets can be filtered, so only the source's denial shows that a bucket is deleted.
 Task<Result<void>> BucketFollower::prepare_listing() {
   PREDA_CO_TRY(const SemaphoreHold admitted, co_await admit());
-  PREDA_CO_TRY(source_, importer::make_source(context_.mirror.env, context_.spec.source));
+  PREDA_CO_TRY(source_, copy::make_source(context_.mirror.env, context_.spec.source));
   const std::int64_t started_ms = context_.now_ms();
   const std::string subresource = "versioning";
   const auto probe = co_await source_->fetch_setting(bucket_.name, subresource);
@@ -230,8 +232,8 @@ Task<Result<void>> BucketFollower::open(OriginBucket source) {
   PREDA_CO_TRY(const auto jobs, co_await mirror.meta.jobs(mirror.deadline()));
   const auto job = std::ranges::find(jobs, mirror.job, &JobRecord::id);
   if (job == jobs.end() || job->claim != mirror.claim) co_return make_error(Reason::import_fenced);
-  importer::ImportStore imports{mirror.meta};
-  PREDA_CO_TRY(bucket_.record, co_await imports.advance_epoch(current, mirror.deadline()));
+  PREDA_CO_TRY(bucket_.record,
+               co_await copy::advance_epoch(mirror.meta, current, mirror.deadline()));
   co_return Result<void>{};
 }
 
@@ -251,7 +253,7 @@ Task<Result<void>> BucketFollower::retire(std::int64_t time_ms) {
         entries.push_back({.key = each.key,
                            .version_id = each.record.version_selector(),
                            .removed_ms = removed_ms});
-      const auto deadline = importer::import_deadline(bucket_.record, mirror.deadline());
+      const auto deadline = copy::import_deadline(bucket_.record, mirror.deadline());
       PREDA_CO_TRY(const auto results, co_await mirror.meta.delete_versions(
                                            bucket_.name, std::move(entries), deadline));
       for (const meta::DeleteResult& result : results) {
@@ -261,8 +263,7 @@ Task<Result<void>> BucketFollower::retire(std::int64_t time_ms) {
       query.version_id_marker = page.next_version_id_marker;
       has_more = page.is_truncated;
     }
-    importer::ImportStore imports{mirror.meta};
-    PREDA_CO_CHECK(co_await imports.abort_staged(bucket_.record, mirror.deadline()));
+    PREDA_CO_CHECK(co_await copy::abort_staged(mirror.meta, bucket_.record, mirror.deadline()));
   }
   if (!std::exchange(progress_.is_deleted, true)) progress_.settled_ms = time_ms;
   progress_.era = 0;

@@ -59,7 +59,7 @@ class BucketFollower {
   Instant due_{};
   FeedTurn* feed_ = nullptr;
   // Only without a feed.
-  std::unique_ptr<importer::Source> source_;
+  std::unique_ptr<copy::Source> source_;
   BucketPass* pass_ = nullptr;
   Backoff idle_backoff_{2s, 2min};
   Instant idle_until_{};

@@ -15,12 +15,12 @@ constexpr Duration kPassCollectInterval = 1s;
 constexpr int kCountAfterCollections = 5;  // a shorter pass is not worth a second listing
 
 std::uint64_t suspect_digest(const std::string& key, const std::string& version_id) {
-  return importer::fingerprint_of(version_id + "/" + key);
+  return copy::fingerprint_of(version_id + "/" + key);
 }
 
 }  // namespace
 
-BucketPass::BucketPass(FollowedBucket& bucket, importer::Source& source, ChangeWindow& window)
+BucketPass::BucketPass(FollowedBucket& bucket, copy::Source& source, ChangeWindow& window)
     : bucket_(bucket),
       env_(bucket.context.mirror.env),
       source_(source),
@@ -78,7 +78,7 @@ Task<Result<void>> BucketPass::load_suspects() {
     PREDA_CO_TRY(const auto page,
                  co_await store.differences(bucket_.name, number, mirror.deadline()));
     for (const Difference& each : page.differences) {
-      if (each.kind == importer::kContent || each.kind == importer::kFailed)
+      if (each.kind == copy::Outcome::content || each.kind == copy::Outcome::failed)
         suspects_.insert(suspect_digest(each.key, each.version_id));
     }
   }
@@ -90,10 +90,10 @@ void BucketPass::open() {
   if (source_.is_seaweedfs())
     progress() = {.started_ms = progress().started_ms,
                   .checks_versions = progress().checks_versions};
-  importer::PassOptions options;
+  copy::PassOptions options;
   options.context = bucket_.order_context();
   options.after_key = from_hex(progress().cursor).value_or(std::string{});
-  if (progress().checks_versions) options.mode = importer::PassMode::compare;
+  if (progress().checks_versions) options.mode = copy::PassMode::compare;
   options.delegate = this;
 
   bucket_.unconfirmed.clear();
@@ -105,8 +105,8 @@ void BucketPass::open() {
   expect_again(bucket_.progress.skipped);
   // With a feed, only its retry takes a version off this list.
   if (!bucket_.source.is_origin) expect_again(bucket_.progress.failed);
-  pass_ = std::make_unique<importer::Pass>(env_, bucket_.context.mirror.meta, source_,
-                                           bucket_.context.sender, no_marks_, std::move(options));
+  pass_ = std::make_unique<copy::Pass>(env_, bucket_.context.mirror.meta, source_,
+                                       bucket_.context.sender, no_marks_, std::move(options));
 }
 
 Task<void> BucketPass::walk() {
@@ -118,7 +118,7 @@ Task<void> BucketPass::walk() {
 // For the progress bar, because the pass lists only as fast as it copies.
 Task<void> BucketPass::count_source() {
   std::uint64_t count = 0;
-  for (std::optional<importer::ListMarker> marker = importer::ListMarker{}; marker;) {
+  for (std::optional<copy::ListMarker> marker = copy::ListMarker{}; marker;) {
     auto page = co_await source_.list(bucket_.source, *marker);
     if (!page) co_return;
     count += page->versions.size();
@@ -127,18 +127,18 @@ Task<void> BucketPass::count_source() {
   progress().source_versions = count;
 }
 
-bool BucketPass::begin(importer::VersionTask& task) {
-  if (task.action == importer::kCheckAction &&
+bool BucketPass::begin(copy::VersionTask& task) {
+  if (task.action == copy::Action::check &&
       suspects_.contains(suspect_digest(task.version.key, task.version.version_id)))
-    task.action = importer::kVerifyAction;
-  task.sync = importer::SyncRequest{.expected = std::exchange(task.action, importer::kSyncAction),
-                                    .after_ms = bucket_.floor_ms(),
-                                    .removed_ms = 0};
+    task.action = copy::Action::verify;
+  task.sync = copy::SyncRequest{.expected = std::exchange(task.action, copy::Action::sync),
+                                .after_ms = bucket_.floor_ms(),
+                                .removed_ms = 0};
   return window_.claim(task.version);
 }
 
-void BucketPass::end(const importer::VersionTask& task, const importer::TaskResult& result) {
-  if (result.outcome == importer::kCopied || result.outcome == importer::kGone)
+void BucketPass::end(const copy::VersionTask& task, const copy::TaskResult& result) {
+  if (result.outcome == copy::Outcome::copied || result.outcome == copy::Outcome::gone)
     ++progress().changes;
   bucket_.note(task, result);
   window_.finish(task.version, false);
@@ -146,7 +146,7 @@ void BucketPass::end(const importer::VersionTask& task, const importer::TaskResu
 
 void BucketPass::collect() {
   bucket_.count(pass_->take_transfer());
-  const std::optional<importer::Tally> tally = pass_->take_complete();
+  const std::optional<copy::Tally> tally = pass_->take_complete();
   if (!tally) return;
   progress().cursor = to_hex(as_bytes(tally->through_key->substr(0, kKeyMaxBytes)));
   progress().versions += tally->counts.versions;

@@ -12,18 +12,18 @@ namespace predastore::standby {
 
 // Continues the pass in a bucket's progress: synchronizes each version in which the two listings
 // differ. Used on the leader's home loop.
-class BucketPass final : private importer::PassDelegate {
+class BucketPass final : private copy::PassDelegate {
  public:
   // The references outlive this. `source` is stopped at the end.
-  BucketPass(FollowedBucket& bucket, importer::Source& source, ChangeWindow& window);
+  BucketPass(FollowedBucket& bucket, copy::Source& source, ChangeWindow& window);
 
   // On success, it removes the pass from the progress and returns it.
   Task<Result<PassProgress>> run();
   void cancel();
 
  private:
-  bool begin(importer::VersionTask& task) override;
-  void end(const importer::VersionTask& task, const importer::TaskResult& result) override;
+  bool begin(copy::VersionTask& task) override;
+  void end(const copy::VersionTask& task, const copy::TaskResult& result) override;
 
   Task<Result<SemaphoreHold>> wait_for_turn();
   Task<Result<void>> load_suspects();
@@ -36,11 +36,11 @@ class BucketPass final : private importer::PassDelegate {
 
   FollowedBucket& bucket_;
   Environment env_;
-  importer::Source& source_;
+  copy::Source& source_;
   ChangeWindow& window_;
-  const importer::Marks no_marks_{};
+  const copy::Marks no_marks_{};
   std::set<std::uint64_t> suspects_;  // digests of the versions whose data is compared too
-  std::unique_ptr<importer::Pass> pass_;
+  std::unique_ptr<copy::Pass> pass_;
   std::optional<Result<void>> walked_;
   Signal walk_ended_;
   bool is_cancelled_ = false;

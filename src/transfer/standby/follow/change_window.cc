@@ -22,7 +22,7 @@ bool changes_only_attributes(ChangeKind kind) {
 
 // The copy of a multipart object has another ETag.
 std::uint64_t content_of(const s3::origin::Change& row) {
-  return row.size_bytes >= kMultipartMinBytes ? row.size_bytes : importer::fingerprint_of(row.etag);
+  return row.size_bytes >= kMultipartMinBytes ? row.size_bytes : copy::fingerprint_of(row.etag);
 }
 
 }  // namespace
@@ -44,8 +44,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
   Entry& entry = waiting_[name];
   if (entry.round == 0) {
     entry.round = last_round_;
-    entry.task = {.action = importer::kSyncAction,
-                  .sync = importer::SyncRequest{.after_ms = after_ms}};
+    entry.task = {.action = copy::Action::sync, .sync = copy::SyncRequest{.after_ms = after_ms}};
     ++open.task_count;
     if (!running_.contains(name)) ready_.push_back(name);
   }
@@ -55,8 +54,8 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
                         .etag = row.etag,
                         .size_bytes = row.size_bytes,
                         .is_delete_marker = row.is_delete_marker};
-  importer::SyncRequest& sync = *entry.task.sync;
-  sync.expected = importer::kCheckAction;
+  copy::SyncRequest& sync = *entry.task.sync;
+  sync.expected = copy::Action::check;
   if (changes_only_attributes(kind)) return;
 
   // The source cannot date a change back into an earlier round.
@@ -65,7 +64,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
   if (sync.first_ms == 0) sync.first_ms = sync.last_ms;
   const bool is_removal = kind == ChangeKind::removal || kind == ChangeKind::expiration;
   if (is_removal) {
-    sync.expected = importer::kRemoveAction;
+    sync.expected = copy::Action::remove;
     sync.removed_ms = sync.last_ms;
   }
   if (is_removal || row.is_delete_marker) {
@@ -81,13 +80,13 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
 }
 
 // A large version gets its own order, because an order ends with its slowest task.
-std::vector<importer::VersionTask> ChangeWindow::take_batch() {
-  std::vector<importer::VersionTask> tasks;
+std::vector<copy::VersionTask> ChangeWindow::take_batch() {
+  std::vector<copy::VersionTask> tasks;
   for (std::uint64_t bytes = 0; !ready_.empty() && tasks.size() < kChangeBatchTasks;
        ready_.pop_front()) {
     const auto entry = waiting_.find(ready_.front());
-    const importer::VersionTask& task = entry->second.task;
-    if (task.sync->expected != importer::kRemoveAction) bytes += task.version.size_bytes;
+    const copy::VersionTask& task = entry->second.task;
+    if (task.sync->expected != copy::Action::remove) bytes += task.version.size_bytes;
     if (bytes > kChangeBatchBytes && !tasks.empty()) break;
     tasks.push_back(task);
     running_.insert(waiting_.extract(entry));
@@ -95,12 +94,12 @@ std::vector<importer::VersionTask> ChangeWindow::take_batch() {
   return tasks;
 }
 
-bool ChangeWindow::claim(const importer::SourceVersion& version) {
+bool ChangeWindow::claim(const copy::SourceVersion& version) {
   const VersionName name{version.key, version.version_id};
   return !waiting_.contains(name) && running_.try_emplace(name).second;
 }
 
-void ChangeWindow::finish(const importer::SourceVersion& version, bool is_gone) {
+void ChangeWindow::finish(const copy::SourceVersion& version, bool is_gone) {
   const auto finished = running_.extract({version.key, version.version_id});
   if (!finished) return;
   if (waiting_.contains(finished.key())) ready_.push_back(finished.key());

@@ -28,10 +28,10 @@ class ChangeWindow {
   // A change without a row of its own is dated after `after_ms`.
   void add(Round round, std::span<const s3::origin::Change> rows, std::int64_t after_ms);
   // The tasks of one order.
-  std::vector<importer::VersionTask> take_batch();
+  std::vector<copy::VersionTask> take_batch();
   // For a task of a pass or a retry. False if another task already synchronizes the version.
-  bool claim(const importer::SourceVersion& version);
-  void finish(const importer::SourceVersion& version, bool is_gone);
+  bool claim(const copy::SourceVersion& version);
+  void finish(const copy::SourceVersion& version, bool is_gone);
   // The oldest rounds whose tasks have all finished, as one.
   std::optional<Round> take_applied();
 
@@ -47,7 +47,7 @@ class ChangeWindow {
   };
   using Rounds = std::map<std::uint64_t, OpenRound>;
   struct Entry {
-    importer::VersionTask task{};
+    copy::VersionTask task{};
     std::uint64_t round = 0;                 // the first with a row of it; 0 for a claim
     std::optional<std::uint64_t> content{};  // that its rows have created
     bool is_copy = false;

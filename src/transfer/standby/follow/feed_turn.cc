@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "importer/import_store.h"
+#include "copy/control.h"
 
 namespace predastore::standby {
 namespace {
@@ -148,7 +148,7 @@ Task<void> FeedTurn::dispatch() {
       Result<void> discarded = co_await discard_staged();
       if (!discarded) end(std::move(discarded));
     } else if (window_.has_batch()) {
-      importer::Order order{bucket_.order_context()};
+      copy::Order order{bucket_.order_context()};
       order.context.is_urgent = true;
       const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
       if (!node) co_return;
@@ -160,7 +160,7 @@ Task<void> FeedTurn::dispatch() {
   }
 }
 
-Task<void> FeedTurn::run_order(NodeId node, importer::Order order) {
+Task<void> FeedTurn::run_order(NodeId node, copy::Order order) {
   const auto status = co_await context_.sender.run(&caller_, node, &order);
   if (!status) co_return;
   if (!status->abort_reason.empty()) {
@@ -168,24 +168,24 @@ Task<void> FeedTurn::run_order(NodeId node, importer::Order order) {
     co_return;
   }
   for (std::size_t i = 0; i < order.tasks.size(); ++i) {
-    const importer::TaskResult& result = status->results[i];
+    const copy::TaskResult& result = status->results[i];
     bucket_.note(order.tasks[i], result);
-    window_.finish(order.tasks[i].version, result.outcome == importer::kGone);
-    if (result.outcome == importer::kFailed) was_blocked_ = may_have_staged_ = true;
-    if (result.outcome == importer::kSkipped) may_have_staged_ = true;
+    window_.finish(order.tasks[i].version, result.outcome == copy::Outcome::gone);
+    if (result.outcome == copy::Outcome::failed) was_blocked_ = may_have_staged_ = true;
+    if (result.outcome == copy::Outcome::skipped) may_have_staged_ = true;
   }
   changed_.notify_all();
 }
 
 // Not urgent, because a damaged version occupies its connection for as long as the client retries.
 Task<void> FeedTurn::retry_failed() {
-  importer::Order order{bucket_.order_context()};
+  copy::Order order{bucket_.order_context()};
   const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
   if (!node) co_return;
   for (const Difference& failed : progress_.failed.listed) {
-    importer::VersionTask task{importer::kSyncAction, {failed.key, failed.version_id}};
-    task.sync = importer::SyncRequest{
-        .expected = is_failed_repair(failed) ? importer::kVerifyAction : importer::kCheckAction,
+    copy::VersionTask task{copy::Action::sync, {failed.key, failed.version_id}};
+    task.sync = copy::SyncRequest{
+        .expected = is_failed_repair(failed) ? copy::Action::verify : copy::Action::check,
         .after_ms = bucket_.floor_ms(),
         .removed_ms = 0};
     if (window_.claim(task.version)) order.tasks.push_back(std::move(task));
@@ -195,7 +195,7 @@ Task<void> FeedTurn::retry_failed() {
 }
 
 Task<void> FeedTurn::run_pass() {
-  const auto source = importer::make_source(context_.mirror.env, context_.spec.source);
+  const auto source = copy::make_source(context_.mirror.env, context_.spec.source);
   if (!source) end(source.error());
   if (result_) co_return;
   BucketPass pass{bucket_, **source, window_};
@@ -209,8 +209,8 @@ Task<void> FeedTurn::run_pass() {
 
 Task<Result<void>> FeedTurn::discard_staged() {
   discards_staged_ = may_have_staged_ = false;
-  importer::ImportStore imports{context_.mirror.meta};
-  co_return co_await imports.abort_staged(bucket_.record, context_.mirror.deadline());
+  co_return co_await copy::abort_staged(context_.mirror.meta, bucket_.record,
+                                        context_.mirror.deadline());
 }
 
 bool FeedTurn::continues() const {

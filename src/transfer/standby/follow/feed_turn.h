@@ -23,13 +23,13 @@ class FeedTurn {
   void cancel() { end(make_error(ErrorCode::Cancelled)); }
 
  private:
-  using Caller = importer::OrderSender::Caller;
+  using Caller = copy::OrderSender::Caller;
 
   Task<Result<void>> read_feed();
   Task<Result<void>> follow_settings();
   Task<Result<void>> read_page(Observation mirrored);
   Task<void> dispatch();
-  Task<void> run_order(NodeId node, importer::Order order);
+  Task<void> run_order(NodeId node, copy::Order order);
   Task<void> retry_failed();
   Task<void> run_pass();
   Task<Result<void>> discard_staged();

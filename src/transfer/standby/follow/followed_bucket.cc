@@ -32,7 +32,7 @@ std::int64_t FollowContext::horizon_ms() const {
   return std::max<std::int64_t>(0, state.complete_until_ms - keep_ms);
 }
 
-importer::OrderContext FollowedBucket::order_context() const {
+copy::OrderContext FollowedBucket::order_context() const {
   return {.bucket = name,
           .incarnation = record.incarnation.value(),
           .import_epoch = record.import_epoch.value(),
@@ -51,31 +51,31 @@ void FollowedBucket::publish(std::int64_t time_ms) {
   if (progress.first_complete_ms == 0) progress.first_complete_ms = progress.complete_until_ms;
 }
 
-void FollowedBucket::count(importer::OrderSender::Transfer transfer) {
+void FollowedBucket::count(copy::OrderSender::Transfer transfer) {
   progress.versions_copied += transfer.versions;
   progress.bytes_copied += transfer.bytes;
   context.bytes_read += transfer.bytes;
 }
 
-void FollowedBucket::note(const importer::VersionTask& task, const importer::TaskResult& result) {
+void FollowedBucket::note(const copy::VersionTask& task, const copy::TaskResult& result) {
   if (result.is_removal_late) context.gate().note_late_removal(name);
-  Difference problem = importer::difference_of(result.outcome.c_str(), task.version, result.detail);
+  Difference problem = copy::difference_of(result.outcome, task.version, result.detail);
   const auto is_same = [&problem](const Difference& each) {
     return each.key == problem.key && each.version_id == problem.version_id;
   };
   const auto is_its_repair = [&is_same](const Difference& each) {
     return is_same(each) && is_failed_repair(each);
   };
-  const bool is_repair = task.sync && task.sync->expected == importer::kVerifyAction;
+  const bool is_repair = task.sync && task.sync->expected == copy::Action::verify;
   const bool awaits_repair = std::ranges::any_of(progress.failed.listed, is_its_repair) ||
                              std::ranges::any_of(progress.skipped.listed, is_its_repair);
   unconfirmed.erase({problem.key, problem.version_id});
   // New tags or a new lock do not make the data readable.
-  if (awaits_repair && !is_repair && result.outcome == importer::kDone) return;
+  if (awaits_repair && !is_repair && result.outcome == copy::Outcome::done) return;
   std::erase_if(progress.failed.listed, is_same);
   std::erase_if(progress.skipped.listed, is_same);
-  const bool has_failed = result.outcome == importer::kFailed;
-  if (!has_failed && result.outcome != importer::kSkipped) return;
+  const bool has_failed = result.outcome == copy::Outcome::failed;
+  if (!has_failed && result.outcome != copy::Outcome::skipped) return;
   if (!has_failed) progress.has_ever_skipped = true;
   if (is_repair || awaits_repair) problem.detail.insert(0, kFailedRepairPrefix);
   ProblemList& list = has_failed ? progress.failed : progress.skipped;
@@ -111,7 +111,7 @@ Task<Result<void>> FollowedBucket::mirror_origin_settings(Observation observed) 
   co_return Result<void>{};
 }
 
-importer::SourceBucket bucket_at_origin(std::string name) {
+copy::SourceBucket bucket_at_origin(std::string name) {
   return {
       .name = std::move(name), .was_versioned = true, .has_object_lock = true, .is_origin = true};
 }

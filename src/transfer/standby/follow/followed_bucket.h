@@ -19,7 +19,7 @@ struct FollowContext {
   static constexpr std::uint64_t kPreparationsMax = 8;
 
   MirrorContext mirror;
-  importer::OrderSender& sender;
+  copy::OrderSender& sender;
   Spec spec;
   Origin& origin;
   State state{};
@@ -50,28 +50,37 @@ struct FollowedBucket {
   BucketProgress progress{};
   Observation seen{};
   BucketRecord record{};  // with the epoch of the current turn
-  importer::SourceBucket source{};
+  copy::SourceBucket source{};
   std::string settings_digest{};        // as last mirrored
   bool is_withheld_at_source = false;   // likewise
   Instant settings_at{};                // of the observation that they cover
   std::int64_t settings_ms = 0;         // the installed settings were the source's until then
   std::set<VersionName> unconfirmed{};  // listed problems that the running pass has not met again
 
-  importer::OrderContext order_context() const;
+  copy::OrderContext order_context() const;
   // No change may be dated at or before this time, which was reported as complete.
   std::int64_t floor_ms() const;
   // Does nothing unless `time_ms` is later than the complete time.
   void publish(std::int64_t time_ms);
-  void count(importer::OrderSender::Transfer transfer);
+  void count(copy::OrderSender::Transfer transfer);
   // Updates the lists of failed and skipped versions.
-  void note(const importer::VersionTask& task, const importer::TaskResult& result);
+  void note(const copy::VersionTask& task, const copy::TaskResult& result);
   MirrorTimes settings_times(std::int64_t requested_ms, Instant requested_at) const;
   // Brings the settings up to this observation, which must have the bucket.
   Task<Result<void>> mirror_origin_settings(Observation observed);
 };
 
+// The source's bucket, compared with the one that was copied under its name.
+enum class Lineage : std::uint8_t { same, recreated, newly_accepted };
+enum class Owner : std::uint8_t { same, other };
+
+// Another cluster may have the same objects, but no new owner may get the old ones.
+constexpr bool retires_versions(Lineage lineage, Owner owner) {
+  return lineage == Lineage::recreated || (lineage != Lineage::same && owner == Owner::other);
+}
+
 // Requests to an origin always name the version, and accept any lock.
-importer::SourceBucket bucket_at_origin(std::string name);
+copy::SourceBucket bucket_at_origin(std::string name);
 // The error's text for a stored record.
 std::string stored_text_of(const Error& error);
 // Whether the failed task was to check the local data. Its retry must do so too.

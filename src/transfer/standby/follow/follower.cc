@@ -27,18 +27,17 @@ MirrorContext with_gate(MirrorContext context, ReadGate* gate) {
 }  // namespace
 
 Result<std::unique_ptr<Follower>> Follower::create(const MirrorContext& mirror, Store store,
-                                                   importer::OrderSender& sender,
-                                                   const Spec& spec) {
+                                                   copy::OrderSender& sender, const Spec& spec) {
   PREDA_TRY(auto origin,
             make_origin(mirror.env, spec.source, {.retry_timeout = kOverviewRetryTimeout}));
-  PREDA_TRY(auto source, importer::make_source(mirror.env, spec.source));
+  PREDA_TRY(auto source, copy::make_source(mirror.env, spec.source));
   return std::make_unique<Follower>(mirror, store, sender, spec, std::move(origin),
                                     std::move(source));
 }
 
-Follower::Follower(const MirrorContext& mirror, Store store, importer::OrderSender& sender,
+Follower::Follower(const MirrorContext& mirror, Store store, copy::OrderSender& sender,
                    const Spec& spec, std::unique_ptr<Origin> origin,
-                   std::unique_ptr<importer::Source> source)
+                   std::unique_ptr<copy::Source> source)
     : origin_(std::move(origin)),
       source_(std::move(source)),
       gate_(mirror),

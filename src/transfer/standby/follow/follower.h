@@ -17,10 +17,9 @@ class Follower {
  public:
   // `sender` outlives this.
   static Result<std::unique_ptr<Follower>> create(const MirrorContext& mirror, Store store,
-                                                  importer::OrderSender& sender, const Spec& spec);
-  Follower(const MirrorContext& mirror, Store store, importer::OrderSender& sender,
-           const Spec& spec, std::unique_ptr<Origin> origin,
-           std::unique_ptr<importer::Source> source);
+                                                  copy::OrderSender& sender, const Spec& spec);
+  Follower(const MirrorContext& mirror, Store store, copy::OrderSender& sender, const Spec& spec,
+           std::unique_ptr<Origin> origin, std::unique_ptr<copy::Source> source);
 
   // Ends all work if an overview fails, because the source could return with restored metadata.
   // Succeeds if the spec no longer allows it to continue.
@@ -45,7 +44,7 @@ class Follower {
   Task<Result<void>> save_uncopied_buckets();
 
   std::unique_ptr<Origin> origin_;
-  std::unique_ptr<importer::Source> source_;  // for the buckets of a source without an overview
+  std::unique_ptr<copy::Source> source_;  // for the buckets of a source without an overview
   ReadGate gate_;
   FollowContext context_;
   Store store_;

@@ -16,17 +16,17 @@ constexpr Duration kVerificationSaveInterval = 1s;
 constexpr std::size_t kVerifiedPageBytes = 40'000;  // and one more difference, within 64 KiB
 constexpr std::uint32_t kVerifiedPagesMax = 1000;
 
-bool is_difference(const importer::TaskResult& result) {
-  return result.outcome != importer::kDone && result.outcome != importer::kGone;
+bool is_difference(const copy::TaskResult& result) {
+  return result.outcome != copy::Outcome::done && result.outcome != copy::Outcome::gone;
 }
 
 // A version whose state has changed in between is being written. A failure has no fingerprint.
-bool persists(const importer::TaskResult& first, const importer::TaskResult& second) {
+bool persists(const copy::TaskResult& first, const copy::TaskResult& second) {
   return first.fingerprint == second.fingerprint || first.fingerprint == 0 ||
          second.fingerprint == 0;
 }
 
-bool may_include(const ProblemList& list, const importer::SourceVersion& version) {
+bool may_include(const ProblemList& list, const copy::SourceVersion& version) {
   return list.unlisted > 0 || std::ranges::any_of(list.listed, [&version](const Difference& each) {
            return each.key == version.key && each.version_id == version.version_id;
          });
@@ -34,7 +34,7 @@ bool may_include(const ProblemList& list, const importer::SourceVersion& version
 
 }  // namespace
 
-Verifier::Verifier(MirrorContext mirror, Store store, importer::OrderSender& sender, Spec spec)
+Verifier::Verifier(MirrorContext mirror, Store store, copy::OrderSender& sender, Spec spec)
     : mirror_(std::move(mirror)),
       store_(store),
       sender_(sender),
@@ -42,7 +42,7 @@ Verifier::Verifier(MirrorContext mirror, Store store, importer::OrderSender& sen
       stopping_(mirror_.env.clock) {}
 
 Task<Result<void>> Verifier::run() {
-  PREDA_CO_TRY(source_, importer::make_source(mirror_.env, spec_.source));
+  PREDA_CO_TRY(source_, copy::make_source(mirror_.env, spec_.source));
   PREDA_CO_TRY(const Store::Buckets buckets, co_await store_.buckets(mirror_.deadline()));
   PREDA_CO_TRY(Store::Verifications stored, co_await store_.verifications(mirror_.deadline()));
   for (const auto& entry : buckets) {
@@ -80,12 +80,12 @@ Task<Result<void>> Verifier::compare_bucket() {
   if (stopping_.is_stopping()) co_return make_error(ErrorCode::Cancelled);
   context_.source_bucket = {name, local.was_versioned(), local.has_object_lock};
   if (state.has_feed) context_.source_bucket = bucket_at_origin(name);
-  importer::PassOptions options;
+  copy::PassOptions options;
   options.context = context_;
   options.delegate = this;
-  if (spec_.verify.level != VerifyLevel::listing) options.mode = importer::PassMode::compare;
-  const importer::Marks no_marks{};
-  importer::Pass pass{mirror_.env, mirror_.meta, *source_, sender_, no_marks, std::move(options)};
+  if (spec_.verify.level != VerifyLevel::listing) options.mode = copy::PassMode::compare;
+  const copy::Marks no_marks{};
+  copy::Pass pass{mirror_.env, mirror_.meta, *source_, sender_, no_marks, std::move(options)};
   pass_ = &pass;
   const Result<void> walked = co_await pass.run();
   collect();
@@ -94,12 +94,12 @@ Task<Result<void>> Verifier::compare_bucket() {
   co_return co_await settle_suspects();
 }
 
-bool Verifier::begin(importer::VersionTask& task) {
-  task.action = importer::kVerifyAction;
+bool Verifier::begin(copy::VersionTask& task) {
+  task.action = copy::Action::verify;
   return true;
 }
 
-void Verifier::end(const importer::VersionTask& task, const importer::TaskResult& result) {
+void Verifier::end(const copy::VersionTask& task, const copy::TaskResult& result) {
   if (is_difference(result)) suspects_.push_back({task, result});
 }
 
@@ -118,7 +118,7 @@ Task<Result<void>> Verifier::settle_suspects() {
   const std::vector<Suspect> found = std::exchange(suspects_, {});
   std::vector<const Suspect*> open;
   for (const Suspect& suspect : found) {
-    if (suspect.result.outcome == importer::kSkipped) {
+    if (suspect.result.outcome == copy::Outcome::skipped) {
       PREDA_CO_CHECK(co_await report(suspect));
     } else {
       open.push_back(&suspect);
@@ -127,7 +127,7 @@ Task<Result<void>> Verifier::settle_suspects() {
   if (open.empty()) co_return Result<void>{};
   PREDA_CO_TRY(const auto failed, co_await wait_for_follower());
   for (std::size_t first = 0; first < open.size(); first += kRecheckBatchTasks) {
-    importer::Order order{context_};
+    copy::Order order{context_};
     for (std::size_t i = first; i < std::min(open.size(), first + kRecheckBatchTasks); ++i)
       order.tasks.push_back(open[i]->task);
     PREDA_CO_TRY(const NodeId node, co_await sender_.reserve(&caller_, &order));
@@ -168,15 +168,15 @@ Task<Result<std::optional<ProblemList>>> Verifier::wait_for_follower() {
 Task<Result<void>> Verifier::report(const Suspect& suspect) {
   ++verification_.differences;
   if (verification_.pages >= kVerifiedPagesMax) co_return Result<void>{};
-  page_.differences.push_back(importer::difference_of(suspect.result.outcome.c_str(),
-                                                      suspect.task.version, suspect.result.detail));
+  page_.differences.push_back(
+      copy::difference_of(suspect.result.outcome, suspect.task.version, suspect.result.detail));
   page_bytes_ += encode_json(page_.differences.back()).size();
   if (page_bytes_ < kVerifiedPageBytes) co_return Result<void>{};
   co_return co_await save(true);
 }
 
 Task<Result<void>> Verifier::save(bool closes_page) {
-  importer::DifferencePage added;
+  copy::DifferencePage added;
   if (closes_page && std::exchange(page_bytes_, 0) > 0) {
     added = std::exchange(page_, {});
     ++verification_.pages;

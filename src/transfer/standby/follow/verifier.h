@@ -15,10 +15,10 @@ namespace predastore::standby {
 // Serves one request of `standby verify`. Its orders have no import epoch, so they can change
 // nothing. It omits the differences of versions that are being written and copied.
 // Used on the leader's home loop.
-class Verifier final : private importer::PassDelegate {
+class Verifier final : private copy::PassDelegate {
  public:
   // `sender` outlives this.
-  Verifier(MirrorContext mirror, Store store, importer::OrderSender& sender, Spec spec);
+  Verifier(MirrorContext mirror, Store store, copy::OrderSender& sender, Spec spec);
 
   // Compares the buckets that have no result yet.
   Task<Result<void>> run();
@@ -29,12 +29,12 @@ class Verifier final : private importer::PassDelegate {
 
  private:
   struct Suspect {
-    importer::VersionTask task;
-    importer::TaskResult result;
+    copy::VersionTask task;
+    copy::TaskResult result;
   };
 
-  bool begin(importer::VersionTask& task) override;
-  void end(const importer::VersionTask& task, const importer::TaskResult& result) override;
+  bool begin(copy::VersionTask& task) override;
+  void end(const copy::VersionTask& task, const copy::TaskResult& result) override;
   Task<Result<void>> pace() override;
 
   Task<Result<void>> compare_bucket();
@@ -46,19 +46,19 @@ class Verifier final : private importer::PassDelegate {
 
   MirrorContext mirror_;
   Store store_;
-  importer::OrderSender& sender_;
+  copy::OrderSender& sender_;
   const Spec spec_;
-  std::unique_ptr<importer::Source> source_;
-  importer::OrderSender::Caller caller_;
+  std::unique_ptr<copy::Source> source_;
+  copy::OrderSender::Caller caller_;
   StopSignal stopping_;
   Instant saved_at_{};
 
   // Of the current bucket.
-  importer::OrderContext context_;
-  importer::Pass* pass_ = nullptr;
+  copy::OrderContext context_;
+  copy::Pass* pass_ = nullptr;
   Verification verification_;
   std::vector<Suspect> suspects_;
-  importer::DifferencePage page_;
+  copy::DifferencePage page_;
   std::size_t page_bytes_ = 0;
 };
 

@@ -4,13 +4,12 @@
 
 #include "access/bucket/bucket_access.h"
 #include "base/reason.h"
+#include "copy/control.h"
 #include "copy/settings/translation.h"
 #include "events/rules.h"
-#include "importer/import_store.h"
 #include "lifecycle/rules.h"
 #include "meta/client/requests.h"
 #include "meta/replication.h"
-#include "replication/rules/store.h"
 #include "s3wire/settings/logging.h"
 #include "s3wire/settings/settings.h"
 #include "standby/mirror/mirror_store.h"
@@ -53,13 +52,13 @@ Task<Result<void>> BucketInstaller::write_settings(std::string local_block) {
   co_return co_await apply(state_.settings);
 }
 
-Task<Result<void>> BucketInstaller::apply(importer::SourceSettings settings) {
-  settings.unreadable = {importer::kRetentionSetting, importer::kQuotaSetting,
-                         importer::kNotificationSetting, meta::kLifecycleDocument};
-  const importer::SettingsTarget target{context_.env, context_.meta, context_.keys,
-                                        context_.identities};
-  PREDA_CO_CHECK(co_await importer::apply_settings(
-      target, bucket_, &settings, importer::SettingsStage::during_import, nullptr));
+Task<Result<void>> BucketInstaller::apply(copy::SourceSettings settings) {
+  settings.unreadable = {copy::kRetentionSetting, copy::kQuotaSetting, copy::kNotificationSetting,
+                         meta::kLifecycleDocument};
+  const copy::SettingsTarget target{context_.env, context_.meta, context_.keys,
+                                    context_.identities};
+  PREDA_CO_CHECK(co_await copy::apply_settings(target, bucket_, &settings,
+                                               copy::SettingsStage::during_import, nullptr));
   co_return Result<void>{};
 }
 
@@ -78,30 +77,30 @@ Task<Result<void>> BucketInstaller::change_owner() {
 
 // After a rewind, or if the source bucket was created again.
 void BucketInstaller::fit_versioning() {
-  importer::SourceSettings& settings = state_.settings;
+  copy::SourceSettings& settings = state_.settings;
   if (bucket_.has_object_lock && !settings.bucket.has_object_lock)
-    state_.lose(importer::kLockSetting, "stays enabled, with versioning: it cannot be removed");
+    state_.lose(copy::kLockSetting, "stays enabled, with versioning: it cannot be removed");
   if (bucket_.has_object_lock || settings.bucket.has_object_lock) {
     settings.versioning = Versioning::enabled;
   } else if (bucket_.was_versioned() && settings.versioning == Versioning::never_enabled) {
     settings.versioning = Versioning::suspended;
-    state_.lose(importer::kVersioningSetting, "is suspended: it cannot be removed");
+    state_.lose(copy::kVersioningSetting, "is suspended: it cannot be removed");
   }
 }
 
 Task<Result<void>> BucketInstaller::fit_encryption() {
-  importer::SettingsTranslation translation;
+  copy::SettingsTranslation translation;
   translation.result.encryption = state_.settings.encryption;
-  PREDA_CO_CHECK(co_await importer::resolve_default_master_key(context_.keys, &translation,
-                                                               context_.deadline()));
+  PREDA_CO_CHECK(
+      co_await copy::resolve_default_master_key(context_.keys, &translation, context_.deadline()));
   state_.settings.encryption = translation.result.encryption;
-  for (const importer::SettingNote& note : translation.result.notes)
+  for (const copy::SettingNote& note : translation.result.notes)
     state_.lose(note.setting, note.detail);
   co_return Result<void>{};
 }
 
 Task<Result<void>> BucketInstaller::write_limits() {
-  const importer::SourceSettings& settings = state_.settings;
+  const copy::SourceSettings& settings = state_.settings;
   if (settings.quota_bytes != bucket_.quota_bytes) {
     meta::pb::SetBucketOptions command;
     command.set_bucket(bucket_.name);
@@ -114,7 +113,7 @@ Task<Result<void>> BucketInstaller::write_limits() {
   const auto locked = co_await context_.meta.set_bucket_lock(
       bucket_.name, settings.default_retention, write_deadline());
   if (locked) co_return Result<void>{};
-  co_return note_rejection(importer::kRetentionSetting, locked.error());
+  co_return note_rejection(copy::kRetentionSetting, locked.error());
 }
 
 Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
@@ -141,15 +140,15 @@ Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
 }
 
 Task<Result<void>> BucketInstaller::write_notifications(access::AccessStatePtr identities) {
-  const char* const name = importer::kNotificationSetting;
+  const char* const name = copy::kNotificationSetting;
   if (document(name) == nullptr) co_return Result<void>{};
-  importer::SettingsTranslation translation;
+  copy::SettingsTranslation translation;
   translation.responses[name] = *document(name);
   translation.owner = state_.owner;
   translation.identities = std::move(identities);
-  PREDA_CO_CHECK(co_await importer::translate_notification_rules(&context_.meta, &translation,
-                                                                 context_.deadline()));
-  for (const importer::SettingNote& note : translation.result.notes) state_.lose(name, note.detail);
+  PREDA_CO_CHECK(co_await copy::translate_notification_rules(&context_.meta, &translation,
+                                                             context_.deadline()));
+  for (const copy::SettingNote& note : translation.result.notes) state_.lose(name, note.detail);
   const auto kept = translation.result.documents.find(name);
   if (kept == translation.result.documents.end()) co_return Result<void>{};
   events::RulesChange change{bucket_.name};
@@ -180,14 +179,14 @@ Task<Result<void>> BucketInstaller::write_replication(std::string account) {
   const std::string name{meta::kReplicationDocument};
   const std::string* stored = document(name);
   if (stored == nullptr) co_return Result<void>{};
-  Result<void> written = co_await replication::install_rules(
+  Result<void> written = co_await context_.install_replication(
       context_.meta, bucket_.name, std::move(account), *stored, write_deadline());
   co_return note_rejection(name, std::move(written));
 }
 
 Task<Result<void>> BucketInstaller::store_notes() {
   MirrorNotes notes;
-  for (const importer::SettingNote& note : state_.settings.notes) {
+  for (const copy::SettingNote& note : state_.settings.notes) {
     if (note.is_lost) notes.push_back({bucket_.name, note.setting, note.detail});
   }
   MirrorStore store{context_};
@@ -210,7 +209,7 @@ const std::string* BucketInstaller::document(const std::string& name) const {
 }
 
 meta::WriteDeadline BucketInstaller::write_deadline() const {
-  return importer::import_deadline(bucket_, context_.deadline());
+  return copy::import_deadline(bucket_, context_.deadline());
 }
 
 }  // namespace predastore::standby

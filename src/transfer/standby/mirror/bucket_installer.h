@@ -26,7 +26,7 @@ class BucketInstaller {
 
  private:
   Task<Result<void>> write_settings(std::string local_block);
-  Task<Result<void>> apply(importer::SourceSettings settings);
+  Task<Result<void>> apply(copy::SourceSettings settings);
   Task<Result<void>> change_owner();
   void fit_versioning();
   Task<Result<void>> fit_encryption();

@@ -88,7 +88,7 @@ void BucketState::inherit_account_block(const std::string& local_block) {
 }
 
 NamedValues encode_bucket_state(const BucketState& state) {
-  const importer::SourceSettings& settings = state.settings;
+  const copy::SourceSettings& settings = state.settings;
   meta::pb::Bucket record;
   record.set_created_ms(state.created_ms);
   record.set_quota_bytes(settings.quota_bytes);
@@ -101,7 +101,7 @@ NamedValues encode_bucket_state(const BucketState& state) {
   values[s3::origin::kAccountBlockValue] = state.account_block;
   values[kOwnerValue] = state.owner;
   values[kOwnedSinceValue] = std::to_string(state.owned_since_ms);
-  for (const importer::SettingNote& note : settings.notes) {
+  for (const copy::SettingNote& note : settings.notes) {
     if (note.is_lost) values[std::string{kLostPrefix} + note.setting] += note.detail + '\n';
   }
   return values;
@@ -121,7 +121,7 @@ Result<BucketState> decode_bucket_state(NamedValues values) {
   state.created_ms = record.created_ms();
   state.owned_since_ms =
       parse_integer<std::int64_t>(take_value(values, kOwnedSinceValue)).value_or(0);
-  importer::SourceSettings& settings = state.settings;
+  copy::SourceSettings& settings = state.settings;
   settings.versioning = static_cast<Versioning>(record.versioning());
   settings.bucket.was_versioned = settings.versioning != Versioning::never_enabled;
   settings.bucket.has_object_lock = record.has_object_lock();

@@ -11,7 +11,7 @@ namespace predastore::standby {
 
 // The settings of a source bucket at one time, including those that wait for the promotion.
 struct BucketState {
-  importer::SourceSettings settings{};
+  copy::SourceSettings settings{};
   std::string account_block{};  // the owner's public access block
   std::string owner{};
   std::int64_t created_ms = 0;

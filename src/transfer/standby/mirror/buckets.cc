@@ -74,10 +74,10 @@ Task<Result<BucketRecord>> take_over_bucket(const MirrorContext* context, Bucket
 }
 
 // A setting that the key may not read is unknown, not deleted.
-void keep_unreadable(const importer::SourceSettings& before, importer::SourceSettings& settings) {
+void keep_unreadable(const copy::SourceSettings& before, copy::SourceSettings& settings) {
   for (const std::string& name : settings.unreadable) {
-    if (name == importer::kEncryptionSetting) settings.encryption = before.encryption;
-    if (name == importer::kQuotaSetting) settings.quota_bytes = before.quota_bytes;
+    if (name == copy::kEncryptionSetting) settings.encryption = before.encryption;
+    if (name == copy::kQuotaSetting) settings.quota_bytes = before.quota_bytes;
     if (before.documents.contains(name)) settings.documents[name] = before.documents.at(name);
   }
   // Lifting the block could activate grants that the source no longer has.
@@ -98,7 +98,7 @@ NamedValues access_values(const BucketState& state) {
 Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucket,
                                 BucketState state, MirrorTimes times) {
   PREDA_CO_TRY(const auto before, co_await fetch_bucket_state(context, &bucket, 0));
-  keep_unreadable(before ? before->settings : importer::SourceSettings{}, state.settings);
+  keep_unreadable(before ? before->settings : copy::SourceSettings{}, state.settings);
   if (!before) {
     // The first state counts from the bucket's creation. That is after the complete time, which
     // covers the list of buckets, regardless of the source's timestamps.
@@ -188,17 +188,14 @@ Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bu
   co_return std::move(sent.digest);
 }
 
-Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext context,
-                                                             BucketRecord bucket,
-                                                             importer::Source* source,
-                                                             MirrorTimes times) {
-  const importer::SettingsTarget target{context.env, context.meta, context.keys,
-                                        context.identities};
+Task<Result<copy::SourceBucket>> mirror_foreign_settings(MirrorContext context, BucketRecord bucket,
+                                                         copy::Source* source, MirrorTimes times) {
+  const copy::SettingsTarget target{context.env, context.meta, context.keys, context.identities};
   BucketState state{.owner = bucket.owner};
   PREDA_CO_TRY(state.settings,
-               co_await importer::fetch_settings(source, bucket.name, target, bucket.name));
+               co_await copy::fetch_settings(source, bucket.name, target, bucket.name));
   times.advance_to_now(context);
-  importer::SourceBucket found = state.settings.bucket;
+  copy::SourceBucket found = state.settings.bucket;
   PREDA_CO_CHECK(co_await follow_state(&context, std::move(bucket), std::move(state), times));
   co_return found;
 }

@@ -7,7 +7,7 @@
 namespace predastore::standby {
 namespace {
 
-namespace s3source = importer::s3source;
+namespace s3source = copy::s3source;
 
 constexpr std::size_t kOriginResponseMaxBytes = std::size_t{16} << 20;
 
@@ -66,8 +66,8 @@ class HttpOrigin final : public OriginTransport {
 
 }  // namespace
 
-Result<std::unique_ptr<Origin>> make_origin(Environment env, importer::SourceSpec spec,
-                                            importer::SourceOptions options) {
+Result<std::unique_ptr<Origin>> make_origin(Environment env, copy::SourceSpec spec,
+                                            copy::SourceOptions options) {
   PREDA_TRY(const auto endpoint, outbound::parse_endpoint(spec.endpoint));
   PREDA_TRY(auto requester, s3source::Requester::create(env, std::move(spec), options));
   return std::make_unique<Origin>(

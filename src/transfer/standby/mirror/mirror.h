@@ -36,6 +36,10 @@ struct MirrorContext {
   std::uint64_t claim = 0;
   std::string region{};      // of this cluster; empty: that of the source bucket
   ReadGate* gate = nullptr;  // of the follower; null: no reads are withheld
+  // For a promotion. InvalidArgument if the rules cannot be used here.
+  Task<Result<void>> (*install_replication)(meta::Client& meta, std::string bucket,
+                                            std::string account_id, std::string document,
+                                            meta::WriteDeadline deadline) = nullptr;
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
@@ -106,10 +110,8 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
 // The first returns the digest of what it has installed, which can be newer than `source`.
 Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bucket,
                                           Origin* origin, OriginBucket source, MirrorTimes times);
-Task<Result<importer::SourceBucket>> mirror_foreign_settings(MirrorContext context,
-                                                             BucketRecord bucket,
-                                                             importer::Source* source,
-                                                             MirrorTimes times);
+Task<Result<copy::SourceBucket>> mirror_foreign_settings(MirrorContext context, BucketRecord bucket,
+                                                         copy::Source* source, MirrorTimes times);
 
 // The remaining functions need no source.
 

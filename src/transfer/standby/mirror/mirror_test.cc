@@ -292,6 +292,10 @@ TEST_F(Mirror, the_block_of_the_sources_account_applies_to_its_buckets) {
 }
 
 TEST_F(Mirror, invalid_settings_do_not_prevent_a_promotion) {
+  context_.install_replication = [](meta::Client&, std::string, std::string, std::string,
+                                    meta::WriteDeadline) -> Task<Result<void>> {
+    co_return make_error(ErrorCode::InvalidArgument, "malformed");
+  };
   meta::BucketDocuments documents;
   for (const char* name : {":owner", "cors", "lifecycle", "notification", "replication"})
     documents.emplace_back(name, "<");

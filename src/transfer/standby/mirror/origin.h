@@ -39,7 +39,7 @@ struct OriginIdentities {
   NamedValues records{};
 };
 
-// Carries the requests of s3/origin/answers.h. Errors as of importer::Source, and Unsupported if
+// Carries the requests of s3/origin/answers.h. Errors as of copy::Source, and Unsupported if
 // the source does not know these requests.
 class OriginTransport {
  public:
@@ -66,7 +66,7 @@ class Origin {
   // Brings `known` up to date. Without secrets, it has only the accounts.
   Task<Result<OriginIdentities>> fetch_identities(OriginIdentities known, bool has_secrets);
 
-  // As importer::Source::stop().
+  // As copy::Source::stop().
   void stop() { transport_->stop(); }
 
  private:
@@ -76,7 +76,7 @@ class Origin {
 };
 
 // Over HTTP. InvalidArgument for an invalid endpoint, CA or key. Opens no connection.
-Result<std::unique_ptr<Origin>> make_origin(Environment env, importer::SourceSpec spec,
-                                            importer::SourceOptions options = {});
+Result<std::unique_ptr<Origin>> make_origin(Environment env, copy::SourceSpec spec,
+                                            copy::SourceOptions options = {});
 
 }  // namespace predastore::standby

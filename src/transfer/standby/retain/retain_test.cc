@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/reason.h"
-#include "importer/import_store.h"
+#include "copy/control.h"
 #include "meta/client/requests.h"
 #include "meta/state/position.h"
 #include "meta/testing/versions_fixture.h"
@@ -28,7 +28,7 @@ class Retained : public meta::VersionsFixture {
   Retained() { run(meta::begin_standby(&meta_, bucket(), kNever)).value(); }
 
   BucketRecord bucket() { return run(meta_.get_bucket("b", kNever)).value(); }
-  meta::WriteDeadline as_follower() { return importer::import_deadline(bucket(), kNever); }
+  meta::WriteDeadline as_follower() { return copy::import_deadline(bucket(), kNever); }
   void enable_versioning() {
     run(meta_.set_versioning("b", Versioning::enabled, as_follower())).value();
   }

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "importer/import_store.h"
+#include "copy/control.h"
 #include "meta/client/requests.h"
 #include "meta/service/answers.h"
 
@@ -42,7 +42,7 @@ Task<Result<RetainedBucket::Outcomes>> RetainedBucket::submit_all(Command comman
       if (!record.is_retained()) name.set_version_id(record.version_selector());
     }
     PREDA_CO_TRY(const meta::pb::DeleteResults done,
-                 co_await meta_.submit(command, importer::import_deadline(bucket_, deadline())));
+                 co_await meta_.submit(command, copy::import_deadline(bucket_, deadline())));
     if (done.results().empty()) co_return meta::broken_answer();
     for (const meta::pb::DeleteResult& result : done.results())
       outcomes.push_back(meta::check_code(result));
@@ -69,7 +69,7 @@ Task<Result<void>> RetainedBucket::set_rewind(std::int64_t to_ms, bool is_finish
   command.set_bucket(bucket_.name);
   command.set_to_ms(to_ms);
   command.set_is_finished(is_finished);
-  return meta_.submit(std::move(command), importer::import_deadline(bucket_, deadline()));
+  return meta_.submit(std::move(command), copy::import_deadline(bucket_, deadline()));
 }
 
 }  // namespace predastore::standby

@@ -1,25 +1,32 @@
-// The tasks of a standby. They act on what the source has now, so the order in which they run does
-// not matter, as long as only one of them runs for a version. See docs/internals/standby.md.
+#include "standby/sync/sync_version.h"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "base/reason.h"
+#include "copy/orders/order_scope.h"
+#include "copy/pass/key_plan.h"
 #include "copy/pass/listings.h"
-#include "copy/versions/staged_copy.h"
-#include "copy/versions/version_data.h"
 #include "copy/versions/version_tasks.h"
 #include "meta/client/requests.h"
 #include "meta/standby.pb.h"
 #include "meta/state/position.h"
 #include "meta/state/records.h"
 #include "model/storage_class.h"
-#include "standby/sync/placeholder.h"
 
-namespace predastore::importer {
+namespace predastore::standby {
 namespace {
+
+using copy::Action;
+using copy::OrderScope;
+using copy::SourceVersion;
+using copy::TaskResult;
+using copy::VersionTask;
 
 constexpr int kSyncAttemptsMax = 4;
 constexpr std::uint32_t kRetainedLookupPage = 250;
@@ -44,7 +51,7 @@ bool is_listed_as(const ObjectRecord& local, const SourceVersion& version) {
 }
 
 bool is_unreadable_here(const Error& error) {
-  return !as_source_error(error) &&
+  return !copy::as_source_error(error) &&
          (error.code == ErrorCode::Corruption || error.code == ErrorCode::Io ||
           error.code == ErrorCode::Unavailable || error.code == ErrorCode::NotFound);
 }
@@ -59,6 +66,59 @@ class DiscardingSink final : public object::BodySink {
   OrderScope& scope_;
 };
 
+Task<Result<std::optional<SourceVersion>>> fetch_listed(OrderScope& scope, SourceVersion name) {
+  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(0));
+  std::optional<copy::ListMarker> marker = copy::ListMarker{.prefix = name.key};
+  while (marker) {
+    PREDA_CO_TRY(copy::SourcePage page, copy::from_source(co_await scope.source().list(
+                                            scope.context().source_bucket, *marker)));
+    for (SourceVersion& each : page.versions) {
+      if (each.key > name.key) co_return std::optional<SourceVersion>{};
+      if (each.key == name.key && each.version_id == name.version_id)
+        co_return std::optional{std::move(each)};
+    }
+    marker = std::move(page.next);
+  }
+  co_return std::optional<SourceVersion>{};
+}
+
+// Stores a delete marker with the id, time and position of a version that a standby skips.
+// Otherwise the version before it would be current, and readable without s3:GetObjectVersion.
+// It replaces what is stored under that id. `marker_ms` is the time of a marker that has the id.
+// False if the bucket is unversioned, or the source no longer lists the version.
+Task<Result<bool>> store_placeholder(OrderScope& scope, VersionTask task,
+                                     std::optional<std::int64_t> marker_ms) {
+  const copy::SourceBucket& source = scope.context().source_bucket;
+  SourceVersion& version = task.version;
+  if (!source.was_versioned) co_return false;
+  // Every bucket of a Predastore source is read as a versioned one.
+  const bool is_followed_null = source.is_origin && version.version_id == kNullVersionId;
+  if (is_followed_null) {
+    PREDA_CO_TRY(const BucketRecord bucket,
+                 co_await scope.local().meta.get_bucket(scope.context().bucket, scope.deadline()));
+    if (!bucket.was_versioned()) co_return false;
+  }
+  // A retry has no time, and a pass can name a null version that the feed has since replaced.
+  if (is_followed_null || version.last_modified_ms == 0) {
+    PREDA_CO_TRY(const auto listed, co_await fetch_listed(scope, version));
+    if (!listed) co_return false;
+    if (listed->last_modified_ms != version.last_modified_ms) task.position.clear();
+    version.last_modified_ms = listed->last_modified_ms;
+  }
+  if (marker_ms == version.last_modified_ms) co_return true;
+
+  version.etag.clear();
+  version.is_delete_marker = true;
+  if (task.position.empty())
+    task.position = meta::position::to_id(copy::position_in_id(version).value_or(std::string{}));
+  copy::SyncRequest& sync = *task.sync;
+  const std::int64_t now_ms = scope.local().env.clock.wall_now().time_since_epoch().count();
+  if (sync.last_ms == 0)
+    sync.last_ms = std::max(sync.after_ms + 1, std::min(version.last_modified_ms, now_ms));
+  PREDA_CO_CHECK(co_await copy::copy_version(scope, task));
+  co_return true;
+}
+
 // One version on both sides.
 class VersionPair {
  public:
@@ -68,38 +128,39 @@ class VersionPair {
         name_{scope.context().bucket, task.version.key, task.version.version_id} {}
 
   Task<Result<TaskResult>> sync(bool is_contended) {
-    const bool is_removal = task_.sync->expected == kRemoveAction;
+    const bool is_removal = task_.sync->expected == Action::remove;
     PREDA_CO_CHECK(check_task());
     if (!is_first_copy()) {
       PREDA_CO_CHECK(co_await find_local());
-      if (is_removal && !local_) co_return TaskResult{kDone};
+      if (is_removal && !local_) co_return TaskResult{copy::Outcome::done};
     }
     // Only a GET tells why it has failed, but a HEAD also succeeds if the source's data is damaged.
     const bool is_here =
         local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
-    const bool needs_body = is_removal || (!is_here && !is_copied_in_parts(task_.version));
+    const bool needs_body = is_removal || (!is_here && !copy::is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
-    const bool is_suspect = task_.sync->expected == kVerifyAction;
+    const bool is_suspect = task_.sync->expected == Action::verify;
     if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
       PREDA_CO_CHECK(co_await check_local_data());
     }
 
-    const bool is_gone =
-        !present_ || (present_->version.is_delete_marker && !task_.version.is_delete_marker);
+    const bool is_gone = at_source() != AtSource::present;
     const bool ends_late = is_gone ? local_ && task_.sync->removed_ms == 0 : is_replaced_late();
     if (is_gone) {
       PREDA_CO_CHECK(co_await remove_local());
     }
-    const bool needs_copy = present_ && !content_difference().empty();
-    if (needs_copy || needs_repair()) {
+    const SyncStep step = decide_sync(at_source(), local_copy());
+    const bool copies = step == SyncStep::copy || step == SyncStep::repair;
+    if (copies) {
       PREDA_CO_CHECK(co_await copy_present(is_contended));
     }
-    if (!needs_copy && present_ && !attribute_difference().empty()) {
+    if (step == SyncStep::update || step == SyncStep::repair) {
       present_->opened.body.reset();
-      PREDA_CO_CHECK(co_await update_tags_and_lock(scope_, name_, details()));
+      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
     }
-    const char* outcome = needs_copy || needs_repair() ? kCopied : kDone;
-    co_return TaskResult{.outcome = is_gone ? kGone : outcome, .is_removal_late = ends_late};
+    const copy::Outcome outcome = copies ? copy::Outcome::copied : copy::Outcome::done;
+    co_return TaskResult{.outcome = is_gone ? copy::Outcome::gone : outcome,
+                         .is_removal_late = ends_late};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -107,27 +168,27 @@ class VersionPair {
     PREDA_CO_CHECK(check_task());
     PREDA_CO_CHECK(co_await fetch_present(reads_bytes));
     PREDA_CO_CHECK(co_await find_local());
-    if (!present_ && !local_) co_return TaskResult{kDone};
-    if (!present_) co_return finding(kChanged, "is here, but not at the source");
+    if (!present_ && !local_) co_return TaskResult{copy::Outcome::done};
+    if (!present_) co_return finding(copy::Outcome::changed, "is here, but not at the source");
     if (!local_ || (local_->is_delete_marker && !present_->version.is_delete_marker))
-      co_return finding(kChanged, "is at the source, but not here");
+      co_return finding(copy::Outcome::changed, "is at the source, but not here");
     accept_later_copy();
     std::string detail = content_difference();
     if (detail.empty()) detail = attribute_difference();
     if (detail.empty() && reads_bytes && local_->size_bytes > 0) {
       PREDA_CO_TRY(const auto offset,
-                   co_await compare_bytes(scope_, name_, *present_->opened.body));
+                   co_await copy::compare_bytes(scope_, name_, *present_->opened.body));
       if (offset) detail = fmt::format("the data differs from byte {} on", *offset);
     }
     if (detail.empty()) detail = fmt::format("{}", fmt::join(details().losses, "; "));
-    if (detail.empty()) co_return TaskResult{kDone};
-    co_return finding(kContent, std::move(detail));
+    if (detail.empty()) co_return TaskResult{copy::Outcome::done};
+    co_return finding(copy::Outcome::content, std::move(detail));
   }
 
   // Whether `error` of sync() shows that neither site has the data. A null version may have been
   // renamed, so an intact copy may exist here under its old name.
   Task<Result<bool>> is_lost_on_both_sides(Error error) {
-    const std::optional<Error> cause = as_source_error(error);
+    const std::optional<Error> cause = copy::as_source_error(error);
     if (!cause || cause->code != ErrorCode::Corruption || name_.version_id == kNullVersionId)
       co_return false;
     if (has_local_object() && local_data_ != LocalData::damaged) co_return false;
@@ -138,11 +199,11 @@ class VersionPair {
   // After sync() has found a version that cannot be copied. The version before it must not stay
   // current, because it would get the new version's readers.
   Task<Result<TaskResult>> skip(std::string reason) {
-    TaskResult result{kSkipped, std::move(reason)};
+    TaskResult result{copy::Outcome::skipped, std::move(reason)};
     const SourceVersion& version = task_.version;
     const SourceVersion only_name{
         .key = version.key, .version_id = version.version_id, .is_delete_marker = true};
-    if (!check_importable(only_name)) co_return result;
+    if (!copy::check_importable(only_name)) co_return result;
     VersionTask skipped = task_;
     if (present_ && scope_.context().source_bucket.is_origin) {
       skipped.version = present_->version;
@@ -151,7 +212,7 @@ class VersionPair {
     present_.reset();
     slot_.release();
     PREDA_CO_CHECK(co_await find_local());
-    SyncRequest& sync = *skipped.sync;
+    copy::SyncRequest& sync = *skipped.sync;
     std::optional<std::int64_t> marker_ms;
     if (has_local_object()) {
       if (!is_replaced_by_skipped()) co_return result;
@@ -186,6 +247,18 @@ class VersionPair {
 
   bool has_local_object() const { return local_ && !local_->is_delete_marker; }
 
+  AtSource at_source() const {
+    if (!present_) return AtSource::absent;
+    const bool is_hidden = present_->version.is_delete_marker && !task_.version.is_delete_marker;
+    return is_hidden ? AtSource::replaced_by_marker : AtSource::present;
+  }
+
+  LocalCopy local_copy() const {
+    if (!present_ || !content_difference().empty()) return LocalCopy::other_or_none;
+    if (needs_repair()) return LocalCopy::unreadable;
+    return attribute_difference().empty() ? LocalCopy::equal : LocalCopy::other_attributes;
+  }
+
   bool is_replaced_by_skipped() const {
     if (name_.version_id != kNullVersionId) return false;
     // Only other services archive a version that could be copied earlier.
@@ -216,19 +289,19 @@ class VersionPair {
 
   // It saves the local lookup.
   bool is_first_copy() const {
-    return task_.sync->expected == kCopyAction && task_.sync->after_ms == 0;
+    return task_.sync->expected == Action::copy && task_.sync->after_ms == 0;
   }
 
   // A retry knows only the name of its version.
   bool is_retry() const {
-    const std::string& expected = task_.sync->expected;
-    return (expected == kCheckAction || expected == kVerifyAction) && task_.version.etag.empty();
+    const Action expected = task_.sync->expected;
+    return (expected == Action::check || expected == Action::verify) && task_.version.etag.empty();
   }
 
   Result<void> check_task() const {
     SourceVersion version = task_.version;
     if (scope_.context().source_bucket.is_origin) version.is_delete_marker = true;
-    return from_source(check_importable(version));
+    return copy::from_source(copy::check_importable(version));
   }
 
   Task<Result<void>> find_local() {
@@ -248,19 +321,19 @@ class VersionPair {
   }
 
   Task<Result<void>> fetch_present(bool needs_body) {
-    const SourceBucket& bucket = scope_.context().source_bucket;
+    const copy::SourceBucket& bucket = scope_.context().source_bucket;
     const SourceVersion& version = task_.version;
     const std::uint64_t read_bytes = needs_body ? version.size_bytes : 0;
     PREDA_CO_TRY(slot_, co_await scope_.admit(read_bytes));
     if (bucket.is_origin || !version.is_delete_marker) {
-      PREDA_CO_TRY(present_, from_source(co_await scope_.source().fetch_present(bucket, version,
-                                                                                needs_body)));
+      PREDA_CO_TRY(present_, copy::from_source(co_await scope_.source().fetch_present(
+                                 bucket, version, needs_body)));
     } else {
       present_.emplace().version = version;
       // A copy trusts the listing, as an import does.
-      if (!task_.sync || task_.sync->expected != kCopyAction) {
-        PREDA_CO_TRY(const bool is_deleted,
-                     from_source(co_await confirm_deleted(&scope_.source(), bucket, version)));
+      if (!task_.sync || task_.sync->expected != Action::copy) {
+        PREDA_CO_TRY(const bool is_deleted, copy::from_source(co_await copy::confirm_deleted(
+                                                &scope_.source(), bucket, version)));
         if (is_deleted) present_.reset();
       }
     }
@@ -268,7 +341,7 @@ class VersionPair {
     co_return scope_.check_wanted();
   }
 
-  const VersionDetails& details() const { return present_->opened.details; }
+  const copy::VersionDetails& details() const { return present_->opened.details; }
 
   // Other sources give the time of a null version in whole seconds, or in a listing that can
   // precede an overwrite with the same data.
@@ -282,7 +355,7 @@ class VersionPair {
 
   Task<Result<void>> check_local_data() {
     DiscardingSink sink{scope_};
-    const Result<std::uint64_t> read = co_await read_local_data(scope_, name_, sink);
+    const Result<std::uint64_t> read = co_await copy::read_local_data(scope_, name_, sink);
     if (!read && !is_unreadable_here(read.error())) co_return read.error();
     if (!read) {
       const bool is_damaged = read.error().code == ErrorCode::Corruption;
@@ -290,7 +363,7 @@ class VersionPair {
     }
     // A copy that has matched its ETag and passes its checksums is correct.
     if (needs_repair() || is_retry() ||
-        md5_to_verify(scope_.context(), present_->version, details()))
+        copy::md5_to_verify(scope_.context(), present_->version, details()))
       co_return Result<void>{};
     co_return co_await retain_if_different();
   }
@@ -298,8 +371,8 @@ class VersionPair {
   // Makes room for a new copy. Until that arrives, the complete time stays before the removal, so
   // the old one does not expire, and a promotion revives it.
   Task<Result<void>> retain_if_different() {
-    const auto offset = co_await compare_bytes(scope_, name_, *present_->opened.body);
-    if (!offset && !as_source_error(offset.error())) co_return offset.error();
+    const auto offset = co_await copy::compare_bytes(scope_, name_, *present_->opened.body);
+    if (!offset && !copy::as_source_error(offset.error())) co_return offset.error();
     if (!offset || !offset->has_value()) co_return Result<void>{};
     present_.reset();
     slot_.release();
@@ -312,7 +385,7 @@ class VersionPair {
     if (!local_ || !is_listed_as(*local_, present_->version))
       return "the size, the ETag or the time differs";
     // A lookup does not return the position of a delete marker, so the pass decides.
-    if (local_->is_delete_marker && task_.sync && task_.sync->expected == kCopyAction)
+    if (local_->is_delete_marker && task_.sync && task_.sync->expected == Action::copy)
       return "the order of the versions differs";
     if (!local_->position.empty() && !present_->position.empty() &&
         meta::position::to_id(local_->position) != present_->position)
@@ -331,27 +404,28 @@ class VersionPair {
   }
 
   Task<Result<void>> copy_present(bool is_contended) {
-    PREDA_CO_CHECK(from_source(check_importable(present_->version)));
+    PREDA_ASSERT(task_.action == Action::sync && present_ && present_->version.key == name_.key);
+    PREDA_CO_CHECK(copy::from_source(copy::check_importable(present_->version)));
     VersionTask copy = task_;
     copy.version = present_->version;
     copy.position = present_->position;
     copy.sync->last_ms = appearance_ms();
     copy.sync->expected =
-        needs_repair() ? kVerifyAction : kCopyAction;  // see repair_precondition()
-    OpenedVersion* opened = &present_->opened;
-    if (copy.version.is_delete_marker || is_copied_in_parts(copy.version)) {
+        needs_repair() ? Action::verify : Action::copy;  // see repair_precondition()
+    copy::OpenedVersion* opened = &present_->opened;
+    if (copy.version.is_delete_marker || copy::is_copied_in_parts(copy.version)) {
       std::exchange(opened, nullptr)->body.reset();
       slot_.release();
     }
-    if (is_contended && is_copied_in_parts(copy.version))
-      co_return co_await stream_in_parts(scope_, copy);
-    PREDA_CO_CHECK(co_await copy_version(scope_, copy, opened));
+    if (is_contended && copy::is_copied_in_parts(copy.version))
+      co_return co_await copy::stream_in_parts(scope_, copy);
+    PREDA_CO_CHECK(co_await copy::copy_version(scope_, copy, opened));
     co_return Result<void>{};
   }
 
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
   std::int64_t appearance_ms() const {
-    const SyncRequest& sync = *task_.sync;
+    const copy::SyncRequest& sync = *task_.sync;
     if (local_data_ == LocalData::damaged) return local_->appeared_ms;
     // The old copy may be intact, so other data must not take its place in a rewind.
     if (local_data_ == LocalData::unreachable) return std::max(sync.after_ms + 1, now_ms());
@@ -373,15 +447,19 @@ class VersionPair {
 
   // None if a later row of the feed will tell the time, or a delete marker replaces the version.
   std::optional<std::int64_t> removal_ms() const {
-    const SyncRequest& sync = *task_.sync;
-    // It ended when it was overwritten, and a promotion must not revive it after that time.
+    const copy::SyncRequest& sync = *task_.sync;
     const bool was_overwritten = name_.version_id == kNullVersionId && !local_->is_delete_marker &&
                                  local_->appeared_ms < sync.first_ms &&
                                  !is_listed_as(*local_, task_.version);
-    if (was_overwritten) return sync.first_ms;
-    if (present_) return std::nullopt;
-    if (sync.removed_ms == 0) return std::max(sync.after_ms + 1, now_ms());
-    return sync.removed_ms;
+    EndReport report = sync.removed_ms == 0 ? EndReport::unlisted : EndReport::removed;
+    if (!sync.removed_ms) report = EndReport::none;
+    switch (decide_removal(at_source(), was_overwritten ? EndReport::overwritten : report)) {
+      case Removal::at_overwrite: return sync.first_ms;
+      case Removal::at_reported_time: return sync.removed_ms;
+      case Removal::now: return std::max(sync.after_ms + 1, now_ms());
+      case Removal::none: break;
+    }
+    return std::nullopt;
   }
 
   Task<Result<void>> remove_local() {
@@ -394,6 +472,7 @@ class VersionPair {
   }
 
   Task<Result<void>> retain_local(std::int64_t removed_ms) {
+    PREDA_ASSERT(task_.action == Action::sync && local_ && at_source() != AtSource::present);
     std::vector<meta::VersionToDelete> entries(1);
     entries.front() = {.key = name_.key, .version_id = name_.version_id, .removed_ms = removed_ms};
     PREDA_CO_TRY(const auto results,
@@ -404,14 +483,14 @@ class VersionPair {
     co_return Result<void>{};
   }
 
-  TaskResult finding(const char* kind, std::string detail) const {
+  TaskResult finding(copy::Outcome kind, std::string detail) const {
     std::string state = detail;
     if (local_) state += fmt::format("/{}/{}", local_->last_modified_ms, local_->headers);
     if (present_)
       state +=
           fmt::format("/{}/{}/{}/{}", present_->version.last_modified_ms, present_->version.etag,
                       details().headers, details().lock.retention.until_ms);
-    return {kind, std::move(detail), fingerprint_of(state)};
+    return {kind, std::move(detail), copy::fingerprint_of(state)};
   }
 
   std::int64_t now_ms() const {
@@ -424,23 +503,21 @@ class VersionPair {
   SemaphoreHold slot_;
   std::optional<ObjectRecord> local_;
   LocalData local_data_ = LocalData::trusted;
-  std::optional<PresentVersion> present_;
+  std::optional<copy::PresentVersion> present_;
 };
-
-}  // namespace
 
 Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
   for (int attempt = 0; attempt < kSyncAttemptsMax; ++attempt) {
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
-    const std::optional<Error> cause = as_source_error(result.error());
+    const std::optional<Error> cause = copy::as_source_error(result.error());
     if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
     if (is_lost) co_return co_await pair.skip_damaged();
-    if (!is_replaced_at_source(result.error())) co_return result;
+    if (!copy::is_replaced_at_source(result.error())) co_return result;
   }
-  co_return TaskResult{kFailed,
+  co_return TaskResult{copy::Outcome::failed,
                        "the source replaces the object faster than it can be copied. Enable "
                        "versioning there, or raise the standby's limits"};
 }
@@ -450,4 +527,13 @@ Task<Result<TaskResult>> verify_version(OrderScope& scope, const VersionTask& ta
   co_return co_await pair.verify();
 }
 
-}  // namespace predastore::importer
+}  // namespace
+
+copy::TaskFunction select_task(const VersionTask& task) {
+  if (task.action == Action::verify) return verify_version;
+  const bool is_sync =
+      task.action == Action::sync && task.sync && task.sync->expected != Action::unknown;
+  return is_sync ? sync_version : nullptr;
+}
+
+}  // namespace predastore::standby

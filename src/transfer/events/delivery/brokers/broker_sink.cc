@@ -5,14 +5,18 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <cerrno>
 #include <csignal>
 #include <map>
 #include <system_error>
 
 #include "base/utf8.h"
+#include "env/ca_bundle.h"
 #include "env/sync.h"
 #include "env/thread_pool.h"
 
@@ -193,6 +197,15 @@ class BrokerSink final : public Sink {
   bool is_stopped_ = false;
 };
 
+Result<std::string> add_memory_file(TlsFiles& files, std::string_view text) {
+  const int file = files.descriptors.emplace_back(::memfd_create("pem", MFD_CLOEXEC)).get();
+  if (file < 0 || ::write(file, text.data(), text.size()) != std::ssize(text)) {
+    return make_error(ErrorCode::Unavailable,
+                      "failed to load the certificates: " + std::system_category().message(errno));
+  }
+  return "/proc/self/fd/" + std::to_string(file);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Sink>> make_broker_sink(Environment env, const events::Target& target,
@@ -208,5 +221,19 @@ Error broker_error(std::string_view text) {
 }
 
 Receipt too_large_receipt() { return {"the message is too large for the broker"}; }
+
+Result<TlsFiles> TlsFiles::open(const events::Target& target) {
+  TlsFiles files;
+  if (target.ca_pem.empty()) {
+    files.ca_path = find_ca_bundle().value_or("");
+  } else {
+    PREDA_TRY(files.ca_path, add_memory_file(files, target.ca_pem));
+  }
+  if (!target.client_cert_pem.empty()) {
+    PREDA_TRY(files.identity_path,
+              add_memory_file(files, target.client_cert_pem + "\n" + target.client_key_pem));
+  }
+  return files;
+}
 
 }  // namespace predastore::notify

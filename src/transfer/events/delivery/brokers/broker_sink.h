@@ -2,13 +2,26 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <vector>
 
+#include "env/open_path.h"
 #include "events/delivery/brokers/broker_config.h"
 #include "events/delivery/brokers/mailbox.h"
-#include "events/delivery/brokers/tls_files.h"
+#include "events/target.h"
 
 namespace predastore::notify {
+
+// A target's certificates as anonymous files in memory. librdkafka and libnats drop intermediate
+// certificates unless they read the chain from a path.
+struct TlsFiles {
+  static Result<TlsFiles> open(const events::Target& target);
+
+  std::string ca_path{};        // the target's CAs, or the system's; empty if there are none
+  std::string identity_path{};  // the client's chain and key; may be empty
+  std::vector<Descriptor> descriptors{};
+};
 
 // For each step of connecting. It leaves time to try another broker within kSendTimeout.
 inline constexpr std::chrono::milliseconds kBrokerConnectTimeout = 5s;

@@ -1,0 +1,81 @@
+#include "replication/push/remote_bucket.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "env/loop.h"
+#include "env/no_files.h"
+#include "env/testing/fakes.h"
+#include "outbound/testing/fake_network.h"
+
+namespace predastore::push {
+namespace {
+
+class ScriptedDestination : public ::testing::Test {
+ protected:
+  struct Reply {
+    unsigned status = 200;
+    http::Headers headers{};
+    std::string body{};
+  };
+
+  ScriptedDestination() {
+    network_.serve("s3.test", env_.executor, [this](http::Exchange& each) { return serve(each); });
+  }
+
+  Task<void> serve(http::Exchange& exchange) {
+    ++request_count_;
+    const Reply reply = script_(exchange.request());
+    const http::ResponseHead head{reply.status, {}, 1, reply.headers};
+    (void)co_await exchange.respond(head, Buffer::copy_of(reply.body));
+  }
+
+  Result<RemoteObject> head() {
+    const auto remote = services_.open({"http://s3.test", "", "id", "secret"}, "bucket");
+    return world_.run(remote->head("key"));
+  }
+
+  fakes::TestWorld world_;
+  NoFiles files_;
+  outbound::FakeNetwork network_;
+  Environment env_{
+      world_.loop.get_executor(), world_.clock, world_.random, files_, world_.blocking, &network_};
+  ServicePool services_{env_, 10s};
+  std::function<Reply(const http::RequestHead&)> script_;
+  int request_count_ = 0;
+};
+
+TEST_F(ScriptedDestination, the_first_head_discovers_the_region) {
+  script_ = [](const http::RequestHead& request) {
+    if (request.headers.get("authorization").find("/eu-west-1/") != std::string::npos)
+      return Reply{404};
+    return Reply{400, {}, "<Error><Code>InvalidRegion</Code><Region>eu-west-1</Region></Error>"};
+  };
+  EXPECT_FALSE(head().value().exists);
+  request_count_ = 0;
+  EXPECT_FALSE(head().value().exists);
+  EXPECT_EQ(request_count_, 1);
+}
+
+TEST_F(ScriptedDestination, a_failed_head_reports_its_cause) {
+  script_ = [](const auto&) {
+    return Reply{403, {}, "<Error><Code>RequestTimeTooSkewed</Code></Error>"};
+  };
+  EXPECT_THAT(head().error().detail, ::testing::HasSubstr("Check the clocks"));
+  script_ = [](const auto&) { return Reply{301, {{"x-amz-bucket-region", "eu-west-1"}}}; };
+  EXPECT_THAT(head().error().detail, ::testing::HasSubstr("the bucket is in eu-west-1"));
+}
+
+TEST_F(ScriptedDestination, head_describes_the_stored_bytes_of_a_compressed_object) {
+  script_ = [](const http::RequestHead& request) {
+    if (request.headers.get("accept-encoding") == "identity")
+      return Reply{200, {{"etag", "W/e"}}, "decompressed"};
+    return Reply{200, {{"etag", "e"}, {"content-encoding", "gzip"}}, "gz"};
+  };
+  const RemoteObject found = head().value();
+  EXPECT_EQ(found.etag, "e");
+  EXPECT_EQ(found.size_bytes, 2U);
+}
+
+}  // namespace
+}  // namespace predastore::push
