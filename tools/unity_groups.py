@@ -19,8 +19,6 @@ from collections.abc import Iterable
 
 # Larger units save little more, and make a change to one file slow to recompile.
 LINES_MAX = 7200
-# This header-only library costs as much as thousands of our lines, so its users share their units.
-COSTLY_INCLUDE = "<CLI/CLI.hpp>"
 
 TYPE = re.compile(
     r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?([\w:]+)")
@@ -89,11 +87,8 @@ class Source:
         self.includes: list[str] = INCLUDE.findall(text)
         self.defined = defined_names(text)
         self.included: Names = {}
-        self.is_costly = COSTLY_INCLUDE in self.includes
         for header in project_headers(src, self.includes):
-            names, includes = read_header(header)
-            self.included.update(names)
-            self.is_costly |= COSTLY_INCLUDE in includes
+            self.included.update(read_header(header)[0])
         local = defined_names("\n".join(ANONYMOUS_NAMESPACE.findall(text)))
         # A macro would also replace members, qualified names and the names of test fixtures.
         fixed = set(re.findall(r"(?:\.|->|::|TEST_[FP]\()(\w+)", text))
@@ -154,7 +149,7 @@ class Unit:
 def units_of(src: pathlib.Path, files: Iterable[pathlib.Path]) -> list[Unit]:
     units: list[Unit] = []
     sources = [Source(src, path) for path in files]
-    for source in sorted(sources, key=lambda source: not source.is_costly):
+    for source in sources:
         unit = next((unit for unit in units if unit.accepts(source)), None)
         if unit:
             unit.sources.append(source)

@@ -1,17 +1,15 @@
 #pragma once
 
-#include <functional>
+#include <string>
+#include <vector>
 
-namespace CLI {
-class App;
-}
+#include "cli/command.h"
 
 namespace predastore::cli {
 
-// The whole command line: parses it, runs the command, returns the exit code. Blocks.
-int run(int argc, const char* const* argv);
+// Runs the command that the words after the program's name select. Returns the exit code. Blocks.
+int run(std::vector<std::string> words);
 
-// Passes the root command to `visit`. Parsing arguments with it does not run a command.
-void visit_command_tree(const std::function<void(CLI::App&)>& visit);
+CommandLine program_commands();
 
 }  // namespace predastore::cli

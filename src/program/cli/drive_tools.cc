@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "cli/commands.h"
-#include "cli/exit_codes.h"
 #include "cli/json_output.h"
 #include "config/config.h"
 #include "drives/copies/metadata_copies.h"
@@ -13,6 +12,13 @@
 
 namespace predastore::cli {
 namespace {
+
+struct FsckCommand {
+  std::string data_directory;  // of one node, with drives/<d>/ in it
+  std::string config_file;     // or its configuration, wherever its drives are
+  bool repair_kv = false;
+  bool is_json = false;
+};
 
 constexpr std::size_t kProblemsShown = 1000;
 
@@ -139,9 +145,9 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   co_return output.finish();
 }
 
-}  // namespace
-
 int fsck(const FsckCommand& options) {
+  if (options.data_directory.empty() && options.config_file.empty())
+    return fail(kExitUsage, "fsck needs --data or --config");
   ProductionHost host{2};
   const auto problems = run_until_done(host.loop, check_drives(host.environment(), options));
   if (!problems) {
@@ -164,6 +170,29 @@ int inspect(const std::string& file) {
   }
   fmt::print("{}", *text);
   return kExitOk;
+}
+
+}  // namespace
+
+void add_drive_tools(Command& root) {
+  Command check = root.command("fsck", "Verify the drives of a stopped node");
+  auto& options = check.state<FsckCommand>();
+  check.runs(fsck, options);
+  check.option("--data", options.data_directory, "Check only the drives below this data directory");
+  check.option("--config", options.config_file, "Check all drives in this configuration file")
+      .excludes("--data");
+  check.flag("--repair-kv", options.repair_kv, "Rebuild the shard index from the shard files");
+  check.flag("--json", options.is_json, "Print JSON");
+  check.footer(
+      "Verifies drive identities, shard files, shard indexes and metadata copies.\n"
+      "Prints one line per problem, and exits with 1 if there are any.\n\n"
+      "EXAMPLES\n"
+      "    predastore fsck --config /etc/predastore/predastore.toml\n"
+      "    predastore fsck --data predastore-demo/n1/data --repair-kv");
+
+  Command show = root.command("inspect", "Print the header, records and footer of a shard file");
+  show.runs(inspect, show.argument("FILE", "Path that ends in shards/NAME.shard"));
+  show.footer("EXAMPLES\n    predastore inspect s3/data/drives/0/shards/NAME.shard");
 }
 
 }  // namespace predastore::cli

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "base/result.h"
 
 namespace predastore::cli {
@@ -19,4 +21,22 @@ inline int exit_code_for(ErrorCode code) {
   return code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
 }
 
+// Prints the message on standard error, and returns `code`.
+int fail(int code, const std::string& message);
+
+inline int reject_bucket_name(const std::string& name) {
+  return fail(kExitUsage, "\"" + name + "\" is not a valid bucket name");
+}
+
 }  // namespace predastore::cli
+
+// As PREDA_CHECK and PREDA_TRY, for commands: these print the error and return the exit code.
+#define PREDA_EXIT_IMPL(code, tmp, ...) \
+  auto tmp = (__VA_ARGS__);             \
+  if (!tmp.has_value()) return fail(code, tmp.error().detail)
+#define PREDA_TRY_EXIT_IMPL(code, tmp, decl, ...) \
+  PREDA_EXIT_IMPL(code, tmp, __VA_ARGS__);        \
+  decl = *std::move(tmp)
+#define PREDA_CHECK_EXIT(code, ...) PREDA_EXIT_IMPL(code, PREDA_UNIQUE(preda_result_), __VA_ARGS__)
+#define PREDA_TRY_EXIT(code, decl, ...) \
+  PREDA_TRY_EXIT_IMPL(code, PREDA_UNIQUE(preda_result_), decl, __VA_ARGS__)

@@ -7,10 +7,10 @@
 #include "admin/api/access.h"
 #include "base/text.h"
 #include "cli/bench/options.h"
-#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/joining/first_node.h"
+#include "cli/table.h"
 #include "cli/terminal.h"
 #include "model/bulk_transport.h"
 #include "model/feature_level.h"
@@ -23,7 +23,7 @@ namespace {
 namespace json = boost::json;
 
 // Names as S3 has them, so that none can be mistaken for a path.
-bool is_bucket_name(const std::string& name) {
+bool is_bucket_path(const std::string& name) {
   constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789.-";
   return name.size() >= 3 && name.size() <= 63 &&
          name.find_first_not_of(kAllowed) == std::string::npos && name.front() != '.';
@@ -40,20 +40,22 @@ std::string versioning_column(const api::Bucket& bucket) {
 }
 
 void print_buckets(const api::BucketList& list) {
-  constexpr const char* kLine =
-      "{:<30}  {:<6}  {:<11}  {:>10}  {:>10}  {:>10}  {:<19}  {:<11}  {}\n";
-  fmt::print(kLine, "BUCKET", "RS", "COMPRESSION", "OBJECTS", "SIZE", "QUOTA", "CREATED (UTC)",
-             "VERSIONING", "ACCOUNT");
+  Table table{"BUCKET",        "RS",
+              "COMPRESSION",   numeric("OBJECTS"),
+              numeric("SIZE"), numeric("QUOTA"),
+              "CREATED (UTC)", "VERSIONING",
+              "ACCOUNT"};
   for (const api::Bucket& bucket : list.buckets) {
     const std::uint64_t bytes = bucket.object_bytes.value_or(0) +
                                 bucket.noncurrent_bytes.value_or(0) + bucket.part_bytes.value_or(0);
-    fmt::print(kLine, bucket.name, bucket.rs, bucket.compression,
-               bucket.objects ? std::to_string(*bucket.objects) : "-",
-               bucket.objects ? size_text(bytes) : "-",
-               bucket.quota_bytes > 0 ? size_text(bucket.quota_bytes) : "none",
-               time_text(bucket.created_ms), versioning_column(bucket),
-               printable(bucket.account.value_or("-")));
+    table.add(bucket.name, bucket.rs, bucket.compression,
+              bucket.objects ? std::to_string(*bucket.objects) : "-",
+              bucket.objects ? size_text(bytes) : "-",
+              bucket.quota_bytes > 0 ? size_text(bucket.quota_bytes) : "none",
+              time_text(bucket.created_ms), versioning_column(bucket),
+              bucket.account.value_or("-"));
   }
+  table.print();
 }
 
 void print_versioning(const api::Bucket& bucket) {
@@ -99,17 +101,15 @@ void print_bucket(const api::Bucket& bucket) {
 int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   if (reply.exit_code != kExitOk || cluster.is_json()) return reply.print_json();
   const json::value settings = json::parse(reply.json);
+  Table table;
   for (const auto& [name, value] : settings.as_object())
-    fmt::print("{:<16} {}\n", std::string_view{name},
-               value.is_string() ? printable(std::string_view{value.as_string()})
-                                 : json::serialize(value));
+    table.add(std::string_view{name},
+              value.is_string() ? json::value_to<std::string>(value) : json::serialize(value));
+  table.print();
   return kExitOk;
 }
 
-}  // namespace
-
-int bucket_create(const ClusterChoice& cluster, const OptionsCommand& command) {
-  const std::string& name = command.bucket;
+int bucket_create(const ClusterChoice& cluster, const std::string& name) {
   if (const auto checked = s3::check_bucket_name(name); !checked)
     return fail(kExitUsage,
                 fmt::format("cannot create bucket \"{}\". {}", name, checked.error().message));
@@ -124,81 +124,184 @@ int bucket_create(const ClusterChoice& cluster, const OptionsCommand& command) {
   return kExitOk;
 }
 
-int bucket_options(const ClusterChoice& cluster, const OptionsCommand& command) {
-  const bool is_change = command.action == "set";
-  const bool is_one = is_change || !command.bucket.empty();
-  if (is_one && !is_bucket_name(command.bucket))
-    return fail(kExitUsage, fmt::format("\"{}\" is not a valid bucket name", command.bucket));
-  if (!is_one) return call_cluster(cluster, api::kListBuckets).print(cluster, print_buckets);
-  if (!is_change)
-    return call_cluster(cluster, api::kGetBucket, {command.bucket}).print(cluster, print_bucket);
-  api::SetBucket request;
-  if (!command.compression.empty()) request.compression = command.compression;
-  if (!command.rs.empty()) request.rs = command.rs;
-  if (!command.quota.empty()) request.quota = command.quota;
-  if (!command.leading_slashes.empty()) request.leading_slashes = command.leading_slashes;
-  if (!command.keep_changes.empty()) request.keep_changes = command.keep_changes;
-  if (!command.backlog_limit.empty()) request.backlog_limit = command.backlog_limit;
-  if (!command.when_full.empty()) request.when_full = command.when_full;
-  if (command.is_public || command.is_private) request.is_public = command.is_public;
+int bucket_show(const ClusterChoice& cluster, const std::string& name) {
+  if (name.empty()) return call_cluster(cluster, api::kListBuckets).print(cluster, print_buckets);
+  if (!is_bucket_path(name)) return reject_bucket_name(name);
+  return call_cluster(cluster, api::kGetBucket, {name}).print(cluster, print_bucket);
+}
+
+int bucket_set(const ClusterChoice& cluster, const std::string& name,
+               const api::SetBucket& request) {
+  if (!is_bucket_path(name)) return reject_bucket_name(name);
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
-  const auto reply = call_cluster(cluster, api::kSetBucket, {command.bucket}, request);
+  const auto reply = call_cluster(cluster, api::kSetBucket, {name}, request);
   if (request.rs && reply.body.rs.ends_with("+0"))
     fmt::print(stderr,
                "warning: {} has no redundancy. New objects in {} are lost if one drive fails\n",
-               reply.body.rs, command.bucket);
-  if (reply.body.quota_bytes > 0 && command.quota == std::to_string(reply.body.quota_bytes))
+               reply.body.rs, name);
+  if (reply.body.quota_bytes > 0 && request.quota == std::to_string(reply.body.quota_bytes))
     fmt::print(stderr,
                "note: a size without a unit is in bytes. Units are, for example, GB and GiB\n");
   return reply.print(cluster, print_bucket);
 }
 
-int cluster_options(const ClusterChoice& cluster, const OptionsCommand& command) {
-  if (command.action == "show")
-    return print_settings(cluster, call_cluster(cluster, api::kGetCluster));
-  api::SetCluster request;
-  if (!command.compression.empty()) request.compression = command.compression;
-  if (command.action == "reconcile") request.reconcile = true;
-  if (command.inline_max_bytes) request.inline_max_bytes = *command.inline_max_bytes;
-  if (!command.sweep.empty()) request.sweep = command.sweep == "on";
-  if (!command.upgrade.empty()) request.upgrade = command.upgrade;
-  if (!command.admin.empty()) request.admin = command.admin;
-  if (!command.new_buckets.empty()) request.new_buckets = command.new_buckets;
-  if (!command.minio_clients.empty()) request.minio_clients = command.minio_clients == "on";
-  if (!command.minio_profile.empty()) request.minio_profile = command.minio_profile == "on";
-  if (!command.encryption.empty()) request.encryption = command.encryption == "on";
-  if (!command.bulk_transport.empty()) request.bulk_transport = command.bulk_transport;
-  if (!command.degraded_writes.empty()) request.degraded_writes = command.degraded_writes;
-  if (!command.drive_speed.empty()) {
-    request.drive_bytes_per_second = parse_size(command.drive_speed);
-    if (!request.drive_bytes_per_second)
-      return fail(kExitUsage, "--drive-speed must be a size such as 500MiB");
-  }
-  if (command.rebuild_after == "never") {
-    request.rebuild_after_seconds = 0;
-  } else if (!command.rebuild_after.empty()) {
-    const auto delay = bench::parse_duration(command.rebuild_after);
-    if (!delay || *delay < 1s)
-      return fail(kExitUsage, "--rebuild-after must be a duration from 1s to 168h, or never");
-    request.rebuild_after_seconds = static_cast<std::uint32_t>(*delay / 1s);
-  }
+Result<std::uint64_t> parse_drive_speed(const std::string& text) {
+  if (const auto bytes = parse_size(text)) return *bytes;
+  return make_error(ErrorCode::InvalidArgument, "--drive-speed must be a size such as 500MiB");
+}
+
+Result<std::uint32_t> parse_rebuild_seconds(const std::string& text) {
+  if (text == "never") return 0U;
+  const auto delay = bench::parse_duration(text);
+  if (delay && *delay >= 1s) return static_cast<std::uint32_t>(*delay / 1s);
+  return make_error(ErrorCode::InvalidArgument,
+                    "--rebuild-after must be a duration from 1s to 168h, or never");
+}
+
+int cluster_show(const ClusterChoice& cluster) {
+  return print_settings(cluster, call_cluster(cluster, api::kGetCluster));
+}
+
+int cluster_set(const ClusterChoice& cluster, const api::SetCluster& request) {
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
   const auto reply = call_cluster(cluster, api::kSetCluster, {}, request);
-  if (reply.exit_code == kExitOk && command.upgrade == "now" &&
+  if (reply.exit_code == kExitOk && request.upgrade == "now" &&
       reply.body.feature_level < static_cast<std::uint32_t>(kBuildFeatureLevel))
     fmt::print(stderr,
                "note: the feature level is still {}. It rises within seconds if every node "
                "supports a higher one; "
                "`predastore status` shows which nodes need an upgrade\n",
                reply.body.feature_level);
-  if (reply.exit_code == kExitOk && command.bulk_transport == kBulkOverUnencryptedTcp)
+  if (reply.exit_code == kExitOk && request.bulk_transport == kBulkOverUnencryptedTcp)
     fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
   if (reply.body.encryption && reply.body.compression != "none" &&
       (request.encryption.has_value() || request.compression))
     fmt::print(stderr, "note: encrypted objects are not compressed\n");
   return print_settings(cluster, reply);
+}
+
+void add_bucket_set(Command& bucket) {
+  ClusterCommand set{bucket, "set", "Change the storage settings or quota of a bucket"};
+  auto& request = set.state<api::SetBucket>();
+  set.runs(bucket_set, set.argument("NAME", "Bucket name"), request);
+  set.option("--compression", request.compression, "Compress new objects with this algorithm")
+      .one_of({"default", "none", "lz4", "snappy", "zstd"});
+  set.option("--rs", request.rs, "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
+  set.option(
+      "--quota", request.quota,
+      "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or none");
+  set.flag("--public", request.is_public, "Let everyone download the objects, without a key");
+  set.flag("--private", request.is_public, "Block all public access", false).excludes("--public");
+  set.option("--leading-slashes", request.leading_slashes,
+             "Treat /KEY and KEY as different objects (keep), or as the same one, like MinIO "
+             "(strip). Stop clients that write such keys first")
+      .one_of({"keep", "strip"});
+  set.option("--keep-changes", request.keep_changes,
+             "Keep all changes for readers of the change feed, within the backlog limit: a "
+             "duration such as 12h or 7d, or off");
+  set.option("--backlog-limit", request.backlog_limit,
+             "Limit the size of kept changes and undelivered events: a size such as 1GiB, or "
+             "default (256MiB)");
+  set.option("--when-full", request.when_full,
+             "When undelivered events reach the backlog limit, drop the oldest (default), or "
+             "refuse writes that cause events")
+      .one_of({"drop", "refuse"});
+}
+
+void add_cluster_set(Command& cluster) {
+  ClusterCommand set{cluster, "set", "Change cluster settings"};
+  auto& request = set.state<api::SetCluster>();
+  set.runs(cluster_set, request);
+  set.option("--compression", request.compression, "Set the default compression of buckets")
+      .one_of({"none", "lz4", "snappy", "zstd"});
+  set.on_off("--encryption", request.encryption,
+             "Encrypt new objects in all buckets with SSE-S3, unless the request or the bucket "
+             "selects another mode. Existing objects do not change");
+  set.option_as<std::optional<std::uint32_t>>(
+         "--inline-max", request.inline_max_bytes,
+         "Store new objects up to this many bytes in the metadata; 0 disables this. `rs "
+         "migrate` converts existing objects")
+      .range(0, 65536);
+  set.on_off("--sweep", request.sweep,
+             "Delete orphaned shards. After a metadata recovery, leave this off until you "
+             "have verified that no objects are missing");
+  set.option("--upgrade", request.upgrade,
+             "Select when the feature level rises, which prevents a downgrade: one day after "
+             "all nodes are upgraded (auto), as soon as they are (now), or not yet (hold)")
+      .one_of({"auto", "now", "hold"});
+  set.option("--admin", request.admin,
+             "Allow administration with operator certificates only, or with node certificates too")
+      .one_of({"nodes", "operators"});
+  set.option("--new-buckets", request.new_buckets,
+             "Create buckets with public access blocked and ACLs disabled (private), or "
+             "without these restrictions (open)")
+      .one_of({"private", "open"});
+  set.on_off("--minio-clients", request.minio_clients,
+             "Follow MinIO's rules for ListBuckets and for AssumeRole without a role");
+  set.on_off("--minio-profile", request.minio_profile,
+             "Follow MinIO's rules for regions, CORS, ACL headers and new buckets. Includes "
+             "--minio-clients");
+  set.parsed("--rebuild-after", request.rebuild_after_seconds, parse_rebuild_seconds,
+             "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
+             "been down for this long, such as 30m or 2h, or never (default: 1h)");
+  set.option("--degraded-writes", request.degraded_writes,
+             "If too few nodes are up for a spare shard: protect uses a narrower scheme until "
+             "they return, allow writes without redundancy, reject returns 503 (default: "
+             "protect)")
+      .one_of({"protect", "allow", "reject"});
+  set.parsed("--drive-speed", request.drive_bytes_per_second, parse_drive_speed,
+             "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
+             "each use a fifth of it while clients are active (default: 200 MB)");
+  add_bulk_transport_option(set, request.bulk_transport);
+}
+
+}  // namespace
+
+void add_bucket_commands(Command& root) {
+  Command bucket = root.group("bucket", "Create, list, configure and restore buckets");
+  ClusterCommand create{bucket, "create", "Create a bucket in the first account"};
+  create.runs(bucket_create, create.argument("NAME", "Bucket name"));
+  ClusterCommand{bucket, "ls", "List the buckets with their usage"}.sends(api::kListBuckets,
+                                                                          print_buckets);
+  ClusterCommand show{bucket, "show", "Show bucket usage, settings, versioning and Object Lock"};
+  show.runs(bucket_show, show.text("NAME", "Bucket name (default: all buckets)"));
+  add_bucket_set(bucket);
+  add_bucket_restore_command(bucket);
+  add_placement_command(bucket);
+  bucket.footer(
+      "Settings apply to new objects within a second. Existing objects do not change.\n\n"
+      "EXAMPLES\n"
+      "    predastore bucket create photos\n"
+      "    predastore bucket ls\n"
+      "    predastore bucket show photos\n"
+      "    predastore bucket set logs --compression zstd\n"
+      "    predastore bucket set logs --quota 10GiB\n"
+      "    predastore bucket set photos --keep-changes 7d\n"
+      "    predastore bucket set assets --public\n"
+      "    predastore bucket restore photos --at 2026-01-31T12:00:00Z --dry-run\n"
+      "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
+}
+
+void add_cluster_commands(Command& root) {
+  Command cluster = root.group("cluster", "Create a cluster and manage its settings");
+  add_cluster_init_command(cluster);
+  ClusterCommand{cluster, "show", "Show cluster settings"}.runs(cluster_show);
+  add_cluster_set(cluster);
+  ClusterCommand reconcile{cluster, "reconcile",
+                           "Compare every node's drives with the metadata, in the background"};
+  reconcile.runs(cluster_set, reconcile.state(api::SetCluster{.reconcile = true}));
+  cluster.footer(
+      "EXAMPLES\n"
+      "    predastore cluster init --host 10.0.0.1\n"
+      "    predastore cluster reconcile\n"
+      "    predastore cluster show\n"
+      "    predastore cluster set --compression lz4\n"
+      "    predastore cluster set --encryption on\n"
+      "    predastore cluster set --upgrade now\n"
+      "    predastore cluster set --admin operators\n"
+      "    predastore cluster set --sweep off");
 }
 
 }  // namespace predastore::cli

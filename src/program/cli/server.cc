@@ -13,10 +13,10 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
-#include "cli/exit_codes.h"
 #include "cli/joining/console_notice.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
+#include "cli/server/server_commands.h"
 #include "config/config.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
@@ -73,8 +73,6 @@ void print_urls(const node::Config& config) {
   std::fflush(stdout);
 }
 
-}  // namespace
-
 int config_check(const std::string& config_file, bool is_json) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
@@ -99,6 +97,19 @@ int config_check(const std::string& config_file, bool is_json) {
   if (!errors.empty()) return kExitConfig;
   fmt::print("{}: good\n", config_file);
   return kExitOk;
+}
+
+}  // namespace
+
+void add_config_commands(Command& root) {
+  Command config = root.group("config", "Validate configuration files");
+  Command check = config.command("check", "List all errors in a configuration file");
+  const auto& file = check.argument("FILE", "Configuration file of a node");
+  check.runs(config_check, file, check.flag("--json", "Print JSON"));
+  check.footer(
+      "Prints errors as FILE:LINE:COLUMN: error: TEXT, and exits with 3 if there are any.\n"
+      "Also verifies that keys match their certificates.");
+  config.footer("EXAMPLES\n    predastore config check /etc/predastore/predastore.toml");
 }
 
 int serve(node::Config config, const std::string& log_file) {

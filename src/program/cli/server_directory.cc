@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <optional>
@@ -13,12 +12,12 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
-#include "cli/exit_codes.h"
 #include "cli/joining/node_add.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/new_node.h"
+#include "cli/server/server_commands.h"
 #include "drives/drive_sections.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"

@@ -1,17 +1,16 @@
-#include "cli/access/access_commands.h"
-
 #include <fmt/format.h>
 
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
 #include "cli/access/policy_warnings.h"
 #include "cli/commands.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
 
-int account_create(const AccessArguments& given) {
-  return call_cluster(given.cluster, api::kCreateAccount, {}, {given.name, given.account_id})
+int account_create(const AccessArguments& given, const std::string& id) {
+  return call_cluster(given.cluster, api::kCreateAccount, {}, {given.name, id})
       .print(given.cluster, [](const api::AccountWithKey& account) {
         fmt::print(stderr, "This is the account's root key. The secret is shown only once.\n");
         fmt::print("account_id        {}\ncanonical_id      {}\n", account.id,
@@ -22,10 +21,9 @@ int account_create(const AccessArguments& given) {
 }
 
 void print_accounts(const api::AccountList& list) {
-  constexpr const char* kLine = "{:<12}  {:<20}  {}\n";
-  fmt::print(kLine, "ID", "NAME", "CANONICAL ID");
-  for (const api::Account& each : list.accounts)
-    fmt::print(kLine, each.id, each.name, each.canonical_id);
+  Table table{"ID", "NAME", "CANONICAL ID"};
+  for (const api::Account& each : list.accounts) table.add(each.id, each.name, each.canonical_id);
+  table.print();
 }
 
 int account_remove(const AccessArguments& given) {
@@ -33,60 +31,58 @@ int account_remove(const AccessArguments& given) {
                        "removed account " + given.name);
 }
 
-int apply_file(const AccessArguments& given) {
+int apply_file(const AccessArguments& given, const std::string& file, bool is_dry_run) {
   Variables variables = Variables::of_process();
-  PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(given.file, variables));
+  PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(file, variables));
   for (const std::string& warning : manifest_warnings(manifest))
     fmt::print(stderr, "warning: {}\n", printable(warning));
-  manifest.dry_run = given.is_dry_run;
+  manifest.dry_run = is_dry_run;
   return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {
         if (applied.changes.empty()) fmt::print("no changes\n");
         for (const api::AppliedChange& change : applied.changes)
-          fmt::print("{} {} {}\n",
-                     given.is_dry_run ? "would " + change.action : change.action + "d", change.kind,
-                     change.name);
+          fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",
+                     change.kind, change.name);
       });
 }
 
 }  // namespace
 
-void add_access_commands(CLI::App& root, std::function<int()>* command) {
-  const auto arguments = make_arguments<AccessArguments>(command);
-  add_key_commands(root, arguments);
-  add_identity_commands(root, arguments);
+void add_access_commands(Command& root) {
+  add_key_commands(root);
+  add_identity_commands(root);
 
-  CLI::App& accounts = *add_family(
-      root, "account", "Manage accounts, which separate tenants",
+  Command accounts = root.group("account", "Manage accounts, which separate tenants");
+  AccessCommand create{accounts, "create", "Create an account and its root key"};
+  create.named("The account's name");
+  create.runs(account_create, create.text("--id", "Use this 12-digit id (default: random)"));
+  create["--id"].non_empty();
+  AccessCommand{accounts, "ls", "List the accounts"}.sends(api::kListAccounts, print_accounts);
+  AccessCommand{accounts, "rm", "Remove an empty account and its root keys"}
+      .named("The account's name or id")
+      .runs(account_remove);
+  accounts.footer(
       "Each account has its own buckets, users and policies. The first one is named root.\n\n"
       "EXAMPLES\n"
       "    predastore account create research\n"
       "    predastore account ls\n"
       "    predastore account rm research");
-  AccessCommand{accounts, arguments, "create", "Create an account and its root key", account_create}
-      .named("The account's name")
-      .option("--id", arguments->account_id, "Use this 12-digit id (default: random)");
-  add_asking_command(accounts, arguments, "ls", "List the accounts",
-                     print_action(api::kListAccounts, print_accounts));
-  AccessCommand{accounts, arguments, "rm", "Remove an empty account and its root keys",
-                account_remove}
-      .named("The account's name or id");
 
-  AccessCommand{root, arguments, "apply",
-                "Create or update buckets, users, keys, policies and targets from a file",
-                apply_file}
-      .option("FILE", arguments->file, "The TOML file; - is standard input")
-      .flag("--dry-run", arguments->is_dry_run,
-            "Validate the file and print the changes without applying them")
-      .in_account()
-      .app()
-      .footer(
-          "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
-          "[keys.ID] and [targets.NAME]. Nothing is deleted, and an invalid file changes "
-          "nothing.\n\n"
-          "EXAMPLES\n"
-          "    predastore apply access.toml --dry-run\n"
-          "    predastore apply access.toml");
+  AccessCommand apply{root, "apply",
+                      "Create or update buckets, users, keys, policies and targets from a file"};
+  const auto& file = apply.argument("FILE", "The TOML file; - is standard input");
+  apply["FILE"].non_empty();
+  apply.runs(
+      apply_file, file,
+      apply.flag("--dry-run", "Validate the file and print the changes without applying them"));
+  apply.in_account();
+  apply.footer(
+      "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
+      "[keys.ID] and [targets.NAME]. Nothing is deleted, and an invalid file changes "
+      "nothing.\n\n"
+      "EXAMPLES\n"
+      "    predastore apply access.toml --dry-run\n"
+      "    predastore apply access.toml");
 }
 
 }  // namespace predastore::cli

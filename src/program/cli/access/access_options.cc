@@ -14,11 +14,6 @@
 namespace predastore::cli {
 namespace {
 
-std::string reject_empty(const std::string& value) {
-  // CLI11 reads {} as an empty list.
-  return value.empty() || value == "{}" ? "the value must not be empty" : "";
-}
-
 // Names become segments of a request's path.
 std::string reject_invalid_name(const std::string& value) {
   const Result<void> checked = access::NameRule{1, 128}.check("name", value);
@@ -77,61 +72,31 @@ int AccessArguments::confirm(const RawReply& reply, const std::string& message) 
   return kExitOk;
 }
 
-AccessCommand::AccessCommand(CLI::App& parent, const AccessArgumentsPtr& arguments,
-                             const std::string& name, const std::string& help,
-                             std::function<int(const AccessArguments&)> run)
-    : app_(*add_asking_command(parent, arguments, name, help, std::move(run))),
-      arguments_(*arguments) {}
-
-AccessCommand& AccessCommand::named(const char* help) {
-  app_.add_option("NAME", arguments_.name, help)->required()->check(reject_invalid_name);
+AccessCommand& AccessCommand::named(Text help) {
+  option("NAME", given.name, help).required().check(reject_invalid_name);
   return *this;
 }
 
 AccessCommand& AccessCommand::with_key_id() {
-  app_.add_option("ID", arguments_.name, "The access key id")
-      ->required()
-      ->check(reject_invalid_key_id);
+  option("ID", given.name, "The access key id").required().check(reject_invalid_key_id);
   return *this;
 }
 
 AccessCommand& AccessCommand::in_account() {
-  app_.add_option("--account", arguments_.account, "Use the account with this name or id")
-      ->check(reject_invalid_name)
-      ->capture_default_str();
+  option("--account", given.account, "Use the account with this name or id")
+      .check(reject_invalid_name)
+      .shows_default();
   return *this;
 }
 
-AccessCommand& AccessCommand::with_permissions(const char* file_option) {
-  Grants& grants = arguments_.grants;
-  option(
-      "--read", grants.read,
-      "Allow listing and downloading in BUCKET[/PREFIX], or in all buckets with '*'; repeatable");
-  option("--write", grants.write, "Allow uploading and deleting in BUCKET[/PREFIX]; repeatable");
-  option("--read-write", grants.read_write, "Allow both in BUCKET[/PREFIX]; repeatable");
-  app_.add_option(file_option, arguments_.file,
-                  "Read the permissions from this JSON policy file; - is standard input")
-      ->check(reject_empty);
-  return *this;
-}
-
-AccessCommand& AccessCommand::option(const char* name, std::string& value, const char* help) {
-  app_.add_option(name, value, help)->check(reject_empty)->required(*name != '-');
-  return *this;
-}
-
-AccessCommand& AccessCommand::option(const char* name, std::vector<std::string>& values,
-                                     const char* help) {
-  const bool is_positional = *name != '-';
-  app_.add_option(name, values, help)
-      ->check(reject_empty)
-      ->required(is_positional)
-      ->allow_extra_args(is_positional);
-  return *this;
-}
-
-AccessCommand& AccessCommand::flag(const char* name, bool& value, const char* help) {
-  app_.add_flag(name, value, help);
+AccessCommand& AccessCommand::with_permissions(Text file_option) {
+  list("--read", given.grants.read,
+       "Allow listing and downloading in BUCKET[/PREFIX], or in all buckets with '*'; repeatable");
+  list("--write", given.grants.write,
+       "Allow uploading and deleting in BUCKET[/PREFIX]; repeatable");
+  list("--read-write", given.grants.read_write, "Allow both in BUCKET[/PREFIX]; repeatable");
+  value(file_option, given.file,
+        "Read the permissions from this JSON policy file; - is standard input");
   return *this;
 }
 

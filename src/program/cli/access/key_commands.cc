@@ -5,14 +5,14 @@
 #include "cli/access/inputs.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
 
 void print_keys(const api::KeyList& list) {
-  constexpr const char* kLine = "{:<20}  {:<8}  {:<19}  {:<19}  {:<19}  {:<34}  {}\n";
-  fmt::print(kLine, "ID", "STATE", "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)", "OWNER",
-             "DESCRIPTION");
+  Table table{"ID",    "STATE",      "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)",
+              "OWNER", "DESCRIPTION"};
   const std::int64_t now_ms = wall_now_ms();
   for (const api::Key& key : list.keys) {
     const std::int64_t expires_ms = key.expires_ms.value_or(0);
@@ -22,9 +22,10 @@ void print_keys(const api::KeyList& list) {
     if (key.account && key.account != api::kFirstAccount) owner.insert(0, *key.account + "/");
     if (key.has_policy == true) owner += key.standby == true ? " (standby)" : " (limited)";
     if (key.copied == true) owner += " (copied)";
-    fmt::print(kLine, key.access_key_id, state, time_text(key.created_ms),
-               time_text(key.secret_changed_ms), time_text(expires_ms), owner, key.description);
+    table.add(key.access_key_id, state, time_text(key.created_ms), time_text(key.secret_changed_ms),
+              time_text(expires_ms), owner, key.description);
   }
+  table.print();
 }
 
 // The notice goes to standard error, so that scripts can parse standard output.
@@ -45,14 +46,19 @@ void warn_if_unrestricted(const api::CreateKey& request) {
                "--read-write or --user.\n");
 }
 
+struct NewKey {
+  api::CreateKey request{.description = ""};
+  bool is_for_standby = false;
+  std::string secret_file{};
+  std::string secret_variable{};
+};
+
 // Sets only the fields that were specified. Older servers reject the others.
-Result<api::CreateKey> key_request(const AccessArguments& given) {
-  api::CreateKey request{.description = given.description};
+Result<api::CreateKey> key_request(const AccessArguments& given, const NewKey& wanted) {
+  api::CreateKey request = wanted.request;
   if (given.account != api::kFirstAccount) request.account = given.account;
-  if (!given.user.empty()) request.user = given.user;
-  if (given.is_root) request.root = true;
   PREDA_TRY(request.policy, given.load_policy());
-  if (given.is_for_standby) {
+  if (wanted.is_for_standby) {
     if (request.account || request.user || request.policy)
       return make_error(ErrorCode::InvalidArgument,
                         "--standby cannot be combined with --account, --user or permissions");
@@ -61,14 +67,11 @@ Result<api::CreateKey> key_request(const AccessArguments& given) {
                                  R"({{"Effect": "Allow", "Action": "{}", "Resource": "*"}}}})",
                                  access::policy::kStandbyAction);
   }
-  if (!given.expires.empty()) {
-    PREDA_TRY(request.expires_ms, parse_expiry(given.expires, wall_now_ms()));
-  }
   return request;
 }
 
-int key_create(const AccessArguments& given) {
-  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given));
+int key_create(const AccessArguments& given, const NewKey& wanted) {
+  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given, wanted));
   return call_cluster(given.cluster, api::kCreateKey, {}, request)
       .print(given.cluster, [&](const api::KeyWithSecret& key) {
         warn_if_unrestricted(request);
@@ -77,14 +80,14 @@ int key_create(const AccessArguments& given) {
       });
 }
 
-int key_import(const AccessArguments& given) {
-  if (given.secret_file.empty() == given.secret_variable.empty())
+int key_import(const AccessArguments& given, const NewKey& wanted) {
+  if (wanted.secret_file.empty() == wanted.secret_variable.empty())
     return fail(kExitUsage, "specify the secret with either --secret-file or --secret-env");
-  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given));
+  PREDA_TRY_EXIT(kExitUsage, const auto request, key_request(given, wanted));
   Variables variables = Variables::of_process();
-  const auto secret = given.secret_file.empty()
-                          ? load_secret_variable(variables, given.secret_variable)
-                          : load_input(given.secret_file);
+  const auto secret = wanted.secret_file.empty()
+                          ? load_secret_variable(variables, wanted.secret_variable)
+                          : load_input(wanted.secret_file);
   if (!secret) return fail(kExitUsage, secret.error().detail);
   return call_cluster(given.cluster, api::kImportKey, {given.name}, {request, *secret})
       .print(given.cluster, [&](const api::Key& key) {
@@ -99,26 +102,51 @@ int key_remove(const AccessArguments& given) {
                        given.name + " is removed");
 }
 
-void add_new_key_options(AccessCommand command, AccessArguments& given) {
-  command.with_permissions()
-      .option("--user", given.user,
-              "Act as this user; the permission options then limit its rights")
-      .flag("--root", given.is_root,
-            "Act as the account's root user, with all rights including IAM")
-      .flag("--standby", given.is_for_standby,
-            "For a standby cluster: read all buckets and the secrets of all keys")
-      .option("--expires", given.expires,
+void add_new_key_options(AccessCommand& command, NewKey& wanted) {
+  const auto from_now = [](const std::string& text) { return parse_expiry(text, wall_now_ms()); };
+  api::CreateKey& request = wanted.request;
+  command.with_permissions();
+  command.value("--user", request.user,
+                "Act as this user; the permission options then limit its rights");
+  command.flag("--root", request.root,
+               "Act as the account's root user, with all rights including IAM");
+  command.flag("--standby", wanted.is_for_standby,
+               "For a standby cluster: read all buckets and the secrets of all keys");
+  command
+      .parsed("--expires", request.expires_ms, from_now,
               "Expire after a duration such as 12h or 30d, or on a date (UTC)")
-      .in_account()
-      .app()
-      .add_option("--description", given.description, "Describe the key's purpose");
+      .non_empty();
+  command.in_account();
+  command.option("--description", *request.description, "Describe the key's purpose");
 }
 
 }  // namespace
 
-void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
-  CLI::App& keys = *add_family(
-      root, "key", "Manage S3 access keys",
+void add_key_commands(Command& root) {
+  Command keys = root.group("key", "Manage S3 access keys");
+  auto& wanted = keys.state<NewKey>();
+  AccessCommand create{keys, "create", "Create a key and show its secret once"};
+  create.runs(key_create, wanted);
+  add_new_key_options(create, wanted);
+
+  AccessCommand add{keys, "import", "Add a key with an existing id and secret"};
+  add.with_key_id().runs(key_import, wanted);
+  add.value("--secret-file", wanted.secret_file,
+            "Read the secret from this file; - is standard input");
+  add.value("--secret-env", wanted.secret_variable,
+            "Read the secret from this environment variable");
+  add_new_key_options(add, wanted);
+
+  AccessCommand{keys, "ls", "List the keys of all accounts, without secrets"}.sends(api::kListKeys,
+                                                                                    print_keys);
+  AccessCommand enable{keys, "enable", "Enable a disabled key"};
+  enable.with_key_id().sends(api::kEnableKey, print_key_state, enable.given.name);
+  AccessCommand disable{keys, "disable", "Disable a key without removing it"};
+  disable.with_key_id().sends(api::kDisableKey, print_key_state, disable.given.name);
+  AccessCommand rotate{keys, "rotate", "Replace a key's secret and show the new one once"};
+  rotate.with_key_id().sends(api::kRotateKey, print_secret, rotate.given.name);
+  AccessCommand{keys, "rm", "Remove a key permanently"}.with_key_id().runs(key_remove);
+  keys.footer(
       "Without options, a new key has full access to all buckets. To replace the key of a\n"
       "running application, create a second key with the same options, deploy it, and then\n"
       "disable the first.\n\n"
@@ -132,26 +160,6 @@ void add_key_commands(CLI::App& root, const AccessArgumentsPtr& arguments) {
       "    predastore key enable PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rm PSEXAMPLEEXAMPLE1234");
-  const auto with_id = [&](const char* name, const char* help, const auto& run) {
-    return AccessCommand{keys, arguments, name, help, run}.with_key_id();
-  };
-  add_new_key_options(
-      {keys, arguments, "create", "Create a key and show its secret once", key_create}, *arguments);
-  add_new_key_options(with_id("import", "Add a key with an existing id and secret", key_import)
-                          .option("--secret-file", arguments->secret_file,
-                                  "Read the secret from this file; - is standard input")
-                          .option("--secret-env", arguments->secret_variable,
-                                  "Read the secret from this environment variable"),
-                      *arguments);
-  add_asking_command(keys, arguments, "ls", "List the keys of all accounts, without secrets",
-                     print_action(api::kListKeys, print_keys));
-  with_id("enable", "Enable a disabled key",
-          print_action(api::kEnableKey, print_key_state, &AccessArguments::name));
-  with_id("disable", "Disable a key without removing it",
-          print_action(api::kDisableKey, print_key_state, &AccessArguments::name));
-  with_id("rotate", "Replace a key's secret and show the new one once",
-          print_action(api::kRotateKey, print_secret, &AccessArguments::name));
-  with_id("rm", "Remove a key permanently", key_remove);
 }
 
 }  // namespace predastore::cli

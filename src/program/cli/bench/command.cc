@@ -1,43 +1,23 @@
-#include "cli/bench/command.h"
-
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
-#include <memory>
 
 #include "cli/bench/runner.h"
+#include "cli/cluster/admin_call.h"
 #include "cli/cluster/s3_access.h"
 #include "cli/commands.h"
-#include "cli/exit_codes.h"
 #include "env/host.h"
 #include "env/run_task.h"
 
-namespace predastore::cli::bench {
-
+namespace predastore::cli {
+namespace bench {
 namespace {
 
-// The options as they were written.
-struct Words {
-  std::string mode;
-  std::string size = "1MiB";
-  std::string duration = "10s";
-  std::string warm_up = "2s";
-  std::string timeout;
-  std::string range_size = "64KiB";
-  std::string part_size = "16MiB";
-  std::string payload = "unsigned";
-  std::string output = "table";
-  std::string config_file;
-  std::string directory;
-  Options options;
-};
-
-Result<void> use_cluster(Words& words) {
-  PREDA_TRY(const ClusterLocation location, locate_cluster(words.config_file, words.directory));
+Result<void> use_cluster(const ClusterChoice& cluster, Options& options) {
+  PREDA_TRY(const ClusterLocation location, locate_cluster(cluster.config_file, cluster.directory));
   PREDA_TRY(const S3Access local, load_s3_access(location));
-  Options& options = words.options;
   if (!local.root_key_file.empty()) {
     PREDA_TRY(const node::RootKey key, node::load_root_key(local.root_key_file));
     options.access_key_id = key.access_key_id;
@@ -57,24 +37,13 @@ bool is_safe_in_a_path(const std::string& text) {
   });
 }
 
-Result<Options> checked(Words& words) {
-  Options& options = words.options;
-  PREDA_TRY(options.mode, parse_mode(words.mode));
-  PREDA_TRY(options.sizes, SizeMix::parse(words.size));
-  PREDA_TRY(options.duration, parse_duration(words.duration));
-  PREDA_TRY(options.warm_up, parse_duration(words.warm_up));
-  if (!words.timeout.empty()) {
-    PREDA_TRY(options.timeout, parse_duration(words.timeout));
-  }
-  PREDA_TRY(options.range_bytes, parse_size(words.range_size));
-  PREDA_TRY(options.part_bytes, parse_size(words.part_size));
+Result<Options> checked(const ClusterChoice& cluster, Options options) {
   if (options.mode == Mode::remove) options.warm_up = Duration{};  // what is deleted is used up
-  options.sign_payload = words.payload == "signed";
-  options.is_json = words.output == "json";
+  options.is_json = cluster.is_json();
   options.show_progress = !options.is_json && isatty(STDERR_FILENO) == 1;
   // A benchmark loads its target, so the target is never selected implicitly.
-  if (!words.directory.empty() || !words.config_file.empty()) {
-    PREDA_CHECK(use_cluster(words));
+  if (!cluster.directory.empty() || !cluster.config_file.empty()) {
+    PREDA_CHECK(use_cluster(cluster, options));
   }
   if (options.endpoints.empty())
     return make_error(
@@ -100,8 +69,8 @@ Result<Options> checked(Words& words) {
   return options;
 }
 
-int run_benchmark(Words& words) {
-  PREDA_TRY_EXIT(kExitUsage, auto options, checked(words));
+int run_benchmark(const ClusterChoice& cluster, const Options& given) {
+  PREDA_TRY_EXIT(kExitUsage, auto options, checked(cluster, given));
   ProductionHost host(1);
   Runner runner(host.environment(), options);
   PREDA_TRY_EXIT(kExitUnreachable, auto results, run_until_done(host.loop, runner.run()));
@@ -110,84 +79,89 @@ int run_benchmark(Words& words) {
   return results.errors.empty() ? kExitOk : kExitFailed;
 }
 
-void add_where(CLI::App& app, Words& words) {
-  Options& options = words.options;
-  app.add_option("--endpoint", options.endpoints,
-                 "Send requests to this URL; repeat to use several endpoints")
-      ->delimiter(',')
-      ->envname("AWS_ENDPOINT_URL");
-  app.add_option("--access-key", options.access_key_id, "Sign with this access key id")
-      ->envname("AWS_ACCESS_KEY_ID");
-  app.add_option("--secret-key", options.secret_access_key, "Sign with this secret key")
-      ->envname("AWS_SECRET_ACCESS_KEY");
-  app.add_option("--region", options.region, "Sign for this region")
-      ->envname("AWS_DEFAULT_REGION")
-      ->capture_default_str();
-  app.add_option("--ca-file", options.ca_file, "Trust the CA in this PEM file for HTTPS");
-  app.add_option("--dir", words.directory,
+void add_where(Command& command, ClusterChoice& cluster, Options& options) {
+  command
+      .option("--endpoint", options.endpoints,
+              "Send requests to this URL; repeat to use several endpoints")
+      .comma_separated()
+      .variable("AWS_ENDPOINT_URL");
+  command.option("--access-key", options.access_key_id, "Sign with this access key id")
+      .variable("AWS_ACCESS_KEY_ID");
+  command.option("--secret-key", options.secret_access_key, "Sign with this secret key")
+      .variable("AWS_SECRET_ACCESS_KEY");
+  command.option("--region", options.region, "Sign for this region")
+      .variable("AWS_DEFAULT_REGION")
+      .shows_default();
+  command.option("--ca-file", options.ca_file, "Trust the CA in this PEM file for HTTPS");
+  command.option("--dir", cluster.directory,
                  "Use the endpoints and root key of this server or demo directory");
-  app.add_option("--config", words.config_file,
+  command.option("--config", cluster.config_file,
                  "Use the endpoint and root key of the node with this configuration file");
-  app.add_option("--bucket", options.bucket, "Use this bucket, and create it if necessary")
-      ->capture_default_str();
-  app.add_option("--prefix", options.prefix, "Add this prefix to all object keys")
-      ->capture_default_str();
+  command.option("--bucket", options.bucket, "Use this bucket, and create it if necessary")
+      .shows_default();
+  command.option("--prefix", options.prefix, "Add this prefix to all object keys").shows_default();
 }
 
-void add_load(CLI::App& app, Words& words) {
-  Options& options = words.options;
-  app.add_option("--size", words.size,
-                 "Set the object size, such as 64KiB, or a weighted mix, such as 4KiB:70,1MiB:30")
-      ->capture_default_str();
-  app.add_option("--concurrency", options.concurrency, "Set the number of concurrent requests")
-      ->check(CLI::Range(1u, 10'000u))
-      ->capture_default_str();
-  app.add_option("--duration", words.duration, "Measure for this duration")->capture_default_str();
-  app.add_option("--warm-up", words.warm_up, "Run for this duration before measuring")
-      ->capture_default_str();
-  app.add_option("--objects", options.objects,
+void add_load(Command& command, ClusterChoice& cluster, Options& options) {
+  command.parsed("--size", options.sizes, SizeMix::parse,
+                 "Set the object size, such as 64KiB, or a weighted mix, such as 4KiB:70,1MiB:30",
+                 "1MiB");
+  command.option("--concurrency", options.concurrency, "Set the number of concurrent requests")
+      .range(1u, 10'000u)
+      .shows_default();
+  command.parsed("--duration", options.duration, parse_duration, "Measure for this duration",
+                 "10s");
+  command.parsed("--warm-up", options.warm_up, parse_duration,
+                 "Run for this duration before measuring", "2s");
+  command.option("--objects", options.objects,
                  "Create this many objects for modes that read or delete");
-  app.add_option("--requests", options.requests_max, "Stop after this many requests");
-  app.add_option("--rate", options.rate_per_s,
-                 "Schedule this many requests per second (open loop), and measure latency from the "
-                 "scheduled time")
-      ->check(CLI::NonNegativeNumber);
-  app.add_option("--timeout", words.timeout,
+  command.option("--requests", options.requests_max, "Stop after this many requests");
+  command
+      .option("--rate", options.rate_per_s,
+              "Schedule this many requests per second (open loop), and measure latency from the "
+              "scheduled time")
+      .non_negative();
+  command.parsed("--timeout", options.timeout, parse_duration,
                  "Abort a request after this duration (default: no timeout)");
-  app.add_flag("--each-second", options.shows_seconds,
+  command.flag("--each-second", options.shows_seconds,
                "Also print the request counts of each second");
-  app.add_option("--range-size", words.range_size, "Set the range size of ranged mode")
-      ->capture_default_str();
-  app.add_option("--part-size", words.part_size, "Set the part size of multipart mode")
-      ->capture_default_str();
-  app.add_option("--payload", words.payload,
-                 "Select whether signatures include the SHA-256 of the body")
-      ->check(CLI::IsMember({"unsigned", "signed"}))
-      ->capture_default_str();
-  app.add_option("--sse", options.sse, "Request this server-side encryption for new objects")
-      ->check(CLI::IsMember({"AES256", "aws:kms"}));
-  app.add_flag("--verify", options.verify, "Verify all downloaded data");
-  app.add_flag("--sequential", options.is_sequential,
+  command.parsed("--range-size", options.range_bytes, parse_size,
+                 "Set the range size of ranged mode", "64KiB");
+  command.parsed("--part-size", options.part_bytes, parse_size,
+                 "Set the part size of multipart mode", "16MiB");
+  const auto is_signed = [](const std::string& text) { return Result<bool>{text == "signed"}; };
+  command
+      .parsed("--payload", options.sign_payload, is_signed,
+              "Select whether signatures include the SHA-256 of the body", "unsigned")
+      .one_of({"unsigned", "signed"});
+  command.option("--sse", options.sse, "Request this server-side encryption for new objects")
+      .one_of({"AES256", "aws:kms"});
+  command.flag("--verify", options.verify, "Verify all downloaded data");
+  command.flag("--sequential", options.is_sequential,
                "Read objects, and the ranges of each, in order instead of at random");
-  app.add_flag("--prepared", options.is_prepared,
+  command.flag("--prepared", options.is_prepared,
                "Reuse the objects of an earlier run with --keep, and do not delete them");
-  app.add_flag("--keep", options.keep, "Keep the objects after the run");
-  app.add_option("--output", words.output, "Select the output format")
-      ->check(CLI::IsMember({"table", "json"}))
-      ->capture_default_str();
+  command.flag("--keep", options.keep, "Keep the objects after the run");
+  command.option("--output", cluster.output, "Select the output format")
+      .one_of({"table", "json"})
+      .shows_default();
 }
 
 }  // namespace
+}  // namespace bench
 
-void add_command(CLI::App& root, std::function<int()>* command) {
-  auto words = std::make_shared<Words>();
-  CLI::App* app = root.add_subcommand("bench", "Benchmark an S3 server");
-  app->add_option("MODE", words->mode,
-                  "get, put, mixed, list, stat, delete, multipart, ranged or hot-key")
-      ->required();
-  add_where(*app, *words);
-  add_load(*app, *words);
-  app->footer(
+void add_bench_command(Command& root) {
+  Command command = root.command("bench", "Benchmark an S3 server");
+  auto& cluster = command.state<ClusterChoice>();
+  auto& options = command.state<bench::Options>();
+  command.runs(bench::run_benchmark, cluster, options);
+  command
+      .parsed("MODE", options.mode, bench::parse_mode,
+              "get, put, mixed, list, stat, delete, multipart, ranged or hot-key")
+      .required();
+  bench::add_where(command, cluster, options);
+  bench::add_load(command, cluster, options);
+  command.footer(
       "Works with any S3 server. Exits with 1 if a request failed.\n\n"
       "EXAMPLES\n"
       "    predastore bench put --dir predastore-demo --size 64MiB --concurrency 8\n"
@@ -197,7 +171,6 @@ void add_command(CLI::App& root, std::function<int()>* command) {
       "    predastore bench list --objects 100000 --size 0 --output json\n\n"
       "SEE ALSO\n"
       "  predastore demo, docs/reference/performance.md");
-  app->callback([words, command] { *command = [words] { return run_benchmark(*words); }; });
 }
 
-}  // namespace predastore::cli::bench
+}  // namespace predastore::cli

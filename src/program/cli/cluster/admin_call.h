@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -22,12 +21,6 @@ struct ClusterChoice {
   std::string directory;
   std::string output = "table";
   bool is_json() const { return output == "json"; }
-};
-
-// The base of the options of a family of commands.
-struct AskingArguments {
-  ClusterChoice cluster;
-  std::function<int()>* command = nullptr;  // receives the command that was chosen
 };
 
 // Replaces the {placeholders} of `path` by `parameters`, in order.

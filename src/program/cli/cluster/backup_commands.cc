@@ -1,5 +1,3 @@
-#include "cli/cluster/backup_commands.h"
-
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -12,12 +10,9 @@
 #include "admin/api/metadata.h"
 #include "backup/notes.h"
 #include "backup/restore.h"
-#include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/kms/backup_keys.h"
 #include "cli/recovery/drive_restore_command.h"
 #include "drives/copies/metadata_copies.h"
@@ -30,17 +25,18 @@ namespace predastore::cli {
 
 namespace {
 
-struct Parsed : AskingArguments {
+struct RestoreArguments : DriveRestoreOptions {
   std::string file;
+  std::string config_file;
   bool is_from_drives = false;
-  DriveRestoreOptions restore;
-  // of the schedule
+};
+
+struct ScheduleArguments {
   api::SetBackupSchedule schedule;
   std::string key_file;
   std::string ca_file;
   bool is_off = false;
 };
-using Shared = std::shared_ptr<Parsed>;
 
 std::string summary_of(const backup::BackupCheck& backup) {
   std::string history;
@@ -66,20 +62,20 @@ Result<void> check_backup_destination(const std::string& file) {
 }
 
 // What was written is read again: a backup that cannot be restored is none.
-int backup(const Parsed& parsed) {
-  const auto writable = check_backup_destination(parsed.file);
+int write_backup(const ClusterChoice& cluster, const std::string& file) {
+  const auto writable = check_backup_destination(file);
   if (!writable)
-    return fail(kExitFailed, fmt::format("cannot write the backup to {}: {}", parsed.file,
-                                         writable.error().detail));
+    return fail(kExitFailed,
+                fmt::format("cannot write the backup to {}: {}", file, writable.error().detail));
   PREDA_TRY_EXIT(kExitConfig, const auto config,
-                 config_of_cluster(parsed.cluster.config_file, parsed.cluster.directory));
+                 config_of_cluster(cluster.config_file, cluster.directory));
   ProductionHost host{2};
-  const auto fetched = download_admin(host, config, std::string{api::kGetBackup.path}, parsed.file);
+  const auto fetched = download_admin(host, config, std::string{api::kGetBackup.path}, file);
   if (!fetched) return fail(exit_code_for(fetched.error().code), fetched.error().detail);
   FileSystem* files = &host.files;
-  const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
-  if (!checked) return fail(kExitFailed, parsed.file + ": " + checked.error().detail);
-  fmt::print("{}: {}\n{}The backup contains S3 secret keys. Store it securely.\n", parsed.file,
+  const auto checked = run_until_done(host.loop, backup::check_backup(files, file));
+  if (!checked) return fail(kExitFailed, file + ": " + checked.error().detail);
+  fmt::print("{}: {}\n{}The backup contains S3 secret keys. Store it securely.\n", file,
              summary_of(*checked), needed_keys_text(*checked));
   return kExitOk;
 }
@@ -98,25 +94,25 @@ Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config con
   co_return std::move(restored);
 }
 
-int restore(const Parsed& parsed) {
+int run_restore(const RestoreArguments& parsed) {
   if (parsed.file.empty() != parsed.is_from_drives)
     return fail(kExitUsage, "specify either --from-drives or the FILE of a backup");
-  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(parsed.cluster.config_file));
-  node::ConfigCheck check = node::check_config(text, parsed.cluster.config_file);
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(parsed.config_file));
+  node::ConfigCheck check = node::check_config(text, parsed.config_file);
   if (!check.config) {
-    fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
+    fmt::print(stderr, "{}\n", check.report(parsed.config_file));
     return kExitConfig;
   }
-  if (parsed.is_from_drives) return restore_from_drives(*check.config, parsed.restore);
+  if (parsed.is_from_drives) return restore_from_drives(*check.config, parsed);
   const std::string keyring = node::keyring_path_of(*check.config);
   ProductionHost host{2};
-  if (parsed.restore.is_dry_run || !parsed.restore.is_confirmed) {
+  if (parsed.is_dry_run || !parsed.is_confirmed) {
     FileSystem* files = &host.files;
     const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
     if (!checked) return fail(exit_code_for(checked.error().code), checked.error().detail);
     fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
                needed_keys_text(*checked, keyring));
-    if (parsed.restore.is_dry_run) return kExitOk;
+    if (parsed.is_dry_run) return kExitOk;
     return fail(
         kExitUsage,
         "a restore resets the cluster's metadata to this backup, and objects written since then "
@@ -158,8 +154,7 @@ void print_schedule(const api::BackupState& state) {
   if (!last.problem.empty()) fmt::print("the last attempt failed: {}\n", last.problem);
 }
 
-int run_schedule(const Parsed& parsed) {
-  const ClusterChoice& cluster = parsed.cluster;
+int run_schedule(const ClusterChoice& cluster, const ScheduleArguments& parsed) {
   api::SetBackupSchedule request = parsed.schedule;
   if (parsed.is_off) return call_cluster(cluster, api::kEndSchedule).print(cluster, print_schedule);
   if (request.endpoint.empty())
@@ -175,74 +170,68 @@ int run_schedule(const Parsed& parsed) {
   return call_cluster(cluster, api::kSetSchedule, {}, request).print(cluster, print_schedule);
 }
 
-void add_restore(CLI::App& meta, const Shared& parsed) {
-  CLI::App* app = meta.add_subcommand(
+void add_restore(Command& meta) {
+  Command restore = meta.command(
       "restore",
       "Restore the metadata from the data drives or a backup after all replicas were lost");
-  DriveRestoreOptions& options = parsed->restore;
-  app->add_option("FILE", parsed->file, "Restore this backup");
-  CLI::Option* drives = app->add_flag("--from-drives", parsed->is_from_drives,
-                                      "Restore the checkpoint and journal on the data drives");
-  app->add_option("--config", parsed->cluster.config_file,
-                  "Restore on the stopped node with this configuration file")
-      ->required();
-  app->add_flag("--yes", options.is_confirmed, "Confirm the restore; otherwise only verify");
-  app->add_flag("--dry-run", options.is_dry_run,
-                "Verify and change nothing; the cluster may be running");
-  app->add_option("--until", options.until, "Stop before the log entry with this index")
-      ->needs(drives);
-  app->add_option("--without-node", options.lost_nodes,
-                  "Proceed although this node is permanently lost")
-      ->delimiter(',')
-      ->needs(drives);
-  app->add_option("--drive", options.further_drives,
-                  "Also read this drive of a node that cannot run")
-      ->needs(drives);
-  app->add_option("--keyring", options.keyring_file,
-                  "Also look for the master key in this keyring or export")
-      ->check(CLI::ExistingFile.description(""))
-      ->needs(drives);
-  app->add_option("--history", options.history, "Restore this history instead of the newest")
-      ->needs(drives);
-  app->callback([parsed] { *parsed->command = [parsed] { return restore(*parsed); }; });
+  auto& options = restore.state<RestoreArguments>();
+  restore.runs(run_restore, options);
+  restore.option("FILE", options.file, "Restore this backup");
+  restore.flag("--from-drives", options.is_from_drives,
+               "Restore the checkpoint and journal on the data drives");
+  restore
+      .option("--config", options.config_file,
+              "Restore on the stopped node with this configuration file")
+      .required();
+  restore.flag("--yes", options.is_confirmed, "Confirm the restore; otherwise only verify");
+  restore.flag("--dry-run", options.is_dry_run,
+               "Verify and change nothing; the cluster may be running");
+  restore.option("--until", options.until, "Stop before the log entry with this index");
+  restore
+      .option("--without-node", options.lost_nodes,
+              "Proceed although this node is permanently lost")
+      .comma_separated();
+  restore.option("--drive", options.further_drives,
+                 "Also read this drive of a node that cannot run");
+  restore
+      .option("--keyring", options.keyring_file,
+              "Also look for the master key in this keyring or export")
+      .existing_file();
+  restore.option("--history", options.history, "Restore this history instead of the newest");
+  for (const char* name : {"--until", "--without-node", "--drive", "--keyring", "--history"})
+    restore[name].needs("--from-drives");
 }
 
-void add_schedule(CLI::App& meta, const Shared& parsed) {
-  CLI::App* app =
-      add_asking_command(meta, parsed, "schedule",
-                         "Show or set the schedule for backups to another S3 store", run_schedule);
-  app->add_option("--endpoint", parsed->schedule.endpoint,
-                  "Send backups to the S3 store at this URL");
-  app->add_option("--bucket", parsed->schedule.bucket, "Store backups in this bucket");
-  app->add_option("--prefix", parsed->schedule.prefix,
-                  "Add this prefix to the object keys, such as predastore/");
-  app->add_option("--region", parsed->schedule.region, "Sign requests for this region")
-      ->capture_default_str();
-  app->add_option("--key-file", parsed->key_file,
-                  "Read access_key_id and secret_access_key from this TOML file");
-  app->add_option("--ca", parsed->ca_file, "Trust the CA in this PEM file for HTTPS");
-  app->add_option("--every-hours", parsed->schedule.every_hours, "Set the interval between backups")
-      ->check(CLI::Range(1, 24 * 365))
-      ->capture_default_str();
-  app->add_option("--keep", parsed->schedule.keep, "Retain this many backups")
-      ->check(CLI::Range(1, 500))
-      ->capture_default_str();
+void add_schedule(Command& meta) {
+  ClusterCommand set{meta, "schedule", "Show or set the schedule for backups to another S3 store"};
+  auto& given = set.state<ScheduleArguments>();
+  set.runs(run_schedule, given);
+  api::SetBackupSchedule& request = given.schedule;
+  set.option("--endpoint", request.endpoint, "Send backups to the S3 store at this URL");
+  set.option("--bucket", request.bucket, "Store backups in this bucket");
+  set.option("--prefix", request.prefix, "Add this prefix to the object keys, such as predastore/");
+  set.option("--region", request.region, "Sign requests for this region").shows_default();
+  set.option("--key-file", given.key_file,
+             "Read access_key_id and secret_access_key from this TOML file");
+  set.option("--ca", given.ca_file, "Trust the CA in this PEM file for HTTPS");
+  set.option("--every-hours", request.every_hours, "Set the interval between backups")
+      .range(1, 24 * 365)
+      .shows_default();
+  set.option("--keep", request.keep, "Retain this many backups").range(1, 500).shows_default();
   for (const char* name :
        {"--bucket", "--prefix", "--region", "--key-file", "--ca", "--every-hours", "--keep"})
-    app->get_option(name)->needs(app->get_option("--endpoint"));
-  app->add_flag("--off", parsed->is_off, "Disable scheduled backups");
+    set[name].needs("--endpoint");
+  set.flag("--off", given.is_off, "Disable scheduled backups");
 }
 
 }  // namespace
 
-void add_backup_commands(CLI::App& meta, std::function<int()>* command) {
-  auto parsed = make_arguments<Parsed>(command);
-  add_asking_command(meta, parsed, "backup", "Write a consistent backup of the metadata to a file",
-                     backup)
-      ->add_option("FILE", parsed->file, "File to create or replace; it contains secret keys")
-      ->required();
-  add_restore(meta, parsed);
-  add_schedule(meta, parsed);
+void add_backup_commands(Command& meta) {
+  ClusterCommand save{meta, "backup", "Write a consistent backup of the metadata to a file"};
+  save.runs(write_backup,
+            save.argument("FILE", "File to create or replace; it contains secret keys"));
+  add_restore(meta);
+  add_schedule(meta);
 }
 
 }  // namespace predastore::cli

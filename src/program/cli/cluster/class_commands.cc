@@ -1,27 +1,17 @@
-#include "cli/cluster/class_commands.h"
-
 #include <fmt/format.h>
 
-#include <memory>
-
 #include "admin/api/classes.h"
-#include "cli/cluster/admin_call.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
 
-struct ClassOptions : AskingArguments {
-  std::string name;
-  api::SetStorageClass settings;
-};
-
 void print_classes(const api::StorageClassList& list) {
-  constexpr const char* kLine = "{:<20}  {:<7}  {}\n";
-  fmt::print(kLine, "CLASS", "RS", "COMPRESSION");
+  Table table{"CLASS", "RS", "COMPRESSION"};
   for (const api::StorageClass& each : list.classes)
-    fmt::print(kLine, each.name, each.rs, each.compression);
+    table.add(each.name, each.rs, each.compression);
+  table.print();
 }
 
 void print_changed_class(const api::StorageClass& changed) {
@@ -35,11 +25,11 @@ void print_changed_class(const api::StorageClass& changed) {
                changed.name);
 }
 
-int set_class(const ClassOptions& options) {
-  if (!options.settings.rs && !options.settings.compression)
+int set_class(const ClusterChoice& cluster, const std::string& name,
+              const api::SetStorageClass& request) {
+  if (!request.rs && !request.compression)
     return fail(kExitUsage, "specify a setting to change, such as --rs 3+2");
-  return call_cluster(options.cluster, api::kSetClass, {options.name}, options.settings)
-      .print(options.cluster, print_changed_class);
+  return call_cluster(cluster, api::kSetClass, {name}, request).print(cluster, print_changed_class);
 }
 
 // The name becomes part of a path. The server decides which classes exist.
@@ -51,27 +41,21 @@ std::string class_name_error(const std::string& name) {
 
 }  // namespace
 
-void add_class_commands(CLI::App& root, std::function<int()>* command) {
-  auto options = make_arguments<ClassOptions>(command);
-  CLI::App* group = add_family(root, "class", "Manage storage classes");
-  add_asking_command(*group, options, "ls", "List the storage classes",
-                     print_action(api::kListClasses, print_classes));
-  CLI::App* set = add_asking_command(*group, options, "set",
-                                     "Set the scheme or compression of a storage class", set_class);
-  CLI::App* reset =
-      add_asking_command(*group, options, "rm", "Remove the settings of a storage class",
-                         print_action(api::kResetClass, print_changed_class, &ClassOptions::name));
-  for (CLI::App* app : {set, reset}) {
-    app->add_option("NAME", options->name, "Storage class, such as STANDARD_IA")
-        ->required()
-        ->check(class_name_error);
-  }
-  set->add_option("--rs", options->settings.rs,
-                  "Set the Reed-Solomon scheme, as DATA+PARITY, or default");
-  set->add_option("--compression", options->settings.compression,
-                  "Compress new objects with this algorithm")
-      ->check(CLI::IsMember({"default", "none", "lz4", "snappy", "zstd"}));
-  group->footer(
+void add_class_commands(Command& root) {
+  constexpr const char* kNameHelp = "Storage class, such as STANDARD_IA";
+  Command group = root.group("class", "Manage storage classes");
+  ClusterCommand{group, "ls", "List the storage classes"}.sends(api::kListClasses, print_classes);
+
+  ClusterCommand set{group, "set", "Set the scheme or compression of a storage class"};
+  auto& request = set.state<api::SetStorageClass>();
+  set.runs(set_class, set.argument("NAME", kNameHelp, class_name_error), request);
+  set.option("--rs", request.rs, "Set the Reed-Solomon scheme, as DATA+PARITY, or default");
+  set.option("--compression", request.compression, "Compress new objects with this algorithm")
+      .one_of({"default", "none", "lz4", "snappy", "zstd"});
+
+  ClusterCommand rm{group, "rm", "Remove the settings of a storage class"};
+  rm.sends(api::kResetClass, print_changed_class, rm.argument("NAME", kNameHelp, class_name_error));
+  group.footer(
       "Clients select a class with x-amz-storage-class or a lifecycle rule. Where a class\n"
       "has the setting default, objects use the setting of their bucket.\n\n"
       "EXAMPLES\n"

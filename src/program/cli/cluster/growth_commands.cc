@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <boost/json.hpp>
 #include <chrono>
@@ -12,11 +11,9 @@
 #include <thread>
 
 #include "base/text.h"
-#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 
@@ -24,37 +21,39 @@ namespace {
 
 constexpr std::chrono::seconds kWatchInterval{1};
 
-// What the options of all these commands are parsed into.
-struct Parsed : AskingArguments {
-  std::uint64_t job = 0;
-  std::string name;
-  std::string rate;
-  bool is_all = false;
-  bool is_watched = false;
-};
-using Shared = std::shared_ptr<Parsed>;
-
 // ---- jobs
 
-constexpr std::size_t kJobTargetWidthMin = 20;
+void add_job_row(Table& table, const api::Job& job) {
+  table.add(job.id, job.kind, job.argument.empty() ? "-" : job.argument, job.state,
+            fmt::format("{:.1f} %", job.percent), job.items_done, size_text(job.bytes_done),
+            size_text(job.bytes_per_second) + "/s",
+            job.seconds_left ? duration_text(*job.seconds_left) : "-", job.started_by.value_or("-"),
+            job.detail);
+}
 
-std::string job_line(const api::Job& job, std::size_t target_width = kJobTargetWidthMin) {
-  return fmt::format(
-      "{:>4}  {:<14}  {:<{}}  {:<9}  {:>5.1f} %  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-      job.id, job.kind, job.argument.empty() ? "-" : job.argument, target_width, job.state,
-      job.percent, job.items_done, size_text(job.bytes_done),
-      size_text(job.bytes_per_second) + "/s",
-      job.seconds_left ? duration_text(*job.seconds_left) : "-", job.started_by.value_or("-"),
-      job.detail);
+std::string job_line(const api::Job& job) {
+  Table table{"",
+              "",
+              "",
+              {"", 9},
+              numeric("", 7),
+              numeric("", 9),
+              numeric("", 10),
+              numeric("", 12),
+              numeric("", 8)};
+  add_job_row(table, job);
+  return table.text();
 }
 
 void print_jobs(const api::JobList& list) {
-  std::size_t target_width = kJobTargetWidthMin;
-  for (const api::Job& job : list.jobs) target_width = std::max(target_width, job.argument.size());
-  fmt::print("{:>4}  {:<14}  {:<{}}  {:<9}  {:>7}  {:>9}  {:>10}  {:>12}  {:>8}  {:<16}  {}\n",
-             "ID", "KIND", "TARGET", target_width, "STATE", "DONE", "CHANGED", "BYTES", "RATE",
-             "LEFT", "BY", "DETAIL");
-  for (const api::Job& job : list.jobs) fmt::print("{}", job_line(job, target_width));
+  Table table{numeric("ID"),    "KIND",
+              "TARGET",         "STATE",
+              numeric("DONE"),  numeric("CHANGED"),
+              numeric("BYTES"), numeric("RATE"),
+              numeric("LEFT"),  "BY",
+              "DETAIL"};
+  for (const api::Job& job : list.jobs) add_job_row(table, job);
+  table.print();
 }
 
 void print_job(const api::Job& job) { print_jobs({.jobs = {job}}); }
@@ -109,27 +108,22 @@ int set_rate_limit(const ClusterChoice& cluster,
   });
 }
 
-void add_jobs(CLI::App& root, const Shared& parsed) {
-  CLI::App* job = add_family(root, "job", "Manage background jobs");
-  add_asking_command(*job, parsed, "ls", "List the jobs", print_action(api::kListJobs, print_jobs));
-  const auto with_id = [&](CLI::App* app) {
-    app->add_option("ID", parsed->job, "Job id, as shown by `job ls`")->required();
+void add_jobs(Command& root) {
+  Command job = root.group("job", "Manage background jobs");
+  ClusterCommand{job, "ls", "List the jobs"}.sends(api::kListJobs, print_jobs);
+  auto& id = job.state<std::uint64_t>();
+  const auto add = [&](const char* name, const char* help) {
+    ClusterCommand command{job, name, help};
+    command.option("ID", id, "Job id, as shown by `job ls`").required();
+    return command;
   };
-  with_id(add_asking_command(*job, parsed, "watch", "Show the progress of a job until it finishes",
-                             [](const Parsed& p) { return watch(p.cluster, p.job); }));
-  const auto add_verb = [&](const std::string& verb, const char* help) {
-    with_id(add_asking_command(*job, parsed, verb, help, [verb](const Parsed& p) {
-      return call_cluster(p.cluster, api::kChangeJob, {std::to_string(p.job), verb})
-          .print(p.cluster, print_job);
-    }));
-  };
-  add_verb("pause", "Pause a job");
-  add_verb("resume", "Resume a paused job");
-  add_verb("cancel", "Cancel a job");
-  add_verb("retry", "Retry a failed job immediately");
-  add_rate_command(*job, parsed->command, "Limit the combined transfer rate of all jobs",
-                   api::kSetJobRate);
-  job->footer(
+  add("watch", "Show the progress of a job until it finishes").runs(watch, id);
+  for (ClusterCommand verb :
+       {add("pause", "Pause a job"), add("resume", "Resume a paused job"),
+        add("cancel", "Cancel a job"), add("retry", "Retry a failed job immediately")})
+    verb.sends(api::kChangeJob, print_job, id, verb.name());
+  add_rate_command(job, "Limit the combined transfer rate of all jobs", api::kSetJobRate);
+  job.footer(
       "After a failover, the new leader resumes all jobs.\n\n"
       "EXAMPLES\n"
       "    predastore job ls\n"
@@ -143,23 +137,21 @@ void add_jobs(CLI::App& root, const Shared& parsed) {
 
 // ---- schemes
 
-int migrate(const Parsed& parsed) {
-  if (parsed.is_all == !parsed.name.empty())
-    return fail(kExitUsage, "specify either a bucket or --all");
-  const auto reply = call_cluster(parsed.cluster, api::kStartJob, {},
-                                  {.kind = "rs-migrate", .bucket = parsed.name});
-  return report_started_job(parsed.cluster, reply, parsed.is_watched);
-}
-
-void add_rs(CLI::App& root, const Shared& parsed) {
-  CLI::App* rs = add_family(root, "rs", "Migrate objects between Reed-Solomon schemes");
-  CLI::App* app = add_asking_command(
-      *rs, parsed, "migrate", "Re-encode existing objects with the scheme of their bucket or class",
-      migrate);
-  app->add_option("BUCKET", parsed->name, "Bucket name");
-  app->add_flag("--all", parsed->is_all, "Migrate all buckets");
-  app->add_flag("--watch", parsed->is_watched, "Show the progress until the job finishes");
-  rs->footer(
+void add_rs(Command& root) {
+  Command rs = root.group("rs", "Migrate objects between Reed-Solomon schemes");
+  ClusterCommand migrate{rs, "migrate",
+                         "Re-encode existing objects with the scheme of their bucket or class"};
+  auto& request = migrate.state(api::StartJob{.kind = "rs-migrate"});
+  migrate.option("BUCKET", request.bucket, "Bucket name");
+  const bool& is_all = migrate.flag("--all", "Migrate all buckets");
+  const bool& is_watched = migrate.flag("--watch", "Show the progress until the job finishes");
+  migrate.runs([&](const ClusterChoice& cluster) {
+    if (is_all == !request.bucket.empty())
+      return fail(kExitUsage, "specify either a bucket or --all");
+    return report_started_job(cluster, call_cluster(cluster, api::kStartJob, {}, request),
+                              is_watched);
+  });
+  rs.footer(
       "A background job reads, verifies and rewrites each version. Clients can read and\n"
       "overwrite objects during the migration.\n\n"
       "EXAMPLES\n"
@@ -175,20 +167,16 @@ int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& repl
   return reply.print(cluster, print_job);
 }
 
-void add_rate_command(CLI::App& family, std::function<int()>* command, const char* help,
+void add_rate_command(Command& group, const char* help,
                       api::Endpoint<api::RateLimit, api::RateLimit> endpoint) {
-  const auto parsed = make_arguments<Parsed>(command);
-  add_asking_command(
-      family, parsed, "rate", help,
-      [endpoint](const Parsed& p) { return set_rate_limit(p.cluster, endpoint, p.rate); })
-      ->add_option("BYTES", parsed->rate, "Bytes per second, such as 64MiB; 0 removes the limit")
-      ->required();
+  ClusterCommand rate{group, "rate", help};
+  rate.runs(set_rate_limit, rate.state(endpoint),
+            rate.argument("BYTES", "Bytes per second, such as 64MiB; 0 removes the limit"));
 }
 
-void add_growth_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = make_arguments<Parsed>(command);
-  add_jobs(root, parsed);
-  add_rs(root, parsed);
+void add_growth_commands(Command& root) {
+  add_jobs(root);
+  add_rs(root);
 }
 
 }  // namespace predastore::cli

@@ -1,15 +1,10 @@
-#include "cli/cluster/heal_commands.h"
-
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
-#include <memory>
-
 #include "admin/api/heal.h"
-#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/cluster/growth_commands.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 
@@ -17,11 +12,12 @@ namespace {
 
 void print_nodes(const api::Heal& heal) {
   if (heal.nodes.empty()) return;
-  constexpr const char* kLine = "{:<8}  {:>10}  {:>10}  {:>15}  {:>5}\n";
-  fmt::print(kLine, "NODE", "REPAIRED", "BYTES", "CLIENT REQUESTS", "LATE");
+  Table table{"NODE", numeric("REPAIRED"), numeric("BYTES"), numeric("CLIENT REQUESTS"),
+              numeric("LATE")};
   for (const api::HealingNode& node : heal.nodes)
-    fmt::print(kLine, node.name, node.chunks_repaired, size_text(node.bytes_repaired),
-               node.client_requests, node.client_requests_late);
+    table.add(node.name, node.chunks_repaired, size_text(node.bytes_repaired), node.client_requests,
+              node.client_requests_late);
+  table.print();
 }
 
 void print_damaged(const api::Heal& heal) {
@@ -58,22 +54,16 @@ void print_heal(const api::Heal& heal) {
 
 }  // namespace
 
-void add_heal_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = make_arguments<AskingArguments>(command);
-  CLI::App* heal = add_family(root, "heal", "Monitor and control shard repair");
-  add_asking_command(*heal, parsed, "status", "Show repair progress and unrepairable chunks",
-                     print_action(api::kGetHeal, print_heal));
-  const auto add_verb = [&](const std::string& verb, const char* help) {
-    add_asking_command(*heal, parsed, verb, help, [verb](const AskingArguments& p) {
-      return call_cluster(p.cluster, api::kChangeHeal, {verb}).print(p.cluster, print_heal);
-    });
-  };
-  add_verb("start", "Scan all drives for missing shards and repair them");
-  add_verb("pause", "Pause repair");
-  add_verb("resume", "Resume repair");
-  add_rate_command(*heal, command, "Limit the combined repair rate of all nodes",
-                   api::kSetHealRate);
-  heal->footer(
+void add_heal_commands(Command& root) {
+  Command heal = root.group("heal", "Monitor and control shard repair");
+  ClusterCommand{heal, "status", "Show repair progress and unrepairable chunks"}.sends(
+      api::kGetHeal, print_heal);
+  ClusterCommand{heal, "start", "Scan all drives for missing shards and repair them"}.sends(
+      api::kChangeHeal, print_heal, "start");
+  ClusterCommand{heal, "pause", "Pause repair"}.sends(api::kChangeHeal, print_heal, "pause");
+  ClusterCommand{heal, "resume", "Resume repair"}.sends(api::kChangeHeal, print_heal, "resume");
+  add_rate_command(heal, "Limit the combined repair rate of all nodes", api::kSetHealRate);
+  heal.footer(
       "Repair starts automatically. While clients are active, it uses a fifth of each\n"
       "drive's time; see `predastore cluster set --drive-speed`.\n\n"
       "EXAMPLES\n"

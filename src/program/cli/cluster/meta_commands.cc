@@ -1,8 +1,5 @@
-#include "cli/cluster/meta_commands.h"
-
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -12,11 +9,8 @@
 
 #include "admin/api/metadata.h"
 #include "backup/notes.h"
-#include "cli/cluster/admin_call.h"
-#include "cli/cluster/backup_commands.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 #include "cluster/members/recovery.h"
 #include "drives/copies/metadata_copies.h"
 #include "env/host.h"
@@ -30,59 +24,42 @@ namespace {
 
 constexpr std::chrono::seconds kAskAgainAfter{1};
 
-struct Parsed : AskingArguments {
-  std::string name;
-  bool is_learner = false;
-  bool is_sure = false;
-};
-using Shared = std::shared_ptr<Parsed>;
-
 std::int64_t lag_of(const api::Member& member, const api::Members& group) {
   return static_cast<std::int64_t>(group.last_index - member.stored_index);
 }
 
-int show(const Parsed& parsed, const Reply<api::Members>& reply) {
-  return reply.print(parsed.cluster, [](const api::Members& group) {
-    constexpr const char* kLine = "{:<8}  {:<16}  {:<16}  {:<7}  {:<5}  {:>12}  {}\n";
-    fmt::print(kLine, "NAME", "NODE", "REPLICA", "ROLE", "UP", "LAG", "");
-    for (const api::Member& member : group.members) {
-      const char* role = member.leads ? "leader" : member.votes ? "voter" : "learner";
-      fmt::print(kLine, member.name, member.node, member.replica, role, member.heard ? "yes" : "no",
-                 lag_of(member, group), member.needs_snapshot ? "needs a snapshot" : "");
-    }
-  });
-}
-
-Reply<api::Members> change(const Parsed& parsed, const std::string& verb) {
-  return call_cluster(parsed.cluster, api::kChangeMember, {parsed.name, verb});
-}
-
-bool is_meant(const Parsed& parsed, const api::Member& member) {
-  return member.name == parsed.name || member.node == parsed.name;
-}
-
-bool has_replica(const Parsed& parsed) {
-  return std::ranges::any_of(call_cluster(parsed.cluster, api::kListMembers).body.members,
-                             [&](const api::Member& member) { return is_meant(parsed, member); });
+void print_members(const api::Members& group) {
+  Table table{"NAME", "NODE", "REPLICA", "ROLE", "UP", numeric("LAG")};
+  for (const api::Member& member : group.members) {
+    const char* role = member.leads ? "leader" : member.votes ? "voter" : "learner";
+    table.add(member.name, member.node, member.replica, role, member.heard ? "yes" : "no",
+              lag_of(member, group), member.needs_snapshot ? "needs a snapshot" : "");
+  }
+  table.print();
 }
 
 // A learner first; it votes when it has caught up, which may take its time.
-int add_member(const Parsed& parsed) {
-  const auto added = change(parsed, "add");
+int add_member(const ClusterChoice& cluster, const std::string& name, bool is_learner) {
+  const auto is_meant = [&](const api::Member& each) {
+    return each.name == name || each.node == name;
+  };
+  const auto added = call_cluster(cluster, api::kChangeMember, {name, "add"});
   if (added.exit_code == kExitUnreachable) return added.exit_code;
   // The leader may have been faster: it gives nodes votes by itself.
-  const bool is_there = added.exit_code != 0 && has_replica(parsed);
-  if ((added.exit_code != 0 && !is_there) || parsed.is_learner) return show(parsed, added);
-  fmt::print(stderr, "{} is a learner and becomes a voter when it has caught up\n", parsed.name);
+  const bool is_there =
+      added.exit_code != 0 &&
+      std::ranges::any_of(call_cluster(cluster, api::kListMembers).body.members, is_meant);
+  if ((added.exit_code != 0 && !is_there) || is_learner) return added.print(cluster, print_members);
+  fmt::print(stderr, "{} is a learner and becomes a voter when it has caught up\n", name);
   for (;;) {
-    const auto listed = call_cluster(parsed.cluster, api::kListMembers);
+    const auto listed = call_cluster(cluster, api::kListMembers);
     if (listed.exit_code != 0 && listed.exit_code != kExitUnreachable) return listed.exit_code;
     for (const api::Member& member : listed.body.members) {
-      if (!is_meant(parsed, member)) continue;
-      if (member.votes) return show(parsed, listed);
+      if (!is_meant(member)) continue;
+      if (member.votes) return listed.print(cluster, print_members);
       if (member.heard && lag_of(member, listed.body) <= 64) {
-        const auto promoted = change(parsed, "promote");
-        if (promoted.exit_code == 0) return show(parsed, promoted);
+        const auto promoted = call_cluster(cluster, api::kChangeMember, {name, "promote"});
+        if (promoted.exit_code == 0) return promoted.print(cluster, print_members);
       }
     }
     std::this_thread::sleep_for(kAskAgainAfter);
@@ -99,14 +76,14 @@ Task<Result<cluster::Recovered>> recover(Environment env, node::Config config) {
   co_return std::move(recovered);
 }
 
-int recover_here(const Parsed& parsed) {
-  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(parsed.cluster.config_file));
-  node::ConfigCheck check = node::check_config(text, parsed.cluster.config_file);
+int recover_here(const std::string& config_file, bool is_sure) {
+  PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
+  node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {
-    fmt::print(stderr, "{}\n", check.report(parsed.cluster.config_file));
+    fmt::print(stderr, "{}\n", check.report(config_file));
     return kExitConfig;
   }
-  if (!parsed.is_sure)
+  if (!is_sure)
     return fail(kExitUsage,
                 "recovery creates a new Raft group from this node's replica. Changes that this "
                 "replica lacks are lost, and the other replicas become permanently unusable. Read "
@@ -127,37 +104,32 @@ int recover_here(const Parsed& parsed) {
 
 }  // namespace
 
-void add_meta_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = make_arguments<Parsed>(command);
-  CLI::App* meta = add_family(root, "meta", "Manage metadata replicas and backups");
-  add_asking_command(
-      *meta, parsed, "ls", "List the replicas with their role and lag",
-      [](const Parsed& p) { return show(p, call_cluster(p.cluster, api::kListMembers)); });
-  const auto named = [&](CLI::App* app) {
-    app->add_option("NODE", parsed->name, "Node name or id")->required();
-    return app;
-  };
-  named(add_asking_command(*meta, parsed, "add", "Add a voting replica on a node", add_member))
-      ->add_flag("--learner", parsed->is_learner, "Add the replica as a non-voting learner");
-  const auto add_verb = [&](const std::string& verb, const char* help) {
-    named(add_asking_command(*meta, parsed, verb, help,
-                             [verb](const Parsed& p) { return show(p, change(p, verb)); }));
+void add_meta_commands(Command& root) {
+  Command meta = root.group("meta", "Manage metadata replicas and backups");
+  ClusterCommand{meta, "ls", "List the replicas with their role and lag"}.sends(api::kListMembers,
+                                                                                print_members);
+  ClusterCommand add{meta, "add", "Add a voting replica on a node"};
+  const auto& name = add.argument("NODE", "Node name or id");
+  add.runs(add_member, name, add.flag("--learner", "Add the replica as a non-voting learner"));
+  const auto add_verb = [&](const char* verb, const char* help) {
+    ClusterCommand change{meta, verb, help};
+    change.sends(api::kChangeMember, print_members, change.argument("NODE", "Node name or id"),
+                 change.name());
   };
   add_verb("promote", "Promote a learner that has caught up to a voter");
   add_verb("demote", "Demote a voter to a learner");
   add_verb("remove", "Remove a node's replica from the Raft group");
   add_verb("transfer", "Transfer leadership to a node");
-  CLI::App* recover = meta->add_subcommand(
+
+  Command recovery = meta.command(
       "recover", "Create a new Raft group from one replica after a permanent loss of quorum");
-  recover
-      ->add_option("--config", parsed->cluster.config_file,
-                   "Recover from the stopped node with this configuration file")
-      ->required();
-  recover->add_flag("--yes", parsed->is_sure,
-                    "Confirm the recovery; otherwise only describe its effects");
-  recover->callback([parsed] { *parsed->command = [parsed] { return recover_here(*parsed); }; });
-  add_backup_commands(*meta, command);
-  meta->footer(
+  const auto& config_file =
+      recovery.argument("--config", "Recover from the stopped node with this configuration file");
+  recovery.runs(
+      recover_here, config_file,
+      recovery.flag("--yes", "Confirm the recovery; otherwise only describe its effects"));
+  add_backup_commands(meta);
+  meta.footer(
       "Membership changes run one at a time. A change that would break the quorum is rejected.\n\n"
       "EXAMPLES\n"
       "    predastore meta ls\n"

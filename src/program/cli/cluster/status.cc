@@ -10,11 +10,10 @@
 #include <thread>
 
 #include "cli/bench/options.h"
-#include "cli/cluster/admin_call.h"
 #include "cli/cluster/answer_fields.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/cluster/status_view.h"
-#include "cli/commands.h"
-#include "cli/exit_codes.h"
+#include "cli/table.h"
 #include "cli/targets/target_output.h"
 #include "cli/terminal.h"
 #include "env/host.h"
@@ -35,7 +34,7 @@ std::string upper(std::string text) {
   return text;
 }
 
-std::string node_line(const api::NodeStatus& node, std::size_t name_width) {
+void add_node_row(Table& table, const api::NodeStatus& node) {
   const bool is_up = node.state == "up";
   const std::string state = !is_up           ? node.unused.value_or(false) ? "unused" : "DOWN"
                             : !node.drive_ok ? "DRIVE"
@@ -45,13 +44,11 @@ std::string node_line(const api::NodeStatus& node, std::size_t name_width) {
   if (is_up) {
     used = size_text(node.used_bytes) + " of " + size_text(node.capacity_bytes);
   }
-  return fmt::format("{:<{}}  {:<21}  {:<21}  {:<10}  {}\n", node.name, name_width,
-                     node.cluster_address, node.s3_address, state, used);
+  table.add(node.name, node.cluster_address, node.s3_address, state, used);
 }
 
 // A node with one good drive needs no lines about it.
-std::string drive_lines(const api::NodeStatus& node, std::size_t name_width) {
-  std::string out;
+void add_drive_rows(Table& table, const api::NodeStatus& node) {
   for (const api::DriveStatus& drive : node.drives) {
     const std::string& state = drive.state;
     const bool is_new = !drive.reconciled;
@@ -60,10 +57,9 @@ std::string drive_lines(const api::NodeStatus& node, std::size_t name_width) {
     if (state == "rebuilding") shown += fmt::format(" {} %", drive.rebuilt_per_cent.value_or(0));
     if (drive.leaving && (state == "ok" || state == "near_full")) shown = "draining";
     if (drive.given_up) shown = "lost";
-    out += fmt::format("{:<{}}  {:<44}  {:<16}  {} of {}\n", "", name_width, drive.place, shown,
-                       size_text(drive.used_bytes), size_text(drive.capacity_bytes));
+    table.add("", drive.place, "", shown,
+              size_text(drive.used_bytes) + " of " + size_text(drive.capacity_bytes));
   }
-  return out;
 }
 
 // Nothing, as long as there is no level to rise to.
@@ -187,58 +183,7 @@ bool sleep_before_poll(Duration elapsed, Duration timeout) {
   return true;
 }
 
-}  // namespace
-
-std::string status_json(const node::Config& config, const StatusAnswer& answer) {
-  return with_warnings(answer.json.empty() ? nobody_answers(config, answer) : answer.json,
-                       answer.warnings);
-}
-
-std::string status_text(const std::string& text) {
-  api::Status all;
-  if (!decode_json(text, all, {.filter = printable}))
-    return "the admin API returned invalid JSON\n";
-  const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
-  const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
-                     : all.readable ? "all data readable"
-                                    : "NOT all data readable";
-  std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
-                                all.nodes_up, all.nodes.size(), data);
-  if (all.readable)
-    out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
-  if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
-  out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
-  if (!is_silent && !all.readable && all.ring_epoch == 0)
-    out += "data     unknown until the metadata has a quorum\n";
-  else if (!is_silent)
-    out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
-                       all.repair_pending);
-  if (all.lifecycle)
-    out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
-                       all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
-  if (all.notifications) out += notification_line(*all.notifications);
-  if (all.drive_rebuild_seconds)
-    out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
-                       duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
-  out += journal_line(all);
-  out += transport_line(all);
-  out += drain_line(all);
-  out += upgrade_line(all);
-  std::size_t name_width = 6;
-  for (const api::NodeStatus& node : all.nodes) name_width = std::max(name_width, node.name.size());
-  out += fmt::format("{:<{}}  {:<21}  {:<21}  {:<10}  {}\n", "NODE", name_width, "ADDRESS", "S3",
-                     "STATE", "USED");
-  for (const api::NodeStatus& node : all.nodes)
-    out += node_line(node, name_width) + drive_lines(node, name_width);
-  std::set<std::string> advised;
-  for (const std::string& reason : all.reasons)
-    out += fmt::format("reason   {}\n{}", reason, advice_lines(all, reason, advised));
-  for (const std::string& warning : all.warnings)
-    out += fmt::format("warning  {}\n{}", warning, advice_lines(all, warning, advised));
-  return out;
-}
-
-int status(const ClusterChoice& cluster, const std::optional<std::string>& wait) {
+int run_status(const ClusterChoice& cluster, const std::optional<std::string>& wait) {
   const auto timeout = bench::parse_duration(wait.value_or("0"));
   if (!timeout)
     return fail(
@@ -278,6 +223,79 @@ int status(const ClusterChoice& cluster, const std::optional<std::string>& wait)
         code,
         "access to the admin API was denied. Check the certificates with `predastore cert show`");
   }
+}
+
+}  // namespace
+
+std::string status_json(const node::Config& config, const StatusAnswer& answer) {
+  return with_warnings(answer.json.empty() ? nobody_answers(config, answer) : answer.json,
+                       answer.warnings);
+}
+
+std::string status_text(const std::string& text) {
+  api::Status all;
+  if (!decode_json(text, all, {.filter = printable}))
+    return "the admin API returned invalid JSON\n";
+  const bool is_silent = !decode_response<SilentStatus>(text).answered.value_or(true);
+  const char* data = is_silent      ? "no node is reachable, so the state of the data is unknown"
+                     : all.readable ? "all data readable"
+                                    : "NOT all data readable";
+  std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
+                                all.nodes_up, all.nodes.size(), data);
+  if (all.readable)
+    out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
+  if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
+  out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
+  if (!is_silent && !all.readable && all.ring_epoch == 0)
+    out += "data     unknown until the metadata has a quorum\n";
+  else if (!is_silent)
+    out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
+                       all.repair_pending);
+  if (all.lifecycle)
+    out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
+                       all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);
+  if (all.notifications) out += notification_line(*all.notifications);
+  if (all.drive_rebuild_seconds)
+    out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
+                       duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
+  out += journal_line(all);
+  out += transport_line(all);
+  out += drain_line(all);
+  out += upgrade_line(all);
+  Table table{"NODE", "ADDRESS", "S3", "STATE", "USED"};
+  for (const api::NodeStatus& node : all.nodes) {
+    add_node_row(table, node);
+    add_drive_rows(table, node);
+  }
+  out += table.text();
+  std::set<std::string> advised;
+  for (const std::string& reason : all.reasons)
+    out += fmt::format("reason   {}\n{}", reason, advice_lines(all, reason, advised));
+  for (const std::string& warning : all.warnings)
+    out += fmt::format("warning  {}\n{}", warning, advice_lines(all, warning, advised));
+  return out;
+}
+
+void add_status_command(Command& root) {
+  ClusterCommand status{root, "status",
+                        "Show cluster health, redundancy, nodes and pending repairs"};
+  auto& wait = status.state<std::optional<std::string>>();
+  status.runs(run_status, wait);
+  status
+      .option_as<std::string>("--wait", wait,
+                              "Wait up to this long for a healthy cluster, such as 90 or 5m")
+      .value_name("SECONDS");
+  status.footer(
+      "Queries all nodes and combines their responses.\n"
+      "--wait also waits for a server that is starting, and prints only the last status.\n"
+      "Exit codes: 0 healthy, 10 degraded, 11 unavailable.\n\n"
+      "EXAMPLES\n"
+      "    predastore status\n"
+      "    predastore status --wait 120\n"
+      "    predastore status --output json --dir /tmp/five | jq .failures_left\n"
+      "    predastore status --config /etc/predastore/predastore.toml\n\n"
+      "SEE ALSO\n"
+      "  predastore health, predastore debug bundle");
 }
 
 }  // namespace predastore::cli

@@ -85,6 +85,9 @@ std::vector<node::NodeEntry> nodes_in(const std::string& json);
 // The entry of the node that sent `view`. Its name is its id if the node does not list itself.
 node::NodeEntry responder_of(const NodeView& view);
 
+// A status response as `predastore status` prints it.
+std::string status_text(const std::string& json);
+
 // One line for each enabled background task whose last run failed. A node reports only its own.
 std::string failing_task_lines(const std::vector<NodeView>& views);
 

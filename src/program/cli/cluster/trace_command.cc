@@ -1,46 +1,35 @@
-#include "cli/cluster/trace_command.h"
-
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
-#include <memory>
 #include <set>
 #include <thread>
 
 #include "admin/api/activity.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
 
 constexpr auto kTracePollInterval = std::chrono::milliseconds{250};
-constexpr const char* kTraceLine =
-    "{:<12}  {:<6}  {:<15}  {:<12}  {:<16}  {:<6}  {:>10}  {:>10}  {}\n";
 
-struct TraceArguments : AskingArguments {
-  api::TraceQuery query;
-  bool is_json = false;
-  std::uint64_t count = 0;  // 0: until interrupted
-};
+std::string text_or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
-std::string text_or_dash(const std::string& text) { return text.empty() ? "-" : printable(text); }
-
-void print_request(const api::TracedRequest& request) {
+void print_request(Table& table, const api::TracedRequest& request) {
   const std::string date_and_time = time_text(request.time_ms);
   const std::string time = fmt::format(
       "{}.{:03}", date_and_time.substr(date_and_time.find(' ') + 1), request.time_ms % 1000);
   std::string resource = request.bucket + (request.key.empty() ? "" : "/" + request.key);
   resource = text_or_dash(resource);
-  if (!request.error.empty()) resource += "  (" + printable(request.error) + ")";
-  fmt::print(kTraceLine, time, printable(request.node), text_or_dash(request.client),
-             text_or_dash(request.user),
-             text_or_dash(request.operation.empty() ? request.method : request.operation),
-             request.status,
-             fmt::format("{:.1f} ms", static_cast<double>(request.duration_us) / 1000),
-             size_text(request.received_bytes + request.sent_bytes), resource);
+  if (!request.error.empty()) resource += "  (" + request.error + ")";
+  table.add(time, request.node, text_or_dash(request.client), text_or_dash(request.user),
+            text_or_dash(request.operation.empty() ? request.method : request.operation),
+            request.status,
+            fmt::format("{:.1f} ms", static_cast<double>(request.duration_us) / 1000),
+            size_text(request.received_bytes + request.sent_bytes), resource);
+  table.print();
 }
 
 // A lasting gap is reported once. Returns the gaps of this page.
@@ -58,14 +47,17 @@ std::set<std::string> warn_about_losses(const api::TracePage& page,
   return gaps;
 }
 
-int run_trace(const TraceArguments& arguments) {
-  const bool is_json = arguments.is_json || arguments.cluster.is_json();
-  api::TraceQuery query = arguments.query;
+int run_trace(const ClusterChoice& cluster, api::TraceQuery query, std::uint64_t count,
+              bool has_json_flag) {
+  const bool is_json = has_json_flag || cluster.is_json();
+  Table table{{"TIME (UTC)", 12}, {"NODE", 6}, {"CLIENT", 15},          {"USER", 12},
+              {"OPERATION", 16},  "STATUS",    numeric("DURATION", 10), numeric("BYTES", 10),
+              "RESOURCE"};
   std::set<std::string> gaps;
   for (std::uint64_t printed = 0;;) {
     const bool is_first = query.cursor.empty();
-    const RawReply reply = call_cluster(arguments.cluster, api::kTrace.method,
-                                        std::string{api::kTrace.path}, encode_json(query));
+    const RawReply reply = call_cluster(cluster, api::kTrace.method, std::string{api::kTrace.path},
+                                        encode_json(query));
     // The cursor is valid on every node, so the trace outlives the node that it polls.
     if (!is_first && (reply.exit_code == kExitUnreachable || reply.exit_code == kExitFailed)) {
       std::this_thread::sleep_for(4 * kTracePollInterval);
@@ -75,16 +67,14 @@ int run_trace(const TraceArguments& arguments) {
     api::TracePage page;  // unfiltered, so that JSON output has the exact names
     (void)decode_json(reply.json, page);
     if (is_first) fmt::print(stderr, "Tracing S3 requests. Press Ctrl-C to stop.\n");
-    if (is_first && !is_json)
-      fmt::print(kTraceLine, "TIME (UTC)", "NODE", "CLIENT", "USER", "OPERATION", "STATUS",
-                 "DURATION", "BYTES", "RESOURCE");
+    if (is_first && !is_json) table.print();
     gaps = warn_about_losses(page, gaps);
     for (const api::TracedRequest& request : page.requests) {
       if (is_json)
         fmt::print("{}\n", printable_json(encode_json(request)));
       else
-        print_request(request);
-      if (++printed == arguments.count) return kExitOk;
+        print_request(table, request);
+      if (++printed == count) return kExitOk;
     }
     if (std::fflush(stdout) != 0) return kExitFailed;
     query.cursor = page.cursor;
@@ -94,22 +84,22 @@ int run_trace(const TraceArguments& arguments) {
 
 }  // namespace
 
-void add_trace_command(CLI::App& root, std::function<int()>* command) {
-  auto arguments = make_arguments<TraceArguments>(command);
-  api::TraceQuery& query = arguments->query;
-  CLI::App* app = add_asking_command(root, arguments, "trace",
-                                     "Show the S3 requests of all nodes as they finish", run_trace);
-  app->add_option("--node", query.node, "Show only requests that this node served");
-  app->add_option("--bucket", query.bucket, "Show only requests for this bucket");
-  app->add_option("--prefix", query.prefix, "Show only requests for keys with this prefix");
-  app->add_option("--user", query.user, "Show only requests of this user, role or access key id");
-  app->add_option("--operation", query.operation, "Show only this operation, such as PutObject");
-  app->add_flag("--errors", query.errors_only, "Show only failed requests");
-  app->add_option("--min-duration-ms", query.min_duration_ms,
-                  "Show only requests that took at least this many milliseconds");
-  app->add_option("--count", arguments->count, "Exit after this number of requests");
-  app->add_flag("--json", arguments->is_json, "Print one JSON object per line, as --output json");
-  app->footer(
+void add_trace_command(Command& root) {
+  ClusterCommand trace{root, "trace", "Show the S3 requests of all nodes as they finish"};
+  auto& query = trace.state<api::TraceQuery>();
+  auto& count = trace.state<std::uint64_t>();  // 0: until interrupted
+  trace.option("--node", query.node, "Show only requests that this node served");
+  trace.option("--bucket", query.bucket, "Show only requests for this bucket");
+  trace.option("--prefix", query.prefix, "Show only requests for keys with this prefix");
+  trace.option("--user", query.user, "Show only requests of this user, role or access key id");
+  trace.option("--operation", query.operation, "Show only this operation, such as PutObject");
+  trace.flag("--errors", query.errors_only, "Show only failed requests");
+  trace.option("--min-duration-ms", query.min_duration_ms,
+               "Show only requests that took at least this many milliseconds");
+  trace.option("--count", count, "Exit after this number of requests");
+  trace.runs(run_trace, query, count,
+             trace.flag("--json", "Print one JSON object per line, as --output json"));
+  trace.footer(
       "Query strings and headers are never shown. Requests that were dropped, and nodes that are\n"
       "unreachable, are reported on standard error.\n\n"
       "EXAMPLES\n"

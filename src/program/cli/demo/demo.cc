@@ -17,8 +17,8 @@
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
-#include "cli/exit_codes.h"
 #include "cli/joining/first_node.h"
+#include "cli/joining/node_add.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"
 #include "env/host.h"
@@ -51,28 +51,32 @@ std::string command_of(const DemoLayout& layout, const std::string& command) {
   return fmt::format("{} demo {} --dir {}", program_name(), command, layout.directory);
 }
 
+struct DemoOptions {
+  Command command;  // an existing cluster is compared only with the options that were given
+  DemoPlan plan{};
+  std::string rs = "2+1";
+  std::string settings_file{};
+  bool is_detached = false;
+
+  bool has(const char* option) const { return command[option].is_given(); }
+};
+
 Result<DemoLayout> open_or_make(const DemoOptions& options) {
-  if (!demo_exists(options.directory)) {
-    DemoPlan plan;
-    plan.directory = options.directory;
-    plan.node_count = options.node_count;
+  DemoPlan plan = options.plan;
+  if (!demo_exists(plan.directory)) {
     PREDA_TRY(plan.rs, parse_rs(options.rs));
     // With fewer nodes than 2+1 needs the scheme follows them, also when nodes are added. Several
     // drives take the place of nodes, and then it stays.
-    if (!options.has_rs && options.node_count < plan.rs.width()) {
-      plan.is_rs_automatic = options.drive_count == 1;
-      plan.rs = automatic_rs(std::size_t{options.node_count} * options.drive_count);
+    if (!options.has("--rs") && plan.node_count < plan.rs.width()) {
+      plan.is_rs_automatic = plan.drive_count == 1;
+      plan.rs = automatic_rs(std::size_t{plan.node_count} * plan.drive_count);
     }
-    plan.s3_port = options.s3_port;
-    plan.drive_count = options.drive_count;
-    plan.drive_capacity = options.drive_capacity;
     if (!options.settings_file.empty()) {
       PREDA_TRY(plan.settings, node::load_text(options.settings_file));
     }
-    plan.has_tls = options.has_tls;
     PREDA_CHECK(make_demo(plan));
   }
-  return load_demo(options.directory);
+  return load_demo(plan.directory);
 }
 
 // A cluster that exists keeps its shape; asking for another one is a mistake, not a wish to be
@@ -80,20 +84,21 @@ Result<DemoLayout> open_or_make(const DemoOptions& options) {
 Result<void> matches(const DemoOptions& options, const DemoLayout& layout) {
   const node::Config& first = layout.nodes.front();
   const std::string rs = fmt::format("{}+{}", first.rs.data_shards, first.rs.parity_shards);
+  const DemoPlan& plan = options.plan;
   const auto differs = [&](const std::string& what, const std::string& is) {
     return make_error(
         ErrorCode::InvalidArgument,
         fmt::format("the cluster in {} was created {} {}. Omit the option, or choose another --dir",
                     layout.directory, what, is));
   };
-  if (options.has_node_count && options.node_count != layout.nodes.size())
+  if (options.has("--nodes") && plan.node_count != layout.nodes.size())
     return differs("with --nodes", std::to_string(layout.nodes.size()));
-  if (options.has_rs && options.rs != rs) return differs("with --rs", rs);
-  if (options.has_drive_count && options.drive_count != first.drive_count)
+  if (options.has("--rs") && options.rs != rs) return differs("with --rs", rs);
+  if (options.has("--drives") && plan.drive_count != first.drive_count)
     return differs("with --drives", std::to_string(first.drive_count));
-  if (options.has_tls && !layout.has_tls()) return differs("without", "--tls");
+  if (plan.has_tls && !layout.has_tls()) return differs("without", "--tls");
   const auto at = parse_host_port(first.s3_address);
-  if (options.has_s3_port && at && at->port != options.s3_port)
+  if (options.has("--s3-port") && at && at->port != plan.s3_port)
     return differs("with --s3-port", std::to_string(at->port));
   return {};
 }
@@ -262,8 +267,6 @@ int with_node(const std::string& directory, std::uint32_t number, Action action)
   return kExitOk;
 }
 
-}  // namespace
-
 int demo_run(const DemoOptions& options) {
   PREDA_CHECK_EXIT(kExitUsage, parse_rs(options.rs));
   const auto layout = open_or_make(options);
@@ -347,6 +350,80 @@ int demo_stop(const std::string& directory) {
   fmt::print("stopped {} nodes. Restart them with `{} demo --dir {}`\n", count, program_name(),
              layout.directory);
   return kExitOk;
+}
+
+void add_demo_subcommands(Command& demo, std::string& directory) {
+  const auto add_directory = [&](Command command) {
+    command.option("--dir", directory,
+                   "Use this demo directory (default: PREDASTORE_DEMO_DIR, or predastore-demo)");
+    return command;
+  };
+  const auto add_for_node = [&](const char* name, const char* help, auto run) {
+    Command command = demo.command(name, help);
+    auto& number = command.state<std::uint32_t>();
+    command.option("NODE", number, "Node number, starting at 1").required();
+    add_directory(command).runs(run, directory, number);
+  };
+  add_directory(demo);
+  add_directory(demo.command("env", "Print the endpoint and credentials as an export command"))
+      .runs(demo_env, directory);
+  add_for_node("kill", "Kill a node (SIGKILL)", demo_kill);
+  add_for_node("start", "Start a stopped node", demo_start);
+  add_for_node("pause", "Suspend a node (SIGSTOP)", demo_pause);
+  add_for_node("resume", "Resume a suspended node", demo_resume);
+  add_directory(demo.command("stop", "Stop all nodes and keep their data"))
+      .runs(demo_stop, directory);
+  Command add = add_directory(demo.command("add", "Add a node to the cluster and to its ring"));
+  add.runs(
+      demo_add, directory,
+      add.flag("--spare", "Keep the node out of the ring, so that it can replace another node"));
+  add_directory(demo.command("check", "Store an object and read it through every node"))
+      .runs(demo_check, directory);
+}
+
+}  // namespace
+
+void add_demo_commands(Command& root) {
+  Command demo = root.command("demo", "Run a local cluster for evaluation and tests");
+  auto& options = demo.state(DemoOptions{demo});
+  demo.runs(demo_run, options);
+  DemoPlan& plan = options.plan;
+  plan.directory = default_demo_directory();
+  demo.option("--nodes", plan.node_count, "Set the number of nodes").shows_default();
+  demo.option("--rs", options.rs, "Set the Reed-Solomon scheme, as DATA+PARITY").shows_default();
+  demo.option("--s3-port", plan.s3_port,
+              "Set the S3 port of node 1; further nodes use the next ports. The "
+              "cluster and admin ports are 1300 and 1200 lower")
+      .shows_default();
+  demo.option("--drives", plan.drive_count, "Set the number of drives per node").shows_default();
+  demo.option("--drive-capacity", plan.drive_capacity,
+              "Limit each drive to this size, such as 256MiB (default: the file system's size)");
+  demo.flag("--tls", plan.has_tls, "Serve S3 over HTTPS with a generated test CA");
+  demo.option("--settings", options.settings_file,
+              "Add the sections of this TOML file to every node's configuration");
+  demo.flag("--detach", options.is_detached,
+            "Run in the background, and return when the cluster is ready");
+  add_demo_subcommands(demo, plan.directory);
+  demo.footer(
+      "Each node is a separate server process. An existing demo restarts with its data.\n\n"
+      "EXAMPLES\n"
+      "  Run three nodes until Ctrl-C:\n"
+      "    predastore demo\n"
+      "  Run a second cluster with five nodes in the background:\n"
+      "    predastore demo --nodes 5 --rs 3+2 --s3-port 9100 --dir /tmp/five --detach\n"
+      "  Configure S3 clients, and test the cluster:\n"
+      "    eval \"$(predastore demo env)\"\n"
+      "    predastore demo check\n"
+      "  Simulate failures:\n"
+      "    predastore demo kill 2\n"
+      "    predastore demo start 2\n"
+      "    predastore demo pause 3\n"
+      "    predastore demo resume 3\n"
+      "  Add a node, and stop the cluster:\n"
+      "    predastore demo add\n"
+      "    predastore demo stop\n\n"
+      "SEE ALSO\n"
+      "  predastore status, predastore server");
 }
 
 }  // namespace predastore::cli

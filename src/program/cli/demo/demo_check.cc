@@ -4,7 +4,7 @@
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/exit_codes.h"
+#include "cli/demo/demo_process.h"
 #include "cli/s3_client.h"
 #include "env/host.h"
 

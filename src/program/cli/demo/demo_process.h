@@ -34,4 +34,7 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds patience);
 // The last lines of a node's log, for error messages.
 std::string log_tail(const DemoLayout& layout, std::uint32_t number, std::size_t line_count);
 
+// `demo check`: stores an object, and reads it through every node. Returns the exit code.
+int demo_check(const std::string& directory);
+
 }  // namespace predastore::cli

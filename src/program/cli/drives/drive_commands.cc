@@ -1,17 +1,14 @@
-#include "cli/drives/drive_commands.h"
-
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
 #include <cctype>
 #include <filesystem>
 #include <memory>
 
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/drives/drive_client.h"
-#include "cli/exit_codes.h"
+#include "cli/table.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
 #include "drives/mount_points.h"
@@ -28,13 +25,6 @@ constexpr Duration kLookInterval = 1s;
 // Shards that were on their way to a drive when it began to leave come after the last look.
 constexpr int kRemovalTries = 5;
 
-struct DriveCommand : AskingArguments {
-  std::string node;
-  std::string path;
-  std::uint64_t capacity_bytes = 0;
-};
-using Shared = std::shared_ptr<DriveCommand>;
-
 int fail_with(const Error& error) {
   fmt::print(stderr, "predastore: {}\n", error.detail);
   return error.code == ErrorCode::InvalidArgument ? kExitConfig : exit_code_for(error.code);
@@ -46,19 +36,19 @@ std::string note_on(const admin::api::Drive& drive) {
   return drive.leaving ? "draining to the other drives" : drive.problem;
 }
 
-void print_drives(admin::api::DriveList all, const DriveCommand& command) {
-  if (command.cluster.is_json()) {
+void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
+  if (cluster.is_json()) {
     all.changed.reset();
     fmt::print("{}\n", printable_json(encode_json(all)));
     return;
   }
-  fmt::print("{:<12}  {:>10}  {:>10}  {}\n", "STATE", "SHARDS", "CAPACITY", "DRIVE");
+  Table table{"STATE", numeric("SHARDS"), numeric("CAPACITY"), "DRIVE"};
   for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
-    fmt::print("{:<12}  {:>10}  {:>10}  {}{}{}\n", printable(drive.state),
-               size_text(drive.live_bytes), size_text(drive.capacity_bytes), printable(drive.place),
-               note.empty() ? "" : ": ", printable(note));
+    table.add(drive.state, size_text(drive.live_bytes), size_text(drive.capacity_bytes),
+              note.empty() ? drive.place : drive.place + ": " + note);
   }
+  table.print();
 }
 
 // Resolves the path as the shell would, and creates a new drive's directory, which may need root.
@@ -106,74 +96,60 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
   }
 }
 
-Result<drives::ConfigFile> load_node_config(const DriveCommand& command) {
-  const ClusterChoice& cluster = command.cluster;
+Result<drives::ConfigFile> load_node_config(const ClusterChoice& cluster, const std::string& node) {
   PREDA_TRY(const ClusterLocation location,
             locate_cluster(cluster.config_file, cluster.directory, LookupOrder::node_first));
-  if (!location.demo_directory.empty() && command.node.empty())
+  if (!location.demo_directory.empty() && node.empty())
     return make_error(ErrorCode::NotFound,
                       fmt::format("{} is a demo cluster. Select a node with --node or --config",
                                   location.demo_directory));
   return drives::ConfigFile::load(drives::resolved_path(location.config_file));
 }
 
-Result<admin::api::DriveList> run_drive_command(DriveVerb verb, const DriveCommand& command) {
-  PREDA_TRY(const auto file, load_node_config(command));
-  admin::DriveCall call{verb, command.path, command.capacity_bytes};
-  if (command.node.empty() && verb != DriveVerb::list) {
+Result<admin::api::DriveList> run_drive_command(const ClusterChoice& cluster,
+                                                const std::string& node, admin::DriveCall call) {
+  PREDA_TRY(const auto file, load_node_config(cluster, node));
+  if (node.empty() && call.verb != DriveVerb::list) {
     PREDA_TRY(call.path, prepare_local_path(file, call));
   }
-  DriveClient client{file.config, command.node};
+  DriveClient client{file.config, node};
   PREDA_TRY(admin::api::DriveList drives, client.execute(call));
   const std::string place = drives.changed.value_or(call.path);
-  if (verb != DriveVerb::remove || admin::drive_at(drives, place) == nullptr) return drives;
+  if (call.verb != DriveVerb::remove || admin::drive_at(drives, place) == nullptr) return drives;
   return wait_for_removal(client, place);
 }
 
-CLI::App* add_command(CLI::App& parent, const Shared& parsed, const std::string& name,
-                      const std::string& help, DriveVerb verb) {
-  CLI::App* app = add_asking_command(parent, parsed, name, help, [verb](const DriveCommand& given) {
-    const auto drives = run_drive_command(verb, given);
+// Returns the request, to bind options to.
+admin::DriveCall& send_drive_call(ClusterCommand command, DriveVerb verb,
+                                  const char* path_help = nullptr) {
+  auto& call = command.state(admin::DriveCall{verb});
+  const auto& node = command.text("--node", "Manage the drives of this node, from any machine");
+  if (path_help != nullptr) command.option("PATH", call.path, path_help).required();
+  command.runs([&](const ClusterChoice& cluster) {
+    const auto drives = run_drive_command(cluster, node, call);
     if (!drives) return fail_with(drives.error());
-    print_drives(*drives, given);
+    print_drives(*drives, cluster);
     return kExitOk;
   });
-  app->add_option("--node", parsed->node, "Manage the drives of this node, from any machine");
-  return app;
+  return call;
 }
 
 }  // namespace
 
-void add_drive_commands(CLI::App& root, std::function<int()>* command) {
-  auto parsed = make_arguments<DriveCommand>(command);
-  CLI::App* drive =
-      add_family(root, "drive", "Add, replace and remove the drives of a running node");
-  add_command(*drive, parsed, "ls", "List the drives with their state and usage", DriveVerb::list);
-  CLI::App* adding =
-      add_command(*drive, parsed, "add", "Add an empty directory as a drive, or cancel a removal",
-                  DriveVerb::add);
-  adding->add_option("PATH", parsed->path, "Directory on the new disk")->required();
-  adding
-      ->add_option("--capacity", parsed->capacity_bytes,
-                   "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
-                   "In this option, GB and TB are powers of 1024 too")
-      ->transform(CLI::AsSizeValue(false).description(""))  // runs last, for "GIB" and "EB"
-      ->transform([](std::string size) {
-        for (char& c : size) c = c == 'i' ? c : static_cast<char>(std::toupper(c));
-        // Released scripts rely on binary units. Without its "B", every unit is binary.
-        const auto bytes = parse_size(size.ends_with('B') ? size.substr(0, size.size() - 1) : size);
-        return bytes ? std::to_string(*bytes) : size;
-      })
-      ->type_name("SIZE");
-  CLI::App* replacing =
-      add_command(*drive, parsed, "replace",
-                  "Use the disk that is mounted in place of a failed drive", DriveVerb::replace);
-  replacing->add_option("PATH", parsed->path, "Path of the failed drive")->required();
-  CLI::App* removing =
-      add_command(*drive, parsed, "remove",
-                  "Move all shards to the other drives and release a drive", DriveVerb::remove);
-  removing->add_option("PATH", parsed->path, "Path of the drive")->required();
-  drive->footer(
+void add_drive_commands(Command& root) {
+  Command drive = root.group("drive", "Add, replace and remove the drives of a running node");
+  send_drive_call({drive, "ls", "List the drives with their state and usage"}, DriveVerb::list);
+  ClusterCommand add{drive, "add", "Add an empty directory as a drive, or cancel a removal"};
+  auto& call = send_drive_call(add, DriveVerb::add, "Directory on the new disk");
+  add.option("--capacity", call.capacity_bytes,
+             "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
+             "In this option, GB and TB are powers of 1024 too")
+      .binary_size();
+  send_drive_call({drive, "replace", "Use the disk that is mounted in place of a failed drive"},
+                  DriveVerb::replace, "Path of the failed drive");
+  send_drive_call({drive, "remove", "Move all shards to the other drives and release a drive"},
+                  DriveVerb::remove, "Path of the drive");
+  drive.footer(
       "An interrupted removal continues on the server. If the server cannot write its\n"
       "configuration file, repeat the command.\n\n"
       "EXAMPLES\n"

@@ -1,10 +1,9 @@
-#include "cli/feed/watch.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -13,8 +12,8 @@
 #include "cli/cluster/s3_access.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/exit_codes.h"
 #include "cli/server/variables.h"
+#include "cli/table.h"
 #include "cli/terminal.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -25,6 +24,18 @@
 
 namespace predastore::cli {
 namespace {
+
+struct WatchOptions {
+  std::string bucket;
+  std::string prefix;
+  std::string token_file;
+  std::uint64_t count = std::numeric_limits<std::uint64_t>::max();
+  std::string output = "table";
+  std::vector<std::string> endpoints;
+  std::string ca_file;
+  std::string directory;
+  std::string config_file;
+};
 
 constexpr std::chrono::seconds kWatchWait{10};
 
@@ -175,16 +186,14 @@ class BucketWatch {
     return make_error(code, std::move(detail));
   }
 
-  void print(const events::ListedChange& change) const {
+  void print(const events::ListedChange& change) {
     if (options_.output == "json") {
       fmt::print("{}\n", printable_json(encode_json(change)));
       return;
     }
-    const std::string line =
-        fmt::format("{}  {:<39}  {:>10}  {}{}", change.time, change.event,
-                    change.size ? size_text(*change.size) : "-", change.key,
-                    change.version_id ? "  (version " + *change.version_id + ")" : "");
-    fmt::print("{}\n", printable(line));
+    table_.add(change.time, change.event, change.size ? size_text(*change.size) : "-",
+               change.key + (change.version_id ? "  (version " + *change.version_id + ")" : ""));
+    table_.print();
   }
 
   ProductionHost& host_;
@@ -193,13 +202,11 @@ class BucketWatch {
   std::string token_;
   std::uint64_t remaining_ = options_.count;
   bool has_started_ = false;
+  Table table_{"", {"", 39}, numeric("", 10)};
 };
 
-}  // namespace
-
 int watch_bucket(const WatchOptions& options) {
-  if (!s3::check_bucket_name(options.bucket))
-    return fail(kExitUsage, fmt::format("\"{}\" is not a valid bucket name", options.bucket));
+  if (!s3::check_bucket_name(options.bucket)) return reject_bucket_name(options.bucket);
   PREDA_TRY_EXIT(kExitUsage, std::string token, load_watch_token(options.token_file));
   ProductionHost host{1};
   auto clients = create_watch_clients(host.environment(), options);
@@ -209,6 +216,39 @@ int watch_bucket(const WatchOptions& options) {
   const Result<void> ended =
       BucketWatch{host, options, *std::move(clients), std::move(token)}.run();
   return ended ? kExitOk : fail(exit_code_for(ended.error().code), ended.error().detail);
+}
+
+}  // namespace
+
+void add_watch_command(Command& root) {
+  Command watch = root.command("watch", "Follow the changes to the objects of a bucket");
+  auto& options = watch.state<WatchOptions>();
+  watch.runs(watch_bucket, options);
+  watch.option("BUCKET", options.bucket, "Bucket name").required();
+  watch.option("--prefix", options.prefix, "Show only keys with this prefix");
+  watch.option("--token-file", options.token_file,
+               "Save the position in this file, and resume from it if it exists");
+  watch.option("--count", options.count, "Exit after this number of changes").positive();
+  watch.option("--output", options.output, "Print a table, or one JSON object per line")
+      .one_of({"table", "json"})
+      .shows_default();
+  watch
+      .option("--endpoint", options.endpoints,
+              "Send requests to this URL; repeat to fail over between nodes")
+      .comma_separated()
+      .one_per_use();
+  watch.option("--ca-file", options.ca_file, "Trust the CA in this PEM file for HTTPS");
+  watch.option("--dir", options.directory,
+               "Use the endpoints and root key of this server or demo directory");
+  watch.option("--config", options.config_file,
+               "Use the endpoint and root key of the node with this configuration file");
+  watch.footer(
+      "Without --dir and --config, uses AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID,\n"
+      "AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN and AWS_CA_BUNDLE, or else the local cluster.\n"
+      "Reconnects and resumes after a failure. Exits with 1 if changes are no longer available.\n\n"
+      "EXAMPLES\n"
+      "    predastore watch photos\n"
+      "    predastore watch photos --prefix 2026/ --token-file photos.token --output json");
 }
 
 }  // namespace predastore::cli

@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "cli/cluster/answer_fields.h"
-#include "cli/import/import_arguments.h"
+#include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
 #include "cli/import/pass_watch.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 
@@ -20,11 +21,11 @@ BOOST_DESCRIBE_STRUCT(DeletedTotal, (), (versions, bytes, error))
 namespace {
 
 std::string deleted_version_line(const api::ImportDeletedVersion& version) {
-  std::string line =
-      fmt::format("{:>13}  {}", version.delete_marker ? "delete marker" : size_text(version.bytes),
-                  version.key);
-  if (version.version_id != "null") line += fmt::format(" (version {})", version.version_id);
-  return printable(line) + "\n";
+  std::string name = version.key;
+  if (version.version_id != "null") name += fmt::format(" (version {})", version.version_id);
+  Table table{numeric("", 13)};
+  table.add(version.delete_marker ? "delete marker" : size_text(version.bytes), name);
+  return table.text();
 }
 
 CommandResult<void> print_deleted_versions(ImportClient& client, const std::string& bucket,
@@ -57,14 +58,10 @@ CommandResult<api::BucketImport> wait_for_removal(ImportClient& client,
   }
 }
 
-}  // namespace
-
-CommandResult<void> import_deletes(const ImportArguments& arguments) {
-  ImportClient client{arguments.cluster};
+CommandResult<void> import_deletes(ImportClient& client, const std::string& bucket) {
   DifferencePrinter printer{client.is_json(), "deleted"};
   DeletedTotal total;
-  CommandResult<void> printed =
-      print_deleted_versions(client, arguments.buckets.front(), printer, total);
+  CommandResult<void> printed = print_deleted_versions(client, bucket, printer, total);
   if (!printed) total.error = printed.error().message;
   printer.close(encode_json(total));
   if (printed && !client.is_json())
@@ -73,11 +70,11 @@ CommandResult<void> import_deletes(const ImportArguments& arguments) {
   return printed;
 }
 
-CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
-  ImportClient client{arguments.cluster};
-  const std::string& bucket = arguments.buckets.front();
+CommandResult<void> import_accept_deletes(ImportClient& client, const std::string& bucket,
+                                          std::optional<std::uint64_t> versions_max,
+                                          bool is_confirmed) {
   PREDA_TRY(const api::BucketImport before, client.call(api::kGetImport, {bucket}));
-  if (before.active && !arguments.is_confirmed)
+  if (before.active && !is_confirmed)
     return CommandError{
         kExitUsage,
         fmt::format("this permanently removes {} that the source has deleted. Review them with "
@@ -85,7 +82,7 @@ CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
                     versions_text(before.deleted_versions, before.deleted_bytes), bucket,
                     before.deleted_versions)};
   const api::AcceptImportDeletes accepted{
-      std::min(before.deleted_versions, arguments.versions_max.value_or(before.deleted_versions)),
+      std::min(before.deleted_versions, versions_max.value_or(before.deleted_versions)),
       before.deleted_bytes};
   PREDA_CHECK(client.call(api::kAcceptImportDeletes, {bucket}, accepted));
   PREDA_TRY(const api::BucketImport after, wait_for_removal(client, before));
@@ -100,6 +97,22 @@ CommandResult<void> import_accept_deletes(const ImportArguments& arguments) {
                       fmt::format("cannot remove all deleted versions of bucket {0}: {1}. Review "
                                   "`predastore import deletes {0}`, and repeat this command",
                                   bucket, printable(after.removal_error))};
+}
+
+}  // namespace
+
+void add_import_deletes(Command& group) {
+  ImportCommand list{group, "deletes", "List the imported versions that the source has deleted"};
+  list.runs(import_deletes, list.argument("BUCKET", "Local bucket"));
+
+  ImportCommand accept{group, "accept-deletes",
+                       "Remove the versions that the source has deleted so far, to free space"};
+  const auto& bucket = accept.argument("BUCKET", "Local bucket");
+  auto& versions_max = accept.state<std::optional<std::uint64_t>>();
+  accept.option("--max-versions", versions_max,
+                "Remove nothing if the source has deleted more versions than this");
+  accept.runs(import_accept_deletes, bucket, versions_max,
+              accept.flag("--yes", "Confirm the removal, which cannot be undone"));
 }
 
 }  // namespace predastore::cli

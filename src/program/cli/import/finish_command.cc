@@ -1,11 +1,12 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
+#include <set>
 
-#include "cli/import/import_arguments.h"
+#include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
-#include "cli/import/new_buckets.h"
 #include "cli/import/pass_watch.h"
 
 namespace predastore::cli {
@@ -18,14 +19,89 @@ BOOST_DESCRIBE_STRUCT(ComparedImports, (), (imports))
 
 namespace {
 
+struct NewBucketCheck {
+  // About sources that are imported as a whole, and whose last imports are about to finish.
+  std::vector<std::string> errors;
+  bool is_complete = true;  // every bucket of the sources has an import
+};
+
+constexpr std::size_t kNamedNewBucketsMax = 20;
+
+struct ImportedSource {
+  std::set<std::string> known;  // buckets with an import, or already reported
+  std::vector<const api::BucketImport*> finishing;
+  bool continues = false;  // a later `finish` can still check it
+};
+
+std::string new_buckets_text(const std::string& endpoint, std::vector<std::string> names) {
+  const std::string count = counted(names.size(), "bucket");
+  if (names.size() > kNamedNewBucketsMax) {
+    names.resize(kNamedNewBucketsMax);
+    names.emplace_back("and more");
+  }
+  return fmt::format("{} has {} without an import: {}", endpoint, count, fmt::join(names, ", "));
+}
+
+// Imports from one endpoint can have different keys, each of which lists other buckets.
+void check_imported_source(ImportClient& client, ImportedSource& source, NewBucketCheck& check) {
+  std::ranges::stable_partition(source.finishing, &api::BucketImport::all_buckets);
+  std::set<std::string> listed;
+  for (const api::BucketImport* import : source.finishing) {
+    if (listed.contains(import->source_bucket)) continue;
+    const bool is_required = import->all_buckets && !source.continues;
+    const auto report = [&](const std::string& text, const char* advice) {
+      check.is_complete = false;
+      if (is_required)
+        check.errors.push_back(text + advice);
+      else
+        fmt::print(stderr, "warning: {}\n", printable(text));
+    };
+    const auto list = client.call(api::kListImportSourceBuckets, {import->bucket});
+    if (!list) {
+      report("cannot check the source for new buckets: " + list.error().message,
+             ". Then repeat this command, or omit the check with --ignore-new-buckets");
+      return;
+    }
+    std::vector<std::string> missing;
+    for (const std::string& name : list->buckets) {
+      listed.insert(name);
+      if (source.known.insert(name).second) missing.push_back(name);
+    }
+    if (!missing.empty())
+      report(new_buckets_text(import->endpoint, std::move(missing)),
+             ". Repeat `predastore import start` to add new buckets, or leave them out with "
+             "--ignore-new-buckets");
+  }
+}
+
+// Searches the sources of `finishing` for buckets without an import. Prints a warning about those
+// that the operator may have left out on purpose.
+CommandResult<NewBucketCheck> check_new_buckets(ImportClient& client,
+                                                const std::vector<std::string>& finishing) {
+  PREDA_TRY(const api::ImportList list, client.call(api::kListImports));
+  const std::set<std::string> selected{finishing.begin(), finishing.end()};
+  std::map<std::string, ImportedSource> sources;
+  for (const api::BucketImport& import : list.imports) {
+    ImportedSource& source = sources[import.endpoint];
+    source.known.insert(import.source_bucket);
+    if (import.active && selected.contains(import.bucket))
+      source.finishing.push_back(&import);
+    else if (import.all_buckets)
+      source.continues = true;
+  }
+  NewBucketCheck check;
+  for (auto& [endpoint, source] : sources) check_imported_source(client, source, check);
+  return check;
+}
+
 // Without names: the running imports. If there are none, an earlier `finish` was interrupted or is
 // being repeated, and its results are wanted.
 CommandResult<std::vector<std::string>> buckets_to_finish(ImportClient& client,
-                                                          const ImportArguments& arguments) {
-  const std::vector<std::string>& named = arguments.buckets;
+                                                          const std::vector<std::string>& named,
+                                                          const api::FinishImport& request) {
   PREDA_TRY(const api::ImportList list, client.list_imports(named));
   const bool wants_active =
-      arguments.finish.dry_run || std::ranges::any_of(list.imports, &api::BucketImport::active);
+      request.dry_run || std::ranges::any_of(list.imports, &api::BucketImport::active);
   std::vector<std::string> buckets;
   for (const api::BucketImport& import : list.imports) {
     if (!named.empty() && import.phase == "cancelled")
@@ -125,10 +201,10 @@ std::string consent_advice(const api::BucketImport& import) {
 }
 
 CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& imports,
-                                    const ImportArguments& arguments, NewBucketCheck check) {
+                                    const api::FinishImport& request, NewBucketCheck check,
+                                    bool is_json) {
   std::vector<std::string> errors = std::move(check.errors);
-  const bool is_json = arguments.cluster.is_json();
-  const bool is_dry_run = arguments.finish.dry_run;
+  const bool is_dry_run = request.dry_run;
   std::vector<std::string> opened;
   std::vector<std::string> different;
   std::uint64_t accepted = 0;
@@ -142,14 +218,14 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
     if (import.phase == "finished") {
       opened.push_back(import.bucket);
       accepted += differences;
-      if (arguments.finish.force && !arguments.finish.keep_deleted && import.deleted_versions > 0)
+      if (request.force && !request.keep_deleted && import.deleted_versions > 0)
         errors.push_back(fmt::format("--force kept {} in bucket {} that the source has deleted",
                                      versions_text(import.deleted_versions, import.deleted_bytes),
                                      import.bucket));
     } else if (!import.active) {
       errors.push_back(fmt::format("the import of bucket {} was cancelled", import.bucket));
     } else if (import.finish_lacked_consent) {
-      const bool has_grown = arguments.finish.accept_deletes.value_or(false);
+      const bool has_grown = request.accept_deletes.value_or(false);
       errors.push_back((has_grown ? "there are further deletes: " : "") + consent_advice(import));
       if (import.finish_error.empty() && differences > 0) different.push_back(import.bucket);
     } else if (!import.finish_error.empty()) {
@@ -178,26 +254,23 @@ CommandResult<void> conclude_finish(const std::vector<api::BucketImport>& import
   return errors_of_buckets("the import is not complete", errors);
 }
 
-}  // namespace
-
-CommandResult<void> import_finish(const ImportArguments& arguments) {
-  ImportClient client{arguments.cluster};
-  PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, arguments));
+CommandResult<void> import_finish(ImportClient& client, const std::vector<std::string>& named,
+                                  const api::FinishImport& request, bool ignores_new_buckets) {
+  PREDA_TRY(const std::vector<std::string> buckets, buckets_to_finish(client, named, request));
   NewBucketCheck check;
-  if (!arguments.ignores_new_buckets) {
+  if (!ignores_new_buckets) {
     PREDA_TRY(check, check_new_buckets(client, buckets));
   }
   // Finishing deletes the source's credentials, so a repeated command could not check again.
-  if (!check.errors.empty() && !arguments.finish.dry_run && !arguments.finish.force)
+  if (!check.errors.empty() && !request.dry_run && !request.force)
     return errors_of_buckets("no import was finished", check.errors);
-  PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, arguments.finish));
+  PREDA_TRY(const api::ImportList list, compare_imports(client, buckets, request));
   PREDA_CHECK(print_import_differences(client, list.imports));
-  return conclude_finish(list.imports, arguments, std::move(check));
+  return conclude_finish(list.imports, request, std::move(check), client.is_json());
 }
 
-CommandResult<void> import_differences(const ImportArguments& arguments) {
-  ImportClient client{arguments.cluster};
-  PREDA_TRY(const api::ImportList list, client.list_imports(arguments.buckets));
+CommandResult<void> import_differences(ImportClient& client, const std::string& bucket) {
+  PREDA_TRY(const api::ImportList list, client.list_imports({bucket}));
   PREDA_CHECK(print_import_differences(client, list.imports));
   if (client.is_json()) return {};
   const api::BucketImport& import = list.imports.front();
@@ -210,6 +283,44 @@ CommandResult<void> import_differences(const ImportArguments& arguments) {
   else
     fmt::print("The last comparison found {}.\n", counted(import.difference_count, "difference"));
   return {};
+}
+
+}  // namespace
+
+void add_import_finish(Command& group) {
+  ImportCommand finish{group, "finish",
+                       "Copy the last changes, compare both sides, and open the buckets"};
+  const auto& buckets = finish.buckets("Local buckets (default: all running imports)");
+  auto& request = finish.state<api::FinishImport>();
+  finish
+      .option("--verify", request.verify,
+              "Compare the listings; also headers, tags and locks; or also the data. "
+              "`listing` misses tags and locks that changed after a version was copied or "
+              "last compared")
+      .one_of({"listing", "metadata", "bytes"})
+      .shows_default();
+  finish.flag("--force", request.force, "Open the buckets even if they have differences");
+  finish.flag("--dry-run", request.dry_run, "Catch up and compare, but keep the buckets closed")
+      .excludes("--force");
+  finish.flag("--accept-deletes", request.accept_deletes,
+              "Remove all versions that the source has deleted");
+  finish
+      .flag("--keep-deleted", request.keep_deleted, "Keep all versions that the source has deleted")
+      .excludes("--accept-deletes");
+  finish.flag("--accept-lost-settings", request.accept_lost_settings,
+              "Accept differences of the kind `setting`, but no failed or skipped object");
+  finish.runs(import_finish, buckets, request,
+              finish.flag("--ignore-new-buckets",
+                          "Do not check the source for buckets that have no import"));
+  finish.footer(
+      "Stop writes to the source first. Prints every difference, and exits with 1 if there is\n"
+      "one. Without --force, a bucket with differences stays closed and keeps catching up.\n"
+      "Versions that the source has deleted are removed if they are at most 1% of a bucket's\n"
+      "versions and bytes. Above that, choose --accept-deletes or --keep-deleted.");
+
+  ImportCommand list{group, "differences",
+                     "List the differences that the last `import finish` found"};
+  list.runs(import_differences, list.argument("BUCKET", "Local bucket"));
 }
 
 }  // namespace predastore::cli

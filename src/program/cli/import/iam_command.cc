@@ -1,33 +1,21 @@
-#include "cli/import/iam_command.h"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <fstream>
-#include <memory>
 #include <string>
 #include <system_error>
 
 #include "admin/api/import_iam.h"
 #include "base/text.h"
-#include "cli/cluster/admin_call.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/import/import_commands.h"
+#include "cli/table.h"
 #include "importer/iam/zip_archive.h"
 
 namespace predastore::cli {
 namespace {
-
-struct IamArguments : AskingArguments {
-  std::string file;
-  std::string root_user;
-  bool is_dry_run = false;
-};
 
 Result<std::string> load_iam_archive(const std::string& path) {
   const auto unreadable = [&](std::string_view reason) {
@@ -61,21 +49,24 @@ void print_iam_title(const api::IamImportItem& item) {
 }
 
 void print_iam_counts(const api::IamImportReport& report) {
-  constexpr std::array kOutcomes{"created", "unchanged", "omitted", "conflict", "skipped"};
-  constexpr std::array kTitles{"CREATED", "UNCHANGED", "OMITTED", "CONFLICT", "SKIPPED"};
-  fmt::print("{:<17}{:>11}\n", "KIND", fmt::join(kTitles, ""));
+  Table table{"KIND",
+              numeric("CREATED"),
+              numeric("UNCHANGED"),
+              numeric("OMITTED"),
+              numeric("CONFLICT"),
+              numeric("SKIPPED")};
   for (const char* kind :
        {"policy", "group", "user", "access-key", "service-account", "mapping", "file"}) {
     if (std::ranges::count(report.items, kind, &api::IamImportItem::kind) == 0) continue;
-    fmt::print("{:<17}", kind);
-    for (const char* outcome : kOutcomes) {
-      const auto is_counted = [&](const api::IamImportItem& item) {
+    const auto count = [&](const char* outcome) {
+      return std::ranges::count_if(report.items, [&](const api::IamImportItem& item) {
         return item.kind == kind && item.outcome == outcome;
-      };
-      fmt::print("{:>11}", std::ranges::count_if(report.items, is_counted));
-    }
-    fmt::print("\n");
+      });
+    };
+    table.add(kind, count("created"), count("unchanged"), count("omitted"), count("conflict"),
+              count("skipped"));
   }
+  table.print();
 }
 
 void print_iam_report(const api::IamImportReport& report) {
@@ -98,27 +89,25 @@ void print_iam_report(const api::IamImportReport& report) {
   if (report.dry_run) fmt::print("\nThis was a dry run: nothing was changed.\n");
 }
 
-int run_iam_import(const IamArguments& given) {
-  PREDA_TRY_EXIT(kExitUsage, const auto archive, load_iam_archive(given.file));
-  const api::ImportIam request{to_base64(as_bytes(archive)), given.root_user, given.is_dry_run};
-  const auto reply = call_cluster(given.cluster, api::kImportIam, {}, request);
-  const int code = reply.print(given.cluster, print_iam_report);
+int run_iam_import(const ClusterChoice& cluster, const std::string& file, api::ImportIam request) {
+  PREDA_TRY_EXIT(kExitUsage, const auto archive, load_iam_archive(file));
+  request.archive = to_base64(as_bytes(archive));
+  const auto reply = call_cluster(cluster, api::kImportIam, {}, request);
+  const int code = reply.print(cluster, print_iam_report);
   return code == kExitOk && !reply.body.complete ? kExitFailed : code;
 }
 
 }  // namespace
 
-void add_import_iam_command(CLI::App& group, std::function<int()>* command) {
-  auto given = make_arguments<IamArguments>(command);
-  CLI::App* app = add_asking_command(group, given, "iam",
-                                     "Import MinIO's users, groups, service accounts and policies",
-                                     run_iam_import);
-  app->add_option("FILE", given->file, "ZIP archive from `mc admin cluster iam export`")
-      ->required();
-  app->add_option("--root-user", given->root_user,
-                  "Import the service accounts of MinIO's root user, which has this name");
-  app->add_flag("--dry-run", given->is_dry_run, "Print the result without changing anything");
-  app->footer(
+void add_import_iam(Command& group) {
+  ClusterCommand iam{group, "iam", "Import MinIO's users, groups, service accounts and policies"};
+  auto& request = iam.state<api::ImportIam>();
+  iam.runs(run_iam_import, iam.argument("FILE", "ZIP archive from `mc admin cluster iam export`"),
+           request);
+  iam.option("--root-user", request.root_user,
+             "Import the service accounts of MinIO's root user, which has this name");
+  iam.flag("--dry-run", request.dry_run, "Print the result without changing anything");
+  iam.footer(
       "Access keys keep their ids and secrets. Policies are translated, and never grant more than\n"
       "in MinIO. Existing identities are not changed. The exit code is 1 if an entry is skipped,\n"
       "incomplete or in conflict.\n\n"

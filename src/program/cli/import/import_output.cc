@@ -9,6 +9,7 @@
 #include <map>
 
 #include "cli/cluster/answer_fields.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
@@ -41,21 +42,16 @@ std::string import_caught_up_text(const api::BucketImport& import, std::int64_t 
 }
 
 std::string import_table_text(const api::ImportList& list) {
-  std::size_t width = std::string_view{"BUCKET"}.size();
-  for (const api::BucketImport& import : list.imports)
-    width = std::max(width, import.bucket.size());
-  constexpr const char* kLine = "{:<{}}  {:<13}  {:>9}  {:>10}  {:>7}  {:>6}  {:<10}  {}\n";
-  std::string text = fmt::format(kLine, "BUCKET", width, "PHASE", "VERSIONS", "SIZE", "SKIPPED",
-                                 "FAILED", "CAUGHT UP", "SOURCE");
+  Table table{"BUCKET",           "PHASE",           numeric("VERSIONS"), numeric("SIZE"),
+              numeric("SKIPPED"), numeric("FAILED"), "CAUGHT UP",         "SOURCE"};
   for (const api::BucketImport& import : list.imports) {
     const api::ImportPass last = imported_so_far(import);
-    text += fmt::format(
-        kLine, printable(import.bucket), width, printable(import_phase_text(import)), last.versions,
-        size_text(last.bytes), std::max(last.skipped, import.pass.skipped),
-        std::max(last.failed, import.pass.failed), import_caught_up_text(import, list.time_ms),
-        printable(import.endpoint + "/" + import.source_bucket));
+    table.add(
+        import.bucket, import_phase_text(import), last.versions, size_text(last.bytes),
+        std::max(last.skipped, import.pass.skipped), std::max(last.failed, import.pass.failed),
+        import_caught_up_text(import, list.time_ms), import.endpoint + "/" + import.source_bucket);
   }
-  return text;
+  return table.text();
 }
 
 std::string import_remarks_text(const api::BucketImport& import) {

@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "cli/cluster/answer_fields.h"
+#include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
 #include "cli/import/source_options.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 
@@ -54,10 +56,10 @@ void add_import_counts(api::ImportCounts& sum, const api::ImportCounts& counts) 
 
 class ImportPlanner {
  public:
-  ImportPlanner(const ImportArguments& arguments, api::ImportSource source)
-      : client_(arguments.cluster),
+  ImportPlanner(ImportClient& client, api::ImportSource source, bool is_quick)
+      : client_(client),
         source_(std::move(source)),
-        is_quick_(arguments.is_quick),
+        is_quick_(is_quick),
         findings_(client_.is_json(), "findings") {}
 
   CommandResult<ImportPlan> run(std::vector<BucketMapping> named) {
@@ -170,7 +172,7 @@ class ImportPlanner {
           "To keep them, turn on the MinIO profile: `predastore cluster set --minio-profile on`.");
   }
 
-  ImportClient client_;
+  ImportClient& client_;
   api::ImportSource source_;
   bool is_quick_;
   DifferencePrinter findings_;
@@ -182,28 +184,25 @@ class ImportPlanner {
 };
 
 std::string planned_name(const PlannedBucket& bucket) {
-  if (bucket.bucket == bucket.source_bucket) return printable(bucket.bucket);
-  return printable(bucket.source_bucket + "=" + bucket.bucket);
+  if (bucket.bucket == bucket.source_bucket) return bucket.bucket;
+  return bucket.source_bucket + "=" + bucket.bucket;
 }
 
 void print_import_plan(const ImportPlan& plan) {
-  std::size_t width = std::string_view{"BUCKET"}.size();
-  for (const PlannedBucket& bucket : plan.buckets)
-    width = std::max(width, planned_name(bucket).size());
-  constexpr const char* kLine = "{:<{}}  {:>10}  {:>10}  {:>14}  {:>10}  {:>10}  {}\n";
-  const auto print_row = [&](const std::string& name, const api::ImportCounts& counts,
-                             const std::string& destination) {
-    fmt::print(kLine, name, width, counts.objects, counts.versions, counts.delete_markers,
-               size_text(counts.bytes), size_text(counts.stored_bytes), printable(destination));
+  Table table{"BUCKET",        numeric("OBJECTS"),   numeric("VERSIONS"), numeric("DELETE MARKERS"),
+              numeric("SIZE"), numeric("ON DRIVES"), "DESTINATION"};
+  const auto add_row = [&](const std::string& name, const api::ImportCounts& counts,
+                           const std::string& destination) {
+    table.add(name, counts.objects, counts.versions, counts.delete_markers, size_text(counts.bytes),
+              size_text(counts.stored_bytes), destination);
   };
-  fmt::print(kLine, "BUCKET", width, "OBJECTS", "VERSIONS", "DELETE MARKERS", "SIZE", "ON DRIVES",
-             "DESTINATION");
   std::uint64_t lost_settings = 0;
   for (const PlannedBucket& bucket : plan.buckets) {
-    if (bucket.source_readable) print_row(planned_name(bucket), bucket.counts, bucket.destination);
+    if (bucket.source_readable) add_row(planned_name(bucket), bucket.counts, bucket.destination);
     for (const api::ImportSettingNote& note : bucket.settings) lost_settings += note.lost ? 1 : 0;
   }
-  if (plan.buckets.size() != 1) print_row("total", plan.total, "-");
+  if (plan.buckets.size() != 1) add_row("total", plan.total, "-");
+  table.print();
   fmt::print("\nspace    {} needed with parity, {} free: {}\n", size_text(plan.needed_bytes),
              size_text(plan.free_bytes),
              plan.needed_bytes <= plan.free_bytes ? "fits" : "does not fit");
@@ -231,14 +230,13 @@ std::vector<std::string> import_obstacles(const ImportPlan& plan) {
   return obstacles;
 }
 
-}  // namespace
-
-CommandResult<void> import_plan(const ImportArguments& arguments) {
+CommandResult<void> import_plan(ImportClient& client, const SourceOptions& arguments,
+                                bool is_quick) {
   PREDA_TRY(std::vector<BucketMapping> named, parse_bucket_mappings(arguments.buckets));
   PREDA_TRY(api::ImportSource source, load_import_source(arguments));
-  ImportPlanner planner{arguments, std::move(source)};
+  ImportPlanner planner{client, std::move(source), is_quick};
   PREDA_TRY(const ImportPlan plan, planner.run(std::move(named)));
-  const bool is_table = !arguments.cluster.is_json();
+  const bool is_table = !client.is_json();
   if (is_table && std::ranges::any_of(plan.buckets, &PlannedBucket::source_readable))
     print_import_plan(plan);
   const std::vector<std::string> obstacles = import_obstacles(plan);
@@ -248,6 +246,17 @@ CommandResult<void> import_plan(const ImportArguments& arguments) {
   else if (is_table)
     fmt::print("\nNothing was changed. Run `predastore import start` to start the import.\n");
   return {};
+}
+
+}  // namespace
+
+void add_import_plan(Command& group) {
+  ImportCommand plan{group, "plan", "Report the size of an import, and what it cannot keep"};
+  auto& source = plan.state<SourceOptions>();
+  add_source_options(plan, source);
+  plan.runs(import_plan, source,
+            plan.flag("--quick", "Read only the listings, and not the headers of every version"));
+  plan.footer("Changes nothing. Exits with 1 if the import could not start or does not fit.");
 }
 
 }  // namespace predastore::cli

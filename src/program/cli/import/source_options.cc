@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cli/access/inputs.h"
+#include "cli/commands.h"
 #include "outbound/url.h"
 
 namespace predastore::cli {
@@ -43,14 +44,31 @@ CommandResult<void> check_local_names(const std::vector<BucketMapping>& mappings
 
 }  // namespace
 
-CommandResult<api::ImportSource> load_import_source(const ImportArguments& arguments) {
-  const auto endpoint = outbound::parse_endpoint(arguments.url);
+void add_source_options(Command& command, SourceOptions& options, const char* bucket_help) {
+  api::ImportSource& source = options.source;
+  command.option("URL", source.endpoint, "S3 endpoint of the source, which all nodes must reach")
+      .required();
+  command.option("BUCKET", options.buckets, bucket_help);
+  command.option("--access-key", source.access_key_id,
+                 "Use this access key id (default: PREDASTORE_SOURCE_ACCESS_KEY)");
+  command.option("--secret-key-file", options.secret_key_file,
+                 "Read the secret key from this file, or - for standard input (default: "
+                 "PREDASTORE_SOURCE_SECRET_KEY)");
+  command.option("--region", source.region, "Sign requests for this region (default: detect)");
+  command.flag("--virtual-hosted", source.virtual_hosted,
+               "Address buckets as BUCKET.HOST instead of HOST/BUCKET");
+  command.option("--source-ca", options.ca_file,
+                 "Trust the CAs in this PEM file (default: those of the nodes' system)");
+}
+
+CommandResult<api::ImportSource> load_import_source(const SourceOptions& arguments) {
+  const auto endpoint = outbound::parse_endpoint(arguments.source.endpoint);
   if (!endpoint)
     return CommandError{kExitUsage,
                         "the source's URL must be http(s)://HOST[:PORT], without a path or "
                         "credentials. Name buckets after it"};
-  api::ImportSource source{endpoint->origin, arguments.region, arguments.access_key};
-  if (arguments.is_virtual_hosted) source.virtual_hosted = true;
+  api::ImportSource source = arguments.source;
+  source.endpoint = endpoint->origin;
   if (source.access_key_id.empty()) {
     PREDA_TRY(source.access_key_id, load_source_value({}, "PREDASTORE_SOURCE_ACCESS_KEY"));
   }
@@ -77,17 +95,14 @@ CommandResult<api::ImportSource> load_import_source(const ImportArguments& argum
   return source;
 }
 
-CommandResult<api::ImportLimits> parse_import_limits(const ImportArguments& arguments) {
-  api::ImportLimits limits{.requests_per_node = arguments.requests};
-  if (!arguments.rate) return limits;
-  std::string_view size = *arguments.rate;
+Result<std::uint64_t> parse_source_rate(const std::string& text) {
+  std::string_view size = text;
   if (size.ends_with("/s")) size.remove_suffix(2);
-  limits.bytes_per_second = parse_size(size);
-  if (limits.bytes_per_second) return limits;
-  return CommandError{kExitUsage,
-                      fmt::format("\"{}\" is not a valid rate. Specify bytes per second, such as "
-                                  "100MiB, or 0 for no limit",
-                                  *arguments.rate)};
+  if (const auto bytes = parse_size(size)) return *bytes;
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("\"{}\" is not a valid rate. Specify bytes per second, such as "
+                                "100MiB, or 0 for no limit",
+                                text));
 }
 
 CommandResult<std::vector<BucketMapping>> parse_bucket_mappings(

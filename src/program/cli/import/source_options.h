@@ -4,14 +4,25 @@
 #include <string>
 #include <vector>
 
-#include "cli/import/import_arguments.h"
+#include "cli/commands.h"
+#include "cli/import/import_client.h"
 
 // Interprets the arguments of `import plan` and `import start`. No error contains a secret.
 namespace predastore::cli {
 
+struct SourceOptions {
+  api::ImportSource source;
+  std::vector<std::string> buckets;  // BUCKET, or BUCKET=LOCAL_NAME for an import
+  std::string secret_key_file;
+  std::string ca_file;
+};
+void add_source_options(
+    Command& command, SourceOptions& options,
+    const char* bucket_help = "Source buckets, as BUCKET or BUCKET=LOCAL_NAME (default: all)");
+
 // Reads the URL, the files and the environment. Warns if the connection is not encrypted.
-CommandResult<api::ImportSource> load_import_source(const ImportArguments& arguments);
-CommandResult<api::ImportLimits> parse_import_limits(const ImportArguments& arguments);
+CommandResult<api::ImportSource> load_import_source(const SourceOptions& arguments);
+Result<std::uint64_t> parse_source_rate(const std::string& text);
 
 struct BucketMapping {
   std::string source_bucket;

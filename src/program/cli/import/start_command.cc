@@ -3,11 +3,20 @@
 #include <algorithm>
 
 #include "cli/access/inputs.h"
+#include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
 #include "cli/import/source_options.h"
 
 namespace predastore::cli {
 namespace {
+
+struct ImportArguments : SourceOptions {
+  api::ImportLimits limits;
+  std::string keys_file;
+  bool ignores_etags = false;
+  bool follows_emptied = false;
+  bool waits = false;
+};
 
 CommandResult<UnlistedKeys> load_unlisted_keys(const ImportArguments& arguments) {
   if (arguments.keys_file.empty()) return UnlistedKeys{};
@@ -95,17 +104,14 @@ CommandResult<std::vector<std::string>> start_imports(
   return started;
 }
 
-}  // namespace
-
-CommandResult<void> import_start(const ImportArguments& arguments) {
+CommandResult<void> import_start(ImportClient& client, const ImportArguments& arguments) {
   PREDA_TRY(std::vector<BucketMapping> named, parse_bucket_mappings(arguments.buckets));
-  PREDA_TRY(const api::ImportLimits limits, parse_import_limits(arguments));
+  const api::ImportLimits& limits = arguments.limits;
   if (arguments.keys_file == "-" && arguments.secret_key_file == "-")
     return CommandError{kExitUsage, "--keys and --secret-key-file cannot both be standard input"};
   PREDA_TRY(const api::ImportSource source, load_import_source(arguments));
   PREDA_TRY(const UnlistedKeys keys, load_unlisted_keys(arguments));
 
-  ImportClient client{arguments.cluster};
   PREDA_TRY(api::ImportList before, client.call(api::kListImports));
   PREDA_TRY(const BucketSelection selection,
             select_source_buckets(client, std::move(named), source, before));
@@ -144,6 +150,27 @@ CommandResult<void> import_start(const ImportArguments& arguments) {
   else
     fmt::print("Follow the progress with `predastore import status --wait`.\n");
   return {};
+}
+
+}  // namespace
+
+void add_import_start(Command& group) {
+  ImportCommand start{group, "start", "Copy buckets with all versions, and keep catching up"};
+  auto& given = start.state<ImportArguments>();
+  start.runs(import_start, given);
+  add_source_options(start, given);
+  add_import_limits(start, given.limits);
+  start.option("--keys", given.keys_file,
+               "Also import the keys in this file, which the source does not list. Each line "
+               "is BUCKET/KEY");
+  start.flag("--no-etag-check", given.ignores_etags,
+             "Accept data whose MD5 digest differs from the source's ETag");
+  start.flag("--follow-emptied", given.follows_emptied,
+             "Let `import finish` remove any number of versions that the source has deleted");
+  add_import_wait(start, given.waits);
+  start.footer(
+      "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"
+      "read them but cannot write. Repeat the command to replace the credentials or options.");
 }
 
 }  // namespace predastore::cli

@@ -1,21 +1,36 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <functional>
 
+#include "admin/api/certificates.h"
 #include "base/parse.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/exit_codes.h"
 #include "cli/joining/node_add.h"
 #include "cli/json_output.h"
+#include "cli/table.h"
 #include "crypto/certificates.h"
 #include "env/system_random.h"
 
 namespace predastore::cli {
 
 namespace {
+
+struct CertOptions {
+  std::string directory = ".";
+  std::string cluster_id;  // hex; empty: a new one
+  std::string node_id;     // hex; empty: a new one
+  std::vector<std::string> hosts;
+  std::string out;   // files out.pem and out.key
+  std::string name;  // of an operator or a monitor
+  std::string file;
+  std::vector<std::string> files;  // of renew
+  int lifetime_days = 365;         // of renew
+  bool is_json = false;            // of show
+};
 
 Result<ClusterId> cluster_id_of(const std::string& text) {
   ClusterId id;
@@ -95,7 +110,7 @@ Result<void> issue(const CertOptions& options) {
   return {};
 }
 
-Result<void> issue_for(const CertOptions& options, crypto::Role role) {
+Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   PREDA_TRY(const auto authority, load_authority(options.directory));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(role, options.name));
   const std::string out = options.out.empty() ? options.name : options.out;
@@ -142,21 +157,99 @@ Result<void> renew(const CertOptions& options) {
   return {};
 }
 
-int finish(const Result<void>& done) {
-  return done ? kExitOk : fail(exit_code_of(done.error()), done.error().detail);
+void print_revoked(const api::RevokedCertificates& list) {
+  Table table{"REVOKED", "BY"};
+  for (const api::RevokedCertificate& each : list.revoked) table.add(each.serial, each.revoked_by);
+  table.print();
+}
+
+int revoke_certificate(const ClusterChoice& cluster, const std::string& serial) {
+  const auto reply = serial.empty() ? call_cluster(cluster, api::kListRevoked)
+                                    : call_cluster(cluster, api::kRevoke, {serial});
+  return reply.print(cluster, print_revoked);
+}
+
+Command add_file_command(Command& cert, const CertOptions& options, const char* name,
+                         const char* help, auto run) {
+  Command command = cert.command(name, help);
+  command.runs([run, &options] {
+    const Result<void> done = run(options);
+    return done ? kExitOk : fail(exit_code_of(done.error()), done.error().detail);
+  });
+  return command;
+}
+
+void add_issuing_commands(Command& cert, CertOptions& options) {
+  const auto add_ca_option = [&](Command& command) {
+    command.option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
+        .shows_default();
+  };
+  Command node =
+      add_file_command(cert, options, "issue", "Issue a node certificate and key", issue);
+  add_ca_option(node);
+  node.option("--node-id", options.node_id,
+              "Set the node id: 16 hexadecimal digits (default: random)");
+  node.option("--host", options.hosts, "Include this host name or IP address; can be repeated")
+      .required();
+  node.option("--out", options.out, "Write OUT.pem and OUT.key").required();
+
+  const auto add_person = [&](const char* name, const char* help, crypto::Role role) {
+    Command person = add_file_command(cert, options, name, help, std::bind_front(issue_for, role));
+    person.option("NAME", options.name, "Name of the holder: letters, digits and . _ @ -")
+        .required();
+    add_ca_option(person);
+    person.option("--out", options.out, "Write OUT.pem and OUT.key (default: NAME)");
+  };
+  add_person("operator", "Issue a certificate with full admin access", crypto::Role::operating);
+  add_person("monitor", "Issue a certificate that can read status, metrics and health",
+             crypto::Role::monitoring);
+
+  Command renewal = add_file_command(
+      cert, options, "renew",
+      "Renew certificates without changing their keys; running nodes reload them", renew);
+  renewal
+      .option("FILE", options.files,
+              "Certificates in PEM format; the files keep their owner and mode")
+      .required();
+  add_ca_option(renewal);
+  renewal.option("--days", options.lifetime_days, "Set the validity period, in days from now")
+      .range(1, 36500)
+      .shows_default();
 }
 
 }  // namespace
 
-int cert_init(const CertOptions& options) { return finish(init(options)); }
-int cert_issue(const CertOptions& options) { return finish(issue(options)); }
-int cert_operator(const CertOptions& options) {
-  return finish(issue_for(options, crypto::Role::operating));
+void add_cert_commands(Command& root) {
+  Command cert =
+      root.group("cert", "Manage the CA and the certificates of nodes, operators and monitors");
+  auto& options = cert.state<CertOptions>();
+  Command ca =
+      add_file_command(cert, options, "init", "Create the CA for a manual cluster setup", init);
+  ca.option("--dir", options.directory, "Write ca.pem and ca.key to this directory")
+      .shows_default();
+  ca.option("--cluster-id", options.cluster_id,
+            "Set the cluster id: 32 hexadecimal digits (default: random)");
+  add_issuing_commands(cert, options);
+
+  ClusterCommand revoke{cert, "revoke",
+                        "Revoke a certificate on all nodes, or list revoked certificates"};
+  revoke.runs(revoke_certificate,
+              revoke.text("SERIAL",
+                          "Serial number from `cert show`; omit it to list revoked certificates"));
+
+  Command details = add_file_command(
+      cert, options, "show", "Show the holder, serial number and expiry of a certificate", show);
+  details.option("FILE", options.file, "Certificate in PEM format").required();
+  details.flag("--json", options.is_json, "Print JSON");
+  cert.footer(
+      "EXAMPLES\n"
+      "    predastore cert init --dir ca\n"
+      "    predastore cert issue --dir ca --host 10.0.0.1 --host n1.example.org --out n1\n"
+      "    predastore cert operator anna --dir ca\n"
+      "    predastore cert monitor prometheus --dir ca\n"
+      "    predastore cert renew n1.pem anna.pem --dir ca\n"
+      "    predastore cert show n1.pem\n"
+      "    predastore cert revoke 6e5d42f9df00412be9b0cbb425bec98a --config n1/predastore.toml");
 }
-int cert_monitor(const CertOptions& options) {
-  return finish(issue_for(options, crypto::Role::monitoring));
-}
-int cert_renew(const CertOptions& options) { return finish(renew(options)); }
-int cert_show(const CertOptions& options) { return finish(show(options)); }
 
 }  // namespace predastore::cli

@@ -10,7 +10,6 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/exit_codes.h"
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
 #include "cli/joining/host_check.h"
@@ -94,7 +93,7 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   if (!wanted.more_drives.empty()) files.drives.push_back({wanted.data_dir + "/drives/0", {}});
   for (const std::string& drive : wanted.more_drives) files.drives.push_back({drive, {}});
   files.region = wanted.region;
-  files.initial_bulk_transport = wanted.bulk_transport;
+  files.initial_bulk_transport = wanted.bulk_transport.value_or("");
   PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
   const Founder founder{wanted.directory, at.host, std::move(files)};
   PREDA_TRY(node::RootKey key, write_new_cluster(wanted.directory, {founder}, wanted.cluster));
@@ -111,8 +110,9 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
       key.access_key_id, key.secret_access_key, config.region);
 }
 
-int cluster_init(const ClusterInitOptions& options) {
-  FirstNode wanted = options.node;
+namespace {
+
+int cluster_init(FirstNode wanted, bool is_started) {
   const std::string& host = wanted.address.host;
   // An IPv6 address has at least two colons.
   if (std::ranges::count(host, ':') == 1 || host.find('/') != std::string::npos ||
@@ -122,15 +122,12 @@ int cluster_init(const ClusterInitOptions& options) {
         fmt::format(
             "--host: invalid host \"{}\". Use a name or an IP address, without scheme or port",
             host));
-  if (!options.rs.empty()) {
-    PREDA_TRY_EXIT(kExitUsage, wanted.rs, parse_rs(options.rs));
-  }
   std::error_code error;
   wanted.directory = fs::absolute(wanted.directory, error).lexically_normal().string();
   while (wanted.directory.size() > 1 && wanted.directory.back() == '/') wanted.directory.pop_back();
   if (wanted.directory == kInstalledDirectory) wanted.data_dir = kInstalledData;
   const std::string config_file = wanted.directory + "/predastore.toml";
-  if (options.is_started && is_run_by_systemd(config_file) && is_foreign_host(wanted.address.host))
+  if (is_started && is_run_by_systemd(config_file) && is_foreign_host(wanted.address.host))
     return fail(
         kExitUsage,
         fmt::format("cannot listen on {}: this machine does not have that address. "
@@ -157,7 +154,7 @@ int cluster_init(const ClusterInitOptions& options) {
   print_console_url(node::console_url_of(*check.config));
   if (wanted.bulk_transport == kBulkOverUnencryptedTcp)
     fmt::print(stderr, "warning: with tcp-unencrypted, {}\n", kUnencryptedLaneRisk);
-  PREDA_TRY_EXIT(kExitFailed, const auto started, start_node(config_file, options.is_started));
+  PREDA_TRY_EXIT(kExitFailed, const auto started, start_node(config_file, is_started));
   if (started && !wait_until_it_leads(*check.config))
     return fail(kExitFailed, "the node is not responding yet. See `journalctl -u predastore`");
   if (is_wildcard_host(host)) {
@@ -170,6 +167,61 @@ int cluster_init(const ClusterInitOptions& options) {
       "to add a machine, run `predastore node token NAME --host ADDRESS` here, then `predastore "
       "node join` on that machine\n");
   return kExitOk;
+}
+
+}  // namespace
+
+void add_address_options(Command& command, NodeAddress& address) {
+  command.option("--host", address.host, "Advertise this host name or IP address for the node")
+      .required();
+  command.option("--s3-port", address.s3_port, "Set the S3 port").shows_default();
+  command
+      .option("--cluster-port", address.cluster_port,
+              "Set the port for traffic between nodes: UDP, and TCP if enabled")
+      .shows_default();
+  command.option("--admin-port", address.admin_port, "Set the admin API port").shows_default();
+}
+
+void add_start_option(Command& command, bool& is_started) {
+  command.flag("!--no-start", is_started, "Do not start the systemd service");
+}
+
+void add_bulk_transport_option(Command& command, std::optional<std::string>& transport) {
+  command
+      .option("--bulk-transport", transport,
+              "Transfer shard data between nodes over QUIC (default), or with less CPU over "
+              "TCP with TLS, on the cluster port. With tcp-unencrypted, " +
+                  std::string{kUnencryptedLaneRisk})
+      .one_of({"quic", "tcp", "tcp-unencrypted"});
+}
+
+void add_cluster_init_command(Command& cluster) {
+  Command init = cluster.command("init", "Create a cluster with this machine as its first node");
+  auto& node = init.state<FirstNode>();
+  auto& is_started = init.state(true);
+  init.runs(cluster_init, node, is_started);
+  init.option("--name", node.name, "Set the node name").shows_default();
+  add_address_options(init, node.address);
+  init.parsed(
+      "--rs", node.rs, parse_rs,
+      "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, to 2+1 with "
+      "three nodes, and for new buckets to 3+2 with six)");
+  add_bulk_transport_option(init, node.bulk_transport);
+  node.directory = kInstalledDirectory;
+  init.option("--dir", node.directory,
+              "Store the node's files here. With the default, data is stored in "
+              "/var/lib/predastore and the systemd service is started")
+      .shows_default();
+  add_start_option(init, is_started);
+  init.footer(
+      "EXAMPLES\n"
+      "  On the first machine:\n"
+      "    predastore cluster init --host 10.0.0.1\n"
+      "    predastore node token n2 --host 10.0.0.2 --out n2.token\n"
+      "  On the second machine:\n"
+      "    predastore node join --token n2.token\n\n"
+      "SEE ALSO\n"
+      "  predastore node, predastore server, predastore status");
 }
 
 }  // namespace predastore::cli

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands.h"
 #include "cli/joining/new_cluster.h"
 #include "cli/joining/node_files.h"
 #include "config/config.h"
@@ -25,7 +26,7 @@ struct FirstNode {
   std::optional<KnownCluster> cluster;
   std::optional<NodeId> id;
   std::vector<std::string> expected_entries;  // names that `directory` may already contain
-  std::string bulk_transport{};               // empty: the default
+  std::optional<std::string> bulk_transport{};
 };
 
 // Makes certificates, keys and the configuration of the first node, into a directory that is not
@@ -39,12 +40,10 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted);
 // Whether make_first_node() was interrupted in this directory.
 bool is_incomplete_node(const std::string& directory);
 
-struct ClusterInitOptions {
-  FirstNode node;
-  std::string rs;  // empty: it follows the cluster
-  bool is_started = true;
-};
-int cluster_init(const ClusterInitOptions& options);
+// Options of `cluster init` that other commands share.
+void add_address_options(Command& command, NodeAddress& address);
+void add_start_option(Command& command, bool& is_started);
+void add_bulk_transport_option(Command& command, std::optional<std::string>& transport);
 
 // What S3 clients take from their environment, as a command of the shell.
 std::string client_environment(const node::Config& config, const node::RootKey& key);

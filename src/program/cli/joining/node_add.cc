@@ -6,16 +6,23 @@
 #include <thread>
 
 #include "base/parse.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
-#include "cli/exit_codes.h"
+#include "cli/joining/first_node.h"
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
 
 namespace predastore::cli {
 
 namespace {
+
+struct NodeAddOptions {
+  std::string name;
+  std::string ca_directory;  // with ca.pem and ca.key
+  NodeAddress address;
+  std::string out;  // the directory to make
+};
 
 constexpr Duration kReadyPatience = 60s;
 constexpr std::chrono::milliseconds kLookAgainAfter{100};
@@ -182,8 +189,8 @@ int start_demo_node(const std::string& directory, std::uint32_t number,
   return kExitOk;
 }
 
-}  // namespace
-
+// Makes the directory of a new node (configuration, certificate, key) from that of a node of the
+// cluster, and registers it. It holds nothing before the ring names it.
 int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
   PREDA_TRY_EXIT(kExitConfig, const auto like,
                  config_of_cluster(cluster.config_file, cluster.directory));
@@ -199,6 +206,18 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
       "      predastore ring assign {} && predastore ring show\n",
       options.name, files.node.id.value(), options.out, options.name);
   return kExitOk;
+}
+
+}  // namespace
+
+void add_node_add_command(Command& node) {
+  ClusterCommand add{node, "add", "Register a new node and generate its files"};
+  auto& options = add.state<NodeAddOptions>();
+  add.runs(node_add, options);
+  add.option("NAME", options.name, "Name of the new node").required();
+  add.option("--ca", options.ca_directory, "Read ca.pem and ca.key from this directory").required();
+  add_address_options(add, options.address);
+  add.option("--out", options.out, "Write the node's files to this new directory").required();
 }
 
 int demo_add(const std::string& directory, bool is_spare) {

@@ -1,5 +1,3 @@
-#include "cli/joining/node_join.h"
-
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,10 +12,11 @@
 #include "admin/api/options.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/exit_codes.h"
+#include "cli/installed.h"
 #include "cli/joining/console_notice.h"
+#include "cli/joining/first_node.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
@@ -32,6 +31,21 @@
 namespace predastore::cli {
 
 namespace {
+
+struct NodeTokenOptions {
+  std::string name;
+  std::string ca_directory;  // with ca.pem and ca.key; empty: beside the cluster's configuration
+  NodeAddress address;
+  std::uint32_t valid_hours = 24;
+  std::string out;  // the file to make; empty: standard output
+};
+
+struct NodeJoinOptions {
+  std::string token_file;                       // "-": standard input
+  std::string directory = kInstalledDirectory;  // to make; of this machine's node
+  bool is_started = true;
+  std::string drives_of;  // configuration of a removed node whose drives it takes, or empty
+};
 
 namespace fs = std::filesystem;
 
@@ -389,8 +403,8 @@ int finish_join(const JoinToken& token, const std::string& directory, bool is_st
   return kExitOk;
 }
 
-}  // namespace
-
+// Registers a new node and makes the token with which a machine becomes it. Here, where the
+// authority is: its key goes nowhere.
 int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   PREDA_TRY_EXIT(kExitConfig, const auto like,
                  config_of_cluster(cluster.config_file, cluster.directory));
@@ -431,6 +445,8 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   return kExitOk;
 }
 
+// Makes the node's directory from the token, once the cluster has written down that this machine
+// (and no other one) has joined with it. Can be repeated when an answer was lost.
 int node_join(const NodeJoinOptions& options) {
   const auto text = read_token(options.token_file);
   if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
@@ -451,6 +467,38 @@ int node_join(const NodeJoinOptions& options) {
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
     fs::remove(options.token_file, error);
   return finish_join(token, directory, options.is_started);
+}
+
+}  // namespace
+
+void add_joining_commands(Command& node) {
+  ClusterCommand token{node, "token", "Register a new node and create its join token"};
+  auto& wanted = token.state<NodeTokenOptions>();
+  token.runs(node_token, wanted);
+  token.option("NAME", wanted.name, "Name of the new node").required();
+  token.option("--ca", wanted.ca_directory,
+               "Read ca.pem and ca.key from this directory (default: the directory of cluster.ca)");
+  add_address_options(token, wanted.address);
+  token.option("--valid-hours", wanted.valid_hours, "Set the validity period of the token")
+      .range(1, 24 * 365)
+      .shows_default();
+  token.option("--out", wanted.out,
+               "Write the token to this new file, with mode 0600 (default: standard output)");
+
+  Command joining = node.command("join", "Join this machine to a cluster with a token");
+  auto& options = joining.state<NodeJoinOptions>();
+  joining.runs(node_join, options);
+  joining
+      .option("--token", options.token_file, "Read the token from this file; - is standard input")
+      .required();
+  joining
+      .option("--data,--dir", options.directory,
+              "Store the node's files here (alias: --dir). With the default, data is stored in "
+              "/var/lib/predastore and the systemd service is started")
+      .shows_default();
+  add_start_option(joining, options.is_started);
+  joining.option("--drives-of", options.drives_of,
+                 "Reuse the drives of the removed node with this configuration file");
 }
 
 }  // namespace predastore::cli

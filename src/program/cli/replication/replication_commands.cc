@@ -1,5 +1,3 @@
-#include "cli/replication/replication_commands.h"
-
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -9,9 +7,8 @@
 #include "admin/api/replication.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
-#include "cli/targets/target_output.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 
@@ -42,12 +39,6 @@ namespace {
 
 constexpr std::size_t kJsonDifferencesMax = 100'000;  // a table is printed page by page
 
-struct ReplicationArguments : AskingArguments {
-  std::string bucket;
-  api::ChangeReplication change;
-  std::string rate;
-};
-
 void print_destination_notes(const api::ReplicationDestination& each) {
   const auto note = [&each](const std::string& text) {
     fmt::print("{} to {}/{}: {}\n", each.bucket, each.target, each.destination_bucket, text);
@@ -72,16 +63,15 @@ void print_destinations(const std::vector<api::ReplicationDestination>& destinat
     fmt::print("no replication rules; see `predastore replication --help`\n");
     return;
   }
-  TargetRows rows{
-      {"BUCKET", "DESTINATION", "STATE", "PENDING", "SIZE", "LAG", "SENT", "FAILED", "SKIPPED"}};
+  Table table{"BUCKET", "DESTINATION", "STATE",  "PENDING", "SIZE",
+              "LAG",    "SENT",        "FAILED", "SKIPPED"};
   for (const api::ReplicationDestination& each : destinations) {
-    rows.push_back({each.bucket, each.target + "/" + each.destination_bucket, each.state,
-                    std::to_string(each.pending), size_text(each.pending_bytes),
-                    each.lag_ms == 0 ? "-" : duration_text(static_cast<double>(each.lag_ms) / 1000),
-                    std::to_string(each.sent), std::to_string(each.failed),
-                    std::to_string(each.skipped)});
+    table.add(each.bucket, each.target + "/" + each.destination_bucket, each.state, each.pending,
+              size_text(each.pending_bytes),
+              each.lag_ms == 0 ? "-" : duration_text(static_cast<double>(each.lag_ms) / 1000),
+              each.sent, each.failed, each.skipped);
   }
-  print_target_rows(rows);
+  table.print();
   for (const api::ReplicationDestination& each : destinations) print_destination_notes(each);
 }
 
@@ -99,30 +89,30 @@ void print_replication_overview(const api::ReplicationOverview& overview) {
 void print_bucket_replication(const api::BucketReplication& bucket) {
   print_destinations(bucket.destinations);
   if (bucket.objects.empty()) return;
-  TargetRows rows{{"STATE", "DESTINATION", "KEY", "VERSION", "ERROR"}};
+  Table table{"STATE", "DESTINATION", "KEY", "VERSION", "ERROR"};
   for (const api::UnreplicatedObject& each : bucket.objects) {
-    rows.push_back({each.state, each.target + "/" + each.destination_bucket, each.key,
-                    each.version_id, each.error});
+    table.add(each.state, each.target + "/" + each.destination_bucket, each.key, each.version_id,
+              each.error);
   }
   fmt::print("\n");
-  print_target_rows(rows);
+  table.print();
   std::uint64_t count = 0;
   for (const auto& each : bucket.destinations) count += each.failed + each.skipped;
   if (count > bucket.objects.size()) fmt::print("and {} more\n", count - bucket.objects.size());
 }
 
-int replication_status(const ReplicationArguments& given) {
-  if (given.bucket.empty())
-    return call_cluster(given.cluster, api::kListReplication)
-        .print(given.cluster, print_replication_overview);
-  return call_cluster(given.cluster, api::kGetReplication, {given.bucket})
-      .print(given.cluster, print_bucket_replication);
+int replication_status(const ClusterChoice& cluster, const std::string& name) {
+  if (name.empty())
+    return call_cluster(cluster, api::kListReplication).print(cluster, print_replication_overview);
+  return call_cluster(cluster, api::kGetReplication, {name})
+      .print(cluster, print_bucket_replication);
 }
 
 void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDestination& sum) {
   sum.equal += page.equal;
   sum.pending += page.pending;
   sum.unselected += page.unselected;
+  Table table{Column{"", 9}};
   for (const api::ReplicaDifference& each : page.differences) {
     if (each.kind == "missing")
       ++sum.missing;
@@ -133,50 +123,50 @@ void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDe
     else
       ++sum.different;
     if (!is_json)
-      fmt::print("{:<9}  {}  {}\n", printable(each.kind), printable(each.key),
-                 printable(each.detail));
+      table.add(each.kind, each.key + "  " + each.detail);
     else if (sum.differences.size() < kJsonDifferencesMax)
       sum.differences.push_back(each);
     else
       sum.truncated = true;
   }
+  table.print();
 }
 
-int compare_destination(const ReplicationArguments& given, VerifiedDestination& sum) {
+int compare_destination(const ClusterChoice& cluster, const std::string& name,
+                        VerifiedDestination& sum) {
   api::VerifyReplication request{{sum.target, sum.destination_bucket}};
   do {
-    const auto reply =
-        call_cluster(given.cluster, api::kVerifyReplication, {given.bucket}, request);
+    const auto reply = call_cluster(cluster, api::kVerifyReplication, {name}, request);
     if (reply.exit_code != kExitOk) return reply.exit_code;
     // The reply's body has escaped text, but the token and the keys must stay exact.
     api::ReplicaComparison page;
     PREDA_CHECK_EXIT(kExitFailed, decode_json(reply.json, page, {}));
-    add_comparison(page, given.cluster.is_json(), sum);
+    add_comparison(page, cluster.is_json(), sum);
     request.token = page.token;
   } while (request.token);
-  if (!given.cluster.is_json())
+  if (!cluster.is_json())
     fmt::print(
         "{} to {}/{}: {} equal, {} pending or failed, {} missing, {} different, {} skipped, {} "
         "extra, {} "
         "unselected\n",
-        given.bucket, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
+        name, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
         sum.different, sum.skipped, sum.extra, sum.unselected);
   return kExitOk;
 }
 
 // Extra replicas are no failure: rules need not send deletions, and lifecycle rules never do.
-int replication_verify(const ReplicationArguments& given) {
-  const auto bucket = call_cluster(given.cluster, api::kGetReplication, {given.bucket});
+int replication_verify(const ClusterChoice& cluster, const std::string& name,
+                       const api::ReplicationSelector& selector) {
+  const auto bucket = call_cluster(cluster, api::kGetReplication, {name});
   if (bucket.exit_code != kExitOk) return bucket.exit_code;
   VerifiedReplication result;
   bool is_incomplete = false;
   for (const api::ReplicationDestination& each : bucket.body.destinations) {
-    if (given.change.target.value_or(each.target) != each.target ||
-        given.change.destination_bucket.value_or(each.destination_bucket) !=
-            each.destination_bucket)
+    if (selector.target.value_or(each.target) != each.target ||
+        selector.destination_bucket.value_or(each.destination_bucket) != each.destination_bucket)
       continue;
     VerifiedDestination sum{each.target, each.destination_bucket};
-    if (const int code = compare_destination(given, sum); code != kExitOk) return code;
+    if (const int code = compare_destination(cluster, name, sum); code != kExitOk) return code;
     const bool is_stuck = each.failed > 0 || each.pause_reason || each.last_error;
     if (is_stuck && sum.pending > 0)
       fmt::print(stderr,
@@ -186,32 +176,29 @@ int replication_verify(const ReplicationArguments& given) {
     result.destinations.push_back(std::move(sum));
   }
   if (result.destinations.empty()) {
-    fmt::print(stderr, "error: bucket {} has no {}; see `predastore replication status`\n",
-               given.bucket,
+    fmt::print(stderr, "error: bucket {} has no {}; see `predastore replication status`\n", name,
                bucket.body.destinations.empty() ? "replication rules" : "such destination");
     return kExitNotFound;
   }
-  if (given.cluster.is_json()) fmt::print("{}\n", printable_json(encode_json(result)));
+  if (cluster.is_json()) fmt::print("{}\n", printable_json(encode_json(result)));
   return is_incomplete ? kExitFailed : kExitOk;
 }
 
-int replication_change(const char* verb, const ReplicationArguments& given) {
-  return call_cluster(given.cluster, api::kChangeReplication, {given.bucket, verb}, given.change)
-      .print(given.cluster, [](const auto& changed) { print_destinations(changed.destinations); });
+int replication_change(const ClusterChoice& cluster, const std::string& name,
+                       const api::ChangeReplication& change, const std::string& verb) {
+  return call_cluster(cluster, api::kChangeReplication, {name, verb}, change)
+      .print(cluster, [&](const api::ChangedReplication& changed) {
+        print_destinations(changed.destinations);
+        if (verb == "resume" && !change.overwrite)
+          fmt::print(
+              "A destination that was paused for other data or a cycle pauses again, unless you "
+              "remove the cause or add --overwrite.\n");
+      });
 }
 
-int replication_resume(const ReplicationArguments& given) {
-  const int code = replication_change("resume", given);
-  if (code == kExitOk && !given.change.overwrite && !given.cluster.is_json())
-    fmt::print(
-        "A destination that was paused for other data or a cycle pauses again, unless you "
-        "remove the cause or add --overwrite.\n");
-  return code;
-}
-
-int replication_limit(const ReplicationArguments& given) {
-  return call_cluster(given.cluster, api::kSetReplicationRate, {}, {parse_size(given.rate)})
-      .print(given.cluster,
+int replication_limit(const ClusterChoice& cluster, const std::string& size) {
+  return call_cluster(cluster, api::kSetReplicationRate, {}, {parse_size(size)})
+      .print(cluster,
              [](const auto& rate) { print_replication_rate(rate.bytes_per_second.value_or(0)); });
 }
 
@@ -221,46 +208,51 @@ std::string replication_rate_error(const std::string& text) {
 
 }  // namespace
 
-void add_replication_commands(CLI::App& root, std::function<int()>* command) {
-  const auto given = make_arguments<ReplicationArguments>(command);
-  CLI::App& group =
-      *add_family(root, "replication", "Monitor and control replication to other S3 services",
-                  "Define a destination with `predastore target add`, and a bucket's rules with\n"
-                  "`aws s3api put-bucket-replication`.\n\n"
-                  "EXAMPLES\n"
-                  "    predastore replication status\n"
-                  "    predastore replication verify photos\n"
-                  "    predastore replication retry photos --key 2026/beach.jpg\n"
-                  "    predastore replication pause photos --target offsite\n"
-                  "    predastore replication resume photos\n"
-                  "    predastore replication limit --rate 50MiB");
-  const auto add_for_bucket = [&](const char* name, const char* help, auto run) {
-    CLI::App* app = add_asking_command(group, given, name, help, run);
-    app->add_option("BUCKET", given->bucket, "The source bucket")->required();
-    app->add_option("--target", given->change.target, "Select the destinations of this target");
-    app->add_option("--destination", given->change.destination_bucket,
-                    "Select the destination with this bucket name");
-    return app;
+void add_replication_commands(Command& root) {
+  Command group = root.group("replication", "Monitor and control replication to other S3 services");
+  ClusterCommand status{group, "status", "Show the backlog and errors of each destination"};
+  status.runs(replication_status,
+              status.text("BUCKET", "Also list this bucket's failed and skipped objects"));
+
+  auto& bucket = group.state<std::string>();
+  auto& change = group.state<api::ChangeReplication>();
+  const auto add = [&](const char* name, const char* help) {
+    ClusterCommand command{group, name, help};
+    command.option("BUCKET", bucket, "The source bucket").required();
+    command.option("--target", change.target, "Select the destinations of this target");
+    command.option("--destination", change.destination_bucket,
+                   "Select the destination with this bucket name");
+    return command;
   };
-  const auto add_change = [&](const char* verb, const char* help) {
-    return add_for_bucket(verb, help, std::bind_front(replication_change, verb));
-  };
-  add_asking_command(group, given, "status", "Show the backlog and errors of each destination",
-                     replication_status)
-      ->add_option("BUCKET", given->bucket, "Also list this bucket's failed and skipped objects");
-  add_for_bucket("verify", "Compare the current objects with their replicas", replication_verify);
-  CLI::App& retry = *add_change("retry", "Retry failed and skipped objects now");
-  retry.add_option("--key", given->change.key, "Check this key, and send it again if necessary");
-  retry.add_flag("--all", given->change.all, "Do that for every replicated key")->excludes("--key");
-  add_change("pause", "Stop sending; changes stay pending");
-  add_for_bucket("resume", "Resume sending", replication_resume)
-      ->add_flag("--overwrite", given->change.overwrite,
-                 "Allow replication to replace the destination's other objects from now on");
-  add_asking_command(group, given, "limit", "Limit the rate of replication", replication_limit)
-      ->add_option("--rate", given->rate,
-                   "Send at most this many bytes per second, such as 100MiB; 0 removes the limit")
-      ->required()
-      ->check(replication_rate_error);
+  add("verify", "Compare the current objects with their replicas")
+      .runs(replication_verify, bucket, change);
+  ClusterCommand retry = add("retry", "Retry failed and skipped objects now");
+  retry.runs(replication_change, bucket, change, "retry");
+  retry.option("--key", change.key, "Check this key, and send it again if necessary");
+  retry.flag("--all", change.all, "Do that for every replicated key").excludes("--key");
+  add("pause", "Stop sending; changes stay pending")
+      .runs(replication_change, bucket, change, "pause");
+  ClusterCommand resume = add("resume", "Resume sending");
+  resume.runs(replication_change, bucket, change, "resume");
+  resume.flag("--overwrite", change.overwrite,
+              "Allow replication to replace the destination's other objects from now on");
+
+  ClusterCommand limit{group, "limit", "Limit the rate of replication"};
+  limit.runs(
+      replication_limit,
+      limit.argument("--rate",
+                     "Send at most this many bytes per second, such as 100MiB; 0 removes the limit",
+                     replication_rate_error));
+  group.footer(
+      "Define a destination with `predastore target add`, and a bucket's rules with\n"
+      "`aws s3api put-bucket-replication`.\n\n"
+      "EXAMPLES\n"
+      "    predastore replication status\n"
+      "    predastore replication verify photos\n"
+      "    predastore replication retry photos --key 2026/beach.jpg\n"
+      "    predastore replication pause photos --target offsite\n"
+      "    predastore replication resume photos\n"
+      "    predastore replication limit --rate 50MiB");
 }
 
 }  // namespace predastore::cli

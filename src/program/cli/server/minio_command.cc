@@ -1,29 +1,23 @@
 #include "cli/server/minio_command.h"
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 
 #include "cli/cli.h"
 #include "cli/commands.h"
-#include "cli/exit_codes.h"
 #include "cli/server/health_check.h"
 
 namespace predastore::cli {
 namespace {
 
 int run_mc(int argc, const char* const* argv) {
-  CLI::App app;
+  CommandLine line;
   std::vector<std::string> words;
-  app.add_option("WORD", words);
+  line.option("WORD", words, "");
   // These have no effect: the check needs no configuration, and trusts the node's certificate.
-  app.add_flag("-q,--quiet,--no-color,--insecure,--cluster-read");
-  app.add_option("-C,--config-dir");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError&) {
-    words.clear();
-  }
+  line.ignore_flags("-q,--quiet,--no-color,--insecure,--cluster-read");
+  line.text("-C,--config-dir", "");
+  if (!line.parse({argv + 1, argv + argc})) words.clear();
   // The message omits the arguments, because those of `mc alias set` include a secret.
   if (words != std::vector<std::string>{"ready", "local"})
     return fail(kExitFailed,
@@ -36,11 +30,9 @@ int run_mc(int argc, const char* const* argv) {
 
 int run_by_name(int argc, const char* const* argv) {
   if (argc > 0 && std::filesystem::path{argv[0]}.filename() == "mc") return run_mc(argc, argv);
-  const std::vector<std::string> words = translate_minio_command({argv, argv + argc});
-  std::vector<const char*> pointers;
-  pointers.reserve(words.size());
-  for (const std::string& word : words) pointers.push_back(word.c_str());
-  return run(static_cast<int>(pointers.size()), pointers.data());
+  std::vector<std::string> words = translate_minio_command({argv, argv + argc});
+  if (!words.empty()) words.erase(words.begin());
+  return run(std::move(words));
 }
 
 std::vector<std::string> translate_minio_command(std::vector<std::string> words) {

@@ -4,14 +4,10 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
-#include <memory>
 
 #include "cli/access/policy_warnings.h"
 #include "cli/commands.h"
-#include "cli/conventions.h"
-#include "cli/exit_codes.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
 #include "cli/server_directory.h"
@@ -42,46 +38,49 @@ int start_server_process(const ServerFlags& flags) {
   return serve_directories(*settings, flags.log_file);
 }
 
-void add_server_flags(CLI::App* app, ServerFlags* flags) {
-  app->add_option("DIR", flags->directories,
-                  "Store the node here, and initialize it on first start. Further directories are "
-                  "further drives; disk{1...4} is expanded");
-  app->add_option("--config", flags->config_file, "Use this TOML file instead of DIR");
-  app->add_option("--listen", flags->listen,
-                  "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
-  app->add_option("--host", flags->host,
-                  "With DIR: advertise this address, and listen on it unless --listen is given "
-                  "(initially 127.0.0.1)");
-  app->add_option("--s3-port", flags->s3_port,
-                  "With DIR: set the S3 port (initially 9000). The cluster, admin and console "
-                  "ports are 1300, 1200 and 1021 lower")
-      ->check(CLI::Range(0, 65535).description(""));
-  app->add_option(
-      "--log-file", flags->log_file,
+void add_server_flags(Command& server, ServerFlags& flags) {
+  server.option("DIR", flags.directories,
+                "Store the node here, and initialize it on first start. Further directories are "
+                "further drives; disk{1...4} is expanded");
+  server.option("--config", flags.config_file, "Use this TOML file instead of DIR");
+  server.option("--listen", flags.listen,
+                "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
+  server.option("--host", flags.host,
+                "With DIR: advertise this address, and listen on it unless --listen is given "
+                "(initially 127.0.0.1)");
+  server
+      .option("--s3-port", flags.s3_port,
+              "With DIR: set the S3 port (initially 9000). The cluster, admin and console "
+              "ports are 1300, 1200 and 1021 lower")
+      .port();
+  server.option(
+      "--log-file", flags.log_file,
       "Write the log to this file, and rotate it to FILE.1 at 64 MiB (default: standard error)");
-  app->add_option("--apply", flags->apply_file,
-                  "Apply this file before serving requests; see `predastore apply`")
-      ->envname("PREDASTORE_APPLY");
-  app->add_option("--address", flags->listen, "Same as --listen");
-  app->add_option("--console", flags->console,
-                  "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
-                  "setting is saved (initially port 7979)");
-  app->add_option("--keyring", flags->keyring,
-                  "With DIR: keep the master keys in this file instead of in every DIR. The "
-                  "setting is saved");
-  app->add_option("-S,--certs-dir", flags->certs_directory,
-                  "Serve HTTPS if this directory contains public.crt and private.key");
+  server
+      .option("--apply", flags.apply_file,
+              "Apply this file before serving requests; see `predastore apply`")
+      .variable("PREDASTORE_APPLY");
+  server.option("--address", flags.listen, "Same as --listen");
+  server.option("--console", flags.console,
+                "Serve the console on HOST:PORT or :PORT, or turn it `off`. With DIR, the "
+                "setting is saved (initially port 7979)");
+  server.option("--keyring", flags.keyring,
+                "With DIR: keep the master keys in this file instead of in every DIR. The "
+                "setting is saved");
+  server.option("-S,--certs-dir", flags.certs_directory,
+                "Serve HTTPS if this directory contains public.crt and private.key");
   // MinIO's flags are hidden. Those for its log format have no effect.
-  app->add_option("--console-address", flags->console_address)->group("");
-  app->add_flag("--quiet,--json,--anonymous")->group("");
+  server.option("--console-address", flags.console_address, "").hidden();
+  server.ignore_flags("--quiet,--json,--anonymous");
 }
 
-void add_server_command(CLI::App& root, std::function<int()>* command) {
-  const auto flags = std::make_shared<ServerFlags>();
-  CLI::App* app = root.add_subcommand("server", "Run one node");
-  add_server_flags(app, flags.get());
-  app->get_option("--config")->envname("PREDASTORE_CONFIG");
-  app->footer(
+void add_server_command(Command& root) {
+  Command server = root.command("server", "Run one node");
+  auto& flags = server.state<ServerFlags>();
+  server.runs(start_server_process, flags);
+  add_server_flags(server, flags);
+  server["--config"].variable("PREDASTORE_CONFIG");
+  server.footer(
       "ENVIRONMENT\n"
       "  Each variable that is not a file name can also be given as NAME_FILE.\n"
       "    PREDASTORE_ROOT_ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY   the root key\n"
@@ -101,52 +100,46 @@ void add_server_command(CLI::App& root, std::function<int()>* command) {
       "    predastore server /mnt/a /mnt/b /mnt/c    # tolerates one drive failure\n"
       "    predastore server --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
-  app->callback([flags, command] { *command = [flags] { return start_server_process(*flags); }; });
 }
 
-void add_health_command(CLI::App& root, std::function<int()>* command) {
-  const auto options = std::make_shared<HealthOptions>();
-  CLI::App* app = root.add_subcommand("health", "Check whether a node serves S3 requests");
-  app->add_option("ADDRESS", options->address,
-                  "Check this HOST:PORT or URL (default: the local node)");
-  CLI::Option* live =
-      app->add_flag("--live", options->checks_live, "Check only that the process responds");
-  app->add_flag("--ready", options->checks_ready,
-                "Also check that the node has caught up since its start")
-      ->excludes(live);
-  app->add_option("--wait", options->wait_seconds, "Retry for up to this many seconds");
-  add_json_flag(*app, options->is_json);
-  app->add_option("--ca-file", options->ca_file, "Trust this CA for HTTPS");
-  app->add_option("--config", options->config_file, "Check the node with this TOML file");
-  app->add_option("--dir", options->directory, "Check the node in this directory")
-      ->envname("PREDASTORE_DEMO_DIR");
-  app->footer(
+void add_health_command(Command& root) {
+  Command health = root.command("health", "Check whether a node serves S3 requests");
+  auto& options = health.state<HealthOptions>();
+  health.runs(check_health, options);
+  health.option("ADDRESS", options.address,
+                "Check this HOST:PORT or URL (default: the local node)");
+  health.flag("--live", options.checks_live, "Check only that the process responds");
+  health
+      .flag("--ready", options.checks_ready,
+            "Also check that the node has caught up since its start")
+      .excludes("--live");
+  health.option("--wait", options.wait_seconds, "Retry for up to this many seconds");
+  health.flag("--json", options.is_json, "Print JSON");
+  health.option("--ca-file", options.ca_file, "Trust this CA for HTTPS");
+  health.option("--config", options.config_file, "Check the node with this TOML file");
+  health.option("--dir", options.directory, "Check the node in this directory")
+      .variable("PREDASTORE_DEMO_DIR");
+  health.footer(
       "Needs no credentials. Exit codes: 0 healthy, 1 not healthy.\n\n"
       "EXAMPLES\n"
       "    predastore health\n"
       "    predastore health --wait 30 localhost:9100\n\n"
       "SEE ALSO\n  predastore status");
-  app->callback([options, command] { *command = [options] { return check_health(*options); }; });
 }
 
 }  // namespace
 
 std::optional<ServerFlags> parse_server_flags(std::vector<std::string> arguments) {
   ServerFlags flags;
-  CLI::App app;
-  add_server_flags(&app, &flags);
-  std::ranges::reverse(arguments);  // CLI11 consumes a vector from its end
-  try {
-    app.parse(arguments);
-  } catch (const CLI::ParseError&) {
-    return std::nullopt;
-  }
+  CommandLine line;
+  add_server_flags(line, flags);
+  if (!line.parse(arguments)) return std::nullopt;
   return flags;
 }
 
-void add_server_commands(CLI::App& root, std::function<int()>* command) {
-  add_server_command(root, command);
-  add_health_command(root, command);
+void add_server_commands(Command& root) {
+  add_server_command(root);
+  add_health_command(root);
 }
 
 }  // namespace predastore::cli

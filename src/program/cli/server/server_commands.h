@@ -1,7 +1,5 @@
 #pragma once
 
-#include <CLI/CLI.hpp>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,8 +8,10 @@
 
 namespace predastore::cli {
 
-// Adds `server` and `health`. Parsing stores the chosen one in `command`.
-void add_server_commands(CLI::App& root, std::function<int()>* command);
+// The log goes to `log_file`, or to standard error if that is empty.
+int serve(const std::string& config_file, const node::StartupOptions& startup,
+          const std::string& log_file);
+int serve(node::Config config, const std::string& log_file);
 
 // Parses the arguments after `predastore server`, without regard to the environment.
 std::optional<ServerFlags> parse_server_flags(std::vector<std::string> arguments);

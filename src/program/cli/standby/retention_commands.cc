@@ -1,26 +1,17 @@
-#include "cli/standby/retention_commands.h"
-
 #include <fmt/format.h>
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <utility>
 
 #include "admin/api/retained.h"
 #include "cli/cluster/answer_fields.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
 #include "model/bucket_name.h"
 
 namespace predastore::cli {
 namespace {
-
-struct RetainedArguments : AskingArguments {
-  std::string bucket;
-  api::RestoreRetained request;
-  bool is_confirmed = false;
-};
 
 // Keys in JSON stay exact, so that scripts can pass them to `standby restore`.
 template <class Body>
@@ -29,32 +20,33 @@ Body retained_page_of(const Reply<Body>& reply, const ClusterChoice& cluster) {
   return cluster.is_json() && decode_json(reply.json, exact) ? exact : reply.body;
 }
 
-int list_deleted_versions(const RetainedArguments& arguments) {
-  constexpr const char* kLine = "{:>8}  {:<19}  {:<19}  {:>10}  {}\n";
-  api::SelectRetained request = arguments.request.select;
+int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucket,
+                          api::SelectRetained request) {
+  if (!is_bucket_name(bucket)) return reject_bucket_name(printable(bucket));
+  Table table{numeric("ID", 8), "APPEARED (UTC)", "REMOVED (UTC)", numeric("SIZE", 10), "KEY"};
   api::RetainedVersions all;
   std::uint64_t count = 0;
   std::uint64_t bytes = 0;
   do {
-    const auto reply =
-        call_cluster(arguments.cluster, api::kListRetained, {arguments.bucket}, request);
+    const auto reply = call_cluster(cluster, api::kListRetained, {bucket}, request);
     if (reply.exit_code != kExitOk) return reply.exit_code;
-    api::RetainedVersions page = retained_page_of(reply, arguments.cluster);
+    api::RetainedVersions page = retained_page_of(reply, cluster);
     for (api::RetainedVersion& version : page.versions) {
-      if (arguments.cluster.is_json()) {
+      if (cluster.is_json()) {
         all.versions.push_back(std::move(version));
         continue;
       }
-      if (count++ == 0) fmt::print(kLine, "ID", "APPEARED (UTC)", "REMOVED (UTC)", "SIZE", "KEY");
+      ++count;
       bytes += version.size_bytes;
-      fmt::print(kLine, version.id, time_text(version.appeared_ms),
-                 time_text(version.removed_ms.value_or(0)),
-                 version.is_delete_marker ? "marker" : size_text(version.size_bytes), version.key);
+      table.add(version.id, time_text(version.appeared_ms),
+                time_text(version.removed_ms.value_or(0)),
+                version.is_delete_marker ? "marker" : size_text(version.size_bytes), version.key);
     }
+    if (count > 0) table.print();
     all.expires_ms = page.expires_ms;
     request.next_token = page.next_token.value_or("");
   } while (!request.next_token.empty());
-  if (arguments.cluster.is_json()) {
+  if (cluster.is_json()) {
     fmt::print("{}\n", printable_json(encode_json(all)));
     return kExitOk;
   }
@@ -64,20 +56,20 @@ int list_deleted_versions(const RetainedArguments& arguments) {
   return kExitOk;
 }
 
-int restore_deleted_versions(const RetainedArguments& arguments) {
-  api::RestoreRetained request = arguments.request;
+int restore_deleted_versions(const ClusterChoice& cluster, const std::string& bucket,
+                             api::RestoreRetained request) {
+  if (!is_bucket_name(bucket)) return reject_bucket_name(printable(bucket));
   api::RestoredObjects total;
   do {
-    const auto reply =
-        call_cluster(arguments.cluster, api::kRestoreRetained, {arguments.bucket}, request);
+    const auto reply = call_cluster(cluster, api::kRestoreRetained, {bucket}, request);
     if (reply.exit_code != kExitOk) return reply.exit_code;
-    const api::RestoredObjects page = retained_page_of(reply, arguments.cluster);
+    const api::RestoredObjects page = retained_page_of(reply, cluster);
     total.restored += page.restored;
     total.existing += page.existing;
     total.failed.insert(total.failed.end(), page.failed.begin(), page.failed.end());
     request.select.next_token = page.next_token.value_or("");
   } while (!request.select.next_token.empty());
-  if (arguments.cluster.is_json()) {
+  if (cluster.is_json()) {
     fmt::print("{}\n", printable_json(encode_json(total)));
   } else {
     for (const api::UnrestoredKey& each : total.failed)
@@ -89,28 +81,28 @@ int restore_deleted_versions(const RetainedArguments& arguments) {
   }
   if (!total.failed.empty()) return kExitFailed;
   if (total.restored > 0) return kExitOk;
-  return fail(kExitFailed,
-              "nothing was restored; see `predastore standby deleted " + arguments.bucket + "`");
+  return fail(kExitFailed, "nothing was restored; see `predastore standby deleted " + bucket + "`");
 }
 
-int purge_deleted_versions(const RetainedArguments& arguments) {
-  if (!arguments.is_confirmed)
+int purge_deleted_versions(const ClusterChoice& cluster, const std::string& bucket,
+                           bool is_confirmed) {
+  if (!is_bucket_name(bucket)) return reject_bucket_name(printable(bucket));
+  if (!is_confirmed)
     return fail(kExitUsage,
                 fmt::format("this permanently deletes retained versions of bucket {0}. Check them "
                             "with `predastore standby deleted {0}`, and pass --yes",
-                            arguments.bucket));
+                            bucket));
   api::PurgeRetained request;
   api::PurgedVersions total;
   do {
-    const auto reply =
-        call_cluster(arguments.cluster, api::kPurgeRetained, {arguments.bucket}, request);
+    const auto reply = call_cluster(cluster, api::kPurgeRetained, {bucket}, request);
     if (reply.exit_code != kExitOk) return reply.exit_code;
     total.versions += reply.body.versions;
     total.bytes += reply.body.bytes;
     total.remaining_versions = reply.body.remaining_versions;
     request.next_token = reply.body.next_token.value_or("");
   } while (!request.next_token.empty());
-  if (arguments.cluster.is_json()) {
+  if (cluster.is_json()) {
     fmt::print("{}\n", encode_json(total));
     return kExitOk;
   }
@@ -121,64 +113,47 @@ int purge_deleted_versions(const RetainedArguments& arguments) {
   return kExitOk;
 }
 
-CLI::App* add_retained_command(CLI::App& standby, const std::shared_ptr<RetainedArguments>& parsed,
-                               const char* name, const char* help,
-                               int (*run)(const RetainedArguments&)) {
-  CLI::App* app =
-      add_asking_command(standby, parsed, name, help, [run](const RetainedArguments& arguments) {
-        if (is_bucket_name(arguments.bucket)) return run(arguments);
-        return fail(kExitUsage,
-                    fmt::format("\"{}\" is not a valid bucket name", printable(arguments.bucket)));
-      });
-  app->add_option("BUCKET", parsed->bucket, "Bucket name")->required();
-  return app;
-}
-
-void add_retained_selection(CLI::App& app, api::SelectRetained& select) {
-  app.add_option("--prefix", select.prefix, "Select only keys with this prefix");
+void add_retained_selection(Command& command, api::SelectRetained& select) {
+  command.option("--prefix", select.prefix, "Select only keys with this prefix");
   // An unset shell variable must not select the whole bucket.
-  app.add_option_function<std::string>(
-         "--key", [&select](const std::string& key) { select.key = key; }, "Select only this key")
-      ->excludes("--prefix");
-  app.add_option_function<std::string>(
-      "--at", [&select](const std::string& at) { select.at = at; },
+  command.option_as<std::string>("--key", select.key, "Select only this key").excludes("--prefix");
+  command.option_as<std::string>(
+      "--at", select.at,
       "Select only versions that existed at this time: ISO 8601 with a time zone");
 }
 
 }  // namespace
 
-void add_retention_commands(CLI::App& standby, std::function<int()>* command) {
-  const auto parsed = make_arguments<RetainedArguments>(command);
-  CLI::App* deleted = add_retained_command(
-      standby, parsed, "deleted", "List the retained versions of a bucket", list_deleted_versions);
-  add_retained_selection(*deleted, parsed->request.select);
-  deleted->footer(
+void add_retention_commands(Command& standby) {
+  auto& request = standby.state<api::RestoreRetained>();
+  ClusterCommand deleted{standby, "deleted", "List the retained versions of a bucket"};
+  deleted.runs(list_deleted_versions, deleted.argument("BUCKET", "Bucket name"), request.select);
+  add_retained_selection(deleted, request.select);
+  deleted.footer(
       "The source has deleted or replaced these versions, or a rewind has hidden them.\n\n"
       "EXAMPLES\n"
       "    predastore standby deleted photos --prefix 2026/");
 
-  CLI::App* restore = add_retained_command(standby, parsed, "restore",
-                                           "Restore retained versions after a promotion or stop",
-                                           restore_deleted_versions);
-  add_retained_selection(*restore, parsed->request.select);
-  restore->add_option("--id", parsed->request.id, "Restore the version with this ID")
-      ->needs("--key")
-      ->excludes("--at");
-  restore->add_option("--into", parsed->request.into, "Prepend this prefix to the restored keys");
-  restore->add_flag("--force", parsed->request.force,
-                    "Restore even if the bucket has belonged to another account");
-  restore->footer(
+  ClusterCommand restore{standby, "restore", "Restore retained versions after a promotion or stop"};
+  restore.runs(restore_deleted_versions, restore.argument("BUCKET", "Bucket name"), request);
+  add_retained_selection(restore, request.select);
+  restore.option("--id", request.id, "Restore the version with this ID")
+      .needs("--key")
+      .excludes("--at");
+  restore.option("--into", request.into, "Prepend this prefix to the restored keys");
+  restore.flag("--force", request.force,
+               "Restore even if the bucket has belonged to another account");
+  restore.footer(
       "The newest selected version of each key becomes a new object. Keys that have an object\n"
       "are skipped. Exits with 1 if a key failed, or if nothing was restored.\n\n"
       "EXAMPLES\n"
       "    predastore standby restore photos --key 2026/cat.jpg\n"
       "    predastore standby restore photos --at 2026-01-31T12:00:00Z --into recovered/");
 
-  CLI::App* purge = add_retained_command(standby, parsed, "purge",
-                                         "Permanently delete the retained versions of a bucket",
-                                         purge_deleted_versions);
-  purge->add_flag("--yes", parsed->is_confirmed, "Confirm the deletion");
-  purge->footer(
+  ClusterCommand purge{standby, "purge", "Permanently delete the retained versions of a bucket"};
+  const auto& bucket = purge.argument("BUCKET", "Bucket name");
+  purge.runs(purge_deleted_versions, bucket, purge.flag("--yes", "Confirm the deletion"));
+  purge.footer(
       "Overrides legal holds and governance retention, but not compliance retention. While the\n"
       "bucket is a standby, versions within --keep-deleted stay.\n\n"
       "EXAMPLES\n"

@@ -1,141 +1,294 @@
-#include "cli/standby/standby_commands.h"
+#include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
-#include <memory>
-#include <string>
+#include <cstdint>
+#include <string_view>
+#include <utility>
 
-#include "cli/cluster/cluster_options.h"
+#include "base/lifetime.h"
 #include "cli/import/import_commands.h"
-#include "cli/standby/retention_commands.h"
-#include "cli/standby/standby_actions.h"
+#include "cli/import/import_output.h"
+#include "cli/import/source_options.h"
+#include "cli/standby/standby_output.h"
 
 namespace predastore::cli {
 namespace {
 
-class StandbyCommandTree {
- public:
-  StandbyCommandTree(CLI::App& group, std::function<int()>* command)
-      : group_(group), parsed_(make_arguments<StandbyArguments>(command)) {}
+constexpr Duration kStandbyFailureMax = 1min;  // of a command that waits
 
-  void add_start() {
-    CLI::App* app = add("start", "Copy another cluster, and follow its changes", standby_start);
-    add_source_options(*app, *parsed_, "Source buckets (default: all, including future ones)");
-    app->add_flag("--all-buckets", parsed_->wants_all_buckets,
-                  "Extend a standby of named buckets to all buckets")
-        ->excludes("BUCKET");
-    app->add_flag_callback(
-        "--no-identities", [parsed = parsed_] { parsed->follows_identities = false; },
-        "Do not copy users, keys, roles and policies");
-    app->add_flag_callback(
-           "--identities", [parsed = parsed_] { parsed->follows_identities = true; },
-           "Extend a standby that was started with --no-identities")
-        ->excludes("--no-identities");
-    add_settings(*app);
-    add_wait_flag(*app);
-    app->footer(
-        "Creates missing buckets; existing ones must be empty. Until `standby promote`, clients\n"
-        "can read them but cannot write. Repeat the command to replace the URL, the CA and the\n"
-        "credentials, or to add buckets.");
+Result<std::uint64_t> parse_keep_deleted(const std::string& text) {
+  const auto duration = parse_lifetime(text);
+  if (duration && *duration > 0s) return static_cast<std::uint64_t>(*duration / 1s);
+  return make_error(ErrorCode::InvalidArgument,
+                    "--keep-deleted must be a positive duration, such as 12h or 30d");
+}
+
+CommandResult<void> print_standby(const ImportClient& client, const api::StandbyStatus& status,
+                                  std::string_view advice = {}) {
+  print_result(client.is_json(), status,
+               standby_status_text(status) + (advice.empty() ? "" : fmt::format("\n{}\n", advice)));
+  return {};
+}
+
+// Polls until `is_done`, or until the standby has reported failures for a minute.
+CommandResult<api::StandbyStatus> poll_standby(ImportClient& client, api::StandbyStatus status,
+                                               const auto& is_done, const auto& failure_of) {
+  const Instant since = client.now();
+  Instant healthy_at = since;
+  for (ProgressLine progress; !is_done(status);) {
+    const std::string failure = failure_of(status);
+    if (failure.empty()) healthy_at = client.now();
+    if (client.now() - healthy_at > kStandbyFailureMax)
+      return CommandError{
+          kExitFailed, failure + "\nThe cluster keeps retrying; see `predastore standby status`"};
+    progress.show(standby_progress_text(status), client.now());
+    client.pause_polling(since);
+    PREDA_TRY(status, client.call(api::kGetStandby));
   }
+  return status;
+}
 
-  void add_reports() {
-    add_wait_flag(*add("status", "Show the time up to which the copy is complete", standby_status));
-    add("problems", "List the objects, settings and identities that were not copied",
-        standby_problems)
-        ->add_option("BUCKET", parsed_->buckets, "Buckets (default: all)");
-    CLI::App* app =
-        add("verify", "Let the copy catch up, and compare it with the source", standby_verify);
-    app->add_option("BUCKET", parsed_->buckets, "Buckets (default: all)");
-    app->add_option("--level", parsed_->verify_level,
-                    "Compare the listings; also headers, tags and locks; or also the data")
-        ->check(CLI::IsMember({"listing", "metadata", "bytes"}))
-        ->capture_default_str();
-    app->footer(
-        "Changes nothing, and works while clients write to the source. Prints the differences,\n"
-        "and exits with 1 if there is one.");
+CommandResult<void> wait_until_complete(ImportClient& client, const api::StandbyStatus& before) {
+  // Also ends the idle pause between a standby's listings. A failure only prolongs the wait.
+  if (!before.feed) (void)client.call(api::kChangeImports, {"wake"});
+  const auto is_complete = [&before](const api::StandbyStatus& status) {
+    return status.complete_until_ms.value_or(0) >= before.time_ms;
+  };
+  const auto is_done = [&is_complete](const api::StandbyStatus& status) {
+    return is_complete(status) ||
+           (status.state != "copying" && status.state != "following" && status.state != "resuming");
+  };
+  PREDA_TRY(const auto after, poll_standby(client, before, is_done, standby_failure_text));
+  PREDA_CHECK(print_standby(client, after));
+  if (is_complete(after)) return {};
+  if (after.state == "paused" || after.state == "rewinding")
+    return CommandError{
+        kExitFailed,
+        "the copy cannot catch up, because the standby is paused. Run `predastore standby resume`"};
+  return CommandError{kExitFailed, "the copy cannot catch up, because it does not follow a source"};
+}
+
+// Waits while the standby is in the state `pending`. Another operator may replace the request.
+CommandResult<api::StandbyStatus> wait_for_operation(ImportClient& client,
+                                                     api::StandbyStatus status,
+                                                     std::string_view pending) {
+  return poll_standby(
+      client, std::move(status), [pending](const auto& now) { return now.state != pending; },
+      [](const auto& now) { return printable(now.error); });
+}
+
+CommandResult<void> report_operation(const ImportClient& client, const api::StandbyStatus& status,
+                                     bool has_succeeded, std::string_view advice) {
+  if (has_succeeded) return print_standby(client, status, advice);
+  PREDA_CHECK(print_standby(client, status));
+  return CommandError{kExitFailed, "the request was not completed; the status shows the reason"};
+}
+
+// Does not ask to confirm a request that cannot succeed.
+CommandResult<api::StandbyStatus> fetch_active_standby(ImportClient& client) {
+  PREDA_TRY(api::StandbyStatus status, client.call(api::kGetStandby));
+  if (status.state != "none" && !status.ended_ms) return status;
+  return CommandError{kExitFailed,
+                      "this cluster is not a standby; see `predastore standby status`"};
+}
+
+CommandResult<void> standby_start(ImportClient& client, const SourceOptions& source,
+                                  api::StartStandby request, bool waits) {
+  request.buckets = source.buckets;
+  PREDA_TRY(request.source, load_import_source(source));
+  PREDA_TRY(const api::StandbyStatus status, client.call(api::kStartStandby, {}, request));
+  if (waits) return wait_until_complete(client, status);
+  return print_standby(client, status,
+                       "To watch the copy, run `predastore standby status --wait`.");
+}
+
+CommandResult<void> standby_status(ImportClient& client, bool waits) {
+  PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
+  return waits ? wait_until_complete(client, status) : print_standby(client, status);
+}
+
+CommandResult<void> standby_set(ImportClient& client, std::optional<std::uint64_t> keep_seconds,
+                                const api::StandbyLimits& limits, bool is_confirmed) {
+  const bool changes_limits = limits.bytes_per_second || limits.requests_per_node;
+  if (!keep_seconds && !changes_limits)
+    return CommandError{kExitUsage, "specify --rate, --requests or --keep-deleted"};
+  PREDA_TRY(api::StandbyStatus status, fetch_active_standby(client));
+  if (keep_seconds && *keep_seconds < status.keep_deleted_seconds && !is_confirmed)
+    return CommandError{kExitUsage,
+                        "a shorter --keep-deleted permanently deletes older retained versions, and "
+                        "limits how far you can rewind. Confirm with --yes"};
+  if (keep_seconds) {
+    PREDA_TRY(status, client.call(api::kSetStandbyRetention, {}, {keep_seconds}));
   }
-
-  void add_controls() {
-    CLI::App* app = add("set", "Change the limits, or how long deleted versions stay", standby_set);
-    add_settings(*app);
-    app->add_flag("--yes", parsed_->is_confirmed, "Confirm a shorter --keep-deleted");
-    add("pause", "Stop applying the source's changes", standby_pause);
-    add("resume", "Follow the source again after a pause or a rewind", standby_resume)
-        ->add_flag("--compare", parsed_->compares_listings,
-                   "Also compare all listings, tags and locks, and copy what differs");
-    app = add("rewind", "Pause, and return the copy to an earlier time", standby_rewind);
-    add_time_option(*app)->required();
-    app->footer(
-        "Needs no source, and deletes nothing: you can repeat it with an earlier or a later time.\n"
-        "Tags and locks of objects are not rewound.");
+  if (changes_limits) {
+    PREDA_TRY(status, client.call(api::kSetStandbyLimits, {}, limits));
   }
+  return print_standby(client, status);
+}
 
-  void add_endings() {
-    CLI::App* app = add("promote", "Take over from the source, and accept writes", standby_promote);
-    add_time_option(*app);
-    app->add_flag("--no-undelete", parsed_->promotion.no_undelete,
-                  "Do not undo the deletions after the complete time. A moved object may then "
-                  "exist only as a retained version");
-    app->add_flag("--yes", parsed_->is_confirmed, "Confirm the promotion, which cannot be undone");
-    app->footer(
-        "Needs no source. Applies the source's lifecycle rules, default retention and quota, and\n"
-        "erases its credentials. The cluster continues if the command is interrupted.\n"
-        "Objects that the source deleted after the complete time return, except in buckets whose\n"
-        "grants or identities have changed since.");
-    add("stop", "End the standby without taking over, and keep the copied objects", standby_stop)
-        ->add_flag("--yes", parsed_->is_confirmed, "Confirm the end, which cannot be undone");
+CommandResult<void> standby_pause(ImportClient& client) {
+  PREDA_TRY(const api::StandbyStatus status, client.call(api::kPauseStandby));
+  return print_standby(client, status, "To follow again, run `predastore standby resume`.");
+}
+
+CommandResult<void> standby_resume(ImportClient& client, bool compares_listings) {
+  PREDA_TRY(const api::StandbyStatus before,
+            client.call(compares_listings ? api::kResyncStandby : api::kResumeStandby));
+  PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "resuming"));
+  return report_operation(client, after, after.state == "copying" || after.state == "following",
+                          {});
+}
+
+CommandResult<void> standby_rewind(ImportClient& client, const api::RewindStandby& request) {
+  PREDA_TRY(const api::StandbyStatus before, client.call(api::kRewindStandby, {}, request));
+  PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "rewinding"));
+  return report_operation(
+      client, after, after.state == "paused" && after.rewound_to_ms == before.rewound_to_ms,
+      "Check the data. Then rewind to another time, run `predastore standby promote` to keep this\n"
+      "state, or run `predastore standby resume` to follow the source again.");
+}
+
+CommandResult<void> standby_promote(ImportClient& client, const api::PromoteStandby& request,
+                                    bool is_confirmed) {
+  if (!is_confirmed) {
+    api::PromoteStandby check = request;
+    check.dry_run = true;
+    PREDA_TRY(const api::StandbyStatus status, client.call(api::kPromoteStandby, {}, check));
+    return CommandError{kExitUsage, promotion_preview(status, request)};
   }
+  PREDA_TRY(const auto before, client.call(api::kPromoteStandby, {}, request));
+  PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
+  return report_operation(client, after, after.state == "promoted", promotion_advice(after));
+}
 
- private:
-  CLI::App* add(const char* name, const char* help,
-                CommandResult<void> (*run)(const StandbyArguments&)) {
-    return add_asking_command(
-        group_, parsed_, name, help,
-        [run](const StandbyArguments& arguments) { return exit_code_for(run(arguments)); });
-  }
+CommandResult<void> standby_stop(ImportClient& client, bool is_confirmed) {
+  PREDA_TRY(const api::StandbyStatus status,
+            is_confirmed ? client.call(api::kGetStandby) : fetch_active_standby(client));
+  const char* effect =
+      status.state == "promoting"
+          ? "The promotion has started, so the source's users and keys may keep their permissions."
+          : "A stop removes the copied users, keys, bucket policies and bucket ACLs.";
+  if (!is_confirmed && status.rewound_to_ms && status.state == "paused")
+    return CommandError{kExitFailed,
+                        "a rewound standby cannot be stopped. Run `predastore standby promote` or "
+                        "`predastore standby resume`"};
+  if (!is_confirmed)
+    return CommandError{
+        kExitUsage,
+        fmt::format(
+            "this permanently stops following {}; a new standby must copy everything again.\n{}\n"
+            "For a failover, use `predastore standby promote`. Otherwise confirm with --yes",
+            printable(status.endpoint), effect)};
+  PREDA_TRY(const api::StandbyStatus before, client.call(api::kStopStandby));
+  PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "stopping"));
+  return report_operation(
+      client, after, after.state == "stopped",
+      fmt::format("The buckets keep their objects, and accept writes.\n{}", effect));
+}
 
-  void add_settings(CLI::App& app) {
-    app.add_option("--keep-deleted", parsed_->keep_deleted,
-                   "Keep versions that the source deletes or replaces for this duration (initially "
-                   "30d)");
-    app.add_option("--rate", parsed_->rate,
-                   "Limit reads from the source to this many bytes per second, such as 100MiB; 0 "
-                   "removes the limit");
-    app.add_option("--requests", parsed_->requests,
-                   "Limit each node to this many concurrent requests")
-        ->check(CLI::Range(1, 256));
-  }
+void add_standby_settings(Command& command, std::optional<std::uint64_t>& keep_seconds,
+                          api::StandbyLimits& limits) {
+  command.parsed("--keep-deleted", keep_seconds, parse_keep_deleted,
+                 "Keep versions that the source deletes or replaces for this duration (initially "
+                 "30d)");
+  command.parsed("--rate", limits.bytes_per_second, parse_source_rate,
+                 "Limit reads from the source to this many bytes per second, such as 100MiB; 0 "
+                 "removes the limit");
+  command
+      .option("--requests", limits.requests_per_node,
+              "Limit each node to this many concurrent requests")
+      .range(1, 256);
+}
 
-  CLI::Option* add_time_option(CLI::App& app) {
-    app.add_flag("--force", parsed_->promotion.force,
-                 "Accept an incomplete copy, or grants that are newer than its objects");
-    // An empty value must be an error, and not a promotion without a rewind.
-    return app.add_option_function<std::string>(
-        "--to", [parsed = parsed_](const std::string& time) { parsed->promotion.to = time; },
-        "Return to the source's state at this time: ISO 8601 with a time zone");
-  }
+Option add_time_options(Command& command, auto& request) {
+  command.flag("--force", request.force,
+               "Accept an incomplete copy, or grants that are newer than its objects");
+  // An empty value must be an error, and not a promotion without a rewind.
+  return command.option_as<std::string>(
+      "--to", request.to, "Return to the source's state at this time: ISO 8601 with a time zone");
+}
 
-  void add_wait_flag(CLI::App& app) {
-    app.add_flag("--wait", parsed_->waits,
-                 "Wait until the copy is complete up to the start of this command. Exit with 1 if "
-                 "the standby is paused or keeps failing");
-  }
+void add_standby_start(Command& group) {
+  constexpr const char* kWaitHelp =
+      "Wait until the copy is complete up to the start of this command. Exit with 1 if "
+      "the standby is paused or keeps failing";
+  ImportCommand start{group, "start", "Copy another cluster, and follow its changes"};
+  auto& source = start.state<SourceOptions>();
+  auto& request = start.state<api::StartStandby>();
+  add_source_options(start, source, "Source buckets (default: all, including future ones)");
+  start
+      .flag("--all-buckets", request.all_buckets,
+            "Extend a standby of named buckets to all buckets")
+      .excludes("BUCKET");
+  start.flag("--no-identities", request.identities, "Do not copy users, keys, roles and policies",
+             false);
+  start
+      .flag("--identities", request.identities,
+            "Extend a standby that was started with --no-identities")
+      .excludes("--no-identities");
+  add_standby_settings(start, request.keep_deleted_seconds, request.limits);
+  start.runs(standby_start, source, request, start.flag("--wait", kWaitHelp));
+  start.footer(
+      "Creates missing buckets; existing ones must be empty. Until `standby promote`, clients\n"
+      "can read them but cannot write. Repeat the command to replace the URL, the CA and the\n"
+      "credentials, or to add buckets.");
 
-  CLI::App& group_;
-  std::shared_ptr<StandbyArguments> parsed_;
-};
+  ImportCommand status{group, "status", "Show the time up to which the copy is complete"};
+  status.runs(standby_status, status.flag("--wait", kWaitHelp));
+}
+
+void add_standby_controls(Command& group) {
+  ImportCommand set{group, "set", "Change the limits, or how long deleted versions stay"};
+  auto& keep_seconds = set.state<std::optional<std::uint64_t>>();
+  auto& limits = set.state<api::StandbyLimits>();
+  add_standby_settings(set, keep_seconds, limits);
+  set.runs(standby_set, keep_seconds, limits,
+           set.flag("--yes", "Confirm a shorter --keep-deleted"));
+
+  ImportCommand{group, "pause", "Stop applying the source's changes"}.runs(standby_pause);
+  ImportCommand resume{group, "resume", "Follow the source again after a pause or a rewind"};
+  resume.runs(
+      standby_resume,
+      resume.flag("--compare", "Also compare all listings, tags and locks, and copy what differs"));
+
+  ImportCommand rewind{group, "rewind", "Pause, and return the copy to an earlier time"};
+  auto& request = rewind.state<api::RewindStandby>();
+  rewind.runs(standby_rewind, request);
+  add_time_options(rewind, request).required();
+  rewind.footer(
+      "Needs no source, and deletes nothing: you can repeat it with an earlier or a later time.\n"
+      "Tags and locks of objects are not rewound.");
+}
+
+void add_standby_endings(Command& group) {
+  ImportCommand promote{group, "promote", "Take over from the source, and accept writes"};
+  auto& request = promote.state<api::PromoteStandby>();
+  add_time_options(promote, request);
+  promote.flag("--no-undelete", request.no_undelete,
+               "Do not undo the deletions after the complete time. A moved object may then "
+               "exist only as a retained version");
+  promote.runs(standby_promote, request,
+               promote.flag("--yes", "Confirm the promotion, which cannot be undone"));
+  promote.footer(
+      "Needs no source. Applies the source's lifecycle rules, default retention and quota, and\n"
+      "erases its credentials. The cluster continues if the command is interrupted.\n"
+      "Objects that the source deleted after the complete time return, except in buckets whose\n"
+      "grants or identities have changed since.");
+
+  ImportCommand stop{group, "stop",
+                     "End the standby without taking over, and keep the copied objects"};
+  stop.runs(standby_stop, stop.flag("--yes", "Confirm the end, which cannot be undone"));
+}
 
 }  // namespace
 
-void add_standby_commands(CLI::App& root, std::function<int()>* command) {
-  CLI::App* group = add_family(root, "standby", "Keep a copy of another site, and fail over to it");
-  StandbyCommandTree tree{*group, command};
-  tree.add_start();
-  tree.add_reports();
-  tree.add_controls();
-  tree.add_endings();
-  add_retention_commands(*group, command);
-  group->footer(
+void add_standby_commands(Command& root) {
+  Command group = root.group("standby", "Keep a copy of another site, and fail over to it");
+  add_standby_start(group);
+  add_standby_reports(group);
+  add_standby_controls(group);
+  add_standby_endings(group);
+  add_retention_commands(group);
+  group.footer(
       "Run these commands on the cluster that holds the copy. It only reads the source.\n\n"
       "EXAMPLES\n"
       "  With PREDASTORE_SOURCE_ACCESS_KEY and PREDASTORE_SOURCE_SECRET_KEY set:\n"

@@ -9,6 +9,7 @@
 
 #include "cli/cluster/answer_fields.h"
 #include "cli/import/import_output.h"
+#include "cli/table.h"
 #include "s3wire/dates.h"
 
 namespace predastore::cli {
@@ -38,9 +39,9 @@ std::string keep_deleted_text(std::uint64_t seconds) {
 }
 
 std::string standby_summary_text(const api::StandbyStatus& status) {
-  std::string text;
-  const auto row = [&text](std::string_view name, std::string_view value) {
-    if (!value.empty()) text += fmt::format("{:<16}{}\n", name, printable(value));
+  Table table;
+  const auto row = [&table](std::string_view name, std::string_view value) {
+    if (!value.empty()) table.add(name, value);
   };
   row("state", status.state + (status.pause_reason.empty() ? "" : ": " + status.pause_reason));
   row("source", status.endpoint);
@@ -52,7 +53,7 @@ std::string standby_summary_text(const api::StandbyStatus& status) {
                   keep_deleted_text(status.keep_deleted_seconds)));
   if (status.ended_ms) {
     row("ended", s3::iso8601(*status.ended_ms));
-    return text;
+    return table.text();
   }
   row("follows", fmt::format("{} buckets{}, {} identities", status.all_buckets ? "all" : "named",
                              status.feed || status.buckets.empty() ? "" : " by listings",
@@ -62,28 +63,24 @@ std::string standby_summary_text(const api::StandbyStatus& status) {
   row("reads",
       fmt::format("{}/s; {}", size_text(status.bytes_per_second), import_limits_text(limits)));
   row("error", status.error);
-  return text;
+  return table.text();
 }
 
 std::string standby_table_text(const api::StandbyStatus& status) {
   if (status.buckets.empty()) return {};
-  std::size_t width = std::string_view{"BUCKET"}.size();
-  for (const api::StandbyBucket& bucket : status.buckets)
-    width = std::max(width, bucket.bucket.size());
-  constexpr const char* kLine = "{:<{}}  {:<11}  {:<10}  {:>10}  {:>10}  {:>7}  {:>6}\n";
-  std::string text = "\n" + fmt::format(kLine, "BUCKET", width, "PHASE", "COMPLETE", "COPIED",
-                                        "RETAINED", "SKIPPED", "FAILED");
+  Table table{
+      "BUCKET",           "PHASE",          "COMPLETE", numeric("COPIED"), numeric("RETAINED"),
+      numeric("SKIPPED"), numeric("FAILED")};
   for (const api::StandbyBucket& bucket : status.buckets) {
     const bool has_stopped = bucket.phase == "following" && status.state != "copying";
-    std::string phase = printable(has_stopped ? status.state : bucket.phase);
+    std::string phase = has_stopped ? status.state : bucket.phase;
     if (bucket.percent) phase += fmt::format(" {:.0f}%", std::min(*bucket.percent, 99.0));
-    text += fmt::format(
-        kLine, printable(bucket.bucket), width, phase,
-        bucket.complete_until_ms ? standby_age_text(status, *bucket.complete_until_ms) : "-",
-        size_text(bucket.bytes_copied), size_text(bucket.retained_bytes), bucket.skipped,
-        bucket.failed);
+    table.add(bucket.bucket, phase,
+              bucket.complete_until_ms ? standby_age_text(status, *bucket.complete_until_ms) : "-",
+              size_text(bucket.bytes_copied), size_text(bucket.retained_bytes), bucket.skipped,
+              bucket.failed);
   }
-  return text;
+  return "\n" + table.text();
 }
 
 std::string standby_remarks_text(const api::StandbyStatus& status) {

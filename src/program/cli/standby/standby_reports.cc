@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
-#include "cli/standby/standby_actions.h"
 #include "cli/standby/standby_output.h"
 
 // `standby problems` and `standby verify`.
@@ -65,12 +65,8 @@ CommandResult<api::StandbyStatus> run_standby_verification(ImportClient& client,
                       "another request has ended this comparison; see `predastore standby status`"};
 }
 
-}  // namespace
-
-CommandResult<void> standby_problems(const StandbyArguments& arguments) {
-  ImportClient client{arguments.cluster};
+CommandResult<void> standby_problems(ImportClient& client, std::vector<std::string> buckets) {
   PREDA_TRY(api::StandbyProblemPage notes, client.call(api::kListStandbyNotes));
-  std::vector<std::string> buckets = arguments.buckets;
   if (buckets.empty()) {
     PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
     for (const api::StandbyBucket& bucket : status.buckets) {
@@ -101,10 +97,8 @@ CommandResult<void> standby_problems(const StandbyArguments& arguments) {
   return {};
 }
 
-CommandResult<void> standby_verify(const StandbyArguments& arguments) {
-  ImportClient client{arguments.cluster};
-  PREDA_TRY(const api::StandbyStatus status,
-            run_standby_verification(client, {arguments.buckets, arguments.verify_level}));
+CommandResult<void> standby_verify(ImportClient& client, const api::VerifyStandby& request) {
+  PREDA_TRY(const api::StandbyStatus status, run_standby_verification(client, request));
   DifferencePrinter printer{client.is_json(), "differences"};
   for (const api::StandbyBucket& bucket : status.buckets) {
     bool has_more = bucket.verification && bucket.verification->differences > 0;
@@ -117,7 +111,7 @@ CommandResult<void> standby_verify(const StandbyArguments& arguments) {
   }
   StandbyVerifyTotals totals = sum_verifications(status);
   for (const api::StandbyProblem& problem : status.problems) {
-    if (problem.kind == "bucket" && arguments.buckets.empty())
+    if (problem.kind == "bucket" && request.buckets.empty())
       totals.errors.push_back(
           fmt::format("cannot compare bucket {}: {}", problem.bucket, problem.detail));
   }
@@ -132,9 +126,30 @@ CommandResult<void> standby_verify(const StandbyArguments& arguments) {
   if (totals.difference_count > 0) return CommandError{kExitFailed, "found " + summary + cause};
   if (client.is_json()) return {};
   fmt::print("Found {}.\n", summary);
-  if (status.state == "paused" && status.all_buckets && arguments.buckets.empty())
+  if (status.state == "paused" && status.all_buckets && request.buckets.empty())
     fmt::print("Buckets that the source has created during the pause were not compared.\n");
   return {};
+}
+
+}  // namespace
+
+void add_standby_reports(Command& standby) {
+  ImportCommand problems{standby, "problems",
+                         "List the objects, settings and identities that were not copied"};
+  problems.runs(standby_problems, problems.buckets("Buckets (default: all)"));
+
+  ImportCommand verify{standby, "verify", "Let the copy catch up, and compare it with the source"};
+  auto& request = verify.state<api::VerifyStandby>();
+  verify.runs(standby_verify, request);
+  verify.option("BUCKET", request.buckets, "Buckets (default: all)");
+  verify
+      .option("--level", request.level,
+              "Compare the listings; also headers, tags and locks; or also the data")
+      .one_of({"listing", "metadata", "bytes"})
+      .shows_default();
+  verify.footer(
+      "Changes nothing, and works while clients write to the source. Prints the differences,\n"
+      "and exits with 1 if there is one.");
 }
 
 }  // namespace predastore::cli

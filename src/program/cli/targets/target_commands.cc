@@ -1,5 +1,3 @@
-#include "cli/targets/target_commands.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,8 +5,7 @@
 
 #include "base/parse.h"
 #include "cli/access/inputs.h"
-#include "cli/cluster/cluster_options.h"
-#include "cli/commands.h"
+#include "cli/cluster/cluster_command.h"
 #include "cli/targets/target_output.h"
 #include "events/target_checks.h"
 
@@ -34,16 +31,11 @@ constexpr auto kTargetFiles = std::to_array<TargetFile>({
     {"client-key", &api::TargetSettings::client_key, "Read its private key from this PEM file"},
 });
 
-struct TargetArguments : AskingArguments {
-  std::string name;
+struct TargetArguments {
   api::SetTarget settings;
   std::array<std::optional<std::string>, kTargetFiles.size()> files;
-  std::vector<std::string> accounts;
-  std::vector<std::uint32_t> skip_statuses;
   std::vector<std::string> unset;
   bool is_unsigned = false;
-  api::RemoveTarget removal;
-  api::DiscardEvents discard;
 };
 
 Result<api::SetTarget> load_target_request(const TargetArguments& given) {
@@ -53,8 +45,6 @@ Result<api::SetTarget> load_target_request(const TargetArguments& given) {
   if (std::ranges::count_if(given.files, [](const auto& path) { return path == "-"; }) > 1)
     return invalid("only one file can be standard input");
   api::SetTarget request = given.settings;
-  if (!given.accounts.empty()) request.accounts = given.accounts;
-  if (!given.skip_statuses.empty()) request.skip_statuses = given.skip_statuses;
   if (given.is_unsigned) request.signing_secret.emplace();
   const auto unset = [&](const std::string& name, auto& value) -> Result<void> {
     if (std::ranges::count(given.unset, name) == 0) return {};
@@ -77,48 +67,37 @@ Result<api::SetTarget> load_target_request(const TargetArguments& given) {
   return request;
 }
 
-int target_add(const TargetArguments& given) {
+int target_add(const ClusterChoice& cluster, const std::string& name,
+               const TargetArguments& given) {
   PREDA_TRY_EXIT(kExitUsage, const auto request, load_target_request(given));
-  return call_cluster(given.cluster, api::kSetTarget, {given.name}, request)
-      .print(given.cluster, print_stored_target);
+  return call_cluster(cluster, api::kSetTarget, {name}, request)
+      .print(cluster, print_stored_target);
 }
 
 // The other nodes return 503, so the request moves on until it reaches the leader.
-std::optional<RawReply> test_at_leader(const TargetArguments& given) {
-  auto config = config_of_cluster(given.cluster.config_file, given.cluster.directory);
+std::optional<RawReply> test_at_leader(const ClusterChoice& cluster, const std::string& name) {
+  auto config = config_of_cluster(cluster.config_file, cluster.directory);
   if (!config) return std::nullopt;
   ProductionHost host{1};
   config->nodes = load_known_nodes(host, *config);
-  const auto response =
-      call_admin(host, *config, api::kTestTarget, {given.name}, {.leader_only = true});
+  const auto response = call_admin(host, *config, api::kTestTarget, {name}, {.leader_only = true});
   if (!response || response->status != 200) return std::nullopt;
   return RawReply{kExitOk, printable_json(response->body)};
 }
 
-int target_test(const TargetArguments& given) {
+int target_test(const ClusterChoice& cluster, const std::string& name) {
   Reply<api::TargetTest> reply;
-  if (const auto raw = test_at_leader(given))
+  if (const auto raw = test_at_leader(cluster, name))
     reply = {*raw, decode_response<api::TargetTest>(raw->json)};
   else
-    reply = call_cluster(given.cluster, api::kTestTarget, {given.name});
-  const int code = reply.print(given.cluster, print_target_test);
+    reply = call_cluster(cluster, api::kTestTarget, {name});
+  const int code = reply.print(cluster, print_target_test);
   return code == kExitOk && !reply.body.delivered ? kExitFailed : code;
 }
 
-int target_remove(const TargetArguments& given) {
-  return call_cluster(given.cluster, api::kRemoveTarget, {given.name}, given.removal)
-      .print(given.cluster, [&](const api::DiscardedEvents& discarded) {
-        print_losses(discarded);
-        fmt::print("removed target {}\n", given.name);
-      });
-}
-
-int target_discard(const TargetArguments& given) {
-  return call_cluster(given.cluster, api::kDiscardEvents, {given.name}, given.discard)
-      .print(given.cluster, [](const api::DiscardedEvents& discarded) {
-        print_losses(discarded);
-        if (discarded.buckets.empty()) fmt::print("no events are pending\n");
-      });
+void print_discarded(const api::DiscardedEvents& discarded) {
+  print_losses(discarded);
+  if (discarded.buckets.empty()) fmt::print("no events are pending\n");
 }
 
 // The name becomes part of a logged path, so a URL in its place must not be sent.
@@ -127,45 +106,73 @@ std::string target_name_error(const std::string& name) {
   return valid ? std::string{} : valid.error().detail;
 }
 
-void add_target_settings(CLI::App& add, TargetArguments& given) {
-  add.add_option("URL", given.settings.url, "The address; its scheme selects the type");
-  add.add_flag("--replace", given.settings.replace,
-               "Change an existing target. It keeps its backlog and all unspecified settings");
-  add.add_option("--format", given.settings.format, "Select the message format (default: aws)")
-      ->check(CLI::IsMember({"aws", "minio"}));
-  add.add_option(
-         "--account", given.accounts,
-         "Allow the buckets of this account, or of all with '*'; repeatable (default: root)")
-      ->allow_extra_args(false)
-      ->delimiter(',');
-  add.add_option("--user", given.settings.user,
-                 "Authenticate as this user, or with this S3 access key");
+void add_target_settings(Command& add, TargetArguments& given) {
+  add.option("URL", given.settings.url, "The address; its scheme selects the type");
+  add.flag("--replace", given.settings.replace,
+           "Change an existing target. It keeps its backlog and all unspecified settings");
+  add.option("--format", given.settings.format, "Select the message format (default: aws)")
+      .one_of({"aws", "minio"});
+  add.option("--account", given.settings.accounts,
+             "Allow the buckets of this account, or of all with '*'; repeatable (default: root)")
+      .one_per_use()
+      .comma_separated();
+  add.option("--user", given.settings.user,
+             "Authenticate as this user, or with this S3 access key");
   for (std::size_t i = 0; i < kTargetFiles.size(); ++i)
-    add.add_option(fmt::format("--{}-file", kTargetFiles[i].name), given.files[i],
-                   kTargetFiles[i].help);
-  add.get_option("--url-file")->excludes("URL");
-  add.add_flag("--unsigned", given.is_unsigned, "Do not sign a webhook's requests")
-      ->excludes("--signing-secret-file");
-  add.add_option("--batch", given.settings.batch,
-                 "Send up to this many records in one request to a webhook (default: 1)");
-  add.add_option("--skip-status", given.skip_statuses,
-                 "Skip an event if the webhook returns this status, as for 413; repeatable")
-      ->allow_extra_args(false)
-      ->delimiter(',');
-  add.add_option("--unset", given.unset, "Remove this setting; repeatable")
-      ->check(CLI::IsMember(
-          {"user", "password", "token", "ca", "client-cert", "client-key", "skip-status"}))
-      ->allow_extra_args(false)
-      ->delimiter(',')
-      ->needs("--replace");
+    add.option(fmt::format("--{}-file", kTargetFiles[i].name), given.files[i],
+               kTargetFiles[i].help);
+  add["--url-file"].excludes("URL");
+  add.flag("--unsigned", given.is_unsigned, "Do not sign a webhook's requests")
+      .excludes("--signing-secret-file");
+  add.option("--batch", given.settings.batch,
+             "Send up to this many records in one request to a webhook (default: 1)");
+  add.option("--skip-status", given.settings.skip_statuses,
+             "Skip an event if the webhook returns this status, as for 413; repeatable")
+      .one_per_use()
+      .comma_separated();
+  add.option("--unset", given.unset, "Remove this setting; repeatable")
+      .one_of({"user", "password", "token", "ca", "client-cert", "client-key", "skip-status"})
+      .one_per_use()
+      .comma_separated()
+      .needs("--replace");
 }
 
 }  // namespace
 
-void add_target_commands(CLI::App& root, std::function<int()>* command) {
-  const auto given = make_arguments<TargetArguments>(command);
-  CLI::App& group = *add_family(
-      root, "target", "Manage the targets of notifications and replication",
+void add_target_commands(Command& root) {
+  Command group = root.group("target", "Manage the targets of notifications and replication");
+  auto& name = group.state<std::string>();
+  const auto add_named = [&](const char* verb, const char* help) {
+    ClusterCommand command{group, verb, help};
+    command.option("NAME", name, "The target's name").required().check(target_name_error);
+    return command;
+  };
+  ClusterCommand add = add_named("add", "Add or change a target");
+  auto& given = add.state<TargetArguments>();
+  add.runs(target_add, name, given);
+  add_target_settings(add, given);
+  add_named("test", "Send a test message to a target").runs(target_test, name);
+  ClusterCommand{group, "ls", "List the targets and their backlogs"}.sends(api::kListTargets,
+                                                                           print_targets);
+
+  ClusterCommand rm = add_named("rm", "Remove a target");
+  const auto print_removed = [&name](const api::DiscardedEvents& discarded) {
+    print_losses(discarded);
+    fmt::print("removed target {}\n", name);
+  };
+  auto& removal = rm.sends(api::kRemoveTarget, print_removed, name);
+  rm.flag("--force", removal.force,
+          "Also remove its rules from all buckets, and discard its pending events");
+
+  ClusterCommand discard = add_named("discard", "Discard a target's pending events");
+  auto& request = discard.sends(api::kDiscardEvents, print_discarded, name);
+  discard.option("--bucket", request.bucket, "Discard only the events of this bucket");
+  discard.flag("--oldest", request.oldest, "Discard only the oldest event");
+  discard.flag("--rules", request.rules, "Also remove the rules that name the target")
+      .excludes("--oldest");
+  discard.flag("--force", request.force,
+               "Confirm the loss. Without it, the command only describes the loss");
+  group.footer(
       "A target is a webhook, a broker or an S3 service. A bucket's rules name it by its ARN.\n"
       "Secrets are read from files; - is standard input.\n\n"
       "EXAMPLES\n"
@@ -177,25 +184,6 @@ void add_target_commands(CLI::App& root, std::function<int()>* command) {
       "    predastore target ls\n"
       "    predastore target discard app --bucket photos --oldest --force\n"
       "    predastore target rm app");
-  const auto add_named = [&](const char* name, const char* help, auto run) {
-    CLI::App* app = add_asking_command(group, given, name, help, run);
-    app->add_option("NAME", given->name, "The target's name")->required()->check(target_name_error);
-    return app;
-  };
-  add_target_settings(*add_named("add", "Add or change a target", target_add), *given);
-  add_named("test", "Send a test message to a target", target_test);
-  add_asking_command(group, given, "ls", "List the targets and their backlogs",
-                     print_action(api::kListTargets, print_targets));
-  add_named("rm", "Remove a target", target_remove)
-      ->add_flag("--force", given->removal.force,
-                 "Also remove its rules from all buckets, and discard its pending events");
-  CLI::App& discard = *add_named("discard", "Discard a target's pending events", target_discard);
-  discard.add_option("--bucket", given->discard.bucket, "Discard only the events of this bucket");
-  discard.add_flag("--oldest", given->discard.oldest, "Discard only the oldest event");
-  discard.add_flag("--rules", given->discard.rules, "Also remove the rules that name the target")
-      ->excludes("--oldest");
-  discard.add_flag("--force", given->discard.force,
-                   "Confirm the loss. Without it, the command only describes the loss");
 }
 
 }  // namespace predastore::cli

@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-
-#include "base/parse.h"
 #include "cli/cluster/answer_fields.h"
+#include "cli/table.h"
 
 namespace predastore::cli {
 namespace {
@@ -30,29 +28,18 @@ std::string subscription_state_text(const admin::api::Subscription& subscription
 
 }  // namespace
 
-void print_target_rows(const TargetRows& rows) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  for (const auto& row : rows) {
-    std::string line;
-    for (std::size_t i = 0; i < row.size(); ++i) line += fmt::format("{:<{}}  ", row[i], widths[i]);
-    fmt::print("{}\n", strip(line));
-  }
-}
-
 void print_stored_target(const admin::api::StoredTarget& target) {
   fmt::print("{} target {}\n", target.created ? "added" : "updated", target.name);
-  TargetRows rows{{"address", target.address},
-                  {"accounts", fmt::format("{}", fmt::join(target.accounts, ", "))},
-                  {"credentials", fmt::format("{}", fmt::join(target.credentials, ", "))},
-                  {"arn", target.arn},
-                  {"minio_arn", target.minio_arn}};
-  if (target.credentials.empty()) rows[2][1] = "none";
-  if (target.minio_arn.empty()) rows.pop_back();
-  if (target.signing_secret) rows.push_back({"signing_secret", *target.signing_secret});
-  print_target_rows(rows);
+  Table table;
+  table.add("address", target.address);
+  table.add("accounts", fmt::format("{}", fmt::join(target.accounts, ", ")));
+  table.add("credentials", target.credentials.empty()
+                               ? "none"
+                               : fmt::format("{}", fmt::join(target.credentials, ", ")));
+  table.add("arn", target.arn);
+  if (!target.minio_arn.empty()) table.add("minio_arn", target.minio_arn);
+  if (target.signing_secret) table.add("signing_secret", *target.signing_secret);
+  table.print();
   std::fflush(stdout);
   if (target.signing_secret)
     fmt::print(stderr, "Give the signing secret to the receiver. It is shown only once.\n");
@@ -60,20 +47,19 @@ void print_stored_target(const admin::api::StoredTarget& target) {
 }
 
 void print_targets(const admin::api::TargetList& list) {
-  TargetRows rows{{"NAME", "TYPE", "FORMAT", "ACCOUNTS", "ADDRESS", "ARN"}};
+  Table table{"NAME", "TYPE", "FORMAT", "ACCOUNTS", "ADDRESS", "ARN"};
   for (const admin::api::TargetDetails& each : list.targets)
-    rows.push_back({each.name, each.type, each.type == "s3" ? "-" : each.format,
-                    fmt::format("{}", fmt::join(each.accounts, ",")), each.address,
-                    each.format == "minio" ? each.minio_arn : each.arn});
-  print_target_rows(rows);
+    table.add(each.name, each.type, each.type == "s3" ? "-" : each.format,
+              fmt::format("{}", fmt::join(each.accounts, ",")), each.address,
+              each.format == "minio" ? each.minio_arn : each.arn);
+  table.print();
   if (list.subscriptions.empty()) return;
-  rows = {{"TARGET", "BUCKET", "PENDING", "OLDEST", "DELIVERED", "REJECTED", "LOST", "STATE"}};
+  table = {"TARGET", "BUCKET", "PENDING", "OLDEST", "DELIVERED", "REJECTED", "LOST", "STATE"};
   for (const admin::api::Subscription& each : list.subscriptions)
-    rows.push_back({each.target, each.bucket, std::to_string(each.pending), oldest_event_text(each),
-                    std::to_string(each.delivered), std::to_string(each.rejected),
-                    std::to_string(each.lost), subscription_state_text(each)});
+    table.add(each.target, each.bucket, each.pending, oldest_event_text(each), each.delivered,
+              each.rejected, each.lost, subscription_state_text(each));
   fmt::print("\n");
-  print_target_rows(rows);
+  table.print();
   if (list.truncated) fmt::print("Further buckets with a more recent backlog are not shown.\n");
 }
 

@@ -4,9 +4,6 @@
 
 namespace predastore::cli {
 
-using TargetRows = std::vector<std::vector<std::string>>;
-void print_target_rows(const TargetRows& rows);  // in aligned columns
-
 void print_stored_target(const admin::api::StoredTarget& target);
 void print_targets(const admin::api::TargetList& list);
 void print_target_test(const admin::api::TargetTest& test);

@@ -1,0 +1,321 @@
+#include "cli/command.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <boost/json.hpp>
+#include <cctype>
+#include <list>
+#include <sstream>
+
+#include "base/text.h"
+#include "cli/exit_codes.h"
+#include "cli/terminal.h"
+
+namespace predastore::cli {
+
+struct Command::Node {
+  CLI::App* app = nullptr;
+  std::list<Node> children{};
+  std::vector<std::shared_ptr<void>> objects{};
+  std::vector<std::function<Result<void>()>> steps{};
+  std::function<int()> action{};
+
+  void distribute_examples();
+  int run_selected() const;
+};
+
+namespace {
+
+std::string command_path(const CLI::App& command) {
+  const CLI::App* const parent = command.get_parent();
+  return parent == nullptr ? command.get_name() : command_path(*parent) + " " + command.get_name();
+}
+
+std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
+  while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+  std::string text = error.what();
+  if (command->get_require_subcommand_min() > 0) {
+    const std::vector<std::string> unknown = command->remaining();
+    if (!unknown.empty() && !unknown.front().starts_with('-'))
+      text = fmt::format("Unknown command \"{}\"", printable(unknown.front()));
+    std::vector<std::string> names;
+    for (const CLI::App* child : command->get_subcommands(nullptr))
+      names.push_back(child->get_name());
+    text += fmt::format("\nCommands: {}", fmt::join(names, ", "));
+  }
+  return fmt::format("{}\nRun `{} --help` for more information.\n", text, command_path(*command));
+}
+
+// CLI11 prints the help of the last known command and ignores the words after it.
+std::optional<std::string> first_unknown_command(const CLI::App& root,
+                                                 const std::vector<std::string>& words) {
+  const CLI::App* group = &root;
+  for (const std::string& word : words) {
+    if (word.starts_with('-') || group->get_subcommands({}).empty()) break;
+    const auto found =
+        group->get_subcommands([&](const CLI::App* command) { return command->check_name(word); });
+    if (found.empty()) return word;
+    group = found.front();
+  }
+  return std::nullopt;
+}
+
+void add_common_spellings(CLI::App& parent) {
+  for (CLI::App* const command : parent.get_subcommands(nullptr)) {
+    if (command->get_name() == "ls") command->alias("list");
+    CLI::Option* const output = command->get_option_no_throw("--output");
+    if (output != nullptr && command->get_option_no_throw("--json") == nullptr) {
+      const auto select_json = [output] {
+        output->clear();
+        output->add_result(std::string{"json"})->run_callback();
+      };
+      command->add_flag_callback("--json", select_json, "Print JSON, as --output json");
+    }
+    add_common_spellings(*command);
+  }
+}
+
+// CLI11 hides the options and commands whose group is empty.
+boost::json::object describe_command(const CLI::App& command) {
+  boost::json::array options;
+  for (const CLI::Option* const option : command.get_options()) {
+    if (option->get_group().empty() || option == command.get_help_ptr()) continue;
+    const bool is_flag = option->get_items_expected_max() == 0;
+    options.push_back(boost::json::object{{"name", option->get_name()},
+                                          {"description", option->get_description()},
+                                          {"type", is_flag ? "" : option->get_type_name()},
+                                          {"default", is_flag ? "" : option->get_default_str()},
+                                          {"variable", option->get_envname()},
+                                          {"required", option->get_required()},
+                                          {"repeatable", option->get_expected_max() > 1}});
+  }
+  boost::json::array commands;
+  for (const CLI::App* const child : command.get_subcommands(nullptr)) {
+    if (!child->get_group().empty()) commands.push_back(describe_command(*child));
+  }
+  return {{"name", command_path(command)},
+          {"description", command.get_description()},
+          {"footer", command.get_footer()},
+          {"options", options},
+          {"commands", commands}};
+}
+
+// CLI11 consumes a vector from its end.
+void parse_words(CLI::App& root, const std::vector<std::string>& words) {
+  std::vector<std::string> reversed{words.rbegin(), words.rend()};
+  root.parse(reversed);
+}
+
+}  // namespace
+
+Option Option::required() { return Option{option_->required()}; }
+Option Option::needs(const char* other) { return Option{option_->needs(other)}; }
+Option Option::excludes(const char* other) { return Option{option_->excludes(other)}; }
+Option Option::variable(const char* name) { return Option{option_->envname(name)}; }
+Option Option::shows_default() { return Option{option_->capture_default_str()}; }
+Option Option::hidden() { return Option{option_->group("")}; }
+Option Option::check(ValueCheck error_of) { return Option{option_->check(std::move(error_of))}; }
+Option Option::range(int min, int max) { return Option{option_->check(CLI::Range(min, max))}; }
+Option Option::positive() { return Option{option_->check(CLI::PositiveNumber)}; }
+Option Option::non_negative() { return Option{option_->check(CLI::NonNegativeNumber)}; }
+Option Option::port() { return Option{option_->check(CLI::Range(0, 65535).description(""))}; }
+Option Option::existing_file() { return Option{option_->check(CLI::ExistingFile.description(""))}; }
+Option Option::one_per_use() { return Option{option_->allow_extra_args(false)}; }
+Option Option::comma_separated() { return Option{option_->delimiter(',')}; }
+bool Option::is_given() const { return option_->count() > 0; }
+bool Option::is_required() const { return option_->get_required(); }
+
+Option Option::range(unsigned min, unsigned max) {
+  return Option{option_->check(CLI::Range(min, max))};
+}
+
+Option Option::one_of(std::vector<std::string> choices) {
+  return Option{option_->check(CLI::IsMember(std::move(choices)))};
+}
+
+Option Option::non_empty() {
+  return check([](const std::string& value) {
+    // CLI11 reads {} as an empty list.
+    return value.empty() || value == "{}" ? "the value must not be empty" : "";
+  });
+}
+
+Option Option::binary_size() {
+  option_->transform(CLI::AsSizeValue(false).description(""));  // runs last, for "GIB" and "EB"
+  option_->transform([](std::string size) {
+    for (char& c : size) c = c == 'i' ? c : static_cast<char>(std::toupper(c));
+    // Released scripts rely on binary units. Without its "B", every unit is binary.
+    const auto bytes = parse_size(size.ends_with('B') ? size.substr(0, size.size() - 1) : size);
+    return bytes ? std::to_string(*bytes) : size;
+  });
+  return value_name("SIZE");
+}
+
+Option Option::value_name(const char* name) { return Option{option_->type_name(name)}; }
+
+Command Command::command(Text name, Text help) {
+  Node& child = node_->children.emplace_back();
+  child.app = node_->app->add_subcommand(std::string{name}, std::string{help});
+  child.app->footer(std::string{});  // CLI11 has copied the parent's
+  return Command{&child};
+}
+
+Command Command::group(Text name, Text help) {
+  const Command added = command(name, help);
+  added.node_->app->require_subcommand(1);
+  return added;
+}
+
+void Command::footer(Text text) { node_->app->footer(std::string{text}); }
+void Command::list_under(Text title) { node_->app->group(std::string{title}); }
+void Command::ignore_flags(Text names) { node_->app->add_flag(std::string{names})->group(""); }
+void Command::set_action(std::function<int()> action) { node_->action = std::move(action); }
+const std::string& Command::name() const { return node_->app->get_name(); }
+std::string Command::path() const { return command_path(*node_->app); }
+boost::json::object Command::schema() const { return describe_command(*node_->app); }
+
+void* Command::keep(std::shared_ptr<void> object) {
+  return node_->objects.emplace_back(std::move(object)).get();
+}
+
+void Command::before_run(std::function<Result<void>()> step) {
+  node_->steps.push_back(std::move(step));
+}
+
+Option Command::bind(Text name, Field field, Text help) {
+  const auto add = [&](auto* target) {
+    return node_->app->add_option(std::string{name}, *target, std::string{help});
+  };
+  return Option{std::visit(add, field)};
+}
+
+Option Command::on_off(Text name, std::optional<bool>& field, Text help) {
+  const auto is_on = [](const std::string& value) { return Result<bool>{value == "on"}; };
+  return parsed(name, field, is_on, help).one_of({"on", "off"});
+}
+
+Option Command::flag(Text name, bool& field, Text help) {
+  return Option{node_->app->add_flag(std::string{name}, field, std::string{help})};
+}
+
+Option Command::flag(Text name, std::optional<bool>& field, Text help, bool value) {
+  const auto assign = [&field, value] { field = value; };
+  return Option{node_->app->add_flag_callback(std::string{name}, assign, std::string{help})};
+}
+
+const bool& Command::flag(Text name, Text help) {
+  auto& value = state<bool>();
+  flag(name, value, help);
+  return value;
+}
+
+const std::string& Command::text(Text name, Text help) {
+  auto& value = state<std::string>();
+  option(name, value, help);
+  return value;
+}
+
+const std::string& Command::argument(Text name, Text help, ValueCheck check) {
+  auto& value = state<std::string>();
+  Option added = option(name, value, help).required();
+  if (check) added.check(std::move(check));
+  return value;
+}
+
+Option Command::operator[](Text option_name) const {
+  return Option{node_->app->get_option(std::string{option_name})};
+}
+
+std::vector<Command> Command::subcommands() const {
+  std::vector<Command> commands;
+  for (Node& child : node_->children) commands.push_back(Command{&child});
+  return commands;
+}
+
+std::vector<std::string> Command::examples() const {
+  std::vector<std::string> found;
+  std::istringstream lines{node_->app->get_footer()};
+  bool is_inside = false;
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with(' ')) is_inside = line == "EXAMPLES";
+    if (is_inside && line.starts_with("    ")) found.push_back(line.substr(4));
+  }
+  return found;
+}
+
+bool Command::is_invoked_by(const std::string& example) const {
+  const std::string words = path();
+  return example.ends_with(words) || example.find(words + " ") != std::string::npos ||
+         example.find(words + ")") != std::string::npos;
+}
+
+void Command::Node::distribute_examples() {
+  const std::vector<std::string> all = Command{this}.examples();
+  for (Node& child : children) {
+    if (Command heir{&child}; heir.examples().empty()) {
+      std::string lines = child.app->get_footer();
+      lines += lines.empty() ? "EXAMPLES" : "\n\nEXAMPLES";
+      for (const std::string& example : all) {
+        if (heir.is_invoked_by(example)) lines.append("\n    ").append(example);
+      }
+      heir.footer(lines);
+    }
+    child.distribute_examples();
+  }
+}
+
+int Command::Node::run_selected() const {
+  for (const auto& step : steps) {
+    PREDA_CHECK_EXIT(kExitUsage, step());
+  }
+  for (const Node& child : children) {
+    if (child.app->parsed()) return child.run_selected();
+  }
+  PREDA_ASSERT(action != nullptr);
+  return action();
+}
+
+CommandLine::CommandLine() : Command(nullptr), root_(std::make_shared<Node>()) {
+  node_ = root_.get();
+  root_->app = static_cast<CLI::App*>(keep(std::make_shared<CLI::App>()));
+}
+
+CommandLine::CommandLine(Text name, Text help, const std::string& version_text) : CommandLine() {
+  root_->app->name(std::string{name})->description(std::string{help})->require_subcommand(1);
+  root_->app->failure_message(usage_error_text);
+  root_->app->set_version_flag("--version", version_text);
+}
+
+void CommandLine::finish() {
+  root_->distribute_examples();
+  add_common_spellings(*root_->app);
+}
+
+Result<void> CommandLine::parse(const std::vector<std::string>& words) {
+  try {
+    parse_words(*root_->app, words);
+  } catch (const CLI::ParseError& error) {
+    return make_error(ErrorCode::InvalidArgument, error.what());
+  }
+  return {};
+}
+
+int CommandLine::run(std::vector<std::string> words) {
+  if (!words.empty() && words.front() == "help") {
+    words.erase(words.begin());
+    if (const auto word = first_unknown_command(*root_->app, words))
+      return fail(kExitUsage, fmt::format("unknown command \"{}\". `{} help` lists the commands",
+                                          *word, name()));
+    words.emplace_back("--help");
+  }
+  try {
+    parse_words(*root_->app, words);
+  } catch (const CLI::ParseError& error) {
+    return root_->app->exit(error) == 0 ? kExitOk : kExitUsage;
+  }
+  return root_->run_selected();
+}
+
+}  // namespace predastore::cli
