@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "env/text_file.h"
+#include "outbound/url.h"
 #include "s3/logging/redaction.h"
 #include "s3wire/dates.h"
 #include "telemetry/log.h"
@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::size_t kAuditedPathBytes = 3200;  // the longest key, percent-encoded
 constexpr std::size_t kAuditedHeaderBytes = 256;
+constexpr std::size_t kEarlyAuditLinesMax = 1000;
+constexpr Duration kRetiredAuditTime = 10s;
 
 void append_fields(std::string& line, std::initializer_list<telemetry::Field> fields) {
   for (const telemetry::Field& field : fields) {
@@ -119,33 +121,99 @@ Result<void> AuditLog::open(const std::string& node_name, const AuditOptions& op
     add(std::move(file));
   }
   if (options.webhook.empty()) return {};
-  std::string token = options.webhook_token;
-  if (token.empty() && !options.webhook_token_file.empty()) {
-    PREDA_TRY(token, load_text(options.webhook_token_file));
-  }
-  PREDA_TRY(auto webhook, open_audit_webhook(options.webhook, std::move(token)));
+  PREDA_TRY(const std::string token, load_webhook_token(options));
+  PREDA_TRY(auto webhook, open_audit_webhook(options.webhook, token));
   add(std::move(webhook));
   return {};
 }
 
-void AuditLog::add(std::unique_ptr<AuditSink> sink) {
-  queues_.push_back(std::make_unique<AuditQueue>(std::move(sink), AuditQueue::Options{}));
+void AuditLog::inherit(const AuditOptions& options) {
+  const std::string file = "file " + options.file;
+  const std::string webhook = "webhook " + options.webhook + " " + options.webhook_token;
+  const std::lock_guard lock{mutex_};
+  for (Destination& each : destinations_) {
+    const std::string& name = each.inherited_as;
+    const bool stays = name.empty() || name == file || name == webhook;
+    each.closes_at = stays ? kNever : std::min(each.closes_at, clock_.now() + kRetiredAuditTime);
+  }
+  const auto is_new = [this](const std::string& name) {
+    return std::ranges::count(destinations_, name, &Destination::inherited_as) == 0;
+  };
+  if (!options.file.empty() && is_new(file))
+    add(make_audit_file(options.file, options.file_bytes, options.old_files), file,
+        {.probes_sink = true});
+  open_failure_.clear();
+  if (!options.webhook.empty() && is_new(webhook)) {
+    auto sink =
+        open_audit_webhook(options.webhook, options.webhook_token, outbound::is_webhook_address);
+    if (sink)
+      add(*std::move(sink), webhook);
+    else
+      open_failure_ = sink.error().detail;
+  }
+  has_inherited_ = true;
+  early_lines_.clear();
+  early_lines_dropped_ = 0;
+}
+
+void AuditLog::add(std::unique_ptr<AuditSink> sink, std::string inherited_as,
+                   AuditQueue::Options options) {
+  auto queue = std::make_shared<AuditQueue>(std::move(sink), options);
+  for (const std::string& line : early_lines_) queue->push(line);
+  other_lost_lines_ += early_lines_dropped_;
+  destinations_.push_back({std::move(queue), std::move(inherited_as)});
+}
+
+void AuditLog::close_retired() {
+  const auto retired = std::ranges::min_element(destinations_, {}, &Destination::closes_at);
+  if (retired == destinations_.end() || retired->closes_at > clock_.now()) return;
+  if (!closer_) closer_.emplace(1);
+  const std::lock_guard lock{mutex_};
+  other_lost_lines_ += retired->queue->lost_lines();
+  closer_->let_go()(std::move(retired->queue));
+  destinations_.erase(retired);
+}
+
+void AuditLog::close() {
+  destinations_.clear();
+  closer_.reset();
 }
 
 std::function<void(const s3::DecidedRequest&)> AuditLog::gateway_hook() {
-  if (queues_.empty()) return nullptr;
-  return [this](const auto& request) { push(describe_request(start_line(), request)); };
+  return [this](const auto& request) {
+    const std::string line = describe_request(start_line(), request);
+    const std::shared_lock lock{mutex_};
+    for (const Destination& each : destinations_) {
+      if (each.closes_at == kNever) each.queue->push(line);
+    }
+  };
 }
 
 admin::AuditHook AuditLog::admin_hook() {
-  if (queues_.empty()) return nullptr;
-  return [this](const auto& request) { push(describe_request(start_line(), request)); };
+  return [this](const auto& request) {
+    std::string line = describe_request(start_line(), request);
+    const std::lock_guard lock{mutex_};
+    for (const Destination& each : destinations_) each.queue->push(line);
+    if (has_inherited_) return;
+    if (early_lines_.size() < kEarlyAuditLinesMax)
+      early_lines_.push_back(std::move(line));
+    else
+      ++early_lines_dropped_;
+  };
 }
 
 std::uint64_t AuditLog::lost_lines() const {
-  std::uint64_t count = 0;
-  for (const auto& queue : queues_) count += queue->lost_lines();
+  std::uint64_t count = other_lost_lines_;
+  for (const Destination& each : destinations_) count += each.queue->lost_lines();
   return count;
+}
+
+std::string AuditLog::failure() const {
+  for (const Destination& each : destinations_) {
+    std::string reason = each.queue->failure();
+    if (!reason.empty() && each.closes_at == kNever) return reason;
+  }
+  return open_failure_;
 }
 
 std::string AuditLog::start_line() const {
@@ -154,10 +222,6 @@ std::string AuditLog::start_line() const {
   append_fields(line, {{"time", s3::iso8601(clock_.wall_now().time_since_epoch().count())},
                        {"node", node_name_}});
   return line;
-}
-
-void AuditLog::push(const std::string& line) {
-  for (const auto& queue : queues_) queue->push(line);
 }
 
 }  // namespace predastore::audit

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <shared_mutex>
 #include <string>
 #include <vector>
 
@@ -13,28 +15,48 @@
 
 namespace predastore::audit {
 
-// One JSON line for each request to this node: docs/guides/audit.md.
+// One JSON line for each request to this node: docs/guides/audit.md. The hooks may be called on any
+// thread; all else is used on one.
 class AuditLog {
  public:
   explicit AuditLog(const Clock& clock) : clock_(clock) {}
 
+  // Opens the destinations of the node's own configuration.
   Result<void> open(const std::string& node_name, const AuditOptions& options);
+  // Replaces the destinations that come from the cluster, without blocking. The first ones also
+  // receive the admin requests since the start. A replaced one receives admin requests for a few
+  // more seconds, so that it records the request that has replaced it.
+  void inherit(const AuditOptions& options);
+  void close_retired();  // call it periodically; it does not block
   // Blocks while it delivers the queued lines. No hook may be called afterwards.
-  void close() { queues_.clear(); }
+  void close();
 
-  // Null if the audit log is off. The hooks may be called on any thread.
   std::function<void(const s3::DecidedRequest&)> gateway_hook();
   admin::AuditHook admin_hook();
   std::uint64_t lost_lines() const;
+  std::string failure() const;  // empty unless a destination is unusable
 
  private:
-  void add(std::unique_ptr<AuditSink> sink);
+  struct Destination {
+    std::shared_ptr<AuditQueue> queue;
+    std::string inherited_as{};  // identifies it; empty for one of the node's own
+    Instant closes_at = kNever;
+  };
+
+  void add(std::unique_ptr<AuditSink> sink, std::string inherited_as = {},
+           AuditQueue::Options options = {});
   std::string start_line() const;
-  void push(const std::string& line);
 
   const Clock& clock_;
   std::string node_name_;
-  std::vector<std::unique_ptr<AuditQueue>> queues_;
+  std::string open_failure_;
+  std::uint64_t other_lost_lines_ = 0;  // not counted by an open queue
+  std::optional<ThreadPool> closer_;
+  std::shared_mutex mutex_;  // between the hooks and changes of the following
+  std::vector<Destination> destinations_;
+  bool has_inherited_ = false;
+  std::vector<std::string> early_lines_;
+  std::uint64_t early_lines_dropped_ = 0;
 };
 
 }  // namespace predastore::audit

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kAuditBatchBytes = std::size_t{512} << 10;
 constexpr Duration kAuditBatchDelay = 100ms;
+constexpr std::size_t kAuditFailuresReported = 3;
 
 }  // namespace
 
@@ -40,7 +41,13 @@ void AuditQueue::push(std::string_view line) {
   queued_bytes_ += line.size();
 }
 
+std::string AuditQueue::failure() const {
+  const std::lock_guard lock(mutex_);
+  return failed_writes_ >= kAuditFailuresReported ? last_error_ : std::string{};
+}
+
 void AuditQueue::run() {
+  if (options_.probes_sink) (void)deliver({});
   for (std::string batch = take_batch(); !batch.empty(); batch = take_batch()) {
     if (!deliver(batch)) lost_lines_ += static_cast<std::uint64_t>(std::ranges::count(batch, '\n'));
   }
@@ -65,14 +72,15 @@ std::string AuditQueue::take_batch() {
 bool AuditQueue::deliver(std::string_view batch) {
   while (true) {
     const Result<void> written = sink_->write(batch);
-    const bool was_failing = std::exchange(is_failing_, !written);
+    std::unique_lock lock(mutex_);
+    const bool was_failing = std::exchange(failed_writes_, written ? 0 : failed_writes_ + 1) > 0;
     if (written) {
       if (was_failing) telemetry::log_info("resumed the audit log", {{"lost_lines", lost_lines()}});
       return true;
     }
     if (!was_failing)
       telemetry::log_error("failed to deliver the audit log", {{"error", written.error().detail}});
-    std::unique_lock lock(mutex_);
+    last_error_ = written.error().detail;
     if (is_stopping_ || written.error().code == ErrorCode::InvalidArgument) return false;
     has_work_.wait_for(lock, options_.retry_interval, [this] { return is_stopping_; });
   }

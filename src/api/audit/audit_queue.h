@@ -23,6 +23,7 @@ class AuditQueue {
     std::size_t capacity_bytes = std::size_t{16} << 20;
     Duration retry_interval = 1s;
     Duration drain_timeout = 500ms;
+    bool probes_sink = false;  // starts with an empty write
   };
 
   AuditQueue(std::unique_ptr<AuditSink> sink, Options options);
@@ -30,6 +31,7 @@ class AuditQueue {
 
   void push(std::string_view line);  // with its newline; never waits for the sink
   std::uint64_t lost_lines() const { return lost_lines_; }
+  std::string failure() const;  // empty unless the last few writes have failed
 
  private:
   void run();
@@ -39,8 +41,9 @@ class AuditQueue {
   const std::unique_ptr<AuditSink> sink_;
   const Options options_;
   std::atomic<std::uint64_t> lost_lines_ = 0;
-  bool is_failing_ = false;  // used by the thread only
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
+  std::size_t failed_writes_ = 0;  // in a row
+  std::string last_error_;
   std::condition_variable has_work_;
   std::condition_variable drained_;
   std::deque<std::string> batches_;

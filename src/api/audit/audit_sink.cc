@@ -13,9 +13,11 @@
 #include <tuple>
 #include <utility>
 
+#include "base/parse.h"
 #include "env/no_files.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
+#include "env/text_file.h"
 #include "env/thread_pool.h"
 #include "outbound/client.h"
 
@@ -92,12 +94,14 @@ class AuditFile final : public AuditSink {
 // loops have stopped.
 class AuditWebhook final : public AuditSink {
  public:
-  Result<void> open(const std::string& url, const std::string& token) {
+  Result<void> open(const std::string& url, const std::string& token,
+                    AddressFilter allows_address) {
     PREDA_TRY(url_, outbound::parse_url(url));
     request_ = {"POST", url, {{"content-type", "application/x-ndjson"}}};
     if (!token.empty()) request_.headers.add("authorization", "Bearer " + token);
     const Environment env{loop_.executor(), loop_.clock(), random_, files_, blocking_};
-    PREDA_TRY(client_, outbound::make_client(env, {.request_timeout = 30s}));
+    PREDA_TRY(client_, outbound::make_client(
+                           env, {.request_timeout = 30s, .allows_address = allows_address}));
     return {};
   }
 
@@ -133,10 +137,14 @@ bool is_visible_ascii(std::string_view text) {
 
 }  // namespace
 
+std::unique_ptr<AuditSink> make_audit_file(std::string path, std::uint64_t max_bytes,
+                                           std::uint32_t old_files) {
+  return std::make_unique<AuditFile>(std::move(path), max_bytes, old_files);
+}
+
 Result<std::unique_ptr<AuditSink>> open_audit_file(std::string path, std::uint64_t max_bytes,
                                                    std::uint32_t old_files) {
-  std::unique_ptr<AuditSink> file =
-      std::make_unique<AuditFile>(std::move(path), max_bytes, old_files);
+  std::unique_ptr<AuditSink> file = make_audit_file(std::move(path), max_bytes, old_files);
   PREDA_CHECK(file->write(""));
   return file;
 }
@@ -145,13 +153,21 @@ bool is_webhook_url(const std::string& url) {
   return is_visible_ascii(url) && outbound::parse_url(url).has_value();
 }
 
-Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::string token) {
+Result<std::string> load_webhook_token(const AuditOptions& options) {
+  if (!options.webhook_token.empty() || options.webhook_token_file.empty())
+    return options.webhook_token;
+  PREDA_TRY(const std::string text, load_text(options.webhook_token_file));
+  return std::string{strip(text)};
+}
+
+Result<std::unique_ptr<AuditSink>> open_audit_webhook(std::string url, std::string token,
+                                                      AddressFilter allows_address) {
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (!is_visible_ascii(token))
     return make_error(ErrorCode::InvalidArgument,
                       "the token of the audit webhook must be ASCII text without white space");
   auto webhook = std::make_unique<AuditWebhook>();
-  PREDA_CHECK(webhook->open(url, token));
+  PREDA_CHECK(webhook->open(url, token, allows_address));
   return std::unique_ptr<AuditSink>{std::move(webhook)};
 }
 

@@ -13,6 +13,7 @@
 namespace predastore::console {
 namespace {
 
+constexpr Duration kConsoleSettingsTimeout = 5s;
 constexpr std::size_t kConsoleBodyMaxBytes = std::size_t{16} << 10;
 
 // The routes that need no session.
@@ -41,7 +42,7 @@ class ApiRequest {
         backend_(backend),
         gateway_(gateway),
         exchange_(exchange),
-        request_{exchange.request(), s3::client_of(exchange, backend.options().trusted_proxies)} {
+        request_{exchange.request(), {}} {
     if (!request_.head.path().starts_with("/v1/")) return;
     match_ = backend.dispatcher().find_route(request_.head.method, request_.head.path());
   }
@@ -69,6 +70,12 @@ class ApiRequest {
   }
 
   Task<Result<Response>> route() {
+    const s3::LiveSettings& settings = *backend_.options().live_settings;
+    if (!settings.is_known()) (void)co_await settings.fetch(clock_.now() + kConsoleSettingsTimeout);
+    if (!settings.is_known())
+      co_return error_response(
+          503, "this node has not reached a metadata quorum since it started. Retry later");
+    request_.client = s3::client_of(exchange_, settings.get()->trusted_proxies);
     if (!is_same_origin(request_.head, backend_.options()))
       co_return error_response(
           403,

@@ -3,10 +3,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "access/policy/ip_range.h"
 #include "crypto/secret.h"
+#include "s3/live_settings.h"
 
 namespace predastore::console {
 
@@ -29,7 +28,7 @@ struct Options {
   std::string s3_url{};  // empty: the page's host with `s3_port`
   std::uint16_t s3_port = 0;
   std::string advertised_s3_address{};  // HOST:PORT, for pages on a loopback host; may be empty
-  std::vector<access::policy::IpRange> trusted_proxies{};
+  const s3::LiveSettings* live_settings = nullptr;  // required to serve requests
   std::optional<OidcOptions> oidc{};
 };
 

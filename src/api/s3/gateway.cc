@@ -95,6 +95,7 @@ Task<void> Gateway::handle_api(http::Exchange& unpaced, std::string_view api) {
   trace.started = services_.env.clock.now();
   const Turns::Start start = co_await turns_.begin(exchange);
   if (start != Turns::Start::now) {
+    follow_settings();
     co_await refuse(exchange, start, trace);
     co_return;
   }
@@ -104,15 +105,44 @@ Task<void> Gateway::handle_api(http::Exchange& unpaced, std::string_view api) {
         [this, &trace](std::uint64_t bytes) { options_.on_transfer(trace.operation, bytes); });
   exchange.tell_waits(
       [this, &exchange](bool is_waiting) { turns_.tell_wait(exchange, is_waiting); });
-  auto serving =
-      trace.is_website() ? WebsiteRequest::serve(*this, exchange, trace) : serve(exchange, trace);
-  S3Result<Reply> outcome = co_await std::move(serving);
+  S3Result<Reply> outcome = co_await serve_with_settings(exchange, trace);
   const bool was_in_vain = turns_.waiting() > 0 && trace.feed_slot == nullptr &&
                            !exchange.has_sent_head() && exchange.is_given_up();
   co_await answer(exchange, std::move(outcome), trace);
   --in_flight_;
   turns_.end(exchange, was_in_vain);
   report(exchange, trace);
+}
+
+bool Gateway::follow_settings() {
+  if (options_.live_settings == nullptr) return true;
+  const std::uint64_t version = options_.live_settings->version();
+  if (std::exchange(settings_version_, version) == version) return version != 0;
+  const auto values = options_.live_settings->get();
+  options_.trusted_proxies = values->trusted_proxies;
+  options_.domains = values->domains;
+  options_.default_cors_origins = values->default_cors_origins;
+  options_.takes_signature_v2 = values->takes_signature_v2;
+  is_audited_ = values->is_audited && options_.on_decided != nullptr;
+  authenticator_.set_options(auth_options(options_));
+  authorizer_.set_trusted_proxies(options_.trusted_proxies);
+  return true;
+}
+
+Task<S3Result<Reply>> Gateway::serve_with_settings(http::Exchange& exchange, Trace& trace) {
+  if (!follow_settings()) return fetch_settings_and_serve(exchange, trace);
+  return trace.is_website() ? WebsiteRequest::serve(*this, exchange, trace)
+                            : serve(exchange, trace);
+}
+
+Task<S3Result<Reply>> Gateway::fetch_settings_and_serve(http::Exchange& exchange, Trace& trace) {
+  const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
+  (void)co_await options_.live_settings->fetch(deadline);
+  if (!follow_settings())
+    co_return S3Error{
+        S3Code::ServiceUnavailable,
+        "This node has not reached a metadata quorum since it started. Please try again."};
+  co_return co_await serve_with_settings(exchange, trace);
 }
 
 // As cheap as can be: under overload most requests end here. Each is counted, and a line a second
@@ -146,7 +176,7 @@ Task<void> Gateway::refuse(http::Exchange& exchange, Turns::Start why, Trace& tr
   if (options_.on_request) options_.on_request(over);
   trace.status = over.status;
   trace.code = over.code;
-  if (options_.on_decided) audit(exchange, trace);
+  if (is_audited_) audit(exchange, trace);
   ++refused_;
   const Instant now = services_.env.clock.now();
   if (now - refusal_logged_at_ < 1s) co_return;
@@ -317,7 +347,7 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
   AccessRequest request{
       *routed.operation, normalized ? *normalized : sent, query, exchange, authenticated,
       clock.wall_now()};
-  if (options_.on_decided) request.checks = &trace.checks;
+  if (is_audited_) request.checks = &trace.checks;
   for (auto freshness = Authorizer::freshness_for(request);; freshness = Freshness::current) {
     const bool is_final = freshness == Freshness::current;
     auto deciding = normalized ? normalize_and_decide(request, sent, *normalized, freshness)
@@ -492,7 +522,7 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
     if (name == "ResourceType" && error.code == S3Code::MethodNotAllowed)
       head.headers.add("Allow", allowed_methods(value));
   }
-  if (options_.on_decided && !unusable_key_id.empty()) {
+  if (is_audited_ && !unusable_key_id.empty()) {
     const auto state = co_await authorizer_.identities().state(services_.env.clock.now() + 1s);
     if (state && has_key(**state, unusable_key_id)) trace.rejected_key_id = unusable_key_id;
   }

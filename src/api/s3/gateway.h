@@ -14,6 +14,7 @@
 #include "s3/authorization/authorizer.h"
 #include "s3/call.h"
 #include "s3/feed/feed_readers.h"
+#include "s3/live_settings.h"
 #include "s3/minio_admin_protocol.h"
 #include "s3/query_protocol.h"
 #include "s3/settings/cors_cache.h"
@@ -83,6 +84,8 @@ struct GatewayOptions {
   std::shared_ptr<RateLimiter> rate_limiter = std::make_shared<RateLimiter>();  // of the node
   std::shared_ptr<FeedReaders> feed_readers = std::make_shared<FeedReaders>();  // of the node
   AccessLog* access_log = nullptr;  // outlives the gateway; null: none is kept
+  // Replaces the options of the same names, and outlives the gateway. May be null.
+  const LiveSettings* live_settings = nullptr;
 };
 
 // The S3 wire: authenticates each request, finds its operation, authorizes and runs it, answers its
@@ -109,6 +112,9 @@ class Gateway {
     Targets targets;
   };
   Task<void> handle_api(http::Exchange& unpaced, std::string_view api);
+  bool follow_settings();  // false while they are unknown
+  Task<S3Result<Reply>> serve_with_settings(http::Exchange& exchange, Trace& trace);
+  Task<S3Result<Reply>> fetch_settings_and_serve(http::Exchange& exchange, Trace& trace);
   // Instead of serving it, and before anything of it is looked at.
   Task<void> refuse(http::Exchange& exchange, Turns::Start why, Trace& trace);
   Task<S3Result<Reply>> serve(http::Exchange& exchange, Trace& trace);
@@ -144,6 +150,8 @@ class Gateway {
 
   Services services_;
   GatewayOptions options_;
+  std::uint64_t settings_version_ = 0;
+  bool is_audited_ = options_.on_decided != nullptr;
   Authenticator authenticator_;
   Authorizer authorizer_;
   Semaphore documents_;

@@ -33,7 +33,7 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
                         {"remote", exchange.remote_address()}});
   if (options_.access_log != nullptr && trace.api != "minio-admin")
     log_access(exchange, trace, duration);
-  if (options_.on_decided) audit(exchange, trace);
+  if (is_audited_) audit(exchange, trace);
   if (!options_.on_request) return;
   RequestReport over{trace.operation, trace.code,     trace.status,   trace.is_aborted,
                      duration,        trace.bytes_in, trace.bytes_out};

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <boost/asio/ip/address.hpp>
 #include <boost/url/parse.hpp>
 
 namespace predastore::outbound {
@@ -62,6 +63,17 @@ Result<Url> parse_endpoint(std::string_view text) {
   Result<Url> url = parse_url(text.substr(0, text.find_last_not_of('/') + 1));
   if (url && !url->target.empty()) return invalid_url();
   return url;
+}
+
+bool is_webhook_address(std::string_view address) {
+  namespace ip = boost::asio::ip;
+  boost::system::error_code error;
+  const ip::address parsed = ip::make_address(std::string{address}, error);
+  if (error) return false;
+  if (parsed.is_v6() && !parsed.to_v6().is_v4_mapped()) return !parsed.to_v6().is_link_local();
+  const ip::address_v4 v4 =
+      parsed.is_v4() ? parsed.to_v4() : ip::make_address_v4(ip::v4_mapped, parsed.to_v6());
+  return v4.to_bytes()[0] != 169 || v4.to_bytes()[1] != 254;
 }
 
 }  // namespace predastore::outbound

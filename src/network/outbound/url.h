@@ -22,4 +22,7 @@ Result<Url> parse_url(std::string_view text);
 // The same, but only slashes may follow.
 Result<Url> parse_endpoint(std::string_view text);
 
+// False for link-local IP addresses, where cloud providers serve the credentials of a machine.
+bool is_webhook_address(std::string_view address);
+
 }  // namespace predastore::outbound

@@ -135,6 +135,7 @@ class Checker : private ConfigReader {
                  {"data_dir", "drives", "drive_capacity_bytes", "near_full_percent", "full_percent",
                   "shard_file_bytes"});
     path(storage, "storage", "data_dir", config_.data_dir);
+    config_.configured_data_dir = config_.data_dir;
     config_.drive_count =
         static_cast<std::uint32_t>(number(storage, "storage", "drives", 1, 1, shard::kDrivesMax));
     config_.drive_capacity_bytes =
@@ -257,6 +258,7 @@ class Checker : private ConfigReader {
         section(root, "s3",
                 {"region", "root_key_file", "tls_certificate", "tls_key", "domains", "signature_v2",
                  "trusted_proxies", "account_id", "url", "default_cors_origins"});
+    for (const auto& [key, value] : s3) config_.s3_keys.insert(fmt::format("s3.{}", key.str()));
     config_.console.s3_url = url(s3, "s3", "url", UrlPath::forbidden);
     config_.region = text(s3, "s3", "region", false).value_or("us-east-1");
     config_.s3_account_id = text(s3, "s3", "account_id", false).value_or("000000000000");

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -150,6 +151,7 @@ struct Config {
   std::string admin_address;
   std::string website_address;  // see website_address_of()
   std::string data_dir;
+  std::string configured_data_dir;         // stays when data_dir follows a metadata failover
   std::uint32_t drive_count = 1;           // in data_dir/drives/<d>, unless there are `drives`
   std::uint64_t drive_capacity_bytes = 0;  // of each; 0: what the file system has
   std::vector<DriveEntry> drives;          // the [[drive]] sections; see drives_of()
@@ -168,6 +170,7 @@ struct Config {
   // Empty: S3 over plain HTTP. The files are read again when they change.
   std::string s3_tls_certificate_file;
   std::string s3_tls_key_file;
+  std::set<std::string> s3_keys;        // those that the file sets, such as "s3.domains"
   std::vector<std::string> s3_domains;  // BUCKET.DOMAIN is a bucket's address
   std::vector<access::policy::IpRange> s3_trusted_proxies;
   std::vector<std::string> s3_default_cors_origins{"*"};  // under the MinIO profile

@@ -8,6 +8,8 @@
 
 namespace predastore::features {
 
+class SettingsSync;
+
 // The parts of a node that features build on, with those of its home loop. It outlives the
 // features.
 struct Host : LoopParts {
@@ -30,10 +32,12 @@ struct Shared {
   kms::KeyManager* keys = nullptr;
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
+  SettingsSync* settings = nullptr;
 };
 
 void attach_backups(Registry& registry, const Host& host, Shared& shared);
 void attach_keys(Registry& registry, const Host& host, Shared& shared);
+void attach_settings(Registry& registry, const Host& host, Shared& shared);
 void attach_journal(Registry& registry, const Host& host, Shared& shared);
 void attach_import(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
@@ -42,8 +46,9 @@ void attach_replication(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
-  for (const auto attach : {attach_backups, attach_keys, attach_journal, attach_import,
-                            attach_notifications, attach_standby, attach_replication})
+  for (const auto attach :
+       {attach_backups, attach_keys, attach_journal, attach_import, attach_notifications,
+        attach_standby, attach_replication, attach_settings})
     attach(registry, host, shared);
 }
 

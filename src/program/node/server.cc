@@ -36,10 +36,12 @@
 #include "env/no_files.h"
 #include "env/processors.h"
 #include "env/run_task.h"
+#include "features/settings/settings_sync.h"
 #include "http/server.h"
 #include "net/dual_transport.h"
 #include "node/bulk_transport.h"
 #include "node/gateway/console_setup.h"
+#include "node/gateway/gateway_settings.h"
 #include "node/gateway/s3_service.h"
 #include "node/listen_address.h"
 #include "node/metadata_budget.h"
@@ -184,6 +186,9 @@ class Process {
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
     auto opening = Node::open(env_, *transport_, std::move(options));
     PREDA_CO_TRY(node_, co_await with_startup_progress(env_.clock, std::move(opening)));
+    features::SettingsSync& settings_sync = *node_->features().settings;
+    settings_ = std::make_unique<GatewaySettings>(env_, config_, audit_, settings_sync);
+    PREDA_CO_CHECK(settings_->open());
     node_->set_starting(true);
     tasks_.spawn(node_->run());
     const ListenAddress admin_at = co_await find_listen_address(env_, config_.admin_address);
@@ -194,6 +199,7 @@ class Process {
     });
     node_certificate_.start(node_->tasks(), [this](const auto& pair) { return use(pair); });
     co_await node_->wait_until_running();
+    node_->tasks().start(settings_sync);
     if (!config_.startup.metrics_address.empty()) {
       metrics_server_.emplace(env_, answer_metrics(admin_api_->dispatcher()));
       PREDA_CO_CHECK(
@@ -246,7 +252,7 @@ class Process {
     options.console_backend = console_.get();
     // At least the spare files of the process; half of the unassigned ones go to the metadata.
     options.console_connections_max = std::clamp<std::size_t>(files_.unassigned / 2, 16, 1024);
-    s3_ = std::make_unique<S3Service>(env_, *node_);
+    s3_ = std::make_unique<S3Service>(env_, *node_, settings_->live());
     PREDA_CO_CHECK(co_await s3_->open(std::move(options)));
     is_s3_open_ = true;
     node_->set_starting(false);
@@ -261,6 +267,7 @@ class Process {
   Result<void> open_console() {
     if (console_options_of(config_).address.empty()) return {};
     PREDA_TRY(console::Options options, load_console_options(config_));
+    options.live_settings = &settings_->live();
     console_ = std::make_unique<console::Backend>(
         console::Backend::Parts{env_, node_->meta(), node_->access(), admin_api_->dispatcher(),
                                 audit_.admin_hook()},
@@ -479,6 +486,7 @@ class Process {
   std::vector<std::atomic<net::DualTransport*>> loop_transports_;
   std::unique_ptr<MetadataCare> metadata_care_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<GatewaySettings> settings_;
   std::unique_ptr<cluster::AdmissionRules> admission_rules_;
   std::optional<BulkTransportSetting> bulk_transport_;
   std::unique_ptr<admin::AdminApi> admin_api_;

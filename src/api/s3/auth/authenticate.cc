@@ -406,6 +406,8 @@ Authenticator::Authenticator(Environment env, CredentialSource credentials, Auth
     : impl_(new Impl{env, std::move(credentials), std::move(options), {}}) {}
 Authenticator::~Authenticator() = default;
 
+void Authenticator::set_options(AuthOptions options) { impl_->options = std::move(options); }
+
 Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
                                               const ParsedRequest& request, Instant deadline) {
   const http::RequestHead& head = request.head();

@@ -88,6 +88,8 @@ class Authenticator {
   Authenticator(Environment env, CredentialSource credentials, AuthOptions options);
   ~Authenticator();
 
+  void set_options(AuthOptions options);
+
   // Reads no byte of the body. `exchange` and its parsed `request` outlive what is returned.
   // `deadline` bounds the look-up of the key.
   Task<AuthOutcome> authenticate(http::Exchange& exchange, const ParsedRequest& request,

@@ -40,6 +40,9 @@ class Authorizer {
   // it.
   std::string known_owner(const std::string& bucket) const;
   access::AccessCache& identities() { return identities_; }
+  void set_trusted_proxies(const std::vector<access::policy::IpRange>& proxies) {
+    endpoint_.trusted_proxies = proxies;
+  }
 
  private:
   Task<S3Result<void>> load_buckets(Permit& permit, Freshness freshness, Instant deadline);

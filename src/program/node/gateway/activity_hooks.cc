@@ -67,11 +67,12 @@ activity::TraceRecord ActivityHooks::trace_record(const s3::RequestReport& repor
   if (report.exchange != nullptr) {
     const http::RequestHead& head = report.exchange->request();
     record.method = traced_text(head.method, kTracedNameBytesMax);
-    record.client = s3::client_of(*report.exchange, config_.s3_trusted_proxies).ip;
+    const auto settings = settings_.get();
+    record.client = s3::client_of(*report.exchange, settings->trusted_proxies).ip;
     // Requests with a wrong signature, and those rejected for overload, were never routed.
     if (record.bucket.empty() && record.operation.empty()) {
       if (auto address =
-              s3::parse_address(head.headers.get("host"), head.path(), config_.s3_domains)) {
+              s3::parse_address(head.headers.get("host"), head.path(), settings->domains)) {
         record.bucket = std::move(address->bucket);
         record.key = std::move(address->key);
       }

@@ -3,7 +3,6 @@
 #include <string_view>
 
 #include "activity/collector.h"
-#include "config/config.h"
 #include "s3/gateway.h"
 
 namespace predastore::node {
@@ -11,9 +10,10 @@ namespace predastore::node {
 // Passes the reports of the S3 gateways to the activity counters and to traces. Any thread.
 class ActivityHooks {
  public:
-  ActivityHooks(const Clock& clock, const Config& config, activity::Collector& collector)
+  ActivityHooks(const Clock& clock, const s3::LiveSettings& settings,
+                activity::Collector& collector)
       : clock_(clock),
-        config_(config),
+        settings_(settings),
         recorder_(collector.recorder()),
         tracer_(collector.tracer()) {}
 
@@ -24,7 +24,7 @@ class ActivityHooks {
   activity::TraceRecord trace_record(const s3::RequestReport& report) const;
 
   const Clock& clock_;
-  const Config& config_;
+  const s3::LiveSettings& settings_;
   activity::Recorder& recorder_;
   activity::Tracer& tracer_;
 };

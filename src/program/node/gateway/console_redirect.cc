@@ -9,8 +9,8 @@
 
 namespace predastore::node {
 
-ConsoleRedirect::ConsoleRedirect(const Config& config)
-    : domains_(config.s3_domains), has_tls_(!config.s3_tls_certificate_file.empty()) {
+ConsoleRedirect::ConsoleRedirect(const Config& config, const s3::LiveSettings& settings)
+    : settings_(&settings), has_tls_(!config.s3_tls_certificate_file.empty()) {
   const ConsoleOptions options = console_options_of(config);
   const auto s3_at = parse_host_port(config.s3_address);
   const auto console_at = parse_host_port(options.address);
@@ -27,8 +27,9 @@ std::string ConsoleRedirect::location_for(const http::RequestHead& request) cons
       headers.find("authorization") != nullptr || !headers.get("accept").starts_with("text/html"))
     return {};
   auto at = parse_host_port(http::to_lower(headers.get("host")), has_tls_ ? 443 : 80);
-  if (!at) return {};
-  for (const std::string& domain : domains_) {
+  if (!at || settings_ == nullptr) return {};
+  const auto settings = settings_->get();
+  for (const std::string& domain : settings->domains) {
     if (at->host.ends_with(fmt::format(".{}", domain))) return {};  // addresses a bucket
   }
   if (!url_.empty()) return url_;

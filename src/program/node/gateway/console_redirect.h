@@ -2,9 +2,9 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "http/server.h"
+#include "s3/live_settings.h"
 
 namespace predastore::node {
 
@@ -14,7 +14,7 @@ struct Config;
 class ConsoleRedirect {
  public:
   ConsoleRedirect() = default;  // redirects nothing
-  explicit ConsoleRedirect(const Config& config);
+  ConsoleRedirect(const Config& config, const s3::LiveSettings& settings);
 
   // Empty for a request that S3 must serve, and if the browser might not reach the console.
   std::string location_for(const http::RequestHead& request) const;
@@ -22,7 +22,7 @@ class ConsoleRedirect {
 
  private:
   std::string url_;  // console.url
-  std::vector<std::string> domains_;
+  const s3::LiveSettings* settings_ = nullptr;
   bool has_tls_ = false;
   std::uint16_t s3_port_ = 0;
   std::uint16_t console_port_ = 0;  // 0 unless the console listens wherever S3 does

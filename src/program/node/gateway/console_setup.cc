@@ -39,8 +39,7 @@ Result<console::Options> load_console_options(const Config& config) {
                            .region = config.region,
                            .s3_url = settings.s3_url,
                            .s3_port = split_address(config.s3_address).port,
-                           .advertised_s3_address = advertised_s3_address(config),
-                           .trusted_proxies = config.s3_trusted_proxies};
+                           .advertised_s3_address = advertised_s3_address(config)};
   if (!settings.oidc_issuer.empty()) {
     PREDA_TRY(options.oidc, load_oidc_options(settings));
   }

@@ -46,23 +46,24 @@ void share_port(const Config& config, http::Server& listener, std::vector<http::
 }
 
 void limit_connections(http::ServerOptions& server, std::size_t connections_max,
-                       const Config& config) {
+                       const Config& config, const s3::LiveSettings& settings) {
   const auto or_share = [connections_max](std::size_t configured, std::size_t divisor) {
     return configured != 0 ? configured : std::max<std::size_t>(connections_max / divisor, 1);
   };
   server.connections_max = connections_max;
   server.client_limits = {or_share(config.limits.client_connections_max, 2),
                           or_share(config.limits.client_slow_transfers_max, 4),
-                          [proxies = config.s3_trusted_proxies](std::string_view ip) {
-                            return s3::is_limited_peer(ip, proxies);
+                          [&settings](std::string_view ip) {
+                            return s3::is_limited_peer(ip, settings.get()->trusted_proxies);
                           }};
 }
 
 }  // namespace
 
-S3Service::S3Service(Environment env, Node& node)
+S3Service::S3Service(Environment env, Node& node, const s3::LiveSettings& settings)
     : env_(env),
       node_(node),
+      settings_(settings),
       health_(env, health_sources()),
       documents_(std::make_shared<SharedCount>(s3::GatewayOptions{}.document_bytes)),
       waiting_(std::make_shared<std::atomic<std::size_t>>(0)) {}
@@ -83,7 +84,7 @@ Health::Sources S3Service::health_sources() {
 S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
                                access::AccessCache& identities) {
   services.keys = &node_.key_service();
-  const ActivityHooks activity{env_.clock, config(), node_.collector()};
+  const ActivityHooks activity{env_.clock, settings_, node_.collector()};
   const auto count = [this, activity](const s3::RequestReport& report) {
     metrics_.count(report);
     activity.on_request(report);
@@ -93,12 +94,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   s3::GatewayOptions gateway;
   gateway.region = config().region;
   gateway.rs = [this] { return node_.rs(); };
-  gateway.domains = config().s3_domains;
-  gateway.trusted_proxies = config().s3_trusted_proxies;
-  gateway.default_cors_origins =
-      config().startup.minio.cors_origins.value_or(config().s3_default_cors_origins);
+  gateway.live_settings = &settings_;
   gateway.bucket_changes = bucket_changes_;
-  gateway.takes_signature_v2 = config().s3_takes_signature_v2;
   const std::uint32_t requests_max = config().limits.requests_max;
   const std::uint32_t working_max = working_max_of(config());
   gateway.working_max = share_of(working_max, loops);
@@ -127,10 +124,10 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   http::ServerOptions server;
   server.address = options.at.host;
   server.port = options.at.port;
-  limit_connections(server, options.connections_max, config());
+  limit_connections(server, options.connections_max, config(), settings_);
   server.error_page = s3::refusal_pages(env_.random, config().node_name, count);
   return {services,          identities, std::move(gateway), std::move(log),
-          std::move(server), {},         website_,           ConsoleRedirect{config()}};
+          std::move(server), {},         website_,           ConsoleRedirect{config(), settings_}};
 }
 
 Task<Result<void>> S3Service::open(Options options) {
@@ -141,7 +138,7 @@ Task<Result<void>> S3Service::open(Options options) {
     website_.emplace();
     website_->address = at.host;
     website_->port = at.port;
-    limit_connections(*website_, options.connections_max, config());
+    limit_connections(*website_, options.connections_max, config(), settings_);
   }
   rate_limiter_ = std::make_shared<s3::RateLimiter>(
       std::clamp<std::size_t>(options.connections_max / 4, 1, kPacedTransfersMax));
@@ -181,7 +178,7 @@ Task<Result<void>> S3Service::open_console(const Options* options) {
   http::ServerOptions server;
   server.address = at.host;
   server.port = at.port;
-  limit_connections(server, options->console_connections_max, config());
+  limit_connections(server, options->console_connections_max, config(), settings_);
   http::ServerOptions listener = server;
   listener.tls = options->tls;
   PREDA_CO_CHECK(own_->open_console(*options->console_backend, std::move(listener), true));

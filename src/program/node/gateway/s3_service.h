@@ -40,7 +40,7 @@ class S3Service {
     std::size_t console_connections_max = 0;
   };
 
-  S3Service(Environment env, Node& node);
+  S3Service(Environment env, Node& node, const s3::LiveSettings& settings);
 
   Task<Result<void>> open(Options options);
   void tell_stopping() { health_.stop(); }  // load balancers
@@ -72,6 +72,7 @@ class S3Service {
 
   Environment env_;
   Node& node_;
+  const s3::LiveSettings& settings_;
   iam::oidc::ProviderKeys provider_keys_{env_};
   minio_admin::KeyDeriver admin_keys_{env_, {}};
   S3Metrics metrics_;

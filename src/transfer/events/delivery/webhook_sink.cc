@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/ip/address.hpp>
 
 #include "base/text.h"
 #include "digest/hash.h"
@@ -19,18 +18,6 @@ Error invalid_webhook(std::string text) {
   return make_error(ErrorCode::InvalidArgument, std::move(text));
 }
 
-// Cloud providers serve the credentials of a machine on link-local addresses.
-bool is_webhook_address(std::string_view address) {
-  namespace ip = boost::asio::ip;
-  boost::system::error_code error;
-  const ip::address parsed = ip::make_address(std::string{address}, error);
-  if (error) return false;
-  if (parsed.is_v6() && !parsed.to_v6().is_v4_mapped()) return !parsed.to_v6().is_link_local();
-  const ip::address_v4 v4 =
-      parsed.is_v4() ? parsed.to_v4() : ip::make_address_v4(ip::v4_mapped, parsed.to_v6());
-  return v4.to_bytes()[0] != 169 || v4.to_bytes()[1] != 254;
-}
-
 bool has_control_character(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; });
 }
@@ -40,7 +27,7 @@ Result<void> check_webhook_url(const std::string& text) {
   if (!url || has_control_character(text) || text.find(' ') != std::string::npos)
     return invalid_webhook(
         "invalid webhook URL: use http[s]://HOST[:PORT]/PATH, without credentials or spaces");
-  if (!url->ip_address.empty() && !is_webhook_address(url->ip_address))
+  if (!url->ip_address.empty() && !outbound::is_webhook_address(url->ip_address))
     return invalid_webhook("a webhook cannot use a link-local address; specify another host");
   return {};
 }
@@ -147,7 +134,7 @@ Result<std::unique_ptr<Sink>> make_webhook_sink(Environment env, const events::T
   outbound::Options options{.ca_pem = target.ca_pem,
                             .request_timeout = kSendTimeout,
                             .connections_max = kWebhookConnections,
-                            .allows_address = is_webhook_address,
+                            .allows_address = outbound::is_webhook_address,
                             .client_cert_pem = target.client_cert_pem,
                             .client_key_pem = target.client_key_pem};
   PREDA_TRY(auto client, outbound::make_client(env, std::move(options)));

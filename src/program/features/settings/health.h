@@ -1,0 +1,30 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "admin/health.h"
+#include "features/settings/record.h"
+
+namespace predastore::features {
+
+// The response to rpc::MessageType::node_settings. It contains no secrets.
+struct SettingsReport {
+  JsonMap<std::string> values{};  // in effect, by key
+  std::string audit_failure{};
+  std::string audit_fallback{};  // why the node writes another file than the inherited one
+  std::string publish_failure{};
+};
+BOOST_DESCRIBE_STRUCT(SettingsReport, (), (values, audit_failure, audit_fallback, publish_failure))
+
+using SettingsReports = std::map<std::string, SettingsReport>;  // by node name
+
+// The values that should be equal on all nodes. `shared` is empty until the node has read them.
+JsonMap<std::string> comparable_settings(const node::Config& config,
+                                         const node::SharedSettings& shared);
+
+std::vector<admin::Finding> judge_settings(const SettingsRecord& record,
+                                           const SettingsReports& reports);
+
+}  // namespace predastore::features

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "features/features.h"
+#include "features/settings/health.h"
+
+namespace predastore::features {
+
+// Publishes the shared settings that this node configures, and applies those that it inherits. The
+// process connects and starts it, because a node without a gateway has none. Used on the home loop.
+class SettingsSync final : public PeriodicTask {
+ public:
+  struct Gateway {
+    node::SharedSettings configured;
+    std::function<void(const node::SharedSettings& values)> apply;  // after each read
+    std::function<void(SettingsReport& report)> add_problems;
+  };
+
+  explicit SettingsSync(const Host& host);
+
+  void connect(Gateway gateway) { gateway_ = std::move(gateway); }
+  // Reads the record and applies it. None before feature::kGatewaySettings.
+  Task<Result<std::optional<SettingsRecord>>> refresh(Instant deadline);
+  // Creates the record if necessary, and retries after concurrent changes.
+  Task<Result<void>> update(const std::function<void(SettingsRecord&)>& change, Instant deadline);
+  // Makes the nodes refresh. Omits those that are down or run an older release.
+  Task<SettingsReports> poll(std::vector<NodeRecord> nodes);
+
+  Task<Result<FeatureHealth>> check(Instant deadline);
+  Task<void> answer(rpc::Call call);
+
+ private:
+  Task<Result<void>> run_once() override;
+  Instant next_run(Instant now) override;
+  void apply(SettingsRecord record);
+  Task<SettingsReport> report();
+  Task<void> poll_node(NodeRecord peer, SettingsReports* reports);
+
+  const Host& host_;
+  const std::string id_;
+  const bool is_sole_founder_;  // of a new cluster, in this run
+  Gateway gateway_;
+  node::SharedSettings values_;  // empty until the first read
+  std::uint64_t reads_started_ = 0;
+  std::uint64_t read_applied_ = 0;
+  bool is_founded_ = false;
+  std::string publish_failure_;
+};
+
+}  // namespace predastore::features
