@@ -65,12 +65,13 @@ TEST_F(AdmissionTest, every_route_is_for_those_that_its_row_names) {
     SCOPED_TRACE(std::string{route.method} + " " + std::string{route.path});
     ASSERT_GE(route.audience, Audience::everyone);
     const bool is_for_all = route.audience == Audience::everyone;
+    const bool is_for_nodes = is_for_all || route.audience == Audience::nodes;
     const std::string own = "000000000000000a";
     EXPECT_TRUE(may("operator", route, own));
-    EXPECT_EQ(may("node", route, own), is_for_all || route.audience == Audience::its_node);
-    EXPECT_EQ(may("node", route, "000000000000000c"), is_for_all);
+    EXPECT_EQ(may("node", route, own), is_for_nodes || route.audience == Audience::its_node);
+    EXPECT_EQ(may("node", route, "000000000000000c"), is_for_nodes);
     EXPECT_EQ(may("serving node", route, own),
-              is_for_all || route.audience == Audience::serving_node);
+              is_for_nodes || route.audience == Audience::serving_node);
     EXPECT_EQ(may("monitor", route, own), is_for_all);
     for (const char* nobody : {"removed node", "revoked operator", "expired operator", "authority"})
       EXPECT_FALSE(may(nobody, route, own)) << nobody;

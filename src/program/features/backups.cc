@@ -74,7 +74,7 @@ constexpr std::array kBackupRoutes{
                       "Download a consistent metadata backup. It contains all acknowledged "
                       "writes, and the secret keys. An aborted response is incomplete.",
                       {.content_type = admin::kBinaryContentType, .sessions = Sessions::never}),
-    route<show_schedule>(api::kGetSchedule, Audience::operators, "predastore:GetBackupSchedule",
+    route<show_schedule>(api::kGetSchedule, Audience::nodes, "predastore:GetBackupSchedule",
                          "Show the backup schedule and its last result."),
     route<put_schedule>(api::kSetSchedule, Audience::operators, "predastore:SetBackupSchedule",
                         "Schedule backups to another S3 store. The first one starts immediately.",

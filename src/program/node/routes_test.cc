@@ -52,6 +52,14 @@ TEST_F(Routes, every_row_is_reachable_and_complete) {
   }
 }
 
+TEST_F(Routes, nodes_may_only_read) {
+  for (const Route& row : routes()) {
+    if (row.audience != Audience::nodes) continue;
+    EXPECT_TRUE(row.method == "GET" || row.options.is_read_only) << row.path;
+    EXPECT_EQ(row.options.content_type, kJsonContentType) << row.path;
+  }
+}
+
 // A Deny of an action that is missing there would be rejected.
 TEST_F(Routes, the_policy_checks_know_the_action_and_resource_of_every_route) {
   std::set<std::string_view> on_buckets;

@@ -12,7 +12,8 @@ struct Member {
   bool leads = false;
   bool heard = false;  // The replica has recently responded to the leader.
   bool needs_snapshot = false;
-  std::uint64_t stored_index = 0;  // The last log entry that it is known to have stored.
+  // The last log entry that it is known to have stored. 0 until it has responded to this leader.
+  std::uint64_t stored_index = 0;
 };
 BOOST_DESCRIBE_STRUCT(Member, (),
                       (node, name, replica, votes, leads, heard, needs_snapshot, stored_index))

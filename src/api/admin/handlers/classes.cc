@@ -74,7 +74,7 @@ Task<Result<api::StorageClass>> reset_class(const Call& call) {
 std::span<const Route> class_routes() {
   static constexpr RouteOptions kGated{.feature = feature::kStorageClasses};
   static constexpr std::array kRoutes{
-      route<list_classes>(api::kListClasses, Audience::operators, "predastore:ListStorageClasses",
+      route<list_classes>(api::kListClasses, Audience::nodes, "predastore:ListStorageClasses",
                           "List the storage classes."),
       route<set_class>(api::kSetClass, Audience::operators, "predastore:SetStorageClass",
                        "Set the scheme or compression of a storage class. All nodes apply the "

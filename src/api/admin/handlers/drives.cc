@@ -29,9 +29,10 @@ Task<Result<api::DriveList>> remove_drive(const Call& call, api::DrivePath reque
 
 std::span<const Route> drive_routes() {
   static constexpr std::array kRoutes{
-      route<list_drives>(api::kListDrives, Audience::serving_node, "predastore:ListDrives",
+      route<list_drives>(api::kListDrives, Audience::nodes, "predastore:ListDrives",
                          "List the drives of a node. From feature level 7, drive requests for "
-                         "another node are forwarded, and require an operator."),
+                         "another node are forwarded. Forwarded changes require an operator.",
+                         {.is_read_only = true}),
       route<reload_drives>(
           api::kReloadDrives, Audience::serving_node, "predastore:ChangeDrives",
           "Reload the drives from the node's configuration file. New drives are opened. A drive "

@@ -121,7 +121,7 @@ Task<Result<api::Heal>> change_heal(const Call& call) {
 
 std::span<const Route> heal_routes() {
   static constexpr std::array kRoutes{
-      route<get_heal>(api::kGetHeal, Audience::operators, "predastore:GetHeal",
+      route<get_heal>(api::kGetHeal, Audience::nodes, "predastore:GetHeal",
                       "Show the progress of repair, as the leader reports it.",
                       {.is_shared = true}),
       route<change_heal>(

@@ -179,7 +179,7 @@ Task<void> record_job_starter(const Call& call, JobId job) {
 
 std::span<const Route> job_routes() {
   static constexpr std::array kRoutes{
-      route<list_jobs>(api::kListJobs, Audience::operators, "predastore:ListJobs",
+      route<list_jobs>(api::kListJobs, Audience::nodes, "predastore:ListJobs",
                        "List the background jobs.", {.is_shared = true}),
       route<create_job>(api::kStartJob, Audience::operators, "predastore:StartJob", "Start a job.",
                         kLenient),

@@ -78,7 +78,7 @@ Task<Result<api::LifecyclePlan>> plan_lifecycle(const Call& call, api::Lifecycle
 std::span<const Route> lifecycle_routes() {
   static constexpr RouteOptions kOptions{.feature = feature::kLifecycle};
   static constexpr std::array kRoutes{
-      route<get_lifecycle>(api::kGetLifecycle, Audience::operators, "predastore:GetLifecycle",
+      route<get_lifecycle>(api::kGetLifecycle, Audience::nodes, "predastore:GetLifecycle",
                            "Show the state of lifecycle processing.", kOptions),
       route<change_lifecycle>(api::kChangeLifecycle, Audience::operators,
                               "predastore:ChangeLifecycle",

@@ -68,7 +68,7 @@ Task<Result<api::Members>> change_member(const Call& call) {
 
 std::span<const Route> metadata_routes() {
   static constexpr std::array kRoutes{
-      route<list_members>(api::kListMembers, Audience::operators, "predastore:ListMembers",
+      route<list_members>(api::kListMembers, Audience::nodes, "predastore:ListMembers",
                           "List the metadata replicas, as the leader sees them."),
       route<change_member>(api::kChangeMember, Audience::operators, "predastore:ChangeMember",
                            "Change the metadata replica of a node, by name or id. Changes are "

@@ -412,7 +412,7 @@ std::span<const Route> option_routes() {
       route<change_bucket>(api::kSetBucket, Audience::operators, "predastore:SetBucket",
                            "Change a bucket's storage options or public access. All nodes apply "
                            "the change within a second."),
-      route<show_cluster>(api::kGetCluster, Audience::operators, "predastore:GetCluster",
+      route<show_cluster>(api::kGetCluster, Audience::nodes, "predastore:GetCluster",
                           "Show the cluster settings."),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",
                             "Change the cluster settings."),

@@ -217,7 +217,7 @@ std::span<const Route> topology_routes() {
   constexpr RouteOptions kRegistration{
       .body_bytes_max = kLenient.body_bytes_max, .is_strict = false, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
-      route<list_nodes>(api::kListNodes, Audience::operators, "predastore:ListNodes",
+      route<list_nodes>(api::kListNodes, Audience::nodes, "predastore:ListNodes",
                         "List the nodes, including removed ones.", {.is_shared = true}),
       route<put_node>(api::kPutNode, Audience::operators, "predastore:PutNode",
                       "Register a node, or change its name or addresses.", kRegistration),
@@ -228,7 +228,7 @@ std::span<const Route> topology_routes() {
                              {.feature = feature::kNodeMaintenance}),
       route<change_node>(api::kChangeNode, Audience::operators, "predastore:ChangeNode",
                          "Drain, activate, remove or replace a node.", kLenient),
-      route<show_ring>(api::kShowRing, Audience::operators, "predastore:ShowRing",
+      route<show_ring>(api::kShowRing, Audience::nodes, "predastore:ShowRing",
                        "Show the ring, the staged change, and the data to move."),
       route<assign_node>(api::kAssignNode, Audience::operators, "predastore:StageRing",
                          "Stage a change of the ring.", kLenient),

@@ -91,6 +91,8 @@ Result<void> Admission::admit(const Holder& holder, Audience audience,
                       "started. Retry later");
   if (holder.role == Role::operating || !rules_.is_by_operators) return {};
   if (audience == Audience::its_node && is_own(holder, node_in_path)) return {};
+  const bool is_token = renewal_rules_ && renewal_rules_->token_serials.contains(holder.serial);
+  if (audience == Audience::nodes && holder.role == Role::node && !is_token) return {};
   const bool is_self = holder.role == Role::node && holder.node == self_;
   if (audience == Audience::serving_node && is_self) return {};
   return refused(

@@ -17,6 +17,7 @@ namespace predastore::cluster {
 // Whose certificates may use a route. Operators may use all of them.
 enum class Audience : std::uint8_t {
   everyone = 1,  // of the cluster: nodes and monitors too
+  nodes,         // read-only diagnosis without secrets; every node can read the metadata anyway
   its_node,      // the node that the path names by its id
   serving_node,  // the node that serves the request
   operators,     // and nodes, as long as the cluster is administered by nodes

@@ -231,7 +231,7 @@ ImportRoutes import_routes() {
   // These open the bucket, with the source's policy.
   constexpr RouteOptions kEnding{.feature = feature::kImport, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
-      route<list_imports>(api::kListImports, Audience::operators, "predastore:ListImports",
+      route<list_imports>(api::kListImports, Audience::nodes, "predastore:ListImports",
                           "List the imports of buckets. The list has at most 200 problems.",
                           {.feature = feature::kImport, .is_shared = true}),
       route<set_import_limits>(api::kSetImportLimits, Audience::operators,
@@ -242,10 +242,10 @@ ImportRoutes import_routes() {
           "Pause, resume or wake all imports. Resuming also restarts a stopped job. Waking ends "
           "the long pauses between the passes over an idle source.",
           kGated),
-      route<get_import>(api::kGetImport, Audience::operators, "predastore:GetImport",
+      route<get_import>(api::kGetImport, Audience::nodes, "predastore:GetImport",
                         "Show the import of a bucket.", kGated),
       route<get_import_differences>(
-          api::kGetImportDifferences, Audience::operators, "predastore:GetImport",
+          api::kGetImportDifferences, Audience::nodes, "predastore:GetImport",
           "List the differences of the last comparison. Pages are numbered from 0.", kGated),
       route<finish_bucket_import>(
           api::kFinishImport, Audience::operators, "predastore:FinishImport",

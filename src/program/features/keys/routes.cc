@@ -318,11 +318,10 @@ std::span<const admin::FeatureRoute<Shared>> kms_routes() {
                                                  .body_bytes_max = 2 * kms::kKeyringMaxBytes,
                                                  .sessions = Sessions::never};
   static constexpr std::array kRoutes{
-      route<show_kms_status>(api::kGetKmsStatus, Audience::operators, "predastore:GetKmsStatus",
+      route<show_kms_status>(api::kGetKmsStatus, Audience::nodes, "predastore:GetKmsStatus",
                              "Show the master keys, and which nodes can use them.",
                              {.feature = feature::kEncryption, .is_shared = true}),
-      route<list_master_keys>(api::kListMasterKeys, Audience::operators,
-                              "predastore:ListMasterKeys",
+      route<list_master_keys>(api::kListMasterKeys, Audience::nodes, "predastore:ListMasterKeys",
                               "List the master keys and their versions.", kGated),
       route<create_master_key>(api::kCreateMasterKey, Audience::operators,
                                "predastore:CreateMasterKey", "Create a master key.", kGated),

@@ -248,7 +248,7 @@ std::span<const admin::FeatureRoute<TargetTests>> target_routes() {
   using Row = admin::FeatureRoute<TargetTests>;
   constexpr RouteOptions kGated{.feature = feature::kChangeFeed};
   static constexpr std::array kRoutes{
-      route<list_targets>(api::kListTargets, Audience::operators, "predastore:ListTargets",
+      route<list_targets>(api::kListTargets, Audience::nodes, "predastore:ListTargets",
                           "List the targets and the event backlogs of all buckets.",
                           {.feature = feature::kChangeFeed, .is_shared = true}),
       // A new address receives the events of other accounts.

@@ -291,15 +291,14 @@ Task<Result<Response>> verify_replication(const ReplicationCall& call,
 std::span<const admin::FeatureRoute<ReplicationRoutes>> replication_routes() {
   constexpr RouteOptions kGated{.feature = feature::kReplication};
   static constexpr std::array kRoutes{
-      route<list_replication>(api::kListReplication, Audience::operators,
-                              "predastore:ListReplication",
+      route<list_replication>(api::kListReplication, Audience::nodes, "predastore:ListReplication",
                               "Show the replication destinations of all buckets.",
                               {.feature = feature::kReplication, .is_shared = true}),
       route<set_replication_rate>(api::kSetReplicationRate, Audience::operators,
                                   "predastore:SetReplicationRate", "Limit the rate of replication.",
                                   kGated),
       route<get_replication>(
-          api::kGetReplication, Audience::operators, "predastore:Browse",
+          api::kGetReplication, Audience::nodes, "predastore:Browse",
           "Show the destinations of a bucket and the objects that were not replicated. A session "
           "needs predastore:ListReplication, or sees less with s3:GetReplicationConfiguration.",
           {.feature = feature::kReplication, .sessions = Sessions::handler}),

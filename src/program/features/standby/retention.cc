@@ -126,7 +126,7 @@ void attach_standby_retention(Registry& registry, const Host& host) {
   constexpr RouteOptions kChanging{.feature = feature::kStandby, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
       route<list_retained_versions>(
-          api::kListRetained, Audience::operators, "predastore:GetStandby",
+          api::kListRetained, Audience::nodes, "predastore:GetStandby",
           "List a page of the retained versions of a bucket.",
           {.feature = feature::kStandby, .sessions = Sessions::never, .is_read_only = true}),
       route<restore_retained_versions>(

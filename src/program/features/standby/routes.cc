@@ -191,17 +191,18 @@ std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
                                       .body_bytes_max = std::size_t{2} << 20,
                                       .sessions = Sessions::never};
   static constexpr std::array kRoutes{
-      route<get_standby>(api::kGetStandby, kOperators, "predastore:GetStandby",
+      route<get_standby>(api::kGetStandby, Audience::nodes, "predastore:GetStandby",
                          "Show the standby, and the time up to which its copy is complete.",
                          {.is_shared = true}),
-      route<list_standby_notes>(api::kListStandbyNotes, kOperators, "predastore:GetStandby",
+      route<list_standby_notes>(api::kListStandbyNotes, Audience::nodes, "predastore:GetStandby",
                                 "List up to 1,000 settings and identities that differ from the "
                                 "source's.",
                                 kGated),
-      route<list_standby_problems>(api::kListStandbyProblems, kOperators, "predastore:GetStandby",
+      route<list_standby_problems>(api::kListStandbyProblems, Audience::nodes,
+                                   "predastore:GetStandby",
                                    "List the failed and skipped versions of a bucket.", kGated),
       route<list_standby_differences>(
-          api::kListStandbyDifferences, kOperators, "predastore:GetStandby",
+          api::kListStandbyDifferences, Audience::nodes, "predastore:GetStandby",
           "List the differences of the last comparison. Pages are numbered from 0.", kGated),
       route<start_standby>(api::kStartStandby, kOperators, "predastore:StartStandby",
                            "Make this cluster a standby. Repeating the request replaces the "

@@ -29,7 +29,7 @@ info:
     with certificates from the cluster's CA. Any node responds for the whole cluster: it polls
     the other nodes, and counts a node as down after 1.5 s.
 
-    `x-audience` specifies whose certificates may use a route: `everyone` in the cluster,
+    `x-audience` specifies whose certificates may use a route: `everyone` in the cluster, `nodes`,
     `its-node` (the node whose id is in the path), `serving-node`, or `operators`. Operators may
     use all routes, and so may nodes while `admin` in /v1/cluster is `nodes`.
     `x-action` is the route's IAM action, and `x-feature-level` the level that it requires.
@@ -83,6 +83,7 @@ void read_comments(const std::filesystem::path& header, Comments& comments) {
 std::string_view audience_name(Audience audience) {
   switch (audience) {
     case Audience::everyone: return "everyone";
+    case Audience::nodes: return "nodes";
     case Audience::its_node: return "its-node";
     case Audience::serving_node: return "serving-node";
     case Audience::operators: break;
