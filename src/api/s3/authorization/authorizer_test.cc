@@ -371,6 +371,25 @@ TEST_F(Authorization, a_decided_request_reports_its_client_and_checks) {
   }
 }
 
+TEST_F(Authorization, no_request_is_served_before_the_settings_are_known) {
+  const auto fail = [](Instant) -> Task<Result<void>> { co_return ErrorCode::Unavailable; };
+  LiveSettings settings{{}, fail};
+  std::string client;
+  GatewayOptions options;
+  options.live_settings = &settings;
+  options.on_decided = [&](const DecidedRequest& request) { client = request.source_ip; };
+  const auto user = add_user(statement("Allow", "s3:PutObject", "*"));
+  restart(std::move(options));
+  EXPECT_EQ(status(user, "PUT", "/bucket/to"), 503U);
+  for (const bool is_trusted : {true, false}) {
+    settings.set({{*access::policy::IpRange::parse(is_trusted ? "127.0.0.1" : "192.0.2.9")}});
+    EXPECT_EQ(status(user, "PUT", "/bucket/to", {{"X-Forwarded-For", "192.0.2.1"}}), 200U);
+    wait_for_reports();
+    EXPECT_EQ(client, is_trusted ? "192.0.2.1" : "127.0.0.1");
+  }
+  restart({});
+}
+
 class BeforeAccessControl : public testing::GatewayTest {
  protected:
   BeforeAccessControl() { meta_options_.feature_level = FeatureLevel::sixth; }
