@@ -32,8 +32,11 @@ void print_members(const api::Members& group) {
   Table table{"NAME", "NODE", "REPLICA", "ROLE", "UP", numeric("LAG")};
   for (const api::Member& member : group.members) {
     const char* role = member.leads ? "leader" : member.votes ? "voter" : "learner";
+    // A new leader knows nothing about a replica until it responds.
+    const bool is_known = member.stored_index > 0 || member.heard;
     table.add(member.name, member.node, member.replica, role, member.heard ? "yes" : "no",
-              lag_of(member, group), member.needs_snapshot ? "needs a snapshot" : "");
+              is_known ? std::to_string(lag_of(member, group)) : "unknown",
+              member.needs_snapshot ? "needs a snapshot" : "");
   }
   table.print();
 }
