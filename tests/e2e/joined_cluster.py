@@ -23,13 +23,14 @@ def address_options(s3_port):
 
 class JoinedCluster(harness.Cluster):
     """`rs` is the scheme that the cluster must reach automatically. `threads` is the number of
-    event loops per node; PREDASTORE_THREADS overrides it."""
+    event loops per node; PREDASTORE_THREADS overrides it. `first_node` edits the text of the
+    first configuration."""
 
     def __init__(self, nodes=3, rs="2+1", drive_capacity=None, drives=1, settings="", threads=2,
-                 init_options=()):
+                 init_options=(), first_node=lambda text: text):
         harness.enter_ethernet()
         self.nodes, self.tls = 0, False
-        self._init_options = init_options
+        self._init_options, self._first_node = init_options, first_node
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.s3_port = harness.free_s3_port(nodes)
@@ -71,6 +72,7 @@ class JoinedCluster(harness.Cluster):
         self.run("cluster", "init", *address_options(self.s3_port), *self._init_options,
                  "--dir", self.ca_dir)
         self._configure_next_node()
+        self.config(1).write_text(self._first_node(self.config(1).read_text()))
         self.start_all()
         self.env = self.read_env()
         while self.nodes < min(nodes, AUTOMATIC_NODES):

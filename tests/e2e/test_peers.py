@@ -39,7 +39,8 @@ class Peers(DeclaredServerTest):
     def in_pod(self, i, *words):
         command = self.network.command(i, "unshare", "--mount", "--uts", "sh", "-ec", POD,
                                        f"pod-{i}", BINARY, *words)
-        return command, ROOT_KEY | {
+        audit = {"PREDASTORE_AUDIT_LOG": f"volume-{i}/audit.log"} if i == 1 else {}
+        return command, ROOT_KEY | audit | {
             "PREDASTORE_DIR": f"volume-{i}", "PREDASTORE_LISTEN": ":9000",
             "PREDASTORE_PEERS": f"pod-{{1...{self.replicas}}}.s3.test",
             "PREDASTORE_CLUSTER_SECRET": self.secret, "PREDASTORE_BUCKETS": "files"}
@@ -105,6 +106,10 @@ class Peers(DeclaredServerTest):
         self.write_objects()
         self.wait_healthy()
         ids = self.node_ids()
+        s3_client(self.address(3)).list_buckets()
+        inherited = self.base / "volume-3/audit.log"
+        self.wait_for("pod-3 has the audit log of the founder",
+                      lambda: inherited.exists() and "ListBuckets" in inherited.read_text())
 
         kill(self.pods[2])
         kill(self.pods[3])

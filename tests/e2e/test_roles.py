@@ -54,7 +54,7 @@ class Roles(harness.ClusterTest):
         clients = {who: self.client(self.keys / who) for who in ("own", "operator", "monitor")}
         strangers = {"none": self.client(None), "other": self.client(self.cluster.base / "other" / "operator")}
         may = {"everyone": {"own", "operator", "monitor"}, "its-node": {"own", "operator"}, "operators": {"operator"},
-               "serving-node": {"operator"}}
+               "serving-node": {"operator"}, "nodes": {"own", "operator"}}
         routes = [(method.upper(), path, operation["x-audience"]) for path, operations in document["paths"].items()
                   for method, operation in operations.items() if method in ("get", "put", "post", "delete")]
         self.assertGreater(len(routes), 30)

@@ -9,6 +9,7 @@
 #include "cli/bench/options.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/cluster/shared_settings.h"
 #include "cli/joining/first_node.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
@@ -160,7 +161,18 @@ Result<std::uint32_t> parse_rebuild_seconds(const std::string& text) {
 }
 
 int cluster_show(const ClusterChoice& cluster) {
-  return print_settings(cluster, call_cluster(cluster, api::kGetCluster));
+  auto reply = call_cluster(cluster, api::kGetCluster);
+  if (reply.body.feature_level < static_cast<std::uint32_t>(feature::kGatewaySettings))
+    return print_settings(cluster, reply);
+  const auto shared = call_cluster(cluster, api::kGetSharedSettings);
+  if (shared.exit_code != kExitOk) return shared.exit_code;
+  if (cluster.is_json()) {
+    reply.json = patch_json(reply.json, shared.body) + "\n";
+    return reply.print_json();
+  }
+  print_settings(cluster, reply);
+  fmt::print("\n");
+  return shared.print(cluster, print_shared_settings);
 }
 
 int cluster_set(const ClusterChoice& cluster, const api::SetCluster& request) {
@@ -180,6 +192,19 @@ int cluster_set(const ClusterChoice& cluster, const api::SetCluster& request) {
       (request.encryption.has_value() || request.compression))
     fmt::print(stderr, "note: encrypted objects are not compressed\n");
   return print_settings(cluster, reply);
+}
+
+int cluster_set_all(const ClusterChoice& cluster, const api::SetCluster& request,
+                    const SharedSettingOptions& options) {
+  const auto shared = shared_settings_request(options);
+  if (!shared) return fail(kExitUsage, shared.error().detail);
+  if (shared->set.empty() && shared->unset.empty()) return cluster_set(cluster, request);
+  const auto reply = set_shared_settings(cluster, *shared);
+  if (reply.exit_code != kExitOk || api::has_no_fields(request))
+    return reply.print(cluster, print_shared_settings);
+  const int exit_code = cluster_set(cluster, request);
+  if (exit_code != kExitOk) fmt::print(stderr, "note: the shared settings were changed\n");
+  return exit_code;
 }
 
 void add_bucket_set(Command& bucket) {
@@ -213,7 +238,6 @@ void add_bucket_set(Command& bucket) {
 void add_cluster_set(Command& cluster) {
   ClusterCommand set{cluster, "set", "Change cluster settings"};
   auto& request = set.state<api::SetCluster>();
-  set.runs(cluster_set, request);
   set.option("--compression", request.compression, "Set the default compression of buckets")
       .one_of({"none", "lz4", "snappy", "zstd"});
   set.on_off("--encryption", request.encryption,
@@ -255,6 +279,7 @@ void add_cluster_set(Command& cluster) {
              "Specify the bytes per second of one drive, such as 2GiB. Repair and rebalance "
              "each use a fifth of it while clients are active (default: 200 MB)");
   add_bulk_transport_option(set, request.bulk_transport);
+  set.runs(cluster_set_all, request, add_shared_setting_options(set));
 }
 
 }  // namespace
@@ -299,6 +324,7 @@ void add_cluster_commands(Command& root) {
       "    predastore cluster show\n"
       "    predastore cluster set --compression lz4\n"
       "    predastore cluster set --encryption on\n"
+      "    predastore cluster set --trusted-proxies 10.0.0.100,10.0.1.0/24\n"
       "    predastore cluster set --upgrade now\n"
       "    predastore cluster set --admin operators\n"
       "    predastore cluster set --sweep off");

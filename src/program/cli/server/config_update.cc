@@ -98,7 +98,8 @@ Result<std::string> with_settings(std::string text, const node::Config& config,
   set_console(text, config, settings.console);
   if (!settings.region.empty() && settings.region != config.region)
     set_key(text, {"[s3]"}, "region", fmt::format("\"{}\"", settings.region));
-  if (!settings.domains.empty() && settings.domains != config.s3_domains)
+  if (!settings.domains.empty() &&
+      (settings.domains != config.s3_domains || !config.s3_keys.contains("s3.domains")))
     set_key(text, {"[s3]"}, "domains",
             fmt::format("[\"{}\"]", fmt::join(settings.domains, "\", \"")));
   if (!settings.keyring.empty() && settings.keyring != config.keyring_file)

@@ -11,6 +11,7 @@
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/ranges.h"
+#include "config/setting_scopes.h"
 
 namespace predastore::cli {
 namespace {
@@ -32,6 +33,19 @@ VariableMap peer_variables(VariableMap values = {}) {
                  {"PREDASTORE_ROOT_ACCESS_KEY", "abc"},
                  {"PREDASTORE_ROOT_SECRET_KEY", "password"}});
   return values;
+}
+
+TEST(ServerVariables, every_variable_is_classified_once) {
+  Variables variables{
+      VariableMap{{"PREDASTORE_DIR", "/data"}, {"PREDASTORE_MINIO_DEFAULTS", "on"}}};
+  ASSERT_TRUE(load_server_settings({}, variables, "pod-1"));
+  ASSERT_TRUE(variables.loaded().contains("PREDASTORE_TRUSTED_PROXIES"));
+  for (const std::string& name : variables.loaded()) {
+    if (!name.starts_with("PREDASTORE_") && !name.starts_with("MINIO_")) continue;
+    const std::string plain = name.substr(0, name.rfind("_FILE"));
+    EXPECT_TRUE(node::find_scope(name) != nullptr || node::find_scope(plain) != nullptr)
+        << "add " << name << " to one row of setting_scopes.cc";
+  }
 }
 
 class ServerSettingsTest : public ::testing::Test {

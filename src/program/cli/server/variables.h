@@ -39,6 +39,7 @@ class Variables {
   // Maps each PREDASTORE_ variable that was never loaded to a loaded name that it resembles. Other
   // unknown names are normal: Kubernetes, for example, defines PREDASTORE_SERVICE_HOST.
   std::map<std::string, std::string> misspellings() const;
+  const std::set<std::string>& loaded() const { return loaded_; }  // whether set or not
 
  private:
   std::map<std::string, std::string> values_;
