@@ -60,6 +60,7 @@ def measure(options):
         sys.exit(f"{program} is not there: ninja -C {options.build} bench_shard_shard")
     with tempfile.NamedTemporaryFile(suffix=".json") as out:
         command = [str(program), f"--benchmark_out={out.name}", "--benchmark_out_format=json",
+                   "--benchmark_filter=-write_amplification",
                    f"--benchmark_repetitions={options.repetitions}"]
         done = subprocess.run(command, env={**os.environ, "PREDASTORE_BENCH_DIR": options.dir},
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)

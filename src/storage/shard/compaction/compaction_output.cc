@@ -10,25 +10,24 @@ namespace {
 using segment::kRecordHeaderSizeBytes;
 using segment::RecordHeader;
 
-// A record never straddles two writes, so a write ends with up to one record less than this.
-constexpr std::size_t kBufferBytes = 1024 * 1024;
-
 }  // namespace
 
 CompactionOutput::CompactionOutput(Environment env,
-                                   std::shared_ptr<const ShardStoreOptions> options, ShardFileId id)
+                                   std::shared_ptr<const ShardStoreOptions> options, ShardFileId id,
+                                   std::uint64_t size_max_bytes)
     : env_(env),
       options_(std::move(options)),
       id_(id),
+      size_max_bytes_(size_max_bytes),
       path_(options_->directory + "/shards/" + shard_file_name(id)),
-      buffer_(MutableBuffer::aligned(kBufferBytes)) {}
+      buffer_(MutableBuffer::aligned(kCompactionGroupBytes)) {}
 
 bool CompactionOutput::fits(const RecordHeader& header) const {
   if (empty()) return true;
   const std::uint64_t footer_bytes = footer_.size_bytes(1);
   const std::uint64_t end = size_bytes() + header.record_size_bytes() + kDiskBlockBytes;
   return footer_bytes <= kFooterMaxBytes &&
-         round_up_to_block(end) + footer_bytes <= options_->shard_file_size_bytes;
+         round_up_to_block(end) + footer_bytes <= size_max_bytes_;
 }
 
 Task<Result<void>> CompactionOutput::create() {
@@ -37,20 +36,20 @@ Task<Result<void>> CompactionOutput::create() {
   PREDA_CO_TRY(file_, co_await env_.files.open(path_, mode));
   PREDA_CO_CHECK(co_await env_.files.sync_directory(options_->directory + "/shards"));
   const std::string header = encode_file_header(
-      {options_->cluster, options_->node, options_->drive, id_, options_->shard_file_size_bytes});
+      {options_->cluster, options_->node, options_->drive, id_, size_max_bytes_});
   std::memcpy(room(header.size()).data(), header.data(), header.size());
   buffered_ = header.size();
   co_return Result<void>{};
 }
 
 MutableByteSpan CompactionOutput::room(std::size_t size_bytes) {
-  PREDA_ASSERT(buffered_ + size_bytes <= kBufferBytes);
+  PREDA_ASSERT(buffered_ + size_bytes <= kCompactionGroupBytes);
   return buffer_.bytes().subspan(buffered_, size_bytes);
 }
 
 Task<Result<RecordHeader>> CompactionOutput::add(RecordHeader header, Buffer payload) {
   PREDA_ASSERT(payload.size() == header.stored_size_bytes);
-  if (buffered_ + header.record_size_bytes() > kBufferBytes) {
+  if (buffered_ + header.record_size_bytes() > kCompactionGroupBytes) {
     PREDA_CO_CHECK(co_await write_out());
   }
   header.file_id = id_;
@@ -70,7 +69,7 @@ Task<Result<void>> CompactionOutput::write_out() {
   const std::size_t size = round_up_to_block(buffered_);
   std::memset(buffer_.data() + buffered_, 0, size - buffered_);
   Buffer bytes = std::move(buffer_).freeze(size);
-  buffer_ = MutableBuffer::aligned(kBufferBytes);
+  buffer_ = MutableBuffer::aligned(kCompactionGroupBytes);
   buffered_ = 0;
   BufferChain chain{std::move(bytes)};
   PREDA_CO_CHECK(co_await file_->write(end_bytes_, std::move(chain)));

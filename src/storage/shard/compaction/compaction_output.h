@@ -15,7 +15,7 @@ namespace predastore::shard {
 class CompactionOutput {
  public:
   CompactionOutput(Environment env, std::shared_ptr<const ShardStoreOptions> options,
-                   ShardFileId id);
+                   ShardFileId id, std::uint64_t size_max_bytes);
 
   ShardFileId id() const { return id_; }
   bool fits(const segment::RecordHeader& header) const;
@@ -37,6 +37,7 @@ class CompactionOutput {
   Environment env_;
   std::shared_ptr<const ShardStoreOptions> options_;
   ShardFileId id_;
+  std::uint64_t size_max_bytes_;
   std::string path_;
   std::shared_ptr<File> file_;
   FooterBuilder footer_;

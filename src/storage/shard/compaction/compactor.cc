@@ -13,11 +13,10 @@ namespace {
 using segment::RecordHeader;
 using segment::RecordKind;
 
-constexpr std::size_t kVictimsMax = 16;
 constexpr std::size_t kVictimRecordsMax = 1 << 17;  // a round keeps their headers in memory
-constexpr double kGarbageShareMin = 0.05;           // of a file, to be worth a copy of the rest
 constexpr Duration kHoldBack = 600s;
-constexpr double kShareInUse = 0.25;    // of the rate, while others use the drive
+// Smaller files of only tombstones are merged into the next output.
+constexpr std::uint64_t kMergedTombstonesMax = 128;
 constexpr Duration kPaceSlice = 100ms;  // after which the rate is looked at again
 // In so many steps the room of a removed file is given back. Between them others have the drive for
 // themselves, so many times as long as a step took.
@@ -73,7 +72,7 @@ Compactor::Compactor(Environment env, std::shared_ptr<const ShardStoreOptions> o
       index_(std::move(index)),
       writer_(std::move(writer)),
       hooks_(std::move(hooks)),
-      wake_(env.clock) {}
+      wake_(writer_->compaction_wanted()) {}
 
 void Compactor::request(ShardFileId id) {
   requested_.insert(id);
@@ -93,16 +92,30 @@ Task<void> Compactor::run() {
                           {{"detail", removed.error().to_string()}});
     }
     if (stopping_ || (removed && *removed > 0)) continue;
-    (void)co_await wake_.wait_until(env_.clock.now() + options_->compaction_interval);
+    const Instant next = env_.clock.now() + options_->compaction_interval;
+    (void)co_await wake_.wait_until(next);
+    // Writes must not repeat a failing round at their own rate.
+    while (!removed && !stopping_ && env_.clock.now() < next) {
+      writer_->note_compaction(false);
+      (void)co_await wake_.wait_until(next);
+    }
   }
 }
 
 Task<Result<std::size_t>> Compactor::run_once() {
   if (is_running_ || writer_->is_index_failed()) co_return std::size_t{0};
   is_running_ = true;
-  Round round;
-  auto removed = co_await compact(round);
-  co_await discard_outputs(round);  // none is left of a round that went through
+  expire_tombstone_count();
+  Result<std::size_t> removed = std::size_t{0};
+  // A file that proves not to be worth a copy is not picked again.
+  while (removed && *removed == 0 && !stopping_) {
+    std::vector<ShardFileId> picked = pick();
+    if (picked.empty()) break;
+    Round round;
+    removed = co_await compact(round, std::move(picked));
+    co_await discard_outputs(round);  // none is left of a round that went through
+  }
+  writer_->note_compaction(removed && *removed > 0);
   is_running_ = false;
   co_return removed;
 }
@@ -124,47 +137,49 @@ Task<void> Compactor::discard_outputs(Round& round) {
 
 // ---- what is worth it
 
-bool Compactor::is_pressed() const {
-  return writer_->used_bytes() + options_->reserve_bytes + 2 * options_->shard_file_size_bytes >
-         writer_->capacity_bytes();
-}
-
-double Compactor::garbage_bytes() const {
-  const std::uint64_t used = writer_->used_bytes();
-  return static_cast<double>(used - std::min(writer_->usage().live_bytes(), used));
+CompactionPlan Compactor::plan() const {
+  return plan_compaction(*options_, writer_->space_for_compaction(),
+                         hooks_.is_in_use && hooks_.is_in_use());
 }
 
 std::vector<ShardFileId> Compactor::pick() const {
-  std::set<ShardFileId> excluded = writer_->files_in_use();
+  const std::set<ShardFileId> excluded = writer_->files_in_use();
   const auto is_excluded = [&](ShardFileId id) {
     const auto held = held_back_.find(id);
     return excluded.contains(id) || (held != held_back_.end() && env_.clock.now() < held->second);
   };
   const FileUsage& usage = writer_->usage();
-  const double garbage = garbage_bytes();
-  const bool is_wasteful =
-      garbage > options_->compaction_garbage_share * static_cast<double>(writer_->used_bytes()) &&
-      garbage > 2.0 * static_cast<double>(options_->shard_file_size_bytes);
-  // A file without anything live goes at once: it costs no copy.
-  const double share_min = is_wasteful || is_pressed() ? kGarbageShareMin : 1.0;
   std::vector<ShardFileId> picked;
-  std::uint64_t live_bytes = 0;
   for (const ShardFileId id : requested_) {
     if (picked.size() == kVictimsMax) break;
-    if (is_excluded(id) || !usage.contains(id)) continue;
-    live_bytes += usage.get(id).live_bytes;
-    picked.push_back(id);
+    if (!is_excluded(id) && usage.contains(id)) picked.push_back(id);
   }
-  excluded.insert(picked.begin(), picked.end());
-  while (picked.size() < kVictimsMax) {
-    const auto id = usage.most_wasteful(share_min, is_excluded);
-    if (!id) break;
-    live_bytes += usage.get(*id).live_bytes;
-    if (!picked.empty() && live_bytes > options_->shard_file_size_bytes) break;
-    picked.push_back(*id);
-    excluded.insert(*id);
-  }
+  pick_victims(usage, writer_->space_for_compaction(), plan().share_min, is_excluded, picked);
   return picked;
+}
+
+// Tombstones count as reclaimable until they prove to be needed. Without this note, every round
+// after a mass deletion would copy them again. False if the file has nothing else to gain.
+bool Compactor::note_tombstones(const Victim& victim) {
+  const ShardFileId id = victim.file.id;
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i < victim.is_kept.size(); ++i) {
+    if (victim.is_kept[i] && (*victim.records)[i].kind == RecordKind::tombstone) ++count;
+  }
+  const bool has_shards = writer_->usage().get(id).live_bytes > 0;
+  if (count == 0 || (!has_shards && count <= kMergedTombstonesMax)) return true;
+  writer_->set_needed_tombstones(id, count);
+  tombstone_counts_.emplace_back(env_.clock.now() + kHoldBack, id);
+  return writer_->usage().get(id).reclaimable_bytes() > 0;
+}
+
+// One file per round, so that checking tombstones again cannot displace the copying.
+void Compactor::expire_tombstone_count() {
+  while (!tombstone_counts_.empty() && tombstone_counts_.front().first <= env_.clock.now()) {
+    const ShardFileId id = tombstone_counts_.front().second;
+    tombstone_counts_.pop_front();
+    if (writer_->usage().contains(id)) return writer_->set_needed_tombstones(id, 0);
+  }
 }
 
 Task<Result<Compactor::Victim>> Compactor::load(ShardFileId id) {
@@ -188,21 +203,32 @@ Task<void> Compactor::forget_missing(ShardFileId id) {
 
 // ---- a round
 
-Task<Result<std::size_t>> Compactor::compact(Round& round) {
+Task<Result<void>> Compactor::select(Round& round, std::vector<ShardFileId> picked) {
   std::size_t record_count = 0;
-  for (const ShardFileId id : pick()) {
+  for (const ShardFileId id : picked) {
     if (record_count >= kVictimRecordsMax && round.victims.size() > 1) break;
     auto victim = co_await load(id);
-    if (victim) {
-      record_count += victim->records->size();
-      round.victims.push_back(std::move(*victim));
-    } else if (victim.error().code == ErrorCode::NotFound &&
-               writer_->usage().get(id).live_bytes == 0) {
+    if (!victim && victim.error().code == ErrorCode::NotFound &&
+        writer_->usage().get(id).live_bytes == 0) {
       co_await forget_missing(id);
-    } else {
-      held_back_[id] = env_.clock.now() + kHoldBack;
+      continue;
     }
+    Result<std::vector<bool>> kept = make_error(ErrorCode::Corruption);
+    if (victim) kept = co_await find_kept(*victim);
+    if (!kept && kept.error().code == ErrorCode::Corruption) {
+      held_back_[id] = env_.clock.now() + kHoldBack;
+      continue;
+    }
+    PREDA_CO_TRY(victim->is_kept, std::move(kept));
+    if (!note_tombstones(*victim) && !requested_.contains(id)) continue;
+    record_count += victim->records->size();
+    round.victims.push_back(std::move(*victim));
   }
+  co_return Result<void>{};
+}
+
+Task<Result<std::size_t>> Compactor::compact(Round& round, std::vector<ShardFileId> picked) {
+  PREDA_CO_CHECK(co_await select(round, std::move(picked)));
   std::vector<Victim> copied;
   for (Victim& victim : round.victims) {
     const auto result = co_await copy(round, victim);
@@ -256,10 +282,9 @@ Task<Result<std::vector<bool>>> Compactor::find_kept(const Victim& victim) {
 }
 
 Task<Result<void>> Compactor::copy(Round& round, const Victim& victim) {
-  PREDA_CO_TRY(const std::vector<bool> kept, co_await find_kept(victim));
   const std::string path = options_->directory + "/shards/" + shard_file_name(victim.file.id);
   PREDA_CO_TRY(auto file, co_await env_.files.open(path, FileMode{.direct = options_->direct_io}));
-  for (std::vector<RecordHeader>& run : runs_of(*victim.records, kept)) {
+  for (std::vector<RecordHeader>& run : runs_of(*victim.records, victim.is_kept)) {
     if (stopping_) break;
     PREDA_CO_CHECK(co_await copy_run(round, file, std::move(run)));
   }
@@ -299,27 +324,16 @@ Task<Result<CompactionOutput*>> Compactor::output_for(Round& round, RecordHeader
     return index->flush();
   };
   PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(mark)));
-  round.outputs.push_back(std::make_unique<CompactionOutput>(env_, options_, id));
+  round.outputs.push_back(
+      std::make_unique<CompactionOutput>(env_, options_, id, writer_->limits().file_bytes));
   PREDA_CO_CHECK(co_await round.outputs.back()->create());
   co_return round.outputs.back().get();
-}
-
-// All of the rate again from twice the garbage at which copying begins: whoever overwrites faster
-// than a quarter of it gives back must not fill the drive.
-double Compactor::rate() const {
-  if (is_pressed()) return 0;
-  const auto full = static_cast<double>(options_->compaction_bytes_per_second);
-  if (!hooks_.is_in_use || !hooks_.is_in_use()) return full;
-  const double begins =
-      options_->compaction_garbage_share * static_cast<double>(writer_->used_bytes());
-  const double urgency = begins > 0 ? std::clamp(garbage_bytes() / begins - 1, 0.0, 1.0) : 1;
-  return full * (kShareInUse + (1 - kShareInUse) * urgency);
 }
 
 Task<void> Compactor::pace(std::uint64_t size_bytes) {
   auto left = static_cast<double>(size_bytes);
   while (!stopping_ && left > 0) {
-    const double bytes_per_second = rate();
+    const double bytes_per_second = plan().bytes_per_second;
     if (bytes_per_second == 0) co_return;
     const std::chrono::duration<double> needed{left / bytes_per_second};
     const Instant begun = env_.clock.now();
@@ -444,9 +458,8 @@ Task<Result<std::size_t>> Compactor::remove_victims(Round& round) {
 // that: for large files, one after the other, longer than a whole PUT takes. A reader that still
 // has the file finds it shorter, and looks again where the shard is.
 Task<void> Compactor::give_back(std::shared_ptr<File> file, std::uint64_t size_bytes) {
-  const std::uint64_t step_bytes =
-      round_up_to_block(options_->shard_file_size_bytes / kGiveBackSteps);
-  while (size_bytes > step_bytes && !stopping_ && !is_pressed() && hooks_.is_in_use &&
+  const std::uint64_t step_bytes = round_up_to_block(writer_->limits().file_bytes / kGiveBackSteps);
+  while (size_bytes > step_bytes && !stopping_ && !plan().is_urgent && hooks_.is_in_use &&
          hooks_.is_in_use()) {
     const Instant begun = env_.clock.now();
     size_bytes = (size_bytes - 1) / step_bytes * step_bytes;
@@ -457,6 +470,7 @@ Task<void> Compactor::give_back(std::shared_ptr<File> file, std::uint64_t size_b
     const Instant done = env_.clock.now();
     (void)co_await wake_.wait_until(done + kGiveBackPause * (done - begun));
   }
+  (void)co_await file->truncate(0);  // a paused scrub may keep the file open for hours
 }
 
 Task<Result<void>> Compactor::strike_out(std::vector<Victim> victims) {

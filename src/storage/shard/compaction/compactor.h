@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,8 +33,7 @@ namespace predastore::shard {
 // 4. the old files are removed and the directory is synced;
 // 5. the removed files are struck from the notes of dead records.
 //
-// It gives way: while others use the drive it copies at a quarter of its rate, faster as garbage
-// grows, and without any limit when room is short.
+// shard/space/space_rules.h decides which files are copied, and how fast.
 //
 // Commits and tombstones keep their sequences. A tombstone is copied as long as another file exists
 // that holds a dead commit record of its key, and when it is the drive's last decision (the mark by
@@ -69,6 +69,7 @@ class Compactor {
   struct Victim {
     FoundFile file;
     std::shared_ptr<const std::vector<segment::RecordHeader>> records;
+    std::vector<bool> is_kept{};  // for each record
   };
   // A record that was copied: where from, and the header with which it is stored now.
   struct Moved {
@@ -90,13 +91,14 @@ class Compactor {
     DriveWriter::Compacted result;
   };
 
-  bool is_pressed() const;
-  double garbage_bytes() const;
-  double rate() const;  // bytes a second at this moment; 0: without a limit
+  CompactionPlan plan() const;
   std::vector<ShardFileId> pick() const;
+  Task<Result<void>> select(Round& round, std::vector<ShardFileId> picked);
+  bool note_tombstones(const Victim& victim);
+  void expire_tombstone_count();
   Task<Result<Victim>> load(ShardFileId id);
   Task<void> forget_missing(ShardFileId id);
-  Task<Result<std::size_t>> compact(Round& round);
+  Task<Result<std::size_t>> compact(Round& round, std::vector<ShardFileId> picked);
   Task<void> discard_outputs(Round& round);
   Task<Result<std::vector<bool>>> find_kept(const Victim& victim);
   Task<Result<void>> copy(Round& round, const Victim& victim);
@@ -118,11 +120,12 @@ class Compactor {
   std::shared_ptr<kv::KeyValueStore> index_;
   std::shared_ptr<DriveWriter> writer_;
   Hooks hooks_;
-  Signal wake_;
+  Signal& wake_;  // of the writer
   bool stopping_ = false;
   bool is_running_ = false;
   std::set<ShardFileId> requested_;
   std::map<ShardFileId, Instant> held_back_;  // until when: nothing to gain, or damaged
+  std::deque<std::pair<Instant, ShardFileId>> tombstone_counts_;  // when each expires
 };
 
 }  // namespace predastore::shard

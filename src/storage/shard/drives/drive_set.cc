@@ -110,6 +110,7 @@ DriveStatus DriveSet::status() const {
     sum.was_rebuilt = sum.was_rebuilt || one.was_rebuilt;
     sum.used_bytes += one.used_bytes;
     sum.live_bytes += one.live_bytes;
+    sum.reclaimable_bytes += one.reclaimable_bytes;
     sum.queued_bytes += one.queued_bytes;
     sum.shard_file_count += one.shard_file_count;
     sum.durable_sequence = std::max(sum.durable_sequence, one.durable_sequence);
@@ -117,6 +118,7 @@ DriveStatus DriveSet::status() const {
     sum.group_count += one.group_count;
     sum.sync_count += one.sync_count;
     sum.written_bytes += one.written_bytes;
+    sum.compaction_written_bytes += one.compaction_written_bytes;
     sum.read_bytes += one.read_bytes;
     sum.abandoned_file_count += one.abandoned_file_count;
     sum.read_error_count += one.read_error_count;

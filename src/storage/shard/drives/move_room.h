@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "shard/drives/drive_set.h"
+#include "shard/space/space_rules.h"
 
 namespace predastore::shard {
 
@@ -12,12 +13,13 @@ namespace predastore::shard {
 inline std::uint64_t room_for_moves(const DriveInfo& drive, double near_full_share,
                                     double full_share) {
   if (drive.state != DriveState::ok && drive.state != DriveState::near_full) return 0;
-  const auto capacity = static_cast<double>(drive.status.capacity_bytes);
-  const auto reserve = static_cast<double>(ShardStoreOptions{}.reserve_bytes);
-  const double full = std::min(full_share * capacity, capacity - reserve);
-  const double limit = full * (near_full_share + full_share) / 2 / full_share;
-  return static_cast<std::uint64_t>(
-      std::max(0.0, limit - static_cast<double>(drive.status.used_bytes)));
+  ShardStoreOptions options;
+  options.near_full_share = near_full_share;
+  options.full_share = full_share;
+  const SpaceLimits limits = space_limits(options, drive.status.capacity_bytes);
+  const std::uint64_t limit_bytes =
+      (limits.near_full_bytes + limits.full_bytes) / 2 + drive.status.reclaimable_bytes;
+  return limit_bytes - std::min(limit_bytes, drive.status.used_bytes);
 }
 
 }  // namespace predastore::shard

@@ -19,10 +19,19 @@ namespace predastore::shard {
 // operation visits all of them.
 class FileUsage {
  public:
+  // A file with less to gain is not worth a copy, even on a full drive.
+  static constexpr double kReclaimableShareMin = 0.01;
+
   struct File {
     std::uint64_t size_bytes = 0;
     std::uint64_t live_bytes = 0;
+    std::uint64_t live_record_count = 0;
+    std::uint64_t needed_tombstone_count = 0;  // as far as compaction has checked them
     bool is_sealed = false;
+
+    // An upper bound for the size of a copy, with its header, padding and footer.
+    std::uint64_t compacted_bytes() const;
+    std::uint64_t reclaimable_bytes() const;
     std::uint64_t garbage_bytes() const {
       return size_bytes > live_bytes ? size_bytes - live_bytes : 0;
     }
@@ -30,6 +39,7 @@ class FileUsage {
 
   void set_size(ShardFileId id, std::uint64_t size_bytes);
   void seal(ShardFileId id);
+  void set_needed_tombstones(ShardFileId id, std::uint64_t count);
   void forget(ShardFileId id);
   void add(const IndexEntry& entry) { count(entry, 1); }
   void subtract(const IndexEntry& entry) { count(entry, -1); }
@@ -38,14 +48,15 @@ class FileUsage {
   File get(ShardFileId id) const;  // all zeros for an unknown file
   std::size_t file_count() const { return files_.size(); }
   std::uint64_t live_bytes() const { return live_bytes_; }
+  std::uint64_t reclaimable_bytes() const { return reclaimable_bytes_; }
   // The sealed file with the lowest id above `after`.
   std::optional<ShardFileId> next_sealed(std::optional<ShardFileId> after) const;
-  // The sealed file with the largest share of garbage, at least `share_min`, that is not excluded.
+  // The sealed file with the largest reclaimable share, at least `share_min`, that is not excluded.
   std::optional<ShardFileId> most_wasteful(
       double share_min, const std::function<bool(ShardFileId)>& is_excluded) const;
 
  private:
-  using Rank = std::pair<double, ShardFileId>;  // the negated garbage share comes first
+  using Rank = std::pair<double, ShardFileId>;  // the negated reclaimable share comes first
 
   static std::optional<Rank> rank_of(ShardFileId id, const File& file);
   void replace(ShardFileId id, File& file, const File& changed);
@@ -54,6 +65,7 @@ class FileUsage {
   std::map<ShardFileId, File> files_;
   std::set<Rank> by_garbage_;  // sealed files
   std::uint64_t live_bytes_ = 0;
+  std::uint64_t reclaimable_bytes_ = 0;
 };
 
 }  // namespace predastore::shard

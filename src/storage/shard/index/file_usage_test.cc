@@ -22,19 +22,22 @@ void expect_searches_match(const FileUsage& usage, std::uint64_t id_max, ShardFi
   std::optional<ShardFileId> previous;
   std::optional<ShardFileId> best;
   std::uint64_t live_bytes = 0;
+  std::uint64_t reclaimable_bytes = 0;
   for (std::uint64_t number = 1; number <= id_max; ++number) {
     const ShardFileId id{number};
     const FileUsage::File file = usage.get(id);
     live_bytes += file.live_bytes;
+    reclaimable_bytes += file.reclaimable_bytes();
     if (!file.is_sealed) continue;
     ASSERT_EQ(usage.next_sealed(previous), id);
     previous = id;
-    if (id == excluded || file.garbage_bytes() < kUsageFileBytes / 2) continue;
-    if (!best || file.garbage_bytes() > usage.get(*best).garbage_bytes()) best = id;
+    if (id == excluded || file.reclaimable_bytes() < kUsageFileBytes / 2) continue;
+    if (!best || file.reclaimable_bytes() > usage.get(*best).reclaimable_bytes()) best = id;
   }
   ASSERT_EQ(usage.next_sealed(previous), std::nullopt);
   ASSERT_EQ(usage.most_wasteful(0.5, [excluded](ShardFileId id) { return id == excluded; }), best);
   ASSERT_EQ(usage.live_bytes(), live_bytes);
+  ASSERT_EQ(usage.reclaimable_bytes(), reclaimable_bytes);
 }
 
 TEST(FileUsage, ordered_searches_agree_with_a_walk_after_any_change) {

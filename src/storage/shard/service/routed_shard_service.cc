@@ -7,13 +7,13 @@
 #include "segment/record.h"
 #include "shard/service/shard_messages.h"
 #include "shard/service/write_slots.h"
+#include "shard/store/shard_file.h"
 
 namespace predastore::shard {
 namespace {
 
 using rpc::MessageType;
 
-constexpr std::uint64_t kRecordMaxBytes = segment::kRecordHeaderSizeBytes + kSegmentSizeBytes;
 constexpr int kDamagedResponsesMax = 3;
 
 // A shard written to another node: frames on the stream of one request, whose answer comes after

@@ -33,7 +33,7 @@ bool DriveWriter::fits(std::uint64_t group_bytes, std::uint64_t group_records) c
   const std::uint64_t begin = std::max<std::uint64_t>(open_->end_bytes, kFileHeaderSizeBytes);
   const std::uint64_t footer_bytes = open_->footer.size_bytes(group_records);
   return footer_bytes <= kFooterMaxBytes &&
-         round_up_to_block(begin + group_bytes) + footer_bytes <= options_->shard_file_size_bytes;
+         round_up_to_block(begin + group_bytes) + footer_bytes <= open_->size_max_bytes;
 }
 
 DriveWriter::Group DriveWriter::take_group() {
@@ -141,9 +141,8 @@ Buffer DriveWriter::lay_out(Group& group, GroupPayloads& payloads) {
   if (size_bytes == 0) return Buffer{};
   const MutableByteSpan out = group_memory(round_up_to_block(at + size_bytes));
   if (base == 0) {
-    const std::string header =
-        encode_file_header({options_->cluster, options_->node, options_->drive, open_->id,
-                            options_->shard_file_size_bytes});
+    const std::string header = encode_file_header(
+        {options_->cluster, options_->node, options_->drive, open_->id, open_->size_max_bytes});
     std::memcpy(out.data(), header.data(), header.size());
   }
   payloads.payloads.reserve(group.size());
@@ -207,7 +206,9 @@ void DriveWriter::note_written(const Group& group, ByteSpan bytes) {
     const RecordHeader& header = placed.record.header;
     const std::uint64_t at = header.own_offset_bytes - open_->end_bytes;
     open_->footer.add(header, bytes.subspan(at, kRecordHeaderSizeBytes));
-    if (header.kind == RecordKind::segment) add_segment(placed.record.attempt->extents, header);
+    if (header.kind != RecordKind::segment) continue;
+    add_segment(placed.record.attempt->extents, header);
+    placed.record.attempt->uncommitted_bytes += header.record_size_bytes();
   }
   open_->end_bytes += bytes.size();
   usage_.set_size(open_->id, open_->end_bytes);
@@ -242,6 +243,7 @@ Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates state
                             attempt.crc32,
                             attempt.extents};
     usage_.add(*state.held);
+    placed.record.attempt->uncommitted_bytes = 0;
   }
   if (changed.empty()) co_return Result<void>{};
   kv::Batch batch;
@@ -264,6 +266,7 @@ Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates state
   PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(write)));
   for (const ShardKey& key : changed) readers_->revoke(key);
   last_decision_ = last;
+  note_garbage();
   co_return Result<void>{};
 }
 
@@ -326,6 +329,7 @@ Task<Result<void>> DriveWriter::begin_file() {
   PREDA_CO_CHECK(co_await env_.files.sync_directory(directory));
   OpenFile opened;
   opened.id = id;
+  opened.size_max_bytes = limits_.file_bytes;
   opened.file = std::move(file);
   open_ = std::move(opened);
   usage_.set_size(id, 0);
@@ -392,20 +396,6 @@ Task<void> DriveWriter::abandon_file() {
     }
   }
   (void)co_await refresh_capacity();
-}
-
-Task<Result<void>> DriveWriter::refresh_capacity() {
-  const auto space = co_await env_.files.space(options_->directory);
-  if (space) {
-    file_system_ = space->file_system;
-    capacity_bytes_ = used_bytes_ + space->free_bytes;
-    if (options_->capacity_bytes != 0)
-      capacity_bytes_ = std::min(capacity_bytes_, options_->capacity_bytes);
-    if (has_room_for_rejected()) rejected_bytes_ = 0;
-  } else if (capacity_bytes_ == 0) {
-    co_return space.error();
-  }
-  co_return Result<void>{};
 }
 
 Task<Result<void>> DriveWriter::finish() {

@@ -18,7 +18,6 @@ using segment::RecordKind;
 // A hard disk reads a run in about the time of a seek. The last run of a shard is shorter.
 constexpr std::uint64_t kRunBytes = 2 * 1024 * 1024;
 constexpr std::uint64_t kWriteMinBytes = 256 * 1024;
-constexpr std::uint64_t kRecordMaxBytes = kRecordHeaderSizeBytes + kSegmentSizeBytes;
 // Sequences are not given out twice even if the last ones that were used cannot be read at the
 // moment.
 constexpr std::uint64_t kSequenceGap = 1 << 16;
@@ -63,6 +62,8 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       budget_(env.clock, options_->write_budget_bytes),
       work_(env.clock),
       file_sealed_(env.clock),
+      compaction_wanted_(env.clock),
+      space_changed_(env.clock),
       next_sequence_(start.last_sequence.value() == 0 ? 1
                                                       : start.last_sequence.value() + kSequenceGap),
       last_decision_(start.last_decision),
@@ -104,6 +105,7 @@ void DriveWriter::stop() {
   stopping_ = true;
   runs_.release_oldest(0, queue_);
   file_sealed_.notify_all();
+  space_changed_.notify_all();
   work_.notify_all();
 }
 
@@ -154,6 +156,7 @@ void DriveWriter::fail_index(Error error) {
                          {{"directory", options_->directory}, {"error", error.to_string()}});
   failed_ = std::move(error);
   readers_->revoke_all();
+  space_changed_.notify_all();
 }
 
 Result<void> DriveWriter::available() const {
@@ -162,44 +165,6 @@ Result<void> DriveWriter::available() const {
   if (failed_)
     return make_error(ErrorCode::Unavailable, "the drive has failed: " + failed_->to_string());
   return {};
-}
-
-std::uint64_t DriveWriter::bytes_used_with(std::uint64_t size_bytes) const {
-  const std::uint64_t footer_bytes =
-      open_ ? open_->footer.size_bytes(queued_record_count()) : kDiskBlockBytes;
-  return used_bytes_ + queued_bytes_ + footer_bytes + size_bytes;
-}
-
-std::uint64_t DriveWriter::full_at_bytes() const {
-  const auto by_share =
-      static_cast<std::uint64_t>(options_->full_share * static_cast<double>(capacity_bytes_));
-  const std::uint64_t by_reserve =
-      capacity_bytes_ - std::min(capacity_bytes_, options_->reserve_bytes);
-  return std::min(by_share, by_reserve);
-}
-
-bool DriveWriter::has_room(std::uint64_t size_bytes) const {
-  return bytes_used_with(size_bytes) <= full_at_bytes();
-}
-
-// The size of a shard is unknown until its commit. A rejected one needed more than it had written,
-// in addition to the queue and the footer. The second record covers a footer that grows meanwhile.
-Result<void> DriveWriter::admit_record(const ShardTry* attempt) {
-  if (has_room(kRecordMaxBytes)) return {};
-  std::uint64_t needed_bytes = bytes_used_with(2 * kRecordMaxBytes) - used_bytes_;
-  if (attempt != nullptr) {
-    for (const Extent& extent : attempt->extents)
-      needed_bytes += extent.count * extent.record_size_bytes();
-  }
-  rejected_bytes_ = std::max(rejected_bytes_, needed_bytes);
-  return make_error(ErrorCode::NoSpace, "the drive is full");
-}
-
-// Ignores the queue, so that the state does not change with the load. A shard that is too large for
-// the empty drive must not mark it as full forever, so half of the drive always suffices.
-bool DriveWriter::has_room_for_rejected() const {
-  const std::uint64_t limit_bytes = full_at_bytes();
-  return used_bytes_ + std::min(rejected_bytes_, limit_bytes / 2) <= limit_bytes;
 }
 
 // A full disk is no fault of the drive.
@@ -220,7 +185,7 @@ Result<void> DriveWriter::check_segment(const ShardTry& attempt, const Segment& 
                         (segment.codec != 0 || segment.stored.size() == segment.logical_size_bytes);
   if (!is_sized || !segment::is_known_codec(segment.codec))
     return make_error(ErrorCode::InvalidArgument, "invalid segment size or codec");
-  return admit_record(&attempt);
+  return {};
 }
 
 Task<Result<void>> DriveWriter::append(std::shared_ptr<ShardTry> attempt, Segment segment,
@@ -236,6 +201,8 @@ Task<Result<void>> DriveWriter::append(std::shared_ptr<ShardTry> attempt, Segmen
   if (!checked) co_return fail(checked.error());
   const std::uint64_t size_bytes = kRecordHeaderSizeBytes + segment.stored.size();
   Result<void> admitted;
+  if (!has_room()) admitted = co_await wait_for_room(attempt, deadline);
+  if (!admitted) co_return fail(admitted.error());
   if (!attempt->window.try_acquire(size_bytes))
     admitted = co_await attempt->window.acquire(size_bytes, deadline);
   if (!admitted) co_return fail(admitted.error());
@@ -337,6 +304,7 @@ Task<Result<void>> DriveWriter::await_decision(std::shared_ptr<Decision> decisio
 
 void DriveWriter::purge(const std::shared_ptr<ShardTry>& attempt) {
   open_tries_.erase(attempt.get());
+  if (attempt->uncommitted_bytes > 0) note_garbage();
   if (!attempt->error)
     attempt->error = make_error(ErrorCode::Cancelled, "the shard write was aborted");
   if (attempt->queued_count == 0) return;
@@ -414,13 +382,11 @@ void DriveWriter::fill(DriveStatus& status) const {
   status.queued_bytes = queued_bytes_;
   status.durable_sequence = last_decision_.value();
   status.live_bytes = usage_.live_bytes();
-  status.is_full = is_read_only() || !has_room(kRecordMaxBytes) || !has_room_for_rejected();
-  // A drive whose reserve is large (it is small) is near full below its share as well.
-  const auto near_full = static_cast<std::uint64_t>(
-      options_->near_full_share / std::max(options_->full_share, options_->near_full_share) *
-      static_cast<double>(full_at_bytes()));
-  status.is_near_full = status.is_full || (options_->near_full_share < options_->full_share &&
-                                           bytes_used_with(kRecordMaxBytes) > near_full);
+  status.reclaimable_bytes = reclaimable_bytes();
+  const DriveSpace space = space_for_writes();
+  status.is_full =
+      is_read_only() || admission_of(space) == Admission::reject || !has_room_for_rejected();
+  status.is_near_full = status.is_full || is_near_full(space);
 }
 
 std::set<ShardFileId> DriveWriter::files_in_use() const {
@@ -451,6 +417,7 @@ Task<Result<void>> DriveWriter::commit_compaction(CompactionStep step) {
     usage_.set_size(id, size_bytes);
     usage_.seal(id);
     used_bytes_ += size_bytes;
+    counters_.compaction_written_bytes += size_bytes;
     ++counters_.shard_file_count;
   }
   for (const auto& [before, after] : compacted->entries) {

@@ -16,6 +16,7 @@
 #include "segment/record.h"
 #include "shard/index/file_usage.h"
 #include "shard/index/shard_index.h"
+#include "shard/space/space_rules.h"
 #include "shard/store/run_collector.h"
 #include "shard/store/shard_file.h"
 #include "shard/store/shard_store.h"
@@ -35,6 +36,9 @@ struct ShardTry {
   std::uint64_t logical_size_bytes = 0;
   std::uint32_t crc32 = 0;
   std::size_t queued_count = 0;
+  std::uint64_t uncommitted_bytes = 0;  // written, but not in the index yet
+  Duration space_wait{};                // how long it has waited for compaction
+
   bool is_closed = false;       // its commit was asked for
   bool yields = false;          // to a shard of the same generation that is stored
   WriteId stored_instead;       // that one; zero: none was there
@@ -81,8 +85,8 @@ class DriveWriter {
 
   Result<void> available() const;  // an error: why nothing is written any more
   Result<void> readable() const { return is_read_only() ? Result<void>{} : available(); }
-  // NoSpace if another record does not fit. `attempt` is null before the first record of a shard.
-  Result<void> admit_record(const ShardTry* attempt);
+  // NoSpace if no record fits, not even after compaction.
+  Result<void> admit_shard();
   Task<Result<void>> refresh_capacity();  // from the file system
   Task<void> doubt_index();               // so that the next open rebuilds it
   void fill(DriveStatus& status) const;
@@ -99,7 +103,14 @@ class DriveWriter {
   const FileUsage& usage() const { return usage_; }
   Sequence last_decision() const { return last_decision_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
-  std::uint64_t capacity_bytes() const { return capacity_bytes_; }
+  const SpaceLimits& limits() const { return limits_; }
+  DriveSpace space_for_compaction() const;
+  Signal& compaction_wanted() { return compaction_wanted_; }
+  // After each round. Writes wait only for a compaction that makes progress.
+  void note_compaction(bool has_freed_space);
+  void set_needed_tombstones(ShardFileId id, std::uint64_t count) {
+    usage_.set_needed_tombstones(id, count);
+  }
   // Files that hold segments of shards without a commit so far: they look like garbage and are not.
   std::set<ShardFileId> files_in_use() const;
   void file_removed(ShardFileId id);
@@ -124,6 +135,7 @@ class DriveWriter {
   struct OpenFile {
     ShardFileId id;
     std::shared_ptr<File> file;
+    std::uint64_t size_max_bytes = 0;
     std::uint64_t end_bytes = 0;          // all before it is written
     std::uint64_t durable_end_bytes = 0;  // all before it was synced
     FooterBuilder footer;
@@ -133,13 +145,17 @@ class DriveWriter {
   // An index that ran out of space lacks only decisions that were not acknowledged, and compaction
   // has stopped. So it still locates every acknowledged shard.
   bool is_read_only() const { return failed_ && failed_->code == ErrorCode::NoSpace; }
-  bool has_room(std::uint64_t size_bytes) const;
+  bool has_room() const;  // for one more record
   bool has_room_for_rejected() const;
   std::set<ShardFileId> files_of_open_shards() const;
   std::uint64_t bytes_used_with(std::uint64_t size_bytes) const;
-  std::uint64_t full_at_bytes() const;
+  std::uint64_t reclaimable_bytes() const;
+  DriveSpace space_for_writes() const;
+  Task<Result<void>> wait_for_room(std::shared_ptr<ShardTry> attempt, Instant deadline);
+  Error reject_shard(std::uint64_t written_bytes);
+  void note_garbage();
   void note_error(const Error& error);
-  Result<void> check_segment(const ShardTry& attempt, const Segment& segment);
+  static Result<void> check_segment(const ShardTry& attempt, const Segment& segment);
   Task<void> write_next();
   Task<Result<void>> ensure_room();
   Task<Result<void>> begin_file();
@@ -175,6 +191,9 @@ class DriveWriter {
   std::uint64_t queued_bytes_ = 0;  // in the queue and in the runs
   Signal work_;
   Signal file_sealed_;
+  Signal compaction_wanted_;
+  Signal space_changed_;
+  bool is_compaction_stuck_ = false;      // it freed nothing, although the drive was full
   std::size_t unflushed_file_count_ = 0;  // sealed since the last flush of the index
   bool stopping_ = false;
   std::optional<Error>
@@ -188,6 +207,8 @@ class DriveWriter {
   Sequence last_decision_;
   std::uint64_t used_bytes_;
   std::uint64_t capacity_bytes_ = 0;
+  std::uint64_t file_system_free_bytes_ = 0;
+  SpaceLimits limits_;
   std::uint64_t rejected_bytes_ = 0;  // the space that a rejected shard needed, until it is free
   std::uint64_t file_system_ = 0;
   Semaphore index_lock_;

@@ -14,7 +14,6 @@ using segment::kRecordHeaderSizeBytes;
 using segment::RecordHeader;
 
 constexpr std::size_t kWindowBytes = 1024 * 1024;
-constexpr std::size_t kRecordMaxBytes = kRecordHeaderSizeBytes + kSegmentSizeBytes;
 constexpr std::size_t kFileIdAt = 64;  // of a record header; its own offset follows
 
 // Finds the good records in a piece of a file. `bytes` are those at `base`; records that begin

@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <random>
 #include <vector>
 
 #include "env/host.h"
@@ -19,6 +20,7 @@
 #include "segment/checksum.h"
 #include "shard/checks/scrubber.h"
 #include "shard/store/shard_store.h"
+#include "shard/testing/default_space.h"
 
 namespace predastore::shard {
 namespace {
@@ -433,6 +435,43 @@ void compaction(benchmark::State& state) {
   }
 }
 BENCHMARK(compaction)->Arg(0)->Arg(1)->UseManualTime()->Iterations(1);
+
+// Bytes written to shard files per byte of uniformly random overwrites. The argument is the live
+// data in percent of the capacity. Compaction finishes after each write, so timing has no effect.
+void write_amplification(benchmark::State& state) {
+  constexpr std::uint32_t kSegmentCount = 8;
+  constexpr std::uint64_t kShardBytes = kSegmentCount * kSegmentSizeBytes;
+  constexpr std::uint64_t kCapacityBytes = 2048 * kMebi;
+  const auto shards_in = [](std::int64_t percent) {
+    return static_cast<std::uint32_t>(std::int64_t{kCapacityBytes / kShardBytes} * percent / 100);
+  };
+  Drive drive{0};
+  drive.close();
+  testing::use_default_space_rules(drive.options);
+  drive.options.capacity_bytes = kCapacityBytes;
+  drive.open();
+  const std::uint32_t live_count = shards_in(state.range(0));
+  (void)drive.put_many(0, live_count, 1, kSegmentCount, kSegmentSizeBytes);
+  std::mt19937 random{live_count};
+  const std::uint32_t overwrite_count = 2 * shards_in(95 - state.range(0));
+  const auto overwrite = [&] {
+    for (std::uint32_t i = 0; i < overwrite_count; ++i) {
+      const auto number = static_cast<std::uint32_t>(random() % live_count);
+      (void)drive.put_many(number, number + 1, 1, kSegmentCount, kSegmentSizeBytes);
+      while (drive.run(drive.store->compact_once()).value() > 0) {
+      }
+    }
+    const DriveStatus status = drive.store->status();
+    return static_cast<double>(status.written_bytes + status.compaction_written_bytes);
+  };
+  const double after_warm_up = overwrite();
+  for (auto _ : state) {
+    state.counters["amplification"] = (overwrite() - after_warm_up) / overwrite_count / kShardBytes;
+    state.counters["used_percent"] =
+        100 * static_cast<double>(drive.store->status().used_bytes) / kCapacityBytes;
+  }
+}
+BENCHMARK(write_amplification)->Arg(70)->Arg(80)->Arg(90)->Iterations(1);
 
 }  // namespace
 }  // namespace predastore::shard

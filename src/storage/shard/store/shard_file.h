@@ -9,6 +9,7 @@
 #include "base/buffer.h"
 #include "base/result.h"
 #include "model/ids.h"
+#include "model/limits.h"
 #include "segment/record.h"
 
 namespace predastore::shard {
@@ -23,6 +24,10 @@ inline constexpr std::size_t kDiskBlockBytes = 4096;
 inline constexpr std::size_t kTrailerSizeBytes = 100;
 inline constexpr std::size_t kFooterMaxBytes =
     16 * 1024 * 1024;  // a file with more records than this indexes is full
+inline constexpr std::uint64_t kRecordMaxBytes =
+    segment::kRecordHeaderSizeBytes + kSegmentSizeBytes;
+// A record never straddles two groups, so a group is up to one record shorter than this.
+inline constexpr std::size_t kCompactionGroupBytes = 1024 * 1024;
 
 constexpr std::uint64_t round_up_to_block(std::uint64_t bytes) {
   return (bytes + kDiskBlockBytes - 1) / kDiskBlockBytes * kDiskBlockBytes;

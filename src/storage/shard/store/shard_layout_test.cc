@@ -97,14 +97,14 @@ TEST_F(ShardLayout, a_slow_upload_does_not_pin_the_buffer_that_its_segment_came_
   upload_in_turns(1, 0);
 }
 
-TEST_F(ShardLayout, drives_above_a_terabyte_get_larger_files_if_that_is_allowed) {
+TEST_F(ShardLayout, the_file_size_follows_the_capacity_if_that_is_allowed) {
   constexpr std::uint64_t kTerabyte = 1'000'000'000'000;
   EXPECT_EQ(file_size_on_drive_of(20 * kTerabyte), kShardFileSizeBytes);
   machine_.options.has_automatic_file_size = true;
   EXPECT_EQ(file_size_on_drive_of(20 * kTerabyte), 256U << 20);
   EXPECT_EQ(file_size_on_drive_of(kTerabyte), kShardFileSizeBytes);
   machine_.options.capacity_bytes = 1 << 30;
-  EXPECT_EQ(file_size_on_drive_of(20 * kTerabyte), kShardFileSizeBytes);
+  EXPECT_EQ(file_size_on_drive_of(20 * kTerabyte), 8U << 20);
 }
 
 }  // namespace

@@ -17,13 +17,7 @@
 namespace predastore::shard {
 namespace {
 
-using segment::kRecordHeaderSizeBytes;
-
-constexpr std::uint64_t kRecordMaxBytes = kRecordHeaderSizeBytes + kSegmentSizeBytes;
 constexpr Duration kInUseFor = 1s;  // after a read or a new shard
-constexpr std::uint64_t kLargeDriveBytes = 1'000'000'000'000;
-// Not larger: commits wait while compaction updates the index entries of a whole file.
-constexpr std::uint64_t kLargeDriveFileBytes = 256 * 1024 * 1024;
 
 Result<void> check_options(const ShardStoreOptions& options) {
   const bool is_sized = options.shard_file_size_bytes >= 256 * 1024 &&
@@ -71,13 +65,6 @@ ShardStore::~ShardStore() { PREDA_ASSERT(closed_ || writer_ == nullptr); }
 Task<Result<std::unique_ptr<ShardStore>>> ShardStore::open(Environment env,
                                                            ShardStoreOptions options) {
   PREDA_CO_CHECK(check_options(options));
-  if (options.has_automatic_file_size) {
-    const auto space = co_await env.files.space(options.directory);
-    const bool is_limited =
-        options.capacity_bytes != 0 && options.capacity_bytes <= kLargeDriveBytes;
-    if (space && space->capacity_bytes > kLargeDriveBytes && !is_limited)
-      options.shard_file_size_bytes = kLargeDriveFileBytes;
-  }
   std::unique_ptr<ShardStore> store{
       new ShardStore{env, std::make_shared<const ShardStoreOptions>(std::move(options))}};
   PREDA_CO_CHECK(co_await store->recover());
@@ -219,7 +206,7 @@ Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp
   PREDA_CHECK(writer_->available());
   if (key.role.value() >= kDataShardsMax + kParityShardsMax)
     return make_error(ErrorCode::InvalidArgument, "invalid shard role");
-  PREDA_CHECK(writer_->admit_record(nullptr));
+  PREDA_CHECK(writer_->admit_shard());
   note_use();
   auto attempt = std::make_shared<ShardTry>(env_.clock, key, stamp, options_->shard_window_bytes);
   return make_shard_writer(writer_, std::move(attempt));

@@ -57,6 +57,9 @@ enum class DriveErrorKind : std::uint8_t { read, write };
 
 using OpenIndex = std::function<Result<std::unique_ptr<kv::KeyValueStore>>(kv::RocksOptions)>;
 
+// Stays free on every drive, for deletes, compaction, the metadata and its journal.
+inline constexpr std::uint64_t kDriveReserveBytes = 64 * 1024 * 1024;
+
 struct ShardStoreOptions {
   std::string directory;  // shard files in directory/shards, the index in directory/kv
   ClusterId cluster;
@@ -68,9 +71,9 @@ struct ShardStoreOptions {
   // and what is left is for deletes and compaction.
   double near_full_share = 1.0;
   double full_share = 1.0;
-  std::uint64_t reserve_bytes = 64 * 1024 * 1024;
+  std::uint64_t reserve_bytes = kDriveReserveBytes;
   std::uint64_t shard_file_size_bytes = kShardFileSizeBytes;
-  bool has_automatic_file_size = false;                 // a large drive gets larger files than that
+  bool has_automatic_file_size = false;                 // instead, it follows the capacity
   std::uint64_t write_budget_bytes = 24 * 1024 * 1024;  // queued segments of all shards
   std::uint64_t shard_window_bytes = 4 * 1024 * 1024;   // queued segments of one shard
   std::uint64_t read_budget_bytes =
@@ -113,15 +116,17 @@ struct DriveStatus {
   bool is_full = false;
   std::uint64_t file_system = 0;  // drives of a node with the same one fail together; 0: not known
   std::uint64_t capacity_bytes = 0;
-  std::uint64_t used_bytes = 0;    // by shard files, garbage included
-  std::uint64_t live_bytes = 0;    // of these, records that count
-  std::uint64_t queued_bytes = 0;  // taken, not yet written
+  std::uint64_t used_bytes = 0;         // by shard files, garbage included
+  std::uint64_t live_bytes = 0;         // of these, records that count
+  std::uint64_t reclaimable_bytes = 0;  // of the rest, what compaction frees when writes need it
+  std::uint64_t queued_bytes = 0;       // taken, not yet written
   std::uint64_t shard_file_count = 0;
   std::uint64_t durable_sequence = 0;  // highest decision (commit or tombstone) on stable storage
   std::uint64_t damage_count = 0;
   std::uint64_t group_count = 0;  // groups written since open
   std::uint64_t sync_count = 0;
   std::uint64_t written_bytes = 0;
+  std::uint64_t compaction_written_bytes = 0;  // not included in `written_bytes`
   std::uint64_t read_bytes = 0;
   std::uint64_t abandoned_file_count = 0;  // files given up after a failed write or sync
   std::uint64_t read_error_count = 0;      // input/output errors of reads
