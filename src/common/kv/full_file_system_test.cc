@@ -119,6 +119,29 @@ void compact_without_space(const std::string& directory) {
   EXPECT_TRUE(flush_table(*store, 6));
 }
 
+// With few values, all tables are on the first level. With many, the values are in blob files.
+template <int kCount>
+void erase_every_second_value(const std::string& directory) {
+  auto store = open_rocks(server_options(directory)).value();
+  const std::string value(8000, 'v');
+  Batch erasures;
+  for (int i = 1; i <= kCount; ++i) {
+    Batch batch;
+    batch.put(1, std::to_string(i * 7919 % kCount), value);
+    if (i % 2 == 0) erasures.erase(1, std::to_string(i * 7919 % kCount));
+    ASSERT_TRUE(store->write(batch));
+    ASSERT_TRUE(i % 1000 != 0 || store->flush());
+  }
+  ASSERT_TRUE(store->write(erasures));
+  EXPECT_TRUE(becomes_true([&] {
+    EXPECT_TRUE(store->flush());
+    const std::filesystem::space_info space = std::filesystem::space(directory);
+    return space.capacity - space.available < kCount * value.size() / 4 * 3;
+  }));
+  for (int i = 1; i < kCount; i += 2)
+    ASSERT_TRUE(store->get(1, std::to_string(i)).value() == value);
+}
+
 void write_outputs_until_full(const std::string& directory) {
   const auto env =
       make_rocks_env(std::make_shared<IoMonitor>(), std::make_shared<SpacePolicy>()).value();
@@ -160,7 +183,7 @@ void flush_after_recovery(const std::string& directory) {
   EXPECT_FALSE(flush_table(*store, 2));
 }
 
-void run_on_tmpfs(void (*test)(const std::string&)) {
+void run_on_tmpfs(void (*test)(const std::string&), const char* size = "size=8m") {
   std::string directory = std::filesystem::temp_directory_path() / "predastore-kv-XXXXXX";
   ASSERT_NE(::mkdtemp(directory.data()), nullptr);
   bool is_mounted = false;
@@ -168,7 +191,7 @@ void run_on_tmpfs(void (*test)(const std::string&)) {
   std::thread{[&] {
     is_mounted = ::unshare(CLONE_NEWNS) == 0 &&
                  ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-                 ::mount("full", directory.c_str(), "tmpfs", 0, "size=8m") == 0;
+                 ::mount("full", directory.c_str(), "tmpfs", 0, size) == 0;
     if (is_mounted) test(directory);
   }}.join();
   std::filesystem::remove(directory);
@@ -181,6 +204,11 @@ TEST(RocksOnFullFileSystem, a_flush_completes_when_space_is_freed) {
 
 TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
   run_on_tmpfs(compact_without_space);
+}
+
+TEST(RocksOnFullFileSystem, erased_values_free_their_space_without_further_writes) {
+  run_on_tmpfs(erase_every_second_value<1000>, "size=64m");
+  run_on_tmpfs(erase_every_second_value<4000>, "size=160m");
 }
 
 TEST(RocksOnFullFileSystem, a_failed_compaction_releases_its_space_at_once) {

@@ -20,6 +20,7 @@
 #include <utility>
 
 #include "kv/checkpoint.h"
+#include "kv/erased_values.h"
 #include "kv/family_options.h"
 #include "kv/file_count.h"
 #include "kv/flush_guard.h"
@@ -367,12 +368,18 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
         !db_->GetIntProperty(family, rocksdb::DB::Properties::kLiveBlobFileGarbageSize,
                              &garbage_bytes))
       return make_error(ErrorCode::Io, "flush: failed to read the blob garbage size");
-    const bool is_worth_it = garbage_bytes > size_bytes / kGarbageShare;
-    if (is_collecting_.exchange(is_worth_it) == is_worth_it) return {};
-    const rocksdb::Status status = db_->SetOptions(
-        family, {{"enable_blob_garbage_collection", is_worth_it ? "true" : "false"}});
-    if (!status.ok()) return damage_.error_of(status, "flush");
-    return {};
+    const std::optional<int> reclaim = plan_reclaim(*db_, family, kSpareSpaceBytes);
+    const int percent = reclaim.value_or(garbage_bytes > size_bytes / kGarbageShare ? 25 : 0);
+    if (collected_percent_.exchange(percent) != percent) {
+      const rocksdb::Status status = db_->SetOptions(
+          family, {{"enable_blob_garbage_collection", percent > 0 ? "true" : "false"},
+                   {"blob_garbage_collection_age_cutoff", std::to_string(percent) + "e-2"}});
+      if (!status.ok()) return damage_.error_of(status, "flush");
+    }
+    if (!reclaim) return {};
+    const rocksdb::Status status = push_tombstones_down(*db_, family);
+    if (status.IsCorruption()) return damage_.error_of(status, "compact");
+    return {};  // after other errors, the next flush tries again
   }
   rocksdb::ColumnFamilyHandle* handle_of(Family family) const {
     PREDA_ASSERT(family < family_count_);
@@ -399,7 +406,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   std::size_t family_count_;
   bool use_wal_;
   std::optional<Family> large_values_;
-  std::atomic<bool> is_collecting_ = false;  // garbage among them
+  std::atomic<int> collected_percent_ = 0;  // of their files, which compactions rewrite
   std::atomic<std::uint64_t> unflushed_large_bytes_ = 0;
   std::mutex blob_level_mutex_;
   int blob_level_ = kDeferredBlobLevel;

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <cstdint>
+#include <optional>
+
+// RocksDB compacts when a level has grown. On a full file system nothing grows, so erased values
+// would keep their space forever. Both functions block.
+namespace predastore::kv {
+
+// None unless space is short and many values are erased. Otherwise the percentage of the blob files
+// that compactions have the space to rewrite.
+std::optional<int> plan_reclaim(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family,
+                                std::uint64_t spare_bytes);
+
+// Moves the tombstones down by one level, towards the values that they erase.
+rocksdb::Status push_tombstones_down(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family);
+
+}  // namespace predastore::kv
