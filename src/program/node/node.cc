@@ -33,7 +33,11 @@ Node::Node(Environment env, net::Transport& transport, NodeOptions options)
       metadata_env_(metadata_env_of(env, options)),
       transport_(transport),
       options_(std::move(options)),
-      parts_(std::make_unique<Parts>(env, *this, transport)) {}
+      parts_(std::make_unique<Parts>(env, *this, transport)) {
+  options_.has_room = [this, has_reserve = std::move(options_.has_room)] {
+    return !parts_->metadata_space.is_full() && (!has_reserve || has_reserve());
+  };
+}
 
 Node::~Node() = default;
 
@@ -122,6 +126,7 @@ void Node::start_tasks() {
   parts.attached->start(parts.tasks);
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
+  parts.duties.spawn(watch_metadata_space());
   if (options_.copies) parts.duties.spawn(follow_drives());
 }
 
@@ -358,6 +363,8 @@ cluster::NodeStatus Node::status() const {
   status.clones = parts_->identity->clones();
   status.version = build_name();
   status.feature_level = options_.known_level;
+  status.is_metadata_near_full = status.replica.is_voter && parts_->metadata_space.is_near_full();
+  status.is_metadata_full = !options_.has_room();
   status.is_starting = is_starting_;
   status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
   const Instant now = env_.clock.now();

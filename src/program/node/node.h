@@ -85,7 +85,7 @@ struct NodeOptions : features::Options {
   std::function<void(std::set<NodeId>)> refuse_peers;
   std::function<cluster::LaneStatus()> lane_status;  // may be empty
   std::uint64_t shard_file_size_bytes = kShardFileSizeBytes;
-  bool has_automatic_shard_file_size = false;  // larger on large drives
+  bool has_automatic_shard_file_size = false;  // follows the capacity
   std::uint64_t memory_limit_bytes = 0;        // 0: unknown; budgets do not grow with the drives
   std::size_t shard_files_open_max = 128;      // for reading, of all drives together
   std::uint32_t chunk_size_bytes = kChunkSizeBytes;
@@ -208,6 +208,7 @@ class Node {
   void attach_handlers();
   Task<void> store_root_key();
   Task<void> watch_room();
+  Task<void> watch_metadata_space();
   Task<void> follow_drives();
 
   Environment env_;

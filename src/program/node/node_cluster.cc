@@ -102,10 +102,12 @@ Task<Result<void>> Node::open_replica() {
   };
   options.replica.election_timeout = options_.election_timeout;
   options.replica.heartbeat_interval = options_.heartbeat_interval;
-  options.replica.log_bytes_max = options_.raft_log_bytes;
+  const auto space = co_await metadata_env_.files.space(config().data_dir);
+  const RaftLogSizes log = raft_log_sizes(space ? *space : SpaceInfo{}, options_.raft_log_bytes);
+  options.replica.log_bytes_max = log.retained_bytes;
   options.replica.retained_after = [this] { return features().journal->retained_after(); };
   options.replica.copies = options_.copies.get();
-  options.replica.log_file_bytes = std::min<std::uint64_t>(8u << 20, options_.raft_log_bytes / 4);
+  options.replica.log_file_bytes = log.file_bytes;
   cluster::RemoteReplica::Ask ask = [this](NodeId node, Instant deadline) {
     return ping(node, deadline);
   };

@@ -140,10 +140,25 @@ Task<void> Node::follow_drives() {
   });
 }
 
+Task<void> Node::watch_metadata_space() {
+  while (!parts_->stopping.is_stopping()) {
+    const auto space = co_await metadata_env_.files.space(config().data_dir);
+    Duration interval = kRoomInterval;
+    if (space) {
+      const MetadataRoom room =
+          metadata_room(*space, drives().drives(), config().full_percent / 100.0);
+      parts_->metadata_space.set_own(room);
+      interval = room.check_after;
+    }
+    (void)co_await parts_->stopping.sleep_for(interval);
+  }
+}
+
 // Tells the chunk writers which nodes are short of space or drives.
 Task<void> Node::watch_room() {
   while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = parts_->registry->nodes();
+    bool is_voter_near_full = false;
     for (const NodeRecord& node : nodes) {
       if (parts_->stopping.is_stopping()) co_return;
       const NodeId id = node.node;
@@ -152,10 +167,12 @@ Task<void> Node::watch_room() {
       if (!status) parts_->chunks->health().set_drives(id, {});
       if (!status) continue;
       parts_->chunks->health().set_drives(id, drives_for_writes(*status));
+      if (id != config().node_id && status->is_metadata_near_full) is_voter_near_full = true;
       tell_loops(node);
       const auto room = room_for_moves(*status, config());
       if (room) parts_->chunks->health().set_room_for_moves(id, *room);
     }
+    parts_->metadata_space.set_other_voters(is_voter_near_full);
     (void)co_await parts_->stopping.sleep_for(kRoomInterval);
   }
 }

@@ -35,6 +35,7 @@
 #include "meta/state/state_machine.h"
 #include "node/gateway/loop_store.h"
 #include "node/gateway/metered_objects.h"
+#include "node/metadata_space.h"
 #include "node/node.h"
 #include "object/chunked_object_store.h"
 #include "repair/drives/drive_care.h"
@@ -78,6 +79,7 @@ struct Node::Parts {
   cluster::Clocks clocks;
   std::set<NodeId> callers;  // that have called this node since it began
   std::set<ShardKey> early_damage;
+  MetadataSpace metadata_space;
   std::unique_ptr<shard::DriveSet> drives;
   bool had_data = false;  // at the start: shards or journal files
   std::unique_ptr<drives::NodeSaver> saver;

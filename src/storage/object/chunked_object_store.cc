@@ -162,11 +162,15 @@ Task<Result<ObjectRecord>> ChunkedObjectStore::put(PutRequest request) {
                co_await meta_.write_context(request.bucket, meta_deadline()));
   const std::string storage_class = storage_class_of(request.headers);
   context = meta::in_storage_class(std::move(context), storage_class);
+  // Decided once, because shards need a current context.
+  const bool may_store_inline = !options_.may_store_inline || options_.may_store_inline();
+  if (!may_store_inline) context.inline_max_bytes = 0;
   const bool needs_current =
       needs_shards(context, request) || !check_quota(context.bucket, *request.body);
   if (needs_current) {
     PREDA_CO_TRY(context, co_await meta_.fetch_write_context(request.bucket, meta_deadline()));
     context = meta::in_storage_class(std::move(context), storage_class);
+    if (!may_store_inline) context.inline_max_bytes = 0;
   }
   // Apply would reject it too, but only after the whole body was stored.
   if (needs_current && context.bucket.is_importing() && request.import_epoch == ImportEpoch{})
@@ -297,6 +301,7 @@ Task<Result<std::unique_ptr<StagedObject>>> ChunkedObjectStore::stage(PutRequest
   PREDA_CO_TRY(meta::WriteContext context,
                co_await meta_.write_context(request.bucket, meta_deadline()));
   context = meta::in_storage_class(std::move(context), storage_class_of(request.headers));
+  if (options_.may_store_inline && !options_.may_store_inline()) context.inline_max_bytes = 0;
   PREDA_CO_CHECK(check_quota(context.bucket, *request.body));
   PREDA_CO_TRY(Uploaded uploaded, co_await upload(request.bucket, request.key, PartNumber{0},
                                                   context, *request.body, request.encryption));

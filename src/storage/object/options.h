@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 
 #include "env/clock.h"
 #include "model/limits.h"
@@ -36,6 +37,9 @@ struct ObjectOptions {
   // Of downloads that take longer than this, it is looked so often whether their object is still
   // there. At most a third of a write epoch, for garbage waits for some of those.
   Duration read_watch_interval = 20s;
+
+  // While this returns false, small objects are stored as shards. Any thread; may be empty.
+  std::function<bool()> may_store_inline{};
 };
 
 }  // namespace predastore::object

@@ -34,6 +34,8 @@ struct NodeStatus {
   Duration uptime{};         // zero: unknown
   object::UploadsInFlight uploads{};
   LaneStatus lane{};
+  bool is_metadata_near_full = false;  // a voter without space for inline objects
+  bool is_metadata_full = false;       // the node rejects all uploads
 };
 
 // No drive is known to lack shards, except those that are queued for repair.

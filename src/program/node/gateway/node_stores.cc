@@ -42,6 +42,7 @@ object::ObjectOptions Node::object_options() const {
   options.get_reserve_bytes = config().limits.get_memory_bytes / 2;
   options.get_ahead_bytes = config().limits.get_memory_bytes / 2;
   options.read_watch_interval = options_.write_epoch_interval / 3;
+  options.may_store_inline = [this] { return parts_->metadata_space.may_store_inline(); };
   return options;
 }
 
