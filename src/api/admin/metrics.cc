@@ -144,6 +144,11 @@ void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
                drive.status.used_bytes, labels);
     page.gauge("predastore_drive_live_bytes", "Size of live records in shard files.",
                drive.status.live_bytes, labels);
+    page.gauge("predastore_drive_reclaimable_bytes",
+               "Used space that compaction frees when writes need it.",
+               drive.status.reclaimable_bytes, labels);
+    page.counter("predastore_drive_compaction_written_bytes_total", "Bytes written by compaction.",
+                 drive.status.compaction_written_bytes, labels);
   }
 }
 

@@ -44,14 +44,20 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_rebuilding, "drive_rebuilding",
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
-    {ProblemKind::drive_full, "drive_full", "Delete objects, or add a drive or a node.",
+    {ProblemKind::drive_full, "drive_full",
+     "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
+     "add a drive or a node.",
      "drive add NEW_PATH --node {0}"},
-    {ProblemKind::drive_near_full, "drive_near_full", "Delete objects, or add a drive or a node.",
+    {ProblemKind::drive_near_full, "drive_near_full",
+     "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
+     "add a drive or a node.",
      "drive add NEW_PATH --node {0}"},
     {ProblemKind::shared_file_system, "shared_file_system",
      "Add a separate disk, and remove one of these drives.", "drive ls --node {0}"},
     {ProblemKind::no_space, "no_space",
-     "Find the largest buckets and delete objects, or add capacity.", "bucket show", true},
+     "If other files fill the file systems, remove them. Otherwise find the largest buckets and "
+     "delete objects, or add capacity.",
+     "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "
      "follow the runbook \"The metadata has no quorum\" in the manual (guides/runbooks.md). If no "

@@ -7,6 +7,7 @@
 
 #include "admin/problems.h"
 #include "base/text.h"
+#include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
 #include "model/bulk_transport.h"
@@ -27,6 +28,7 @@ api::DriveStatus drive_status(const shard::DriveInfo& drive) {
       .capacity_bytes = drive.status.capacity_bytes,
       .used_bytes = drive.status.used_bytes,
       .live_bytes = drive.status.live_bytes,
+      .reclaimable_bytes = drive.status.reclaimable_bytes,
       .damage_count = drive.status.damage_count,
       .error_count = drive.status.read_error_count + drive.status.write_error_count,
       .given_up = drive.is_given_up,
@@ -151,7 +153,7 @@ api::Capacity capacity_of(const cluster::ClusterReport& report) {
     capacity.raw_bytes += raw_bytes;
     capacity.raw_used_bytes += node.used_bytes;
     const double writable = static_cast<double>(raw_bytes) * report.full_share;
-    const double free = std::max(0.0, writable - static_cast<double>(node.used_bytes));
+    const auto free = static_cast<double>(cluster::writable_bytes(node, report.full_share));
     capacity.usable_bytes += static_cast<std::uint64_t>(writable * data_share);
     capacity.usable_free_bytes += static_cast<std::uint64_t>(free * data_share);
   }

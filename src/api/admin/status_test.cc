@@ -86,14 +86,17 @@ TEST(Status, usable_capacity_excludes_parity_reserved_space_and_nodes_that_are_d
   report.rs = {1, 1};
   report.full_share = 0.75;
   for (cluster::NodeReport& node : report.nodes) {
-    node.capacity_bytes = 1000;
-    node.used_bytes = 250;
+    node.capacity_bytes = 1000U << 20;
+    node.used_bytes = 250U << 20;
+    node.drives.resize(1);
+    node.drives[0].status.capacity_bytes = node.capacity_bytes;
+    node.drives[0].status.used_bytes = node.used_bytes;
   }
   report.nodes[2].is_up = false;
   const api::Capacity capacity = status_body(report, judge(report)).capacity;
-  EXPECT_EQ(capacity.raw_bytes, 2000U);
-  EXPECT_EQ(capacity.usable_bytes, 750U);
-  EXPECT_EQ(capacity.usable_free_bytes, 500U);
+  EXPECT_EQ(capacity.raw_bytes, 2000U << 20);
+  EXPECT_EQ(capacity.usable_bytes, 750U << 20);
+  EXPECT_EQ(capacity.usable_free_bytes, 500U << 20);
 }
 
 TEST(Status, drives_on_one_file_system_count_once_in_capacity_and_fault_tolerance) {

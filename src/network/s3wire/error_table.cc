@@ -52,7 +52,7 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
     {IncorrectNumberOfFilesInPostRequest, "IncorrectNumberOfFilesInPostRequest", 400,
      "POST requires exactly one file upload per request."},
     {InsufficientStorage, "InsufficientStorage", 507,
-     "The cluster does not have enough free space to store this object."},
+     "The cluster does not have enough free space to complete this request."},
     {InternalError, "InternalError", 500, "We encountered an internal error. Please try again."},
     {InvalidAccessKeyId, "InvalidAccessKeyId", 403,
      "The AWS Access Key Id you provided does not exist in our records."},

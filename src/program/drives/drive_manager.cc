@@ -80,6 +80,7 @@ admin::api::DriveList DriveManager::list() const {
     one.obstacle = parts_.balance.obstacle_of(drive.id);
     one.live_bytes = drive.status.live_bytes;
     one.used_bytes = drive.status.used_bytes;
+    one.reclaimable_bytes = drive.status.reclaimable_bytes;
     one.capacity_bytes = drive.status.capacity_bytes;
     if (removal_errors_.contains(drive.place)) one.removal_error = removal_errors_.at(drive.place);
   }

@@ -14,12 +14,13 @@ struct Drive {
   std::string obstacle{};  // Why a leaving drive makes no progress.
   std::uint64_t live_bytes = 0;
   std::uint64_t used_bytes = 0;
+  std::uint64_t reclaimable_bytes = 0;  // Used space that compaction frees when writes need it.
   std::uint64_t capacity_bytes = 0;
   std::optional<std::string> removal_error{};  // Why its removal has not finished.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
-                       used_bytes, capacity_bytes, removal_error))
+                       used_bytes, reclaimable_bytes, capacity_bytes, removal_error))
 
 struct DriveList {
   std::vector<Drive> drives{};

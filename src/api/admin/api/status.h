@@ -13,6 +13,7 @@ struct DriveStatus {
   std::uint64_t capacity_bytes = 0;
   std::uint64_t used_bytes = 0;
   std::uint64_t live_bytes = 0;
+  std::uint64_t reclaimable_bytes = 0;  // Used space that compaction frees when writes need it.
   std::uint64_t damage_count = 0;
   std::uint64_t error_count = 0;  // I/O errors since the node started.
   bool given_up = false;          // The drive failed, and its shards are rebuilt elsewhere.
@@ -22,7 +23,8 @@ struct DriveStatus {
 };
 BOOST_DESCRIBE_STRUCT(DriveStatus, (),
                       (id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes,
-                       damage_count, error_count, given_up, leaving, rebuilt_per_cent, problem))
+                       reclaimable_bytes, damage_count, error_count, given_up, leaving,
+                       rebuilt_per_cent, problem))
 
 // Drive maintenance since the process started.
 struct Upkeep {

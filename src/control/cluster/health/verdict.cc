@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/zones.h"
@@ -43,11 +44,12 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
       is_explained = true;
     }
     if (drive.state == shard::DriveState::full) {
-      verdict.add_warning({ProblemKind::drive_full, node.name, drive.place},
-                          fmt::format("{} is full: it accepts no new data", name));
+      verdict.add_warning(
+          {ProblemKind::drive_full, node.name, drive.place},
+          fmt::format("{} is full: it accepts no new data. {}", name, describe_space(drive)));
     } else if (drive.state == shard::DriveState::near_full) {
       verdict.add_warning({ProblemKind::drive_near_full, node.name, drive.place},
-                          fmt::format("{} is near full", name));
+                          fmt::format("{} is near full. {}", name, describe_space(drive)));
     }
   }
   if (!node.is_drive_good && !is_explained)
@@ -229,14 +231,16 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   if (!verdict.is_writable)
     verdict.add_reason(
         {ProblemKind::no_space},
-        fmt::format("new objects are rejected: {} of {} {} have free space, and {} are required. "
-                    "Delete objects, or add drives or nodes{}",
-                    places_with_room(report),
-                    report.shards_on_one_node > 1 ? drive_count(report) : ring_node_count(report),
-                    report.shards_on_one_node > 1 ? "drives" : "nodes", places_required(report),
-                    ring_node_count(report) < report.nodes.size()
-                        ? ". Nodes outside the ring need `ring assign`"
-                        : ""));
+        fmt::format(
+            "new objects are rejected: {} of {} {} have free space, and {} are required. "
+            "{}, or add drives or nodes{}",
+            places_with_room(report),
+            report.shards_on_one_node > 1 ? drive_count(report) : ring_node_count(report),
+            report.shards_on_one_node > 1 ? "drives" : "nodes", places_required(report),
+            does_deleting_help(report) ? "Delete objects" : "Free space on their file systems",
+            ring_node_count(report) < report.nodes.size()
+                ? ". Nodes outside the ring need `ring assign`"
+                : ""));
   if (!report.state)
     verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
   if (data_spare < 0)

@@ -42,10 +42,11 @@ void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
     fmt::print("{}\n", printable_json(encode_json(all)));
     return;
   }
-  Table table{"STATE", numeric("SHARDS"), numeric("CAPACITY"), "DRIVE"};
+  Table table{"STATE", numeric("SHARDS"), numeric("RECLAIMABLE"), numeric("CAPACITY"), "DRIVE"};
   for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
-    table.add(drive.state, size_text(drive.live_bytes), size_text(drive.capacity_bytes),
+    table.add(drive.state, size_text(drive.live_bytes), size_text(drive.reclaimable_bytes),
+              size_text(drive.capacity_bytes),
               note.empty() ? drive.place : drive.place + ": " + note);
   }
   table.print();

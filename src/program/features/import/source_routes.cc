@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "admin/http_messages.h"
+#include "cluster/health/drive_space.h"
 #include "features/import/routes.h"
 #include "importer/control/import_control.h"
 #include "importer/control/import_start.h"
@@ -96,10 +97,8 @@ Task<Result<api::ImportSpace>> get_import_space(const ImportCall& call) {
   std::vector<std::uint64_t> free_by_node;
   for (const cluster::NodeReport& node : report.nodes) {
     if (!node.may_hold_data) continue;
-    const auto writable =
-        static_cast<std::uint64_t>(static_cast<double>(node.capacity_bytes) * report.full_share);
     if (node.is_up)
-      free_by_node.push_back(writable - std::min(writable, node.used_bytes));
+      free_by_node.push_back(cluster::writable_bytes(node, report.full_share));
     else
       body.nodes_down.push_back(node.name);
   }
