@@ -63,6 +63,25 @@ class Faults(SiteTest):
             self.assertEqual(pair.status_of("good"), "COMPLETED")
         pair.assert_equal()
 
+    def test_unequal_parts_are_sent_again_as_equal_ones_if_they_are_rejected(self) -> None:
+        def completes_unequal_parts(request: Request) -> bool:
+            if request.method != "POST" or "uploadId" not in request.query:
+                return False
+            sizes = {
+                each.query["partNumber"]: len(each.body)
+                for each in self.proxy.requests
+                if each.method == "PUT" and each.query["uploadId"] == request.query["uploadId"]
+            }
+            return sizes["2"] > sizes["1"]
+
+        pair = self.started("unequal")
+        parts = {1: PARTS[1], 2: PARTS[1] + b"longer"}
+        with self.proxy.applying(respond(completes_unequal_parts, error_reply(400, "InvalidPart"))):
+            pair.local.put_parts(pair.name, "key", parts)
+            pair.wait(state="current", sent=1)
+        self.assertTrue(pair.replica("key") == parts[1] + parts[2])
+        self.assertEqual(pair.differences(), {})
+
     def test_a_moved_object_keeps_its_old_name_while_the_new_one_fails(self) -> None:
         pair = self.started("renamed")
         pair.put("old")
