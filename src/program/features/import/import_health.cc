@@ -71,10 +71,10 @@ Task<Result<FeatureHealth>> check_imports(copy::ControlContext context, Instant 
   std::string after;
   const auto specs =
       co_await context.meta.list_settings(std::move(prefix), std::move(after), 1, deadline);
-  if (!specs) co_return FeatureHealth{};
+  if (!specs) co_return specs.error();
   Result<importer::ImportOverview> overview = importer::ImportOverview{};
   if (!specs->settings.empty()) overview = co_await importer::fetch_overview(context);
-  if (!overview) co_return FeatureHealth{};
+  if (!overview) co_return overview.error();
   co_return judge_imports(*overview, context.env.clock.wall_now().time_since_epoch().count());
 }
 

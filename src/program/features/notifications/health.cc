@@ -180,7 +180,7 @@ admin::FeatureHealth judge_notifications(const meta::pb::FeedList& list, std::in
 
 Task<Result<admin::FeatureHealth>> check_notifications(meta::Client* meta, Instant deadline) {
   const auto list = co_await meta::fetch_feeds(*meta, deadline);
-  if (!list) co_return admin::FeatureHealth{};
+  if (!list) co_return list.error();
   co_return judge_notifications(*list, meta->wall_now().time_since_epoch().count());
 }
 
