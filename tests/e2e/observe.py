@@ -19,6 +19,7 @@ from typing import Any, TypeVar
 TIMEOUT_SECONDS = 180  # A bound for a cluster that hangs, never a measurement.
 POLL_SECONDS = 0.2
 EXIT_UNREACHABLE = 6
+EXIT_DEGRADED = 10
 EXIT_CODES = {"healthy": 0, "degraded": 10, "unavailable": 11}
 ELECTION_ERROR = re.compile(r"\b(NotLeader|TimedOut)\b")  # These exit with 1.
 
@@ -184,7 +185,7 @@ class Observer:
             done = self.run_admin(*command.split(), "--output", "json")
             if done.returncode == EXIT_UNREACHABLE or ELECTION_ERROR.search(done.stderr):
                 raise Incomplete(done.stderr)
-            assert done.returncode == 0, done
+            assert done.returncode in (0, EXIT_DEGRADED), done
             return dict(json.loads(done.stdout))
 
         what = f"`{command}` reports {fields or 'the expected contents'}"

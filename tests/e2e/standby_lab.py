@@ -12,7 +12,7 @@ from typing import Any
 
 import harness
 from joined_cluster import JoinedCluster
-from observe import Incomplete
+from observe import EXIT_DEGRADED, TIMEOUT_SECONDS, Incomplete
 from s3_store import Store
 
 TIMEOUT = 180
@@ -55,6 +55,14 @@ class Site(JoinedCluster):
 
     def with_key_of(self, other: Store, number: int = 1) -> Store:
         return self.store(number).replace(access_key=other.access_key, secret_key=other.secret_key)
+
+    def wait_healthy(self, seconds: float = TIMEOUT_SECONDS) -> Status:
+        """Apart from a second copy, which the tests stop on purpose."""
+
+        def is_healthy(status: Status) -> bool:
+            return all("standby" in text or "replication of" in text for text in status["reasons"])
+
+        return self.wait_for_status(is_healthy, seconds=seconds)
 
     def back_up_metadata(self) -> None:
         (self.base / "backup").unlink(missing_ok=True)
@@ -116,7 +124,9 @@ class Standby:
         return json.loads(done.stdout)
 
     def status(self) -> Status:
-        return self.query("status")
+        done = self.run("status", "--json", code=None)
+        assert done.returncode in (0, EXIT_DEGRADED), done
+        return json.loads(done.stdout)
 
     def bucket(self, name: str) -> Status:
         """Empty until the standby has created the bucket."""
@@ -127,7 +137,7 @@ class Standby:
 
         def poll() -> Status:
             done = self.run("status", "--json", code=None)
-            if done.returncode != 0:
+            if done.returncode not in (0, EXIT_DEGRADED):
                 raise Incomplete(done.stdout + done.stderr)
             return json.loads(done.stdout)
 

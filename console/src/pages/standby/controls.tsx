@@ -30,7 +30,7 @@ export function StandbyButtons(props: Props) {
           onSave={(body) => api.put("/v1/standby/limits", { body }).then(onChange)}
         />
       )}
-      {can("predastore:VerifyStandby") && standby.state === "following" && (
+      {can("predastore:VerifyStandby") && isRunning(standby) && standby.complete_until_ms !== undefined && (
         <Button icon="search" onClick={() => setVerifying(true)}>
           Verify
         </Button>

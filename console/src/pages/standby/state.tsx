@@ -11,10 +11,10 @@ export interface BucketProps {
   item: StandbyBucket;
 }
 
-/** A link that is merely too slow reports no error. `predastore status` warns after the same time. */
+/** A link that is merely too slow reports no error. `predastore status` reports it after the same time. */
 const DELAYED_MS = 10 * 60_000;
 
-export const isRunning = ({ state }: Standby): boolean => state === "copying" || state === "following";
+export const isRunning = ({ state }: Standby): boolean => ["copying", "following", "failing"].includes(state);
 export const hasEnded = ({ state }: Standby): boolean => state === "promoted" || state === "stopped";
 export const isFailing = ({ error, failed }: Standby | StandbyBucket): boolean => error !== "" || failed > 0;
 

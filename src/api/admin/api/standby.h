@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/api/imports.h"
+#include "admin/api/status.h"
 
 namespace predastore::admin::api {
 
@@ -64,8 +65,8 @@ struct StandbyLimits {
 BOOST_DESCRIBE_STRUCT(StandbyLimits, (), (bytes_per_second, requests_per_node))
 
 struct StandbyStatus {
-  // One of: none, copying, following, paused, rewinding, resuming, promoting, stopping, promoted,
-  // stopped.
+  // One of: none, copying, following, failing, paused, rewinding, resuming, promoting, stopping,
+  // promoted, stopped.
   std::string state = "none";
   std::int64_t time_ms = 0;  // The clock of the responding node.
   std::string endpoint{};
@@ -93,13 +94,15 @@ struct StandbyStatus {
   std::uint64_t verify_id = 0;  // Of the last request for a comparison.
   std::vector<StandbyBucket> buckets{};
   std::vector<StandbyProblem> problems{};  // At most 200.
+  bool degraded = false;                   // This standby is paused, failing or lagging.
+  std::vector<StandbyContact> standbys{};  // The clusters that follow this one.
 };
 BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
                       (state, time_ms, endpoint, all_buckets, feed, identities,
                        keep_deleted_seconds, limits, started_ms, ended_ms, complete_until_ms,
                        earliest_rewind_ms, rewound_to_ms, undelete_after_ms, pause_reason, error,
                        bytes_per_second, failed, skipped, retained_versions, retained_bytes,
-                       verify_id, buckets, problems))
+                       verify_id, buckets, problems, degraded, standbys))
 
 // If the standby exists, absent options keep their values.
 struct StartStandby {
@@ -155,6 +158,7 @@ inline constexpr Endpoint<RewindStandby, StandbyStatus> kRewindStandby{"POST",
 inline constexpr Endpoint<PromoteStandby, StandbyStatus> kPromoteStandby{"POST",
                                                                          "/v1/standby/promote"};
 inline constexpr Endpoint<Empty, StandbyStatus> kStopStandby{"POST", "/v1/standby/stop"};
+inline constexpr Endpoint<Empty, StandbyStatus> kForgetStandby{"DELETE", "/v1/standbys/{id}"};
 inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyNotes{"GET", "/v1/standby/notes"};
 inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyProblems{
     "GET", "/v1/standby/buckets/{bucket}/problems"};

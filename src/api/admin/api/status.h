@@ -148,6 +148,25 @@ struct Capacity {
 };
 BOOST_DESCRIBE_STRUCT(Capacity, (), (raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes))
 
+// A cluster that follows this one, by its last report.
+struct StandbyContact {
+  std::string id{};  // Its `cluster_id`.
+  // One of: copying, following, lagging, failing, paused, silent, unknown.
+  std::string state{};
+  std::int64_t contact_ms = 0;  // Since 1970. A standby reports once a minute.
+  std::optional<std::int64_t> complete_until_ms{};
+  bool degraded = false;  // It makes this cluster degraded.
+};
+BOOST_DESCRIBE_STRUCT(StandbyContact, (), (id, state, contact_ms, complete_until_ms, degraded))
+
+// This cluster as a standby.
+struct StandbyRole {
+  std::string source{};  // The endpoint.
+  std::string state{};   // As in `GET /v1/standby`.
+  std::optional<std::int64_t> complete_until_ms{};
+};
+BOOST_DESCRIBE_STRUCT(StandbyRole, (), (source, state, complete_until_ms))
+
 struct Status {
   std::string cluster_id{};
   // One of: healthy, degraded, unavailable. `degraded`: the cluster serves, but needs repair or
@@ -194,6 +213,8 @@ struct Status {
   std::optional<std::uint32_t> file_system_failures_left{};
   std::optional<JournalStatus> journal{};             // Absent if the leader has not reported one.
   std::optional<NotificationStatus> notifications{};  // Absent if unknown, or never used.
+  std::optional<StandbyRole> standby{};               // Present while this cluster is a standby.
+  std::vector<StandbyContact> standbys{};             // The clusters that follow this one.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -202,7 +223,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
                        drive_rebuild_seconds, problems, capacity, node, zone_failures_left,
                        conversion_pending, misplaced_chunks, file_system_failures_left, journal,
-                       notifications))
+                       notifications, standby, standbys))
 
 struct Health {
   bool serving = false;

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -47,6 +48,10 @@ CommandResult<api::StandbyStatus> poll_standby(ImportClient& client, api::Standb
   return status;
 }
 
+bool is_running(const api::StandbyStatus& status) {
+  return status.state == "copying" || status.state == "following" || status.state == "failing";
+}
+
 CommandResult<void> wait_until_complete(ImportClient& client, const api::StandbyStatus& before) {
   // Also ends the idle pause between a standby's listings. A failure only prolongs the wait.
   if (!before.feed) (void)client.call(api::kChangeImports, {"wake"});
@@ -54,8 +59,7 @@ CommandResult<void> wait_until_complete(ImportClient& client, const api::Standby
     return status.complete_until_ms.value_or(0) >= before.time_ms;
   };
   const auto is_done = [&is_complete](const api::StandbyStatus& status) {
-    return is_complete(status) ||
-           (status.state != "copying" && status.state != "following" && status.state != "resuming");
+    return is_complete(status) || (!is_running(status) && status.state != "resuming");
   };
   PREDA_TRY(const auto after, poll_standby(client, before, is_done, standby_failure_text));
   PREDA_CHECK(print_standby(client, after));
@@ -103,7 +107,20 @@ CommandResult<void> standby_start(ImportClient& client, const SourceOptions& sou
 
 CommandResult<void> standby_status(ImportClient& client, bool waits) {
   PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
-  return waits ? wait_until_complete(client, status) : print_standby(client, status);
+  if (waits) return wait_until_complete(client, status);
+  PREDA_CHECK(print_standby(client, status));
+  if (status.degraded)
+    return CommandError{kExitDegraded, "this standby is not a current copy of its source"};
+  if (std::ranges::none_of(status.standbys, &api::StandbyContact::degraded)) return {};
+  return CommandError{kExitDegraded,
+                      "a standby of this cluster has stopped. Check it, or run `predastore standby "
+                      "forget ID` if it no longer exists"};
+}
+
+CommandResult<void> standby_forget(ImportClient& client, const std::string& id) {
+  PREDA_TRY(const api::StandbyStatus status, client.call(api::kForgetStandby, {id}));
+  return print_standby(client, status,
+                       "The standby's key stays valid until you run `predastore key rm`.");
 }
 
 CommandResult<void> standby_set(ImportClient& client, std::optional<std::uint64_t> keep_seconds,
@@ -134,8 +151,7 @@ CommandResult<void> standby_resume(ImportClient& client, bool compares_listings)
   PREDA_TRY(const api::StandbyStatus before,
             client.call(compares_listings ? api::kResyncStandby : api::kResumeStandby));
   PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "resuming"));
-  return report_operation(client, after, after.state == "copying" || after.state == "following",
-                          {});
+  return report_operation(client, after, is_running(after), {});
 }
 
 CommandResult<void> standby_rewind(ImportClient& client, const api::RewindStandby& request) {
@@ -234,6 +250,7 @@ void add_standby_start(Command& group) {
 
   ImportCommand status{group, "status", "Show the time up to which the copy is complete"};
   status.runs(standby_status, status.flag("--wait", kWaitHelp));
+  status.footer("At a source, lists its standbys. Exits with 10 if a standby has stopped or lags.");
 }
 
 void add_standby_controls(Command& group) {
@@ -277,6 +294,9 @@ void add_standby_endings(Command& group) {
   ImportCommand stop{group, "stop",
                      "End the standby without taking over, and keep the copied objects"};
   stop.runs(standby_stop, stop.flag("--yes", "Confirm the end, which cannot be undone"));
+
+  ImportCommand forget{group, "forget", "At the source, stop monitoring a standby that is gone"};
+  forget.runs(standby_forget, forget.argument("ID", "The standby's id in `standby status`"));
 }
 
 }  // namespace
@@ -289,7 +309,7 @@ void add_standby_commands(Command& root) {
   add_standby_endings(group);
   add_retention_commands(group);
   group.footer(
-      "Run these commands on the cluster that holds the copy. It only reads the source.\n\n"
+      "Run these commands, except `forget`, on the cluster that holds the copy.\n\n"
       "EXAMPLES\n"
       "  With PREDASTORE_SOURCE_ACCESS_KEY and PREDASTORE_SOURCE_SECRET_KEY set:\n"
       "    predastore standby start https://s3.example.org:9000 --keep-deleted 14d\n"
@@ -304,7 +324,9 @@ void add_standby_commands(Command& root) {
       "  After the loss of the source:\n"
       "    predastore standby promote --yes\n"
       "  End a standby that you no longer need:\n"
-      "    predastore standby stop --yes\n\n"
+      "    predastore standby stop --yes\n"
+      "  At the source, after the loss of a standby:\n"
+      "    predastore standby forget 5f0c9a7e41d2b8366c1e0f4a9b7d2c85\n\n"
       "SEE ALSO\n"
       "  predastore import, predastore status");
 }

@@ -72,7 +72,9 @@ std::string standby_table_text(const api::StandbyStatus& status) {
       "BUCKET",           "PHASE",          "COMPLETE", numeric("COPIED"), numeric("RETAINED"),
       numeric("SKIPPED"), numeric("FAILED")};
   for (const api::StandbyBucket& bucket : status.buckets) {
-    const bool has_stopped = bucket.phase == "following" && status.state != "copying";
+    const bool has_stopped = bucket.phase == "following" && status.state != "copying" &&
+                             (status.state != "failing" || !status.error.empty() ||
+                              !bucket.error.empty() || bucket.failed > 0);
     std::string phase = has_stopped ? status.state : bucket.phase;
     if (bucket.percent) phase += fmt::format(" {:.0f}%", std::min(*bucket.percent, 99.0));
     table.add(bucket.bucket, phase,
@@ -142,11 +144,22 @@ std::string undelete_preview(const api::StandbyStatus& status, const api::Promot
       s3::iso8601(*status.undelete_after_ms), standby_age_text(status, *status.undelete_after_ms));
 }
 
+std::string standby_contacts_text(const api::StandbyStatus& status) {
+  if (status.standbys.empty()) return {};
+  Table table{"STANDBY", "STATE", "LAST CONTACT", "COMPLETE UNTIL"};
+  for (const api::StandbyContact& each : status.standbys)
+    table.add(printable(each.id), printable(each.state), standby_age_text(status, each.contact_ms),
+              each.complete_until_ms ? s3::iso8601(*each.complete_until_ms) : "-");
+  return "\n" + table.text();
+}
+
 }  // namespace
 
 std::string standby_status_text(const api::StandbyStatus& status) {
-  if (status.state == "none") return "This cluster is not a standby.\n";
-  return standby_summary_text(status) + standby_table_text(status) + standby_remarks_text(status);
+  if (status.state == "none")
+    return "This cluster is not a standby.\n" + standby_contacts_text(status);
+  return standby_summary_text(status) + standby_table_text(status) + standby_remarks_text(status) +
+         standby_contacts_text(status);
 }
 
 std::string standby_progress_text(const api::StandbyStatus& status) {

@@ -5,6 +5,7 @@
 #include "features/standby/routes.h"
 #include "features/standby/status.h"
 #include "replication/rules/store.h"
+#include "standby/control/reporter.h"
 #include "standby/control/standby_job.h"
 #include "standby/sync/sync_version.h"
 
@@ -12,12 +13,19 @@ namespace predastore::features {
 namespace {
 
 Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
-  const auto snapshot = co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline);
-  if (!snapshot) co_return FeatureHealth{};
-  if (!snapshot->spec) co_return judge_standby(*snapshot);
+  PREDA_CO_TRY(const auto snapshot,
+               co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline));
+  if (!snapshot.spec) co_return judge_standby(snapshot);
   const auto notes = co_await standby::fetch_mirror_notes(&host->meta, deadline);
-  if (!notes) co_return judge_standby(*snapshot);
-  co_return judge_standby(*snapshot, *notes);
+  if (notes) co_return judge_standby(snapshot, *notes);
+  FeatureHealth health = judge_standby(snapshot);
+  health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  co_return health;
+}
+
+Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant deadline) {
+  PREDA_CO_TRY(const Standbys standbys, co_await fetch_standbys(&host->meta, deadline));
+  co_return judge_standbys(standbys);
 }
 
 }  // namespace
@@ -40,11 +48,13 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   workers.message = rpc::MessageType::standby_order;
 
   registry.task(worker);
+  registry.task(registry.create<standby::Reporter>(host.env, host.meta, host.is_leader));
   registry.job(JobKind::standby,
                std::bind_front(standby::run_standby_job, context.mirror, workers));
   registry.messages({workers.message}, worker);
   registry.routes(standby_routes(), context);
   registry.health(std::bind_front(check_standby, &host));
+  registry.health(std::bind_front(check_remote_standbys, &host));
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
   registry.on(Event::draining, [&sources] { sources.stop(); });
   attach_standby_retention(registry, host);

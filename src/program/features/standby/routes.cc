@@ -50,7 +50,7 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
   co_return page;
 }
 
-StandbyResponse get_standby(const StandbyCall& call) {
+StandbyResponse fetch_own_status(const StandbyCall& call) {
   PREDA_CO_TRY(const standby::Snapshot snapshot,
                co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
   if (!snapshot.spec && !snapshot.outcome) co_return describe_standby(snapshot, {});
@@ -61,6 +61,17 @@ StandbyResponse get_standby(const StandbyCall& call) {
   api::StandbyStatus status = describe_standby(snapshot, verifications);
   status.problems.insert(status.problems.end(), notes.problems.begin(), notes.problems.end());
   co_return status;
+}
+
+StandbyResponse get_standby(const StandbyCall& call) {
+  PREDA_CO_TRY(api::StandbyStatus status, co_await fetch_own_status(call));
+  PREDA_CO_TRY(status.standbys, co_await fetch_standbys(&call.meta, call.deadline()));
+  co_return status;
+}
+
+StandbyResponse forget_standby(const StandbyCall& call) {
+  PREDA_CO_CHECK(co_await standby::forget_contact(&call.meta, call.parameters[0], call.deadline()));
+  co_return co_await get_standby(call);
 }
 
 ProblemsResponse list_standby_problems(const StandbyCall& call) {
@@ -216,6 +227,10 @@ std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
           kCertificate),
       route<pause_standby>(api::kPauseStandby, kOperators, "predastore:ChangeStandby",
                            "Stop applying the source's changes.", kGated),
+      route<forget_standby>(
+          api::kForgetStandby, kOperators, "predastore:ChangeStandby",
+          "At the source, stop expecting the reports of a standby. Its key stays valid.",
+          {.feature = feature::kHealthReports}),
       route<resume_standby>(api::kResumeStandby, kOperators, "predastore:ChangeStandby",
                             "Follow the source again. After a rewind or an automatic pause, this "
                             "needs a certificate.",

@@ -19,6 +19,14 @@ constexpr cluster::Advice kStandbyAdvice{
     "standby",
     "Fix the reported error, or resume the standby. A failover loses what was not copied.",
     "standby status"};
+constexpr cluster::Advice kFirstCopyAdvice{
+    "standby_first_copy", "Wait for the copy. Until it is complete, a failover loses objects.",
+    "standby status"};
+constexpr cluster::Advice kRemoteStandbyAdvice{
+    "remote_standby",
+    "Run `predastore standby status` at the standby. If it was promoted, keep clients away from "
+    "this cluster. If it no longer exists, run `predastore standby forget ID` here.",
+    "standby status"};
 constexpr std::int64_t kWithheldWarningMs = 60'000;
 constexpr cluster::Advice kWithheldAdvice{
     "standby", "Let these buckets catch up: resume the standby, and repair its failed keys.",
@@ -41,6 +49,7 @@ const char* standby_state_name(const standby::Snapshot& snapshot) {
     }
   }
   if (!snapshot.pause_reason().empty()) return "paused";
+  if (snapshot.condition() == standby::Condition::failing) return "failing";
   return snapshot.complete_until_ms() == 0 ? "copying" : "following";
 }
 
@@ -136,6 +145,8 @@ std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
   if (is_failing) return "the standby is failing, and " + time;
   if (status.time_ms - status.complete_until_ms.value_or(status.time_ms) > kStandbyLagWarningMs)
     return "the standby is lagging, and " + time;
+  if (status.degraded) return fmt::format("the standby is {}, and {}", status.state, time);
+  if (status.state == "copying") return "the standby has not completed its first copy";
   if (status.skipped > 0)
     return fmt::format("the standby has skipped {} of the source's versions", status.skipped);
   return {};
@@ -149,6 +160,7 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
   if (snapshot.spec) status = describe_active_standby(snapshot);
   if (snapshot.outcome) status = describe_ended_standby(*snapshot.outcome);
   status.time_ms = snapshot.now_ms;
+  status.degraded = is_stopped(snapshot.condition());
   status.complete_until_ms = time_if_set(snapshot.complete_until_ms());
   status.undelete_after_ms = time_if_set(snapshot.undelete_after_ms());
   for (const auto& [name, progress] : snapshot.buckets) {
@@ -189,8 +201,15 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
       0, status.time_ms - status.complete_until_ms.value_or(status.started_ms));
   admin::FeatureHealth health;
   std::string warning = standby_warning(status, failing > 0 || !status.error.empty());
-  if (!warning.empty())
-    health.findings.push_back({{.advice = &kStandbyAdvice}, std::move(warning)});
+  if (!warning.empty()) {
+    const bool is_copying = status.state == "copying" && failing == 0 && status.error.empty();
+    health.findings.push_back(
+        {{.advice = is_copying ? &kFirstCopyAdvice : &kStandbyAdvice, .resource = status.endpoint},
+         std::move(warning),
+         !status.degraded});
+  }
+  const api::StandbyRole role{status.endpoint, status.state, status.complete_until_ms};
+  if (snapshot.spec) health.describe = [role](api::Status& cluster) { cluster.standby = role; };
   if (std::ranges::count(notes, std::string{standby::kNotFollowedNote},
                          &standby::MirrorNote::detail) > 0)
     health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
@@ -225,6 +244,43 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
              status.retained_bytes);
   page.gauge("predastore_standby_read_bytes_per_second", "Recent rate of reads from the source.",
              status.bytes_per_second);
+  return health;
+}
+
+Task<Result<Standbys>> fetch_standbys(meta::SettingsService* meta, Instant deadline) {
+  PREDA_CO_TRY(const auto contacts, co_await standby::kContacts.list(*meta, deadline));
+  Standbys standbys;
+  if (contacts.empty()) co_return standbys;
+  PREDA_CO_TRY(const auto restored_ms, co_await meta::settings::kRecoveredMs.get(*meta, deadline));
+  for (const auto& [id, contact] : contacts) {
+    if (contact.condition == standby::Condition::ended) continue;
+    // Restored metadata can list a standby that has ended since the backup.
+    const bool is_restored = contact.contact_ms < restored_ms.value_or(0);
+    const auto condition = is_restored ? standby::Condition::unknown : contact.condition;
+    const bool has_stopped =
+        contact.is_silent || contact.was_stopped || condition == standby::Condition::paused;
+    standbys.push_back({id, std::string{contact.is_silent ? "silent" : condition_name(condition)},
+                        contact.contact_ms, time_if_set(contact.complete_until_ms),
+                        has_stopped && !is_restored});
+  }
+  co_return standbys;
+}
+
+admin::FeatureHealth judge_standbys(const Standbys& standbys) {
+  admin::FeatureHealth health;
+  for (const api::StandbyContact& each : standbys) {
+    const std::string contact = utc_text(WallTime{each.contact_ms * 1ms});
+    if (each.degraded || each.state == "silent")
+      health.findings.push_back({{.advice = &kRemoteStandbyAdvice, .resource = each.id},
+                                 fmt::format("standby {} is {}; its last contact was at {} UTC",
+                                             each.id, each.state, contact),
+                                 !each.degraded});
+    if (each.state == "copying")
+      health.findings.push_back(
+          {{.advice = &kFirstCopyAdvice, .resource = each.id},
+           fmt::format("standby {} has not completed its first copy", each.id)});
+  }
+  health.describe = [standbys](api::Status& status) { status.standbys = standbys; };
   return health;
 }
 

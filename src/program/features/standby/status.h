@@ -21,4 +21,9 @@ void append_standby_problems(std::vector<admin::api::StandbyProblem>& problems,
 admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
                                    const standby::MirrorNotes& notes = {});
 
+// The clusters that follow this one.
+using Standbys = std::vector<admin::api::StandbyContact>;
+Task<Result<Standbys>> fetch_standbys(meta::SettingsService* meta, Instant deadline);
+admin::FeatureHealth judge_standbys(const Standbys& standbys);
+
 }  // namespace predastore::features

@@ -73,5 +73,33 @@ TEST(StandbyHealth, failed_keys_and_a_cancelled_job_are_reported) {
   EXPECT_NE(describe_standby(snapshot, {}).buckets.at(0).verification.value().error, "");
 }
 
+TEST(StandbyHealth, only_a_copy_that_has_stopped_degrades_the_cluster) {
+  struct Row {
+    std::int64_t lag_ms;
+    void (*change)(standby::Snapshot&);
+    const char* state;
+    bool is_degraded;
+  };
+  const std::vector<Row> rows{
+      {2000, [](auto& s) { s.state.error = "denied"; }, "following", false},
+      {31'000, [](auto& s) { s.state.error = "denied"; }, "failing", true},
+      {31'000, [](auto& s) { s.buckets["b"].failed.unlisted = 1; }, "failing", true},
+      {31'000, [](auto& s) { s.buckets["b"].skipped.unlisted = 1; }, "following", false},
+      {0, [](auto& s) { s.is_restored = true; }, "paused", true},
+      {0, [](auto& s) { s.spec->operation.emplace(); }, "rewinding", true},
+      {700'000, [](auto& s) { s.state.has_feed = true; }, "following", true},
+      {700'000, [](auto& s) { s.state.has_feed = false; }, "following", false},
+      {700'000, [](auto& s) { s.state = {.has_feed = true}; }, "copying", false},
+      {700'000, [](auto& s) { s.state = {.error = "denied"}; }, "failing", true},
+  };
+  for (const Row& row : rows) {
+    SCOPED_TRACE(&row - rows.data());
+    standby::Snapshot snapshot = standby_with_lag(row.lag_ms);
+    row.change(snapshot);
+    EXPECT_EQ(describe_standby(snapshot, {}).state, row.state);
+    EXPECT_EQ(judge_standby(snapshot).findings.at(0).is_warning, !row.is_degraded);
+  }
+}
+
 }  // namespace
 }  // namespace predastore::features

@@ -5,6 +5,10 @@
 namespace predastore::standby {
 namespace {
 
+constexpr Duration kFailingAfter = 30s;
+constexpr Duration kFeedLagMax = 10min;
+constexpr Duration kListingLagMax = 24h;  // the listing of a large bucket takes hours
+
 std::int64_t limit_by_rewind(const Snapshot& snapshot, std::int64_t time_ms,
                              std::int64_t first_complete_ms) {
   std::int64_t rewound_ms = snapshot.outcome ? snapshot.outcome->rewound_to_ms : 0;
@@ -75,6 +79,21 @@ std::string Snapshot::pause_reason() const {
   if (is_restored) return "the metadata of this cluster was restored";
   if (!spec->pause_reason.empty()) return spec->pause_reason;
   return is_job_running ? "" : "its job is not running; see `predastore job ls`";
+}
+
+Condition Snapshot::condition() const {
+  if (!spec) return Condition::ended;
+  if (spec->operation && (!spec->operation->error.empty() || !is_job_running))
+    return Condition::failing;
+  if (spec->operation || !pause_reason().empty()) return Condition::paused;
+  const bool has_error = !state.error.empty() || std::ranges::any_of(buckets, [](const auto& each) {
+    return !each.second.error.empty() || each.second.failed.count() > 0;
+  });
+  const Duration lag = (now_ms - std::max(state.complete_until_ms, spec->started_ms)) * 1ms;
+  if (has_error && lag > kFailingAfter) return Condition::failing;
+  if (complete_until_ms() == 0) return Condition::copying;
+  return lag > (state.has_feed ? kFeedLagMax : kListingLagMax) ? Condition::lagging
+                                                               : Condition::following;
 }
 
 Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Instant deadline) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "standby/mirror/read_gate.h"
+#include "standby/origin/contacts.h"
 #include "standby/store.h"
 
 namespace predastore::standby {
@@ -54,6 +55,7 @@ struct Snapshot {
   bool stays_deleted(const std::string& bucket) const;
   // Empty unless the standby waits for `standby resume`.
   std::string pause_reason() const;
+  Condition condition() const;
 };
 
 Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Instant deadline);

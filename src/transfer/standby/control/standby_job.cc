@@ -16,6 +16,7 @@
 #include "copy/control.h"
 #include "copy/orders/order_sender.h"
 #include "jobs/job_runner.h"
+#include "standby/control/reporter.h"
 #include "standby/control/snapshot.h"
 #include "standby/follow/follower.h"
 #include "standby/follow/verifier.h"
@@ -223,6 +224,8 @@ class OperationRun {
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::open));
     }
     PREDA_CO_CHECK(co_await conclude_notes());
+    // The buckets are open by now. A source that misses this reports a silent standby.
+    (void)co_await report_end(context_.env, &context_.meta, &snapshot_);
     co_return co_await store_outcome();
   }
 

@@ -175,4 +175,11 @@ Task<Result<OriginIdentities>> Origin::fetch_identities(OriginIdentities known, 
                        "the source's identities changed while they were read");
 }
 
+Task<Result<void>> Origin::send_report(std::string report) {
+  OriginQuery query = origin_query("contact");
+  query["report"] = std::move(report);
+  PREDA_CO_CHECK(co_await transport_->send(std::move(query)));
+  co_return Result<void>{};
+}
+
 }  // namespace predastore::standby

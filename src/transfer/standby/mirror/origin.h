@@ -65,6 +65,7 @@ class Origin {
   Task<Result<OriginSettings>> fetch_settings(OriginBucket bucket);
   // Brings `known` up to date. Without secrets, it has only the accounts.
   Task<Result<OriginIdentities>> fetch_identities(OriginIdentities known, bool has_secrets);
+  Task<Result<void>> send_report(std::string report);  // see standby/origin/contacts.h
 
   // As copy::Source::stop().
   void stop() { transport_->stop(); }

@@ -16,6 +16,7 @@
 #include "meta/feed.h"
 #include "meta/settings.h"
 #include "s3wire/origin_protocol.h"
+#include "standby/origin/contacts.h"
 
 namespace predastore::s3::origin {
 namespace {
@@ -222,6 +223,10 @@ class Answer {
 Task<Result<std::string>> answer(meta::Client* meta, Parameters query, bool is_secure,
                                  Instant deadline) {
   const std::string part = query[kSelector];
+  if (part == "contact") {
+    PREDA_CO_CHECK(co_await standby::record_contact(meta, query["report"], deadline));
+    co_return std::string{"{}"};
+  }
   Answer response{*meta, std::move(query), deadline};
   if (part == "overview") co_return co_await response.overview();
   if (part == "watch") co_return co_await response.watch();
