@@ -84,7 +84,7 @@ class Replication(OneServerTest):
         put_rules(self.s3, "data", rule("dr", SourceSelectionCriteria=without_kms))
         self.put("good")
         self.wait_until(state="paused")
-        self.assertIn("--overwrite", self.cli("replication", "status").stdout)
+        self.assert_fails("--overwrite", "replication", "status")
         self.cli("replication", "resume", "data", "--overwrite")
         self.put("bad\u202e")
         self.put("encrypted", ServerSideEncryption="AES256")  # the target has no TLS
@@ -94,7 +94,7 @@ class Replication(OneServerTest):
             [self.status_of(key) for key in ("good", "bad\u202e", "encrypted", "omitted")],
             ["COMPLETED", "FAILED", "FAILED", None],
         )
-        table = self.cli("replication", "status", "data").stdout
+        table = self.cli("replication", "status", "data", check=False).stdout
         self.assertRegex(table, r"(?i)failed +dr/copy +bad\\u\{202e\}.*\nskipped .* encrypted")
         self.wait_for_problem("1 failed, 1 skipped")
 

@@ -35,11 +35,15 @@ struct ReplicationDestination {
   std::optional<std::string> pause_reason{};
   std::optional<std::string> last_error{};         // Absent while the destination works.
   std::optional<std::int64_t> failing_since_ms{};  // Since 1970.
+  // One of: checking, complete, empty, unmatched, not_sent. `not_sent`: the rules select objects
+  // that were written before them. `unmatched`: no object has the prefix of an enabled rule.
+  std::optional<std::string> coverage{};
+  bool degraded = false;  // It is paused, keeps failing or lags, which degrades the cluster.
 };
 BOOST_DESCRIBE_STRUCT(ReplicationDestination, (),
                       (bucket, target, destination_bucket, state, bucket_deleted, pending,
                        pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes, scan,
-                       pause_reason, last_error, failing_since_ms))
+                       pause_reason, last_error, failing_since_ms, coverage, degraded))
 
 struct ReplicationOverview {
   std::int64_t time_ms = 0;                            // Since 1970.

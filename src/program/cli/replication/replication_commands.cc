@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -39,6 +40,17 @@ namespace {
 
 constexpr std::size_t kJsonDifferencesMax = 100'000;  // a table is printed page by page
 
+// Empty if the rules are not known to leave existing objects unsent, and no check is running.
+std::string coverage_note(const api::ReplicationDestination& each) {
+  if (each.coverage == "not_sent")
+    return "existing objects were not sent. To send them, enable ExistingObjectReplication in the "
+           "rule";
+  if (each.coverage == "unmatched")
+    return "no enabled rule selects an existing object. A prefix is literal text, without "
+           "wildcards";
+  return each.coverage == "checking" ? "checking whether the rules omit existing objects" : "";
+}
+
 void print_destination_notes(const api::ReplicationDestination& each) {
   const auto note = [&each](const std::string& text) {
     fmt::print("{} to {}/{}: {}\n", each.bucket, each.target, each.destination_bucket, text);
@@ -51,6 +63,7 @@ void print_destination_notes(const api::ReplicationDestination& each) {
   if (each.scan)
     note(fmt::format("scanned {} of {} versions; more may be pending", each.scan->versions_seen,
                      each.scan->versions_total));
+  if (const std::string text = coverage_note(each); !text.empty()) note(text);
   if (each.lost_deletes > 0)
     note(
         fmt::format("{} deletions were dropped. `predastore replication verify` lists the extra "
@@ -102,10 +115,15 @@ void print_bucket_replication(const api::BucketReplication& bucket) {
 }
 
 int replication_status(const ClusterChoice& cluster, const std::string& name) {
+  const auto report = [&cluster](const auto& reply, auto print) {
+    const int code = reply.print(cluster, print);
+    const bool is_degraded =
+        std::ranges::any_of(reply.body.destinations, &api::ReplicationDestination::degraded);
+    return code == kExitOk && is_degraded ? kExitDegraded : code;
+  };
   if (name.empty())
-    return call_cluster(cluster, api::kListReplication).print(cluster, print_replication_overview);
-  return call_cluster(cluster, api::kGetReplication, {name})
-      .print(cluster, print_bucket_replication);
+    return report(call_cluster(cluster, api::kListReplication), print_replication_overview);
+  return report(call_cluster(cluster, api::kGetReplication, {name}), print_bucket_replication);
 }
 
 void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDestination& sum) {
@@ -171,7 +189,10 @@ int replication_verify(const ClusterChoice& cluster, const std::string& name,
     if (is_stuck && sum.pending > 0)
       fmt::print(stderr,
                  "error: pending objects are held up; see `predastore replication status`\n");
-    if (sum.missing + sum.different + sum.skipped > 0 || (is_stuck && sum.pending > 0))
+    const bool omits_objects = sum.unselected > 0 && !coverage_note(each).empty();
+    if (omits_objects) fmt::print(stderr, "error: {}\n", coverage_note(each));
+    if (omits_objects || sum.missing + sum.different + sum.skipped > 0 ||
+        (is_stuck && sum.pending > 0))
       is_incomplete = true;
     result.destinations.push_back(std::move(sum));
   }

@@ -5,6 +5,7 @@
 #include "meta/replication.pb.h"
 #include "meta/state/state_machine.h"
 #include "replication/push/dispatcher.h"
+#include "replication/rules/coverage.h"
 
 namespace predastore::features {
 namespace {
@@ -41,11 +42,17 @@ void attach_replication(Registry& registry, const Host& host, Shared& shared) {
   auto& dispatcher = registry.create<push::Dispatcher>(
       host.env, workers, host.is_leader, std::bind_front(fetch_replications_with_accounts, &host));
 
+  auto& survey =
+      registry.create<replication::CoverageSurvey>(host.env.clock, host.meta, host.is_leader);
+  registry.task(survey);
   registry.task(worker);
   registry.messages({rpc::MessageType::push_order}, worker);
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
-  registry.tasks([&host, &dispatcher](TaskList& list) {
-    host.state.on_replication_change(std::bind_front(&push::Dispatcher::on_change, &dispatcher));
+  registry.tasks([&host, &dispatcher, &survey](TaskList& list) {
+    host.state.on_replication_change([&dispatcher, &survey](Incarnation bucket) {
+      dispatcher.on_change(bucket);
+      survey.on_change();
+    });
     list.start(dispatcher);
   });
   registry.on(Event::stopping, [&host] { host.state.on_replication_change({}); });

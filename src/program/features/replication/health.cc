@@ -6,7 +6,9 @@
 #include <map>
 #include <tuple>
 
+#include "meta/client/requests.h"
 #include "meta/replication.pb.h"
+#include "replication/rules/coverage.h"
 
 namespace predastore::features {
 namespace {
@@ -14,6 +16,9 @@ namespace {
 using Described = admin::api::ReplicationDestination;
 
 constexpr std::uint64_t kReplicationLagWarningMs = std::uint64_t{15} * 60 * 1000;
+constexpr std::int64_t kReplicationFailingMs = 30'000;  // a shorter failure is only a warning
+constexpr std::uint32_t kInspectedFailures = 32;
+constexpr std::size_t kNamedDestinationsMax = 10;  // for each problem
 
 constexpr cluster::Advice kReplicationPausedAdvice{
     "replication_paused", "Resolve the reason, then run `predastore replication resume BUCKET`.",
@@ -31,15 +36,26 @@ constexpr cluster::Advice kLostDeletesAdvice{
     "Delete the extra replicas, then run `predastore replication retry BUCKET --all`.",
     "replication verify BUCKET"};
 
+constexpr cluster::Advice kUncopiedAdvice{
+    "replication_uncopied",
+    "To send existing objects, enable the rule and its ExistingObjectReplication. A prefix is "
+    "literal text, without wildcards.",
+    "replication status BUCKET"};
+
+std::string coverage_problem(const Described& each) {
+  if (each.coverage == "not_sent") return "does not send the objects that existed before its rules";
+  return each.coverage == "unmatched" ? "has no enabled rule that selects an existing object" : "";
+}
+
 bool has_omissions(const Described& each) {
-  return each.failed + each.skipped + each.lost_deletes > 0;
+  return each.failed + each.skipped + each.lost_deletes > 0 || !coverage_problem(each).empty();
 }
 
 const char* destination_state(const Described& each) {
   if (each.pause_reason) return "paused";
   if (each.last_error) return "failing";
   if (has_omissions(each)) return "incomplete";
-  return each.pending > 0 || each.scan ? "copying" : "current";
+  return each.pending > 0 || each.scan || each.coverage == "checking" ? "copying" : "current";
 }
 
 // Each returns an empty text if the destination does not have this problem.
@@ -64,18 +80,28 @@ std::string deletion_problem(const Described& each) {
   return fmt::format("dropped {} deletions while its queue was full", each.lost_deletes);
 }
 
-// One finding for all destinations with the problem.
-void report_destinations(admin::FeatureHealth& health, const Destinations& destinations,
+bool degrades(const Described& each, const cluster::Advice& advice) {
+  if (&advice == &kReplicationIncompleteAdvice) return each.degraded && each.failed > 0;
+  return each.degraded &&
+         (&advice == &kReplicationPausedAdvice || &advice == &kReplicationBehindAdvice);
+}
+
+// The last finding stands for all further destinations, and so has no resource.
+void report_destinations(admin::FeatureHealth& health, Destinations affected,
                          const cluster::Advice& advice,
                          std::string (*problem_of)(const Described&)) {
-  const auto is_affected = [&](const Described& each) { return !problem_of(each).empty(); };
-  const auto first = std::ranges::find_if(destinations, is_affected);
-  if (first == destinations.end()) return;
-  const auto others = std::ranges::count_if(destinations, is_affected) - 1;
-  health.findings.push_back(
-      {{.advice = &advice},
-       fmt::format("replication of bucket {} to target {}{} {}", first->bucket, first->target,
-                   others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(*first))});
+  std::erase_if(affected, [&](const Described& each) { return problem_of(each).empty(); });
+  std::stable_partition(affected.begin(), affected.end(),
+                        [&](const Described& each) { return degrades(each, advice); });
+  for (std::size_t i = 0; i < std::min(affected.size(), kNamedDestinationsMax); ++i) {
+    const Described& each = affected[i];
+    const std::size_t others = i + 1 < kNamedDestinationsMax ? 0 : affected.size() - i - 1;
+    health.findings.push_back(
+        {{.advice = &advice, .resource = others == 0 ? each.bucket : ""},
+         fmt::format("replication of bucket {} to target {}{} {}", each.bucket, each.target,
+                     others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(each)),
+         !degrades(each, advice)});
+  }
 }
 
 struct TargetTotals {
@@ -149,22 +175,55 @@ Described describe_destination(const meta::pb::Replication& replication,
     body.failing_since_ms = stored.failing_since_ms();
   }
   body.state = destination_state(body);
+  // The first copy of existing objects delays new ones.
+  const bool lags =
+      body.lag_ms >= kReplicationLagWarningMs && !stored.scan().scope().has_existing();
+  body.degraded = body.pause_reason || lags ||
+                  now_ms - body.failing_since_ms.value_or(now_ms) > kReplicationFailingMs;
   return body;
 }
 
-Task<Result<Destinations>> fetch_destinations(meta::Client* meta, Instant deadline) {
+Task<Result<Described>> inspect_destination(meta::SettingsService& meta,
+                                            const meta::pb::Replication& replication,
+                                            const meta::pb::ReplicationDestination& stored,
+                                            Instant deadline) {
+  const std::int64_t now_ms = meta.wall_now().time_since_epoch().count();
+  Described body = describe_destination(replication, stored, now_ms);
+  PREDA_CO_TRY(const auto coverage,
+               co_await replication::fetch_coverage(meta, replication, stored, deadline));
+  if (coverage) body.coverage = json_names(*coverage)[static_cast<std::size_t>(*coverage)];
+  body.state = destination_state(body);
+  if (body.failed == 0 || body.degraded) co_return body;
+  // A destination that denies every write passes its probes, and has no lag.
+  meta::pb::ReadReplication query;
+  query.set_incarnation(replication.incarnation());
+  query.set_destination(stored.id());
+  query.set_list(static_cast<std::uint32_t>(meta::ItemList::failed));
+  query.set_items_max(kInspectedFailures);
+  PREDA_CO_TRY(const auto page, co_await meta.fetch(std::move(query), deadline));
+  body.degraded =
+      page.is_truncated() || std::ranges::any_of(page.items(), [now_ms](const auto& item) {
+        return now_ms - item.time_ms() > kReplicationFailingMs;
+      });
+  co_return body;
+}
+
+Task<Result<Destinations>> fetch_destinations(meta::SettingsService* meta, Instant deadline) {
   PREDA_CO_TRY(const auto list, co_await meta::fetch_replications(*meta, deadline));
-  const std::int64_t now_ms = meta->wall_now().time_since_epoch().count();
   Destinations all;
   for (const meta::pb::Replication& replication : list.replications()) {
     for (const meta::pb::ReplicationDestination& stored : replication.destinations()) {
-      if (!stored.is_removed()) all.push_back(describe_destination(replication, stored, now_ms));
+      if (stored.is_removed()) continue;
+      PREDA_CO_TRY(Described each,
+                   co_await inspect_destination(*meta, replication, stored, deadline));
+      all.push_back(std::move(each));
     }
   }
   std::ranges::sort(all, {}, [](const Described& each) {
     const bool is_healthy = !each.pause_reason && !each.last_error && !has_omissions(each) &&
                             each.lag_ms < kReplicationLagWarningMs;
-    return std::pair{is_healthy, std::tie(each.bucket, each.target, each.destination_bucket)};
+    return std::tuple{!each.degraded, is_healthy,
+                      std::tie(each.bucket, each.target, each.destination_bucket)};
   });
   co_return all;
 }
@@ -175,6 +234,7 @@ admin::FeatureHealth judge_replication(const Destinations& destinations) {
   report_destinations(health, destinations, kReplicationBehindAdvice, lag_problem);
   report_destinations(health, destinations, kReplicationIncompleteAdvice, omission_problem);
   report_destinations(health, destinations, kLostDeletesAdvice, deletion_problem);
+  report_destinations(health, destinations, kUncopiedAdvice, coverage_problem);
   std::map<std::string, TargetTotals> targets;
   for (const Described& each : destinations) {
     targets[each.target].add(each);
@@ -191,9 +251,10 @@ admin::FeatureHealth judge_replication(const Destinations& destinations) {
   return health;
 }
 
-Task<Result<admin::FeatureHealth>> check_replication(meta::Client* meta, Instant deadline) {
+Task<Result<admin::FeatureHealth>> check_replication(meta::SettingsService* meta,
+                                                     Instant deadline) {
   const auto destinations = co_await fetch_destinations(meta, deadline);
-  if (!destinations) co_return admin::FeatureHealth{};
+  if (!destinations) co_return destinations.error();
   co_return judge_replication(*destinations);
 }
 

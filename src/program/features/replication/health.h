@@ -21,10 +21,14 @@ std::string ascii_error(std::string text);
 admin::api::ReplicationDestination describe_destination(
     const meta::pb::Replication& replication, const meta::pb::ReplicationDestination& stored,
     std::int64_t now_ms);
+// Adds what needs further reads: the coverage, and the age of failed changes.
+Task<Result<admin::api::ReplicationDestination>> inspect_destination(
+    meta::SettingsService& meta, const meta::pb::Replication& replication,
+    const meta::pb::ReplicationDestination& stored, Instant deadline);
 // Of all buckets, those with problems first.
-Task<Result<Destinations>> fetch_destinations(meta::Client* meta, Instant deadline);
+Task<Result<Destinations>> fetch_destinations(meta::SettingsService* meta, Instant deadline);
 
 admin::FeatureHealth judge_replication(const Destinations& destinations);
-Task<Result<admin::FeatureHealth>> check_replication(meta::Client* meta, Instant deadline);
+Task<Result<admin::FeatureHealth>> check_replication(meta::SettingsService* meta, Instant deadline);
 
 }  // namespace predastore::features

@@ -7,7 +7,7 @@
 namespace predastore::features {
 namespace {
 
-TEST(ReplicationHealth, warns_of_every_state_in_which_replicas_are_missing) {
+TEST(ReplicationHealth, reports_every_state_in_which_replicas_are_missing) {
   meta::pb::Replication source;
   source.set_bucket("b");
   meta::pb::ReplicationDestination stored;
@@ -16,8 +16,9 @@ TEST(ReplicationHealth, warns_of_every_state_in_which_replicas_are_missing) {
     const auto described = describe_destination(source, stored, now_ms);
     std::string text = described.state;
     for (const admin::Finding& finding : judge_replication({described}).findings) {
-      EXPECT_TRUE(finding.is_warning);
-      text += ";" + finding.text.substr(finding.text.find("target t ") + 8);
+      EXPECT_EQ(finding.cause.resource, "b");
+      text += (finding.is_warning ? ";" : " DEGRADED") +
+              finding.text.substr(finding.text.find("target t ") + 8);
     }
     return text;
   };
@@ -25,15 +26,18 @@ TEST(ReplicationHealth, warns_of_every_state_in_which_replicas_are_missing) {
   stored.mutable_scan();
   stored.set_oldest_ms(1);
   EXPECT_EQ(summary(900'000), "copying");
+  EXPECT_EQ(summary(900'001), "copying DEGRADED is 15 minutes behind");
+  stored.mutable_scan()->mutable_scope()->set_has_existing(true);
   EXPECT_EQ(summary(900'001), "copying; is 15 minutes behind");
   stored.set_lost_delete_count(2);
   EXPECT_EQ(summary(), "incomplete; dropped 2 deletions while its queue was full");
   stored.clear_lost_delete_count();
   stored.set_last_error("cut \xc3");
   EXPECT_EQ(summary(), "failing; is failing: cut ?");
+  EXPECT_EQ(summary(31'000), "failing DEGRADED is failing: cut ?");
   stored.set_pause_reason("why");
   stored.set_skipped_count(1);
-  EXPECT_EQ(summary(), "paused; is paused: why; is incomplete: 0 failed, 1 skipped");
+  EXPECT_EQ(summary(), "paused DEGRADED is paused: why; is incomplete: 0 failed, 1 skipped");
 }
 
 }  // namespace

@@ -152,8 +152,9 @@ Task<Result<api::BucketReplication>> describe_deleted_bucket(const ReplicationCa
   api::BucketReplication body{.time_ms = replication_time_ms(call)};
   for (const SelectedDestination& each : *selected) {
     const Incarnation incarnation{each.replication.incarnation()};
-    body.destinations.push_back(
-        describe_destination(each.replication, each.destination, body.time_ms));
+    PREDA_CO_TRY(body.destinations.emplace_back(),
+                 co_await inspect_destination(call.meta, each.replication, each.destination,
+                                              call.deadline()));
     PREDA_CO_CHECK(co_await add_unreplicated(call, incarnation, each.destination, body));
   }
   co_return body;
@@ -189,7 +190,9 @@ Task<Result<api::BucketReplication>> get_replication(const ReplicationCall& call
     co_return body;
   for (const meta::pb::ReplicationDestination& each : list.replications(0).destinations()) {
     if (each.is_removed()) continue;
-    body.destinations.push_back(describe_destination(list.replications(0), each, body.time_ms));
+    PREDA_CO_TRY(
+        body.destinations.emplace_back(),
+        co_await inspect_destination(call.meta, list.replications(0), each, call.deadline()));
     if (!is_operator && !viewer.may("s3:ListBucketVersions")) continue;
     PREDA_CO_CHECK(co_await add_unreplicated(call, incarnation, each, body));
   }
@@ -259,8 +262,9 @@ Task<Result<api::ChangedReplication>> change_replication(const ReplicationCall& 
   api::ChangedReplication body;
   if (!changed) co_return body;
   for (const SelectedDestination& each : *changed) {
-    body.destinations.push_back(
-        describe_destination(each.replication, each.destination, replication_time_ms(call)));
+    PREDA_CO_TRY(body.destinations.emplace_back(),
+                 co_await inspect_destination(call.meta, each.replication, each.destination,
+                                              call.deadline()));
   }
   co_return body;
 }

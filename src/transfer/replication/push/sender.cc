@@ -24,7 +24,7 @@ constexpr std::uint32_t kRetryPageItems = 500;
 constexpr Duration kStepIntervalMin = 10ms;
 constexpr Duration kBusyStepInterval = 1s;
 constexpr Duration kProbeInterval = 10s;  // while there is work
-constexpr Duration kIdleLineageInterval = 1min;
+constexpr Duration kIdleProbeInterval = 1min;
 
 // Keeps the end, which has the cause and the remedy.
 std::string fit_error(const std::string& text) {
@@ -109,11 +109,9 @@ void Sender::wake() {
 Task<Result<void>> Sender::step() {
   if (is_active() && has_work() && now() >= next_probe_) {
     PREDA_CO_CHECK(co_await probe());
-  } else if (is_active() && !has_work() && now() >= next_lineage_check_) {
-    PREDA_CO_TRY(const bool is_allowed, co_await load_service());
-    if (is_allowed) {
-      PREDA_CO_CHECK(co_await check_lineage());
-    }
+  } else if (is_active() && !has_work() && now() >= next_idle_probe_) {
+    PREDA_CO_CHECK(co_await probe());
+    if (may_send(state_)) next_probe_ = now();  // the next change checks the lineage again
   }
   PREDA_CO_CHECK(co_await collect());
   PREDA_CO_CHECK(co_await store());
@@ -133,7 +131,7 @@ Instant Sender::next_step() const {
   if (!is_active()) return kNever;
   if (has_work())
     return may_send(state_) ? std::min(next_probe_, now() + kBusyStepInterval) : next_probe_;
-  return std::min({late_writes_.next_due(), next_lineage_check_,
+  return std::min({late_writes_.next_due(), next_idle_probe_,
                    stored_.failed_count() > 0 ? next_retry_ : kNever});
 }
 
@@ -301,9 +299,8 @@ Task<Result<bool>> Sender::check_lineage() {
     co_return false;
   }
   const Result<std::string> lineage = co_await remote->fetch_lineage();
-  // An idle destination may be offline, and other services need not permit HeadBucket.
-  if (!lineage &&
-      (lineage.error().code == ErrorCode::Unavailable ? has_work() : !stored_.lineage().empty())) {
+  // Other services need not permit HeadBucket.
+  if (!lineage && (lineage.error().code == ErrorCode::Unavailable || !stored_.lineage().empty())) {
     begin_outage(lineage.error().detail, SenderEvent::probe_failed);
     co_return false;
   }
@@ -314,7 +311,7 @@ Task<Result<bool>> Sender::check_lineage() {
     PREDA_CO_CHECK(co_await advance(std::move(command)));
     stored_.set_lineage(*lineage);
   }
-  next_lineage_check_ = stored_.lineage().empty() ? kNever : now() + kIdleLineageInterval;
+  next_idle_probe_ = now() + kIdleProbeInterval;
   co_return true;
 }
 
@@ -419,7 +416,7 @@ Task<Result<meta::pb::ReplicationPage>> Sender::read(meta::pb::ReadReplication q
   if (!is_active()) cancel_orders();
   if (was_changed || !is_active()) {
     window_.rewind();
-    next_probe_ = next_retry_ = next_lineage_check_ = Instant{};
+    next_probe_ = next_retry_ = next_idle_probe_ = Instant{};
     probe_backoff_.reset();
     retry_backoff_.reset();
   }

@@ -95,7 +95,7 @@ class Sender {
   SenderState state_ = SenderState::unchecked;
   bool is_predastore_ = false;
   Instant next_probe_{};
-  Instant next_lineage_check_{};
+  Instant next_idle_probe_{};
   Backoff probe_backoff_{500ms, 15s};
 
   std::string retry_key_;  // where the round over the failed items continues

@@ -105,4 +105,16 @@ Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::st
   co_return co_await meta.submit(std::move(command), std::move(deadline));
 }
 
+Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
+                                             const meta::pb::ReplicationDestination& destination) {
+  PREDA_TRY(const Configuration configuration, parse_unless_empty(document));
+  meta::pb::ReplicationRules rules;
+  for (const Rule& rule : configuration.rules) {
+    if (rule.is_enabled && rule.target == destination.target() &&
+        (rule.bucket.empty() || rule.bucket == destination.bucket()))
+      *rules.add_rules() = compile_rule(rule, static_cast<int>(destination.id()));
+  }
+  return rules;
+}
+
 }  // namespace predastore::replication

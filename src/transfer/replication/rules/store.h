@@ -4,6 +4,7 @@
 
 #include "events/target.h"
 #include "meta/client/client.h"
+#include "meta/replication.pb.h"
 
 namespace predastore::replication {
 
@@ -15,5 +16,9 @@ std::string destination_arn(const events::Target& target);
 // `meta` outlives the task.
 Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
                                  std::string document, meta::WriteDeadline deadline);
+
+// The enabled rules of a stored document for one of its destinations.
+Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
+                                             const meta::pb::ReplicationDestination& destination);
 
 }  // namespace predastore::replication
