@@ -3,13 +3,11 @@
 after there is room, without a restart. Needs root, for a file system in a file. Full for some seconds; for ten minutes in scripts/soak
 (PREDASTORE_SOAK)."""
 import collections
-import contextlib
 import os
 import pathlib
 import re
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 
@@ -18,7 +16,8 @@ import botocore.exceptions
 import disks
 import harness
 from harness import KIB, Ledger, Pattern
-from joined_cluster import JoinedCluster, JoinedClusterTest
+from joined_cluster import JoinedClusterTest
+from tmpfs_cluster import ClusterOnTmpfs
 
 BUCKET = "full"
 FULL_SECONDS = 600 if os.environ.get("PREDASTORE_SOAK") else 5
@@ -101,50 +100,6 @@ class FullFileSystems(JoinedClusterTest):
         harness.wait_for("writes work again", takes_data, 30)
         self.cluster.wait_healthy()
         ledger.verify(self.cluster.boto3(3), "with room again")
-
-
-class ClusterOnTmpfs(JoinedCluster):
-    """Each data directory is a tmpfs. That has no reserve, as if another program had taken it."""
-
-    def data_dir(self, number):
-        return self.dir / f"n{number}" / "data"
-
-    def _configure_next_node(self):
-        super()._configure_next_node()
-        disks.mount_tmpfs(self.data_dir(self.nodes), "size=150m")
-
-    def close(self, failed=False):
-        self.demo("stop", timeout=120, check=False)
-        for number in range(1, self.nodes + 1):
-            disks.unmount(self.data_dir(number))
-        super().close(failed)
-
-    @contextlib.contextmanager
-    def kept_full(self):
-        """Takes every block that becomes free."""
-        paths = [self.data_dir(number) / "other" for number in range(1, self.nodes + 1)]
-        is_done = threading.Event()
-
-        def fill():
-            for path in paths:
-                with contextlib.suppress(OSError), open(path, "ab", buffering=0) as other:
-                    while other.write(bytes(256 * KIB)):
-                        pass
-
-        def keep_filling():
-            while not is_done.wait(0.01):
-                fill()
-
-        fill()
-        thread = threading.Thread(target=keep_filling)
-        thread.start()
-        try:
-            yield
-        finally:
-            is_done.set()
-            thread.join()
-            for path in paths:
-                path.unlink()
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root may mount")
