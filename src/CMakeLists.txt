@@ -108,8 +108,8 @@ predastore_folder(config COLD USES audit cluster kms access shard outbound ring 
 predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc ring model telemetry env digest base)
 predastore_folder(features COLD USES drives config admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
-predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby cluster activity kms access
-                  repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
+predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
+                  access repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
 predastore_folder(sim LONG_TESTS USES node config admin cluster lifecycle repair object shard meta net kv model telemetry env
                   digest base)
 predastore_folder(cli COLD READS_TIMES USES node drives config audit admin importer events journal backup cluster kms access shard

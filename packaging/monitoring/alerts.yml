@@ -66,6 +66,24 @@ groups:
           summary: "A drive in {{ $labels.job }} has failed."
           runbook: guides/runbooks.md#replace-a-failed-drive
 
+      - alert: PredastoreDriveSuspect
+        expr: predastore_drive_suspect == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Drive {{ $labels.drive }} of {{ $labels.instance }} has damaged data, and is being scrubbed."
+          runbook: guides/runbooks.md#a-drive-has-damaged-data
+
+      - alert: PredastoreScrubOverdue
+        expr: predastore_scrub_overdue == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Drive {{ $labels.drive }} of {{ $labels.instance }} has not completed a scrub for two periods."
+          runbook: guides/scrub.md#warnings
+
       - alert: PredastoreDriveNearlyFull
         expr: max by (job) (predastore_cluster_drives{state="near_full"}) > 0
         for: 15m

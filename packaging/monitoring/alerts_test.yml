@@ -129,6 +129,38 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: predastore_drive_suspect{job="predastore",instance="n1",drive="d1"}
+        values: 1+0x60
+      - series: predastore_drive_suspect{job="predastore",instance="n1",drive="d2"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreDriveSuspect, eval_time: 4m, exp_alerts: []}
+      - alertname: PredastoreDriveSuspect
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {job: predastore, instance: n1, drive: d1, severity: warning}
+            exp_annotations:
+              summary: Drive d1 of n1 has damaged data, and is being scrubbed.
+              runbook: guides/runbooks.md#a-drive-has-damaged-data
+
+  - interval: 1m
+    input_series:
+      - series: predastore_scrub_overdue{job="predastore",instance="n1",drive="d1"}
+        values: 1+0x60
+      - series: predastore_scrub_overdue{job="predastore",instance="n1",drive="d2"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastoreScrubOverdue, eval_time: 29m, exp_alerts: []}
+      - alertname: PredastoreScrubOverdue
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: {job: predastore, instance: n1, drive: d1, severity: warning}
+            exp_annotations:
+              summary: Drive d1 of n1 has not completed a scrub for two periods.
+              runbook: guides/scrub.md#warnings
+
+  - interval: 1m
+    input_series:
       - series: predastore_cluster_drives{job="predastore",instance="n1",state="near_full"}
         values: 1+0x60
       - series: predastore_cluster_drives{job="predastore-ok",instance="n1",state="near_full"}

@@ -9,7 +9,14 @@
 namespace predastore::admin {
 
 // Nodes exchange these numbers.
-enum class DriveVerb : std::uint8_t { list = 0, reload = 1, add = 2, replace = 3, remove = 4 };
+enum class DriveVerb : std::uint8_t {
+  list = 0,
+  reload = 1,
+  add = 2,
+  replace = 3,
+  remove = 4,
+  scrub = 5
+};
 
 // A request to any of the drive routes.
 struct DriveCall {

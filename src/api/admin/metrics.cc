@@ -124,6 +124,28 @@ void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
   }
 }
 
+void add_scrub(Page& page, const shard::DriveInfo& drive, const Labels& labels) {
+  const shard::ScrubStatus& scrub = drive.scrub;
+  if (scrub.state == shard::ScrubState::unknown) return;
+  page.gauge("predastore_drive_suspect", "1 from the detection of damage until the scrub ends.",
+             scrub.is_suspect ? 1 : 0, labels);
+  page.gauge("predastore_drive_slow", "1 if the drive's I/O stalls repeatedly.",
+             drive.is_slow ? 1 : 0, labels);
+  page.gauge("predastore_drive_recent_faults",
+             "Incidents of new damage or I/O errors within 30 days.", scrub.fault_count, labels);
+  page.gauge("predastore_scrub_age_seconds",
+             "Time since the drive's last complete scrub, or since the drive was first tracked.",
+             scrub.age_seconds, labels);
+  page.gauge("predastore_scrub_overdue", "1 if no scrub has completed for two scrub periods.",
+             scrub.is_overdue ? 1 : 0, labels);
+  page.gauge("predastore_scrub_done_bytes", "Bytes that the running scrub has verified.",
+             scrub.done_bytes, labels);
+  page.gauge("predastore_scrub_expected_bytes", "Bytes that the running scrub must verify, or 0.",
+             scrub.total_bytes, labels);
+  page.gauge("predastore_scrub_findings", "Damaged items that the last complete scrub found.",
+             scrub.last_damage_count, labels);
+}
+
 void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
   for (const shard::DriveInfo& drive : drives) {
     const Labels labels{{"drive", drive.place}};
@@ -133,6 +155,7 @@ void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
                drive.is_unreconciled ? 0 : 1, labels);
     page.gauge("predastore_drive_given_up", "1 if the drive is marked as lost.",
                drive.is_given_up ? 1 : 0, labels);
+    add_scrub(page, drive, labels);
     page.gauge("predastore_drive_rebuild_files", "Shard files scanned by the index rebuild.",
                drive.rebuild.files_done, labels);
     page.gauge("predastore_drive_rebuild_files_expected",

@@ -137,6 +137,7 @@ Result<std::optional<cluster::JournalHealth>> Journal::health() const {
     if (!report.problem.empty()) return std::optional{report};
     return make_error(ErrorCode::Unavailable, "the leader is listing the journal");
   }
+  report.is_overdue = report.is_overdue || tenure->has_damage;
   report.stored_bytes = tenure->stored_bytes;
   for (const std::uint32_t version : tenure->key_versions) {
     if (version != 0) report.key_versions.push_back(version);
@@ -166,6 +167,8 @@ std::string Journal::problem() const {
   if (tenure && tenure->is_restorable && tenure->checkpoint_error)
     return "the last metadata checkpoint failed, so the journal keeps growing: " +
            tenure->checkpoint_error->detail;
+  if (tenure && tenure->has_damage)
+    return "the metadata journal has damaged files, which new checkpoints are replacing";
   const std::string failure = survey_.persistent_failure();
   return failure.empty() ? failure : "the metadata journal uses fewer drives: " + failure;
 }

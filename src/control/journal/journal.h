@@ -36,6 +36,7 @@ class Journal {
   void stop() { client_.cancel(); }  // with the tasks
   Task<void> close();                // after the tasks have ended
 
+  FragmentStore& store() { return parts_.store; }
   // For raft::ReplicaOptions.
   std::uint64_t retained_after() const;
   // For repair::RepairOptions. Also succeeds if only garbage collection can make space.

@@ -22,7 +22,7 @@ constexpr std::array kHelpSections = {
     std::pair{"Data commands",
               "bucket class lifecycle target watch kms import replication standby"},
     std::pair{"Cluster commands", "cluster cert node ring meta drive"},
-    std::pair{"Maintenance commands", "job rs heal fsck inspect"}};
+    std::pair{"Maintenance commands", "job rs heal scrub fsck inspect"}};
 
 void group_by_task(const Command& root) {
   for (Command command : root.subcommands()) {
@@ -72,6 +72,7 @@ CommandLine program_commands() {
   add_bench_command(root);
   add_growth_commands(root);
   add_heal_commands(root);
+  add_scrub_commands(root);
   add_lifecycle_commands(root);
   add_target_commands(root);
   add_replication_commands(root);

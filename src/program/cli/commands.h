@@ -20,6 +20,7 @@ void add_drive_commands(Command& root);
 void add_drive_tools(Command& root);
 void add_growth_commands(Command& root);
 void add_heal_commands(Command& root);
+void add_scrub_commands(Command& root);
 void add_import_commands(Command& root);
 void add_kms_commands(Command& root);
 void add_lifecycle_commands(Command& root);

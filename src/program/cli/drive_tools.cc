@@ -8,6 +8,7 @@
 #include "drives/drive_edit.h"
 #include "env/host.h"
 #include "env/run_task.h"
+#include "journal/storage/fragment_check.h"
 #include "shard/checks/fsck.h"
 
 namespace predastore::cli {
@@ -21,6 +22,7 @@ struct FsckCommand {
 };
 
 constexpr std::size_t kProblemsShown = 1000;
+constexpr std::size_t kIdentityFileMaxBytes = 8192;
 
 // Prints each finding immediately, or collects them for one JSON document.
 class FsckOutput {
@@ -115,6 +117,17 @@ void add_copies(FsckOutput& output, const raft::CopiesReport& report, bool knows
   }
 }
 
+// The checksums include the cluster id. check_identities() reports a drive without a valid one.
+Task<void> check_journal_files(Environment env, std::string directory, shard::FsckReport* report) {
+  const auto text = co_await read_file(env.files, directory + "/drive.id", kIdentityFileMaxBytes);
+  if (!text) co_return;
+  const auto identity = shard::decode_drive_identity(text->text());
+  if (!identity || identity->cluster == ClusterId{}) co_return;
+  const auto problems =
+      co_await journal::check_fragment_files(identity->cluster, &env.files, directory);
+  report->problems.insert(report->problems.end(), problems.begin(), problems.end());
+}
+
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   PREDA_CO_TRY(const NodeDrives drives, co_await find_drives(env, options));
   std::vector<shard::PlacedReport> reports;
@@ -124,7 +137,7 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
     drive.directory = place.directory;
     drive.open_index = kv::open_rocks;
     drive.repair_index = options.repair_kv;
-    const auto report = co_await shard::check_drive(env, std::move(drive));
+    auto report = co_await shard::check_drive(env, std::move(drive));
     reports.push_back({place, std::nullopt});
     if (!report && drives.places.size() == 1) co_return report.error();
     if (!report) {  // the others are looked at all the same
@@ -132,6 +145,7 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
       continue;
     }
     reports.back().drive = report->drive;
+    co_await check_journal_files(env, place.directory, &*report);
     output.add_drive(place.place, *report);
   }
   PREDA_CO_TRY(const raft::CopiesReport copies,

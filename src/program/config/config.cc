@@ -197,7 +197,7 @@ class Checker : private ConfigReader {
     config_.upkeep.compaction_bytes_per_second =
         number(upkeep, "upkeep", "compaction_bytes_per_second", 64 * kMebi, 0, INT64_MAX);
     config_.upkeep.scrub_bytes_per_second =
-        number(upkeep, "upkeep", "scrub_bytes_per_second", 32 * kMebi, kMebi / 16, INT64_MAX);
+        number(upkeep, "upkeep", "scrub_bytes_per_second", 0, kMebi / 16, INT64_MAX);
     config_.upkeep.scrub_period_hours = static_cast<std::uint32_t>(
         number(upkeep, "upkeep", "scrub_period_hours", 14 * 24, 0, 10 * 365 * 24));
   }

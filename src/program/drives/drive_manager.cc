@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/scrub_report.h"
 #include "base/text.h"
 #include "drives/drive_sections.h"
 #include "drives/drive_upkeep.h"
@@ -40,6 +41,30 @@ Result<void> check_metadata_stays(const node::Config& running, const node::Confi
   return {};
 }
 
+// A removal moves the shards and the journal to the other drives of the node. A sound drive
+// therefore neither starts nor finishes leaving while one of those is suspect.
+Result<void> check_no_suspect_stays(const std::vector<shard::DriveInfo>& drives,
+                                    const std::vector<shard::DrivePart>& wanted) {
+  const shard::DriveInfo* suspect = nullptr;
+  const shard::DriveInfo* leaver = nullptr;
+  for (const shard::DriveInfo& drive : drives) {
+    const auto part = std::ranges::find(
+        wanted, drive.directory, [](const shard::DrivePart& each) { return each.at.directory; });
+    const bool is_released = part == wanted.end();
+    if (shard::is_suspect(drive)) {
+      if (!is_released && !part->is_leaving) suspect = &drive;
+    } else if (drive.state != shard::DriveState::failed) {
+      if (is_released || (part->is_leaving && !drive.is_leaving)) leaver = &drive;
+    }
+  }
+  if (suspect == nullptr || leaver == nullptr) return {};
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("cannot remove {} yet: damage was found on {}, and its scrub has not "
+                  "ended. Follow it with `predastore scrub status --wait`",
+                  leaver->place, suspect->place));
+}
+
 }  // namespace
 
 DriveManager::DriveManager(Environment env, Parts parts)
@@ -50,6 +75,10 @@ DriveManager::DriveManager(Environment env, Parts parts)
 
 Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call) {
   if (call.verb == DriveVerb::list) co_return list();
+  if (call.verb == DriveVerb::scrub) {
+    PREDA_CO_CHECK(parts_.drives.start_scrub(call.path));
+    co_return list();
+  }
   const auto acquired = co_await changes_.acquire(1, env_.clock.now() + kDriveStepTimeout);
   if (!acquired)
     co_return make_error(ErrorCode::Conflict,
@@ -75,6 +104,7 @@ admin::api::DriveList DriveManager::list() const {
     one.id = to_hex(drive.id.span());
     one.state = shard::name_of(drive.state);
     one.problem = drive.problem;
+    one.scrub = admin::scrub_body(drive.scrub);
     one.given_up = drive.is_given_up;
     one.leaving = drive.is_leaving;
     one.obstacle = parts_.balance.obstacle_of(drive.id);
@@ -147,6 +177,7 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
 // After a crash in between, the next start applies the file.
 Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::string replaced) {
   PREDA_CO_CHECK(check_metadata_stays(parts_.config, edit.after.config));
+  PREDA_CO_CHECK(check_no_suspect_stays(parts_.drives.drives(), drive_parts_of(edit.after.config)));
   PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
   PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
   shard::DriveSet& drives = parts_.drives;

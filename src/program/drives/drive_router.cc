@@ -29,7 +29,9 @@ constexpr Duration kForwardTimeout = 20s;
 Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                                          admin::DriveCall call) {
   if (node_name == parts_.node_name) co_return co_await parts_.local.execute(std::move(call));
-  if (parts_.state.feature_level() < feature::kDriveForwarding)
+  const bool is_scrub = call.verb == admin::DriveVerb::scrub;
+  if (parts_.state.feature_level() <
+      (is_scrub ? feature::kScrubControl : feature::kDriveForwarding))
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("cannot forward the request to node {} until the cluster "
                                      "upgrade is finalized. Run the command on that node's machine",
@@ -58,7 +60,7 @@ Task<void> DriveRouter::answer(rpc::Call call) {
   Result<admin::api::DriveList> drives =
       make_error(ErrorCode::InvalidArgument, "cannot decode the forwarded drive command");
   if (decode_json(call.body().text(), message, {.is_strict = true}) &&
-      message.verb <= static_cast<std::uint32_t>(admin::DriveVerb::remove)) {
+      message.verb <= static_cast<std::uint32_t>(admin::DriveVerb::scrub)) {
     const admin::DriveCall command{static_cast<admin::DriveVerb>(message.verb), message.path,
                                    message.capacity_bytes};
     drives = co_await parts_.local.execute(command);

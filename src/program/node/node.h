@@ -200,6 +200,8 @@ class Node {
   bool is_voter() const;
   std::vector<NodeId> others() const;  // that have not departed
   void note_damage(const ShardKey& key);
+  void connect_scrub(shard::ShardStoreOptions& options);
+  Task<Result<void>> queue_repairs(std::vector<ShardKey> damaged);
   chunk::ChunkOptions chunk_options() const;
   object::ObjectOptions object_options() const;
   void tell_loops(const NodeRecord& node);

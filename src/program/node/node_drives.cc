@@ -5,6 +5,7 @@
 #include "drives/copies/copy_plan.h"
 #include "drives/drive_upkeep.h"
 #include "drives/unmounted_drive.h"
+#include "journal/storage/fragment_check.h"
 #include "node/node.h"
 #include "node/node_parts.h"
 #include "shard/drives/move_room.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr Duration kRoomInterval = 5s;
 constexpr Duration kRoomTimeout = 2s;
+constexpr Duration kQueueRepairsTimeout = 5s;
 
 chunk::NodeHealth::Drives drives_for_writes(const cluster::NodeStatus& status) {
   chunk::NodeHealth::Drives drives;
@@ -72,11 +74,9 @@ Task<Result<void>> Node::open_drives() {
                                                           {"file", damage.file_id.value()},
                                                           {"offset", damage.offset_bytes},
                                                           {"detail", damage.detail}});
-    if (damage.key) note_damage(*damage.key);
+    if (damage.key && !damage.is_queued_by_scrub) note_damage(*damage.key);
   };
-  options.store.is_damage_told = [this] {
-    return parts_->repairer != nullptr && parts_->repairer->reports_waiting() == 0;
-  };
+  connect_scrub(options.store);
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
   parts_->saver = std::make_unique<drives::NodeSaver>(metadata_env_, config(), *parts_->drives);
   parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);
@@ -92,6 +92,24 @@ Task<Result<void>> Node::open_drives() {
     return can_relay ? others() : std::vector<NodeId>{};
   });
   co_return Result<void>{};
+}
+
+// The drives open before the metadata and the journal, and close after them.
+void Node::connect_scrub(shard::ShardStoreOptions& options) {
+  options.queue_repairs = std::bind_front(&Node::queue_repairs, this);
+  options.has_clients = [this] { return parts_->meter.load().in_flight > 0; };
+  options.journal.subdirectory = journal::kJournalDirectory;
+  options.journal.verify = std::bind_front(journal::verify_fragment_file, config().cluster_id);
+  options.journal.report_damage = [this](const DriveId& drive, const std::set<std::string>& names) {
+    return is_running_ && features().journal->store().report_damage(shard::short_id(drive), names);
+  };
+}
+
+Task<Result<void>> Node::queue_repairs(std::vector<ShardKey> damaged) {
+  if (!is_running_ || parts_->stopping.is_stopping())
+    co_return make_error(ErrorCode::Unavailable, "the node is starting or stopping");
+  co_return co_await meta().report_damage(std::move(damaged),
+                                          env_.clock.now() + kQueueRepairsTimeout);
 }
 
 void Node::open_drive_tasks() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "admin/api/endpoint.h"
+#include "admin/api/scrub.h"
 
 namespace predastore::admin::api {
 
@@ -17,10 +18,11 @@ struct Drive {
   std::uint64_t reclaimable_bytes = 0;  // Used space that compaction frees when writes need it.
   std::uint64_t capacity_bytes = 0;
   std::optional<std::string> removal_error{};  // Why its removal has not finished.
+  std::optional<Scrub> scrub{};                // Absent while the drive is offline.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
-                       used_bytes, reclaimable_bytes, capacity_bytes, removal_error))
+                       used_bytes, reclaimable_bytes, capacity_bytes, removal_error, scrub))
 
 struct DriveList {
   std::vector<Drive> drives{};
@@ -44,10 +46,16 @@ struct DrivePath {
 };
 BOOST_DESCRIBE_STRUCT(DrivePath, (), (path))
 
+struct StartScrub {
+  std::string path{};  // The place of a drive. Empty selects all online drives of the node.
+};
+BOOST_DESCRIBE_STRUCT(StartScrub, (), (path))
+
 inline constexpr Endpoint<Empty, DriveList> kListDrives{"GET", "/v1/drives/{node}"};
 inline constexpr Endpoint<ReloadDrives, DriveList> kReloadDrives{"POST", "/v1/drives/{node}"};
 inline constexpr Endpoint<AddDrive, DriveList> kAddDrive{"POST", "/v1/drives/{node}/add"};
 inline constexpr Endpoint<DrivePath, DriveList> kReplaceDrive{"POST", "/v1/drives/{node}/replace"};
 inline constexpr Endpoint<DrivePath, DriveList> kRemoveDrive{"POST", "/v1/drives/{node}/remove"};
+inline constexpr Endpoint<StartScrub, DriveList> kStartScrub{"POST", "/v1/drives/{node}/scrub"};
 
 }  // namespace predastore::admin::api

@@ -1,6 +1,7 @@
 #include "admin/api/drives.h"
 
 #include "admin/route.h"
+#include "admin/scrub_report.h"
 
 namespace predastore::admin {
 namespace {
@@ -25,6 +26,21 @@ Task<Result<api::DriveList>> remove_drive(const Call& call, api::DrivePath reque
   return call.drives(call.parameters[0], {DriveVerb::remove, request.path});
 }
 
+Task<Result<api::DriveList>> start_scrub(const Call& call, api::StartScrub request) {
+  return call.drives(call.parameters[0], {DriveVerb::scrub, request.path});
+}
+
+Task<Result<api::ScrubList>> get_scrub(const Call& call) {
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  api::ScrubList list;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (!node.is_up && node.may_hold_data) list.unreachable_nodes.push_back(node.name);
+    for (const shard::DriveInfo& drive : node.drives)
+      list.drives.push_back({node.name, drive.place, scrub_body(drive.scrub)});
+  }
+  co_return list;
+}
+
 }  // namespace
 
 std::span<const Route> drive_routes() {
@@ -47,6 +63,12 @@ std::span<const Route> drive_routes() {
           api::kRemoveDrive, Audience::serving_node, "predastore:ChangeDrives",
           "Start the removal of a drive. The node moves its shards and then releases it. Poll the "
           "list until the drive is absent or has a removal_error."),
+      route<start_scrub>(
+          api::kStartScrub, Audience::serving_node, "predastore:StartScrub",
+          "Start a priority scrub of a node's drives. A running priority scrub continues."),
+      route<get_scrub>(api::kGetScrub, Audience::everyone, "predastore:GetScrub",
+                       "Show the scrub of every drive in the cluster. Needs no quorum.",
+                       {.is_shared = true}),
   };
   return kRoutes;
 }

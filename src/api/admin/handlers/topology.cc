@@ -4,6 +4,7 @@
 
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
+#include "cluster/health/drive_checks.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/topology/enrollment.h"
 #include "cluster/topology/staged_ring.h"
@@ -74,6 +75,15 @@ Task<Result<api::JoinedNode>> join_node(const Call& call, api::JoinNode request)
   co_return body;
 }
 
+// Maintenance announces that a running node will stop.
+Result<void> check_no_reliance_on_suspects(const cluster::ClusterReport& report, NodeId id) {
+  const auto node = std::ranges::find(report.nodes, id, &cluster::NodeReport::id);
+  if (node == report.nodes.end() || !node->is_up || !node->may_hold_data) return {};
+  const std::string suspects = cluster::describe_suspect_drives(report, id);
+  if (suspects.empty() || cluster::judge(report).failures_left > 0) return {};
+  return make_error(ErrorCode::Conflict, "node " + node->name + " must not stop yet: " + suspects);
+}
+
 Task<Result<api::Maintenance>> set_maintenance(const Call& call, api::Maintenance request) {
   using meta::settings::kMaintenance;
   if (!request.enabled.has_value())
@@ -87,6 +97,8 @@ Task<Result<api::Maintenance>> set_maintenance(const Call& call, api::Maintenanc
   }
   if (node.is_departed)
     co_return make_error(ErrorCode::Conflict, "node " + node.name + " has been removed");
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  PREDA_CO_CHECK(check_no_reliance_on_suspects(report, node.node));
   PREDA_CO_CHECK(co_await kMaintenance.put(call.meta, 1, call.deadline(), id));
   co_return request;
 }

@@ -18,7 +18,7 @@ struct JournalHealth {
   // The versions of the default master key that a restore needs.
   std::vector<std::uint32_t> key_versions{};
   std::string problem{};    // empty if the journal and the checkpoints work
-  bool is_overdue = false;  // the problem has lasted long enough to degrade the cluster
+  bool is_overdue = false;  // the problem degrades the cluster: it has lasted long, or is damage
 };
 BOOST_DESCRIBE_STRUCT(JournalHealth, (),
                       (recovery_point_ms, index, lag_seconds, checkpoint_ms, stored_bytes,

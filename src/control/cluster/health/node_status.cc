@@ -98,14 +98,26 @@ void activity_fields(auto& io, auto& status) {
   io.set(skipped, {nodes.begin(), nodes.end()});
 }
 
-void lane_fields(auto& io, auto& lane) {
-  if (!io.has_more(lane.is_tcp_enabled || lane.quic_loss_permille > 0)) return;
+void lane_fields(auto& io, auto& lane, bool is_required) {
+  if (!io.has_more(is_required || lane.is_tcp_enabled || lane.quic_loss_permille > 0)) return;
   io(lane.is_tcp_enabled);
   io.text(lane.problem, kFailureMaxBytes);
   io(lane.fallback_count, lane.fallback_peer);
   io.text(lane.fallback_reason, kFailureMaxBytes);
-  if (io.has_more(lane.is_unencrypted || lane.quic_loss_permille > 0))
+  if (io.has_more(is_required || lane.is_unencrypted || lane.quic_loss_permille > 0))
     io(lane.is_unencrypted, lane.quic_loss_permille);
+}
+
+void condition_fields(auto& io, auto& info) {
+  auto& scrub = info.scrub;
+  io(info.status.reclaimable_bytes, info.is_slow, scrub.state, scrub.is_suspect, scrub.is_overdue,
+     scrub.has_completed_pass, scrub.age_seconds, scrub.done_bytes, scrub.total_bytes,
+     scrub.damage_count, scrub.last_damage_count, scrub.fault_count);
+  io.text(scrub.problem, kFailureMaxBytes);
+}
+
+bool has_condition(const shard::DriveInfo& info) {
+  return info.scrub != shard::ScrubStatus{} || info.is_slow || info.status.reclaimable_bytes > 0;
 }
 
 }  // namespace
@@ -155,8 +167,16 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
     for (auto& info : status.drives) io(info.is_leaving, info.status.file_system);
   }
   if (io.has_more()) activity_fields(io, status);
-  // The sender may omit the lane's fields. It must send all of them before any further section.
-  lane_fields(io, status.lane);
+  // The sender may omit the remaining sections, but none that precedes one that it sends.
+  const bool has_conditions = std::ranges::any_of(status.drives, has_condition);
+  lane_fields(io, status.lane, has_conditions);
+  if (!io.has_more(has_conditions)) return;
+  std::uint64_t reclaimable_bytes = 0;
+  for (auto& info : status.drives) {
+    condition_fields(io, info);
+    reclaimable_bytes += info.status.reclaimable_bytes;
+  }
+  io.set(status.drive.reclaimable_bytes, reclaimable_bytes);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

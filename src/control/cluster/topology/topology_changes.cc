@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/health/drive_checks.h"
 #include "cluster/members/leader_wait.h"
 #include "cluster/topology/enrollment.h"
 #include "cluster/topology/staged_ring.h"
@@ -178,11 +179,12 @@ Task<Result<TopologyChanges::Look>> TopologyChanges::look(repair::ShapeWish wish
   PREDA_CO_TRY(const ClusterReport report, co_await look_at_nodes(topology));
   for (const NodeReport& node : report.nodes) {
     now.facts.nodes.push_back(node_of(node, report));
-    if (!node.is_up || !node.is_drive_good) {
+    if (!node.is_up || !node.is_drive_good || std::ranges::any_of(node.drives, shard::is_suspect)) {
       if (node.may_hold_data) now.away.insert(node.id);
     }
     now.used_bytes += node.used_bytes;
   }
+  now.suspect_drives = describe_suspect_drives(report, wish.node);
   const auto node = std::ranges::find(now.facts.nodes, wish.node, &repair::ShapeNode::id);
   if (wish.is_dead && node != now.facts.nodes.end() && !node->is_up) {
     PREDA_CO_TRY(node->is_up, co_await answers_after_all(wish.node));
@@ -246,6 +248,11 @@ Task<Result<void>> TopologyChanges::weigh(const TopologyRequest* order, const Lo
     PREDA_CO_TRY(const repair::DataLeft left,
                  co_await repair::count_loss(env_.clock, meta_, wish.node, now->away));
     repair::weigh_loss(left, order->node, plan);
+    if (!now->suspect_drives.empty() && (left.chunks_short > 0 || !left.is_known))
+      plan->objections.push_back({Consent::lose_data, now->suspect_drives});
+  } else if (!now->suspect_drives.empty()) {
+    // A running node copies its own shards, and cannot be removed before it is empty.
+    plan->notes.push_back("keep all nodes running: " + now->suspect_drives);
   }
   if (wish.verb == ShapeVerb::remove && !wish.is_dead) {
     PREDA_CO_CHECK(co_await repair::check_node_is_empty(env_.clock, meta_, wish.node));

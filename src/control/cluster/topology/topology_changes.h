@@ -61,7 +61,8 @@ class TopologyChanges {
  private:
   struct Look {
     repair::ShapeFacts facts;
-    std::set<NodeId> away;  // their shards are unavailable
+    std::set<NodeId> away;       // their shards are unavailable or suspect
+    std::string suspect_drives;  // an explanation; empty if there are none
     std::uint64_t used_bytes = 0;
   };
   Task<Result<TopologyOutcome>> change(TopologyRequest order);

@@ -8,6 +8,14 @@
 #include "journal/restore/restore_plan.h"
 
 namespace predastore::journal {
+namespace {
+
+bool is_unreachable(const Error& error) {
+  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::TimedOut ||
+         error.code == ErrorCode::Cancelled;
+}
+
+}  // namespace
 
 Task<Result<Buffer>> PieceReader::read(Piece piece) {
   std::map<ShardRole, Buffer> fragments;
@@ -18,9 +26,7 @@ Task<Result<Buffer>> PieceReader::read(Piece piece) {
     const Result<Buffer> fragment = co_await fetch_fragment(name, location.second);
     if (fragment) {
       fragments[name.role] = *fragment;
-    } else if (const Error& cause = fragment.error(); cause.code == ErrorCode::Unavailable ||
-                                                      cause.code == ErrorCode::TimedOut ||
-                                                      cause.code == ErrorCode::Cancelled) {
+    } else if (const Error& cause = fragment.error(); is_unreachable(cause)) {
       error = make_error(ErrorCode::Unavailable,
                          fmt::format("failed to read {}: {}. Check that the other nodes are "
                                      "running, and repeat the command",
@@ -33,6 +39,30 @@ Task<Result<Buffer>> PieceReader::read(Piece piece) {
   PREDA_CO_TRY(Buffer bytes, join_fragments(piece.name, fragments));
   if (piece.name.key_version == 0) co_return bytes;
   co_return co_await decrypt(piece.name, std::move(bytes));
+}
+
+Task<std::size_t> PieceReader::verify_all(const Catalog* catalog) {
+  std::map<DriveAddress, std::size_t> skipped;
+  for (const auto& entry : catalog->pieces()) {
+    if (entry.first.kind == PieceKind::overrun) continue;
+    for (const auto& location : entry.second.fragments) {
+      const DriveAddress drive = location.second;
+      if (skipped.contains(drive)) {
+        ++skipped[drive];
+        continue;
+      }
+      const FragmentName name{entry.first, location.first};
+      const Result<Buffer> fragment = co_await fetch_fragment(name, drive);
+      if (fragment || fragment.error().code == ErrorCode::NotFound) continue;
+      if (is_unreachable(fragment.error()))
+        ++skipped[drive];
+      else
+        damaged_files_[drive].insert(file_name_of(name));
+    }
+  }
+  std::size_t skipped_count = 0;
+  for (const auto& each : skipped) skipped_count += each.second;
+  co_return skipped_count;
 }
 
 Task<Result<Buffer>> PieceReader::fetch_fragment(FragmentName name, DriveAddress drive) {

@@ -20,6 +20,9 @@ class PieceReader {
 
   // Corruption only if the piece is damaged; a missing key or a silent node is another error.
   Task<Result<Buffer>> read(Piece piece);
+  // Reads every fragment, including parity and older checkpoints, to complete damaged_files().
+  // Returns the number of files whose node did not respond.
+  Task<std::size_t> verify_all(const Catalog* catalog);
   // The names of the unreadable files that were met.
   const std::map<DriveAddress, std::set<std::string>>& damaged_files() const {
     return damaged_files_;

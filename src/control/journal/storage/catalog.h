@@ -19,7 +19,8 @@ struct DriveAddress {
 struct Piece {
   PieceName name;
   std::multimap<ShardRole, DriveAddress> fragments{};
-  bool is_damaged = false;  // a read has failed
+  bool is_damaged = false;            // a read has failed
+  bool has_damaged_fragment = false;  // according to a scrub
 
   int fragment_count() const;  // of different roles
   bool is_readable() const { return !is_damaged && fragment_count() >= name.rs.data_shards; }
@@ -45,6 +46,9 @@ inline constexpr std::uint64_t kLastIndex = std::numeric_limits<std::uint64_t>::
 class Catalog {
  public:
   void add(const FragmentName& fragment, DriveAddress drive);
+  void mark_fragment_damaged(const PieceName& name) {
+    pieces_.at(name).has_damaged_fragment = true;
+  }
   void mark_damaged(const PieceName& name) { pieces_.at(name).is_damaged = true; }
 
   const std::map<PieceName, Piece>& pieces() const { return pieces_; }  // by history and index

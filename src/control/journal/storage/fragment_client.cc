@@ -77,6 +77,8 @@ Task<Result<void>> FragmentClient::list_pages(DriveAddress drive, Duration page_
     for (const std::string& name : page.names) {
       PREDA_CO_TRY(const FragmentName fragment, parse_file_name(name));
       catalog->add(fragment, drive);
+      if (std::ranges::binary_search(page.damaged, name))
+        catalog->mark_fragment_damaged(fragment.piece);
     }
     if (page.names.size() < kNamesPerMessageMax) co_return Result<void>{};
     request.name = page.names.back();

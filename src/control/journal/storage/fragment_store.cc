@@ -1,6 +1,7 @@
 #include "journal/storage/fragment_store.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "journal/format/fragment.h"
@@ -49,6 +50,8 @@ Task<Result<Response>> FragmentStore::execute(rpc::MessageType type, Request req
       else
         response.failed_drives.push_back(drive.report.place);
     }
+    for (DriveReport& report : response.drives)
+      report.has_unlisted_damage = !damaged_[report.id].is_listed;
     co_return response;
   }
   const auto drive = std::ranges::find(drives, request.drive,
@@ -73,10 +76,16 @@ Task<bool> FragmentStore::has_fragments() {
   co_return false;
 }
 
+bool FragmentStore::report_damage(ShortDriveId drive, const std::set<std::string>& names) {
+  DamagedFiles& damaged = damaged_[drive.value()];
+  if (!std::ranges::includes(damaged.names, names)) damaged = {names, false};
+  return damaged.is_listed;
+}
+
 Task<Result<Response>> FragmentStore::list(LocalDrive drive, std::string after) {
   auto names = co_await files_of(drive).list(drive.directory + kJournalDirectory);
   Response response;
-  if (!names && names.error().code == ErrorCode::NotFound) co_return response;
+  if (!names && names.error().code == ErrorCode::NotFound) names = std::vector<std::string>{};
   if (!names) co_return names.error();
   for (std::string& name : *names) {
     if (response.names.size() == kNamesPerMessageMax) break;
@@ -85,6 +94,10 @@ Task<Result<Response>> FragmentStore::list(LocalDrive drive, std::string after) 
     if (parsed || parsed.error().code == ErrorCode::Unsupported)
       response.names.push_back(std::move(name));
   }
+  DamagedFiles& damaged = damaged_[drive.report.id];
+  std::ranges::set_intersection(response.names, damaged.names,
+                                std::back_inserter(response.damaged));
+  if (response.names.size() < kNamesPerMessageMax) damaged.is_listed = true;
   co_return response;
 }
 

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,8 +33,16 @@ class FragmentStore {
   Task<Result<Response>> execute(rpc::MessageType type, Request request, Instant deadline);
   // Proves that the cluster exists, even if it has only inline objects.
   Task<bool> has_fragments();
+  // Marks files as damaged in listings, so that the leader replaces them. They stay until then: a
+  // restore must not mistake a damaged journal for a shorter one. True once all have been listed.
+  bool report_damage(ShortDriveId drive, const std::set<std::string>& names);
 
  private:
+  struct DamagedFiles {
+    std::set<std::string> names;  // may include removed files
+    bool is_listed = true;
+  };
+
   FileSystem& files_of(const LocalDrive& drive) const;
   Task<Result<Response>> list(LocalDrive drive, std::string after);
   Task<Result<Response>> fetch(LocalDrive drive, std::string name);
@@ -42,6 +51,7 @@ class FragmentStore {
 
   Environment env_;
   std::function<std::vector<LocalDrive>()> drives_;
+  std::map<std::uint64_t, DamagedFiles> damaged_;   // by drive
   std::map<std::uint64_t, Semaphore> write_locks_;  // by drive, for its temporary file
 };
 

@@ -39,19 +39,22 @@ struct DriveReport {
   bool is_leaving = false;
   bool is_near_full = false;
   bool is_full = false;
+  bool has_unlisted_damage = false;  // the leader should list the drive
 };
 BOOST_DESCRIBE_STRUCT(DriveReport, (),
-                      (id, place, capacity_bytes, is_leaving, is_near_full, is_full))
+                      (id, place, capacity_bytes, is_leaving, is_near_full, is_full,
+                       has_unlisted_damage))
 
 struct Response {
   std::vector<DriveReport> drives{};         // those that work
   std::vector<std::string> failed_drives{};  // their places
   bool has_metadata = false;  // the node has a replica, or has read the metadata since its start
-  std::vector<std::string> names{};  // sorted; a full page is followed by another
+  std::vector<std::string> names{};    // sorted; a full page is followed by another
+  std::vector<std::string> damaged{};  // those of `names` that the scrub has reported
   std::optional<cluster::JournalHealth> health{};
   BufferChain file{};
 };
-BOOST_DESCRIBE_STRUCT(Response, (), (drives, failed_drives, has_metadata, names, health))
+BOOST_DESCRIBE_STRUCT(Response, (), (drives, failed_drives, has_metadata, names, damaged, health))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

@@ -85,6 +85,7 @@ Task<Result<void>> Checkpointer::audit() {
       .keeps_previous = !needs_space,
       .keeps_other_histories = cluster.is_sweep_off || (is_history_new && !needs_space)};
   std::vector<Piece> obsolete = obsolete_pieces(listing.catalog, retention);
+  tenure_->has_damage = retains_damage(listing.catalog, obsolete, tenure_->history);
   tenure_->stored_bytes = listing.catalog.stored_bytes();
   for (const Piece& piece : obsolete)
     tenure_->stored_bytes -= piece.name.fragment_bytes() * piece.fragments.size();
@@ -122,6 +123,7 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
   const Instant now = env_.clock.now();
   if (!tenure_->is_restorable) return kUnprotected;
   if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return kEncryptionChanged;
+  if (tenure_->has_damage) return "damaged files";
   if (audit_.weakened_since &&
       (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
     return "redundancy changed";

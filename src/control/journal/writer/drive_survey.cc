@@ -51,7 +51,7 @@ Task<Result<void>> DriveSurvey::refresh() {
     return !names_.contains(each.first) ||
            node_clock_.now() > each.second.retry_at + kFailureMemory;
   });
-  if (view != view_) ++change_count_;
+  if (view != view_ || view.has_unlisted_damage) ++change_count_;
   view_ = std::move(view);
   co_return Result<void>{};
 }
@@ -65,6 +65,7 @@ void DriveSurvey::add_node(View& view, const meta::Topology& topology, const Nod
   for (const DriveReport& drive : response.drives) {
     Holder holder{{node.node, drive.id}};
     view.drives.push_back(holder.address);
+    view.has_unlisted_damage |= drive.has_unlisted_damage;
     names_[holder.address] = fmt::format("drive {} of node {}", drive.place, node.name);
     if (!takes_data || drive.is_leaving) continue;
     if (!slot->zone.empty())

@@ -28,6 +28,7 @@ class DriveSurvey final : public PeriodicTask {
     RsConfig objects{};                  // the default scheme, with the highest parity in use
     bool has_absent_nodes = false;
     bool has_full_drive = false;
+    bool has_unlisted_damage = false;
     friend bool operator==(const View&, const View&) = default;
   };
   DriveSurvey(Clock& clock, Parts parts);

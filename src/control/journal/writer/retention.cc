@@ -50,4 +50,11 @@ std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& rete
   return obsolete;
 }
 
+bool retains_damage(const Catalog& catalog, const std::vector<Piece>& obsolete, HistoryId history) {
+  return std::ranges::any_of(catalog.pieces(), [&](const auto& each) {
+    return each.second.has_damaged_fragment && each.first.history == history &&
+           !std::ranges::binary_search(obsolete, each.first, {}, &Piece::name);
+  });
+}
+
 }  // namespace predastore::journal

@@ -16,4 +16,7 @@ struct Retention {
 // The pieces that no retained checkpoint needs. No checkpoint may be in progress. Pure.
 std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& retention);
 
+// A piece of `history` that is not obsolete has a damaged fragment. Two checkpoints end that.
+bool retains_damage(const Catalog& catalog, const std::vector<Piece>& obsolete, HistoryId history);
+
 }  // namespace predastore::journal

@@ -26,6 +26,19 @@ class JournalRetention : public CatalogFixture {
   }
 };
 
+TEST_F(JournalRetention, two_checkpoints_replace_a_damaged_piece_of_the_current_history) {
+  const auto has_damage = [this](HistoryId history) {
+    return retains_damage(catalog_, obsolete_pieces(catalog_, {.history = history}), history);
+  };
+  EXPECT_FALSE(has_damage(history_));
+  catalog_.mark_fragment_damaged(add_segment(41, 45));
+  add_checkpoint(45);
+  EXPECT_TRUE(has_damage(history_));
+  EXPECT_FALSE(has_damage(next(history_)));
+  add_checkpoint(46);
+  EXPECT_FALSE(has_damage(history_));
+}
+
 TEST_F(JournalRetention, keeps_two_checkpoints_and_the_segments_after_the_older) {
   EXPECT_EQ(obsolete(), "");
   add_checkpoint(30);

@@ -27,6 +27,7 @@ struct Tenure {
   // Set by the checkpointer's audit.
   bool is_audited = false;
   bool is_restorable = false;  // a readable checkpoint and segments lead up to `index`
+  bool has_damage = false;     // in a piece of this history that is still needed
   std::int64_t checkpoint_ms = 0;
   std::optional<Error> checkpoint_error{};
 

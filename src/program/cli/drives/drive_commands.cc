@@ -8,6 +8,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/drives/drive_client.h"
+#include "cli/drives/scrub_text.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
@@ -33,7 +34,8 @@ int fail_with(const Error& error) {
 std::string note_on(const admin::api::Drive& drive) {
   if (drive.removal_error) return *drive.removal_error;
   if (!drive.obstacle.empty()) return drive.obstacle;
-  return drive.leaving ? "draining to the other drives" : drive.problem;
+  if (drive.leaving) return "draining to the other drives";
+  return drive.problem.empty() && drive.scrub ? scrub_note(*drive.scrub) : drive.problem;
 }
 
 void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
@@ -42,11 +44,12 @@ void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
     fmt::print("{}\n", printable_json(encode_json(all)));
     return;
   }
-  Table table{"STATE", numeric("SHARDS"), numeric("RECLAIMABLE"), numeric("CAPACITY"), "DRIVE"};
+  Table table{"STATE", numeric("SHARDS"), numeric("RECLAIMABLE"), numeric("CAPACITY"), "SCRUBBED",
+              "DRIVE"};
   for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
     table.add(drive.state, size_text(drive.live_bytes), size_text(drive.reclaimable_bytes),
-              size_text(drive.capacity_bytes),
+              size_text(drive.capacity_bytes), drive.scrub ? last_scrub_text(*drive.scrub) : "-",
               note.empty() ? drive.place : drive.place + ": " + note);
   }
   table.print();

@@ -109,6 +109,15 @@ class DriveRestoreCommand {
     if (options_.history) target.history = journal::HistoryId{*options_.history};
     start_stage("verifying");
     const Result<journal::VerifiedPlan> verified = co_await restore.verify(scan.catalog, target);
+    if (options_.is_dry_run) {
+      const std::size_t skipped = co_await reader.verify_all(&scan.catalog);
+      if (skipped > 0)
+        print_field(
+            "warning",
+            fmt::format(
+                "{} journal files were not verified, because their node or drive did not respond",
+                skipped));
+    }
     for (const auto& [drive, files] : reader.damaged_files())
       print_field("warning", fmt::format("{} has {} unreadable journal files",
                                          scan.drives.at(drive), files.size()));

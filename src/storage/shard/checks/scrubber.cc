@@ -1,274 +1,327 @@
 #include "shard/checks/scrubber.h"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
-#include "base/codec.h"
-#include "env/blocking.h"
-#include "shard/index/live_records.h"
-#include "shard/store/recovery.h"
+#include "shard/checks/scrub_pace.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
 namespace {
 
-using segment::RecordHeader;
-using segment::RecordKind;
-
-constexpr std::string_view kPositionKey = "scrub";
-constexpr double kBytesPerSecondMin = 64.0 * 1024;
 constexpr Duration kDirectoryInterval = 1h;
-constexpr std::size_t kLostFilesMax = 256;   // reported by one comparison, to bound its memory
-constexpr std::size_t kFilesPerTurn = 4096;  // compared without yielding to the loop
+constexpr Duration kCursorSaveInterval = 1min;
+constexpr Duration kScrubRetryInterval = 1s;
+constexpr Duration kFailedPassBackoff = 10s;  // doubles up to about a day
+constexpr int kFailedPassDoublingsMax = 13;
+constexpr int kFileAttempts = 3;
+constexpr int kPassesPerPeriodMax = 14;  // of a drive with little data
+constexpr Duration kBusyAfterTransfer = 100ms;
+constexpr Duration kOverdueGrace = 1h;  // also after a start, for a machine that was off
+constexpr std::size_t kShardsPerReport = 1000;
 
 }  // namespace
 
 Scrubber::Scrubber(Environment env, std::shared_ptr<const ShardStoreOptions> options,
                    std::shared_ptr<kv::KeyValueStore> index, std::shared_ptr<DriveWriter> writer,
-                   Hooks hooks)
+                   ScrubRecord record, Hooks hooks)
     : env_(env),
       options_(std::move(options)),
-      index_(std::move(index)),
       writer_(std::move(writer)),
       hooks_(std::move(hooks)),
-      wake_(env.clock) {}
+      verifier_(env, options_, std::move(index), writer_,
+                {std::bind_front(&Scrubber::note_finding, this), hooks_.rewrite,
+                 std::bind_front(&Scrubber::after_read, this)}),
+      record_(std::move(record)),
+      wake_(env.clock),
+      opened_at_(env.clock.now()),
+      next_pass_at_(opened_at_),
+      compared_at_(opened_at_),
+      step_started_at_(opened_at_) {}
+
+Task<void> Scrubber::run() {
+  if (!is_periodic() && record_.pass && !record_.pass->has_priority) record_.pass.reset();
+  co_await run_rechecks();
+  while (!is_stopping_) {
+    const Instant due = is_periodic() || record_.is_suspect ? next_pass_at_ : kNever;
+    if (!record_.pass && env_.clock.now() >= due) start_pass(record_.is_suspect);
+    has_new_pass_ = false;
+    if (record_.pass) {
+      co_await run_pass();
+    } else {
+      co_await pause_until(std::min(due, compared_at_ + kDirectoryInterval));
+      co_await compare_directory_if_due();
+    }
+  }
+  co_await save_if_due();
+}
 
 void Scrubber::stop() {
-  stopping_ = true;
+  is_stopping_ = true;
+  if (record_.is_suspect && save_at_ != kNever) save_soon();
   wake_.notify_all();
 }
 
-// In the order of ids, so that a pass that was interrupted goes on where it was. A file that is
-// made during a pass behind its position is read in the next one.
-Task<void> Scrubber::run() {
-  const auto stored = co_await load_position();
-  std::optional<ShardFileId> position = stored ? *stored : std::nullopt;
-  Instant compared_at = env_.clock.now();  // startup has just listed the directory
-  while (!stopping_) {
-    if (env_.clock.now() - compared_at >= kDirectoryInterval) {
-      const auto compared = co_await compare_directory();
-      if (!compared)
-        telemetry::log_warn("failed to compare a drive with its file table",
-                            {{"detail", compared.error().to_string()}});
-      compared_at = env_.clock.now();
-      continue;
+ScrubStatus Scrubber::status() const {
+  const WallTime now = env_.clock.wall_now();
+  ScrubStatus status{.state = failed_pass_count_ > 0 ? ScrubState::failed : ScrubState::idle,
+                     .is_suspect = record_.is_suspect || !rechecks_.empty(),
+                     .has_completed_pass = record_.last_pass_ms.has_value(),
+                     .age_seconds = static_cast<std::uint64_t>(record_.age(now).count()),
+                     .last_damage_count = record_.last_damage_count,
+                     .fault_count = record_.fault_count(now),
+                     .problem = problem_};
+  status.is_overdue = is_periodic() && env_.clock.now() > opened_at_ + kOverdueGrace &&
+                      record_.age(now) > 2 * options_->scrub_period + kOverdueGrace;
+  if (const std::optional<ScrubPass>& pass = record_.pass) {
+    status.state = pass->has_priority ? ScrubState::priority : ScrubState::periodic;
+    status.total_bytes = pass->total_bytes;
+    status.done_bytes = std::min(pass->total_bytes, pass->done_bytes + file_.read_bytes);
+    status.damage_count = pass->damage_count + file_.damage.size() + damaged_journal_files_.size();
+  }
+  return status;
+}
+
+// ---- passes
+
+void Scrubber::request_pass() {
+  if (!record_.pass || !record_.pass->has_priority) start_pass(true);
+}
+
+void Scrubber::start_pass(bool has_priority) {
+  record_.pass =
+      ScrubPass{.has_priority = has_priority, .total_bytes = writer_->usage().live_bytes()};
+  has_new_pass_ = true;
+  file_ = {};
+  problem_.clear();
+  next_pass_at_ = env_.clock.now() + options_->scrub_period / kPassesPerPeriodMax;
+  if (!has_priority) return;
+  telemetry::log_info("started a scrub", {{"directory", options_->directory},
+                                          {"reason", record_.is_suspect ? "damage" : "request"}});
+  save_soon();
+}
+
+Task<void> Scrubber::run_rechecks() {
+  for (const ShardFileId id : rechecks_) {
+    has_new_pass_ = false;
+    const Result<void> scrubbed = co_await scrub_file(id);
+    if (!scrubbed || is_interrupted()) mark_suspect();
+    if (is_interrupted()) break;
+  }
+  rechecks_.clear();
+}
+
+// A file that is created behind the cursor is left to the next pass. Its data is newer than this
+// pass, or compaction has just verified it.
+Task<void> Scrubber::run_pass() {
+  file_ = {};
+  co_await save_if_due();
+  step_started_at_ = env_.clock.now();
+  const Result<void> journal = co_await scrub_journal();
+  if (!journal && !is_interrupted()) record_.pass->failure = journal.error().detail;
+  while (!is_interrupted()) {
+    (void)hand_over_journal_files();
+    const auto id = writer_->usage().next_file(std::optional<ShardFileId>{record_.pass->cursor});
+    if (!id) break;
+    const std::uint64_t live_bytes = writer_->usage().get(*id).live_bytes;
+    const Result<void> scrubbed = co_await scrub_file(*id);
+    if (is_interrupted()) co_return;
+    ScrubPass& pass = *record_.pass;
+    if (!scrubbed) pass.failure = scrubbed.error().detail;
+    pass.cursor = id->value();
+    pass.done_bytes += live_bytes;
+    pass.damage_count += std::exchange(file_, {}).damage.size();
+    save_at_ = std::min(save_at_, env_.clock.now() + kCursorSaveInterval);
+    co_await compare_directory_if_due();
+  }
+  if (is_interrupted()) co_return;
+  record_.pass->cursor = std::numeric_limits<std::uint64_t>::max();
+  while (!is_interrupted() && !hand_over_journal_files()) {
+    problem_ = "waiting for the metadata leader to replace damaged journal files";
+    co_await pause_until(env_.clock.now() + kScrubRetryInterval);
+  }
+  if (!is_interrupted()) end_pass();
+}
+
+void Scrubber::end_pass() {
+  const std::uint64_t damage_count = status().damage_count;
+  const ScrubPass pass = *std::exchange(record_.pass, std::nullopt);
+  problem_ = pass.failure;
+  save_soon();
+  if (!pass.failure.empty()) {
+    telemetry::log_error("failed to scrub a drive",
+                         {{"directory", options_->directory}, {"error", pass.failure}});
+    const int doublings = std::min(failed_pass_count_++, kFailedPassDoublingsMax);
+    next_pass_at_ = env_.clock.now() + kFailedPassBackoff * (1 << doublings);
+    return;
+  }
+  if (pass.has_priority)
+    telemetry::log_info("completed a scrub",
+                        {{"directory", options_->directory}, {"findings", damage_count}});
+  failed_pass_count_ = 0;
+  record_.complete_pass(env_.clock.wall_now(), damage_count);
+  record_.is_suspect = pass.must_repeat;
+  if (pass.must_repeat) start_pass(true);
+}
+
+Task<Result<void>> Scrubber::scrub_file(ShardFileId id) {
+  for (int attempt = 1;; ++attempt) {
+    file_ = {.id = id};
+    const Result<void> verified = co_await verifier_.verify(id);
+    co_await queue_findings();
+    if (verified || attempt == kFileAttempts || is_interrupted()) co_return verified;
+    co_await pause_until(env_.clock.now() + kScrubRetryInterval);
+  }
+}
+
+// Always with priority: the files are replaced within two days. A resumed pass reads them again,
+// because only the previous process knew which ones are damaged.
+Task<Result<void>> Scrubber::scrub_journal() {
+  damaged_journal_files_.clear();
+  const JournalFiles& journal = options_->journal;
+  if (!journal.verify) co_return Result<void>{};
+  const std::string directory = options_->directory + journal.subdirectory;
+  const auto names = co_await env_.files.list(directory);
+  if (!names && names.error().code == ErrorCode::NotFound) co_return Result<void>{};
+  if (!names) co_return names.error();
+  for (const std::string& name : *names) {
+    if (is_interrupted()) break;
+    const std::string path = directory + "/" + name;
+    const Result<std::uint64_t> size_bytes = co_await journal.verify(&env_.files, path);
+    if (!size_bytes) {
+      if (size_bytes.error().code != ErrorCode::Corruption) co_return size_bytes.error();
+      damaged_journal_files_.insert(name);
+      hooks_.report(
+          {options_->drive, std::nullopt, WriteId{}, ShardFileId{}, 0, size_bytes.error().detail});
+      if (record_.remember(fingerprint_of_journal_file(name))) mark_suspect();
     }
-    const bool is_first = !position;
-    position = writer_->usage().next_sealed(position);
-    if (!position) {
-      const Instant until = env_.clock.now() + (is_first ? Duration{60s} : Duration{1s});
-      (void)co_await wake_.wait_until(until);
-      continue;
-    }
-    const auto scrubbed = co_await scrub_file(*position, true);
-    if (!scrubbed) {
-      telemetry::log_warn("failed to scrub a shard file",
-                          {{"detail", scrubbed.error().to_string()}});
-      (void)co_await wake_.wait_until(env_.clock.now() + 60s);
-    }
-    if (!options_->is_damage_told || options_->is_damage_told()) co_await store_position(position);
-  }
-}
-
-Task<Result<ScrubReport>> Scrubber::run_once() {
-  const ScrubReport before = totals_;
-  const FileUsage& usage = writer_->usage();
-  for (auto id = usage.next_sealed({}); id && !stopping_; id = usage.next_sealed(id)) {
-    PREDA_CO_CHECK(co_await scrub_file(*id, false));
-  }
-  ScrubReport report = totals_;
-  report.file_count -= before.file_count;
-  report.record_count -= before.record_count;
-  report.read_bytes -= before.read_bytes;
-  report.damage_count -= before.damage_count;
-  co_return report;
-}
-
-void Scrubber::report(Damage damage) {
-  ++totals_.damage_count;
-  hooks_.report(damage);
-}
-
-// Finds deleted files long before their turn in the pass.
-Task<Result<void>> Scrubber::compare_directory() {
-  PREDA_CO_TRY(const auto listed, co_await list_shard_files(env_, options_->directory));
-  const FileUsage& usage = writer_->usage();
-  std::set<ShardFileId> lost;
-  std::size_t compared_count = 0;
-  for (auto id = usage.next_sealed({}); id && lost.size() < kLostFilesMax;
-       id = usage.next_sealed(id)) {
-    if (++compared_count % kFilesPerTurn == 0) co_await sleep_for(env_.clock, 1ms);
-    if (stopping_) co_return Result<void>{};
-    if (std::ranges::binary_search(listed, *id)) continue;
-    // The file may have been created after the listing.
-    const std::string path = options_->directory + "/shards/" + shard_file_name(*id);
-    const auto file = co_await env_.files.open(path, FileMode{});
-    if (!file && file.error().code == ErrorCode::NotFound) lost.insert(*id);
-  }
-  co_return co_await report_lost(std::move(lost), "a shard file is missing");
-}
-
-// A file without live bytes needs no repair; compaction may just be removing it.
-Task<Result<void>> Scrubber::report_lost(std::set<ShardFileId> ids, std::string detail) {
-  std::erase_if(ids, [this](ShardFileId id) { return writer_->usage().get(id).live_bytes == 0; });
-  if (ids.empty()) co_return Result<void>{};
-  for (const ShardFileId id : ids)
-    report({options_->drive, std::nullopt, WriteId{}, id, 0, detail});
-  co_return co_await check_index(std::move(ids), {});
-}
-
-Task<Result<void>> Scrubber::scrub_file(ShardFileId id, bool is_paced) {
-  FileRecovery recovery{env_, options_, true};
-  auto found = co_await recovery.find(id);
-  if (!found) {
-    if (!writer_->usage().contains(id)) co_return Result<void>{};  // compacted meanwhile
-    const bool is_foreign = found.error().code == ErrorCode::InvalidArgument;
-    if (!is_foreign && found.error().code != ErrorCode::NotFound) co_return found.error();
-    std::set<ShardFileId> lost{id};
-    std::string detail = is_foreign ? found.error().detail : "a shard file is missing";
-    co_return co_await report_lost(std::move(lost), std::move(detail));
-  }
-  PREDA_CO_TRY(auto loaded, co_await recovery.load(*found));
-  const auto records = std::make_shared<const std::vector<RecordHeader>>(std::move(loaded));
-  if (!writer_->usage().contains(id)) co_return Result<void>{};
-  ++totals_.file_count;
-  if (found->has_trailer && found->size_bytes != writer_->usage().get(id).size_bytes) {
-    hooks_.rewrite(id);
-    report({options_->drive, std::nullopt, WriteId{}, id, found->size_bytes,
-            "the size of a shard file has changed since it was sealed"});
-  }
-  for (Damage& damage : recovery.take_damage()) {  // of its header or its index
-    if (!damage.key) hooks_.rewrite(id);
-    report(std::move(damage));
-  }
-  co_return co_await check_records(id, records, is_paced);
-}
-
-Task<Result<void>> Scrubber::check_records(ShardFileId id,
-                                           std::shared_ptr<const std::vector<RecordHeader>> shared,
-                                           bool is_paced) {
-  const std::vector<RecordHeader>& records = *shared;
-  const auto live_bytes = [this, id] { return writer_->usage().get(id).live_bytes; };
-  const std::uint64_t live_before = live_bytes();
-  auto look = [index = index_, shared] { return find_live(*index, *shared); };
-  PREDA_CO_TRY(const std::vector<bool> live, co_await run_blocking(env_.blocking, std::move(look)));
-  const bool is_still = live_before == live_bytes();
-  std::uint64_t live_found = 0;
-  std::vector<bool> wanted = live;
-  std::vector<RecordHeader> dead_decisions;
-  for (std::size_t i = 0; i < records.size(); ++i) {
-    if (live[i]) live_found += records[i].record_size_bytes();
-    if (live[i] || records[i].kind == RecordKind::segment) continue;
-    wanted[i] = true;
-    dead_decisions.push_back(records[i]);
-  }
-  const std::string path = options_->directory + "/shards/" + shard_file_name(id);
-  auto file = co_await env_.files.open(path, FileMode{.past_cache = true});
-  if (!file && file.error().code == ErrorCode::NotFound) co_return Result<void>{};
-  if (!file) co_return file.error();
-  for (std::vector<RecordHeader>& run : runs_of(records, wanted)) {
-    if (stopping_) co_return Result<void>{};
-    const std::uint64_t size_bytes = place_of(run).size_bytes;
-    PREDA_CO_CHECK(co_await check_run(*file, std::move(run), dead_decisions));
-    if (is_paced) co_await pace(size_bytes);
-  }
-  // The index refers to something that the file does not have (any more).
-  if (!is_still || live_found >= live_before) co_return Result<void>{};
-  std::set<ShardFileId> ids{id};
-  co_return co_await check_index(std::move(ids), records);
-}
-
-Task<Result<void>> Scrubber::check_run(std::shared_ptr<File> file, std::vector<RecordHeader> run,
-                                       const std::vector<RecordHeader>& dead_decisions) {
-  const RunPlace place = place_of(run);
-  auto read = co_await file->read(place.begin_bytes, place.size_bytes);
-  Buffer bytes;
-  if (read) bytes = std::move(*read);  // an error: every record in it is damaged
-  totals_.read_bytes += bytes.size();
-  for (const RecordHeader& record : run) {
-    ++totals_.record_count;
-    if (read_record(record, place, bytes)) continue;
-    // Compaction removed the file meanwhile, and gives its room back.
-    if (!writer_->usage().contains(record.file_id)) co_return Result<void>{};
-    // A decision is in the file's index as well; what counts no more need not be repaired.
-    const bool is_dead = std::ranges::find(dead_decisions, record) != dead_decisions.end();
-    hooks_.rewrite(record.file_id);
-    // Repair looks for itself, and so must everybody who reads: the page cache may still be good.
-    co_await file->forget_cached();
-    Damage damage{options_->drive,         record.key,
-                  record.write_id,         record.file_id,
-                  record.own_offset_bytes, "scrub found a damaged record"};
-    if (is_dead) damage.key.reset();
-    report(std::move(damage));
+    const std::uint64_t read_bytes = round_up_to_block(size_bytes ? *size_bytes : 1);
+    co_await pace(read_bytes, true);
   }
   co_return Result<void>{};
 }
 
-Task<Result<void>> Scrubber::check_index(std::set<ShardFileId> ids,
-                                         std::vector<RecordHeader> records) {
-  auto compare = [index = index_, drive = options_->drive, ids = std::move(ids),
-                  records = std::move(records)]() -> Result<std::vector<Damage>> {
-    std::vector<Damage> missing;
-    const auto entries = index->iterate(kShardFamily);
-    for (entries->seek({}); entries->valid(); entries->next()) {
-      PREDA_TRY(const IndexEntry entry, decode_entry(entries->value()));
-      ShardFileId id = entry.commit_file_id;
-      std::uint32_t expected = ids.contains(id) ? 1 : 0;
-      for (const Extent& extent : entry.extents) {
-        if (!ids.contains(extent.file_id)) continue;
-        id = extent.file_id;
-        expected += extent.count;
-      }
-      if (expected == 0) continue;
-      PREDA_TRY(const ShardKey key, decode_shard_key(entries->key()));
-      const auto there = std::ranges::count_if(records, [&](const RecordHeader& record) {
-        return record.key == key && refers_to(entry, record);
-      });
-      if (static_cast<std::uint32_t>(there) >= expected) continue;
-      missing.push_back({drive, key, entry.stamp.write_id, id, 0,
-                         "the index refers to records that are not in the file"});
-    }
-    PREDA_CHECK(entries->status());
-    return missing;
-  };
-  PREDA_CO_TRY(std::vector<Damage> missing,
-               co_await run_blocking(env_.blocking, std::move(compare)));
-  for (Damage& damage : missing) report(std::move(damage));
-  co_return Result<void>{};
+Task<void> Scrubber::compare_directory_if_due() {
+  if (is_interrupted() || env_.clock.now() < compared_at_ + kDirectoryInterval) co_return;
+  compared_at_ = env_.clock.now();
+  if (!is_periodic()) co_return;
+  const Result<void> compared = co_await verifier_.find_deleted_files();
+  if (!compared)
+    telemetry::log_warn("failed to compare a drive with its file table",
+                        {{"detail", compared.error().to_string()}});
+  co_await queue_findings();
 }
 
-// The whole drive within the period, and never faster than the limit.
-Task<void> Scrubber::pace(std::uint64_t size_bytes) {
-  const double period = std::chrono::duration<double>(options_->scrub_period).count();
-  const double wanted = static_cast<double>(writer_->used_bytes()) / std::max(period, 1.0);
-  const double limit = static_cast<double>(options_->scrub_bytes_per_second);
-  const double rate = std::min(std::max(wanted, kBytesPerSecondMin), limit);
-  const auto pause = std::chrono::duration_cast<Duration>(
-      std::chrono::duration<double>(static_cast<double>(size_bytes) / rate));
-  const Instant until = env_.clock.now() + pause;
-  while (!stopping_ && env_.clock.now() < until) (void)co_await wake_.wait_until(until);
+// ---- damage
+
+void Scrubber::note_damage(const Damage& damage) {
+  if (!is_new(damage)) return;
+  mark_suspect();
+  if (is_behind_cursor(damage) && !std::exchange(record_.pass->must_repeat, true)) save_soon();
 }
 
-Task<Result<std::optional<ShardFileId>>> Scrubber::load_position() {
-  auto look = [index = index_]() -> Result<std::optional<ShardFileId>> {
-    PREDA_TRY(const auto value, index->get(kStateFamily, kPositionKey));
-    if (!value) return std::optional<ShardFileId>{};
-    Decoder decoder{as_bytes(*value)};
-    const ShardFileId id{decoder.le<std::uint64_t>()};
-    return decoder.finished() ? std::optional{id} : std::optional<ShardFileId>{};
-  };
-  co_return co_await run_blocking(env_.blocking, std::move(look));
+void Scrubber::note_finding(const Damage& damage) {
+  Damage finding = damage;
+  finding.is_queued_by_scrub = true;
+  hooks_.report(finding);
+  if (damage.key) unqueued_shards_.insert(*damage.key);
+  if (damage.file_id == file_.id) file_.damage.insert(fingerprint_of(damage).item);
+  note_damage(damage);
 }
 
-Task<void> Scrubber::store_position(std::optional<ShardFileId> id) {
-  if (!id || writer_->is_index_failed()) co_return;
-  auto store = [index = index_, id] {
-    kv::Batch batch;
-    Encoder encoder;
-    encoder.le(id->value());
-    batch.put(kStateFamily, std::string{kPositionKey}, std::move(encoder).take());
-    return index->write(batch);
-  };
-  (void)co_await run_blocking(env_.blocking, std::move(store));
+void Scrubber::note_io_error() {
+  if (record_.add_fault(env_.clock.wall_now())) save_soon();
+}
+
+// A crash can tear the frame of a file that holds no acknowledged data. That is no drive fault.
+bool Scrubber::is_new(const Damage& damage) {
+  if (!damage.key && writer_->usage().get(damage.file_id).live_bytes == 0) return false;
+  return record_.remember(fingerprint_of(damage));
+}
+
+// Reads end at block boundaries, so the next record can start in the last block that was read.
+bool Scrubber::is_behind_cursor(const Damage& damage) const {
+  if (damage.file_id.value() <= record_.pass->cursor || damage.file_id < file_.id) return true;
+  return damage.file_id == file_.id && damage.offset_bytes + kDiskBlockBytes <= file_.offset_bytes;
+}
+
+// A periodic pass starts again: what it has verified may be days old.
+void Scrubber::mark_suspect() {
+  const bool is_new_incident = record_.add_fault(env_.clock.wall_now());
+  if (!std::exchange(record_.is_suspect, true) || is_new_incident) save_soon();
+  request_pass();
+}
+
+// The scrub waits for the repair queue, so no finding is dropped, however many there are.
+Task<void> Scrubber::queue_findings() {
+  if (!options_->queue_repairs) unqueued_shards_.clear();
+  while (!unqueued_shards_.empty() && !is_interrupted()) {
+    co_await save_if_due();
+    std::vector<ShardKey> batch;
+    while (!unqueued_shards_.empty() && batch.size() < kShardsPerReport)
+      batch.push_back(unqueued_shards_.extract(unqueued_shards_.begin()).value());
+    const Result<void> queued = co_await options_->queue_repairs(batch);
+    problem_ = queued ? "" : "waiting to queue damaged shards for repair: " + queued.error().detail;
+    step_started_at_ = env_.clock.now();
+    if (queued) continue;
+    unqueued_shards_.insert(batch.begin(), batch.end());
+    co_await pause_until(env_.clock.now() + kScrubRetryInterval);
+  }
+}
+
+bool Scrubber::hand_over_journal_files() {
+  return damaged_journal_files_.empty() ||
+         options_->journal.report_damage(options_->drive, damaged_journal_files_);
+}
+
+// ---- waiting
+
+Task<bool> Scrubber::after_read(RunPlace verified) {
+  if (is_interrupted()) co_return false;
+  file_.offset_bytes = verified.begin_bytes + verified.size_bytes;
+  file_.read_bytes += verified.size_bytes;
+  const bool has_priority = !rechecks_.empty() || record_.pass->has_priority;
+  co_await pace(verified.size_bytes, has_priority);
+  co_return !is_interrupted();
+}
+
+Task<void> Scrubber::pace(std::uint64_t size_bytes, bool has_priority) {
+  const Instant now = env_.clock.now();
+  const std::uint64_t transferred = hooks_.transferred_bytes();
+  if (std::exchange(transferred_bytes_, transferred) != transferred)
+    busy_until_ = now + kBusyAfterTransfer;
+  const ScrubStep step{.size_bytes = size_bytes,
+                       .duration = now - step_started_at_,
+                       .drive_used_bytes = writer_->used_bytes(),
+                       .has_priority = has_priority,
+                       .is_drive_busy = now < busy_until_,
+                       .has_clients = options_->has_clients && options_->has_clients()};
+  return pause_until(now + pause_after(step, *options_));
+}
+
+Task<void> Scrubber::pause_until(Instant until) {
+  for (;;) {
+    co_await save_if_due();
+    if (is_interrupted() || env_.clock.now() >= until) break;
+    (void)co_await wake_.wait_until(std::min(until, save_at_));
+  }
+  step_started_at_ = env_.clock.now();
+}
+
+void Scrubber::save_soon() {
+  save_at_ = env_.clock.now();
+  wake_.notify_all();
+}
+
+Task<void> Scrubber::save_if_due() {
+  if (env_.clock.now() < save_at_) co_return;
+  save_at_ = kNever;
+  const Result<void> stored = co_await store_scrub_record(env_, options_->directory, record_);
+  if (stored) co_return;
+  telemetry::log_warn("failed to store the scrub record of a drive",
+                      {{"directory", options_->directory}, {"error", stored.error().to_string()}});
+  save_at_ = std::min(save_at_, env_.clock.now() + kCursorSaveInterval);
 }
 
 }  // namespace predastore::shard

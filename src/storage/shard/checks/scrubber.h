@@ -5,75 +5,100 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <vector>
+#include <string>
 
-#include "env/environment.h"
 #include "env/sync.h"
-#include "kv/kv.h"
-#include "shard/store/drive_writer.h"
-#include "shard/store/shard_store.h"
+#include "shard/checks/file_verifier.h"
+#include "shard/checks/scrub_record.h"
 
 namespace predastore::shard {
 
-struct ScrubReport {
-  std::uint64_t file_count = 0;
-  std::uint64_t record_count = 0;
-  std::uint64_t read_bytes = 0;
-  std::uint64_t damage_count = 0;
-};
-
-// Reads everything that counts on one drive, file by file, and says what is not as it must be: a
-// record that is live or a decision, the header, the index of a file, and that all that the local
-// index refers to is there. A good record in a wrong place is damage. Damage of a shard goes to
-// whoever repairs; a file whose own frame is damaged is written anew by compaction. Used on the
-// loop of one drive.
+// Schedules the passes over one drive, and decides whether the drive is suspect
+// (docs/internals/drives.md). A pass reads the journal's files, and then the shard files by id.
+// Used on the drive's loop.
 //
-// Startup does not open most files, so the scrub also checks their owner and size, and compares the
-// directory with the file table every hour.
-//
-// Where it was is kept in the index (not synced), so that a restart goes on and does not begin
-// anew.
+// Order of writes: the record marks the drive as suspect; the repair queue gets the findings of a
+// file; the record's cursor passes that file; after the last file, the record clears the mark.
 class Scrubber {
  public:
   struct Hooks {
     std::function<void(const Damage&)> report;
     std::function<void(ShardFileId)> rewrite;
+    std::function<std::uint64_t()> transferred_bytes;  // by other reads and writes of shards
   };
   Scrubber(Environment env, std::shared_ptr<const ShardStoreOptions> options,
            std::shared_ptr<kv::KeyValueStore> index, std::shared_ptr<DriveWriter> writer,
-           Hooks hooks);
+           ScrubRecord record, Hooks hooks);
 
-  Task<void> run();  // until stop(): passes over all files, each within options.scrub_period
+  Task<void> run();  // until stop()
   void stop();
-  // All sealed files, now and without a pause.
-  Task<Result<ScrubReport>> run_once();
-  // Of all passes since open.
-  const ScrubReport& totals() const { return totals_; }
+
+  // Starts a priority pass, unless one is running.
+  void request_pass();
+  // Damage that a read or compaction has found.
+  void note_damage(const Damage& damage);
+  // Before run(). Recovery cannot tell damage from a write that a crash has torn, so the drive is
+  // suspect until this file has been compared with the index.
+  void recheck(ShardFileId id) { rechecks_.insert(id); }
+  void note_io_error();
+  ScrubStatus status() const;
 
  private:
-  Task<Result<void>> compare_directory();
-  Task<Result<void>> report_lost(std::set<ShardFileId> ids, std::string detail);
-  Task<Result<void>> scrub_file(ShardFileId id, bool is_paced);
-  Task<Result<void>> check_records(ShardFileId id,
-                                   std::shared_ptr<const std::vector<segment::RecordHeader>> shared,
-                                   bool is_paced);
-  Task<Result<void>> check_run(std::shared_ptr<File> file, std::vector<segment::RecordHeader> run,
-                               const std::vector<segment::RecordHeader>& dead_decisions);
-  Task<Result<void>> check_index(std::set<ShardFileId> ids,
-                                 std::vector<segment::RecordHeader> records);
-  void report(Damage damage);
-  Task<void> pace(std::uint64_t size_bytes);
-  Task<Result<std::optional<ShardFileId>>> load_position();
-  Task<void> store_position(std::optional<ShardFileId> id);
+  // The shard file that is being read.
+  struct CurrentFile {
+    ShardFileId id{};
+    std::uint64_t offset_bytes = 0;  // verified up to here
+    std::uint64_t read_bytes = 0;
+    std::set<std::uint64_t> damage{};  // fingerprints
+  };
+
+  void start_pass(bool has_priority);
+  Task<void> run_rechecks();
+  Task<void> run_pass();
+  void end_pass();
+  Task<Result<void>> scrub_file(ShardFileId id);
+  Task<Result<void>> scrub_journal();
+  Task<void> compare_directory_if_due();
+
+  void note_finding(const Damage& damage);
+  bool is_new(const Damage& damage);
+  bool is_behind_cursor(const Damage& damage) const;
+  void mark_suspect();
+  Task<void> queue_findings();
+  bool hand_over_journal_files();
+
+  Task<bool> after_read(RunPlace verified);
+  Task<void> pace(std::uint64_t size_bytes, bool has_priority);
+  Task<void> pause_until(Instant until);
+  void save_soon();
+  Task<void> save_if_due();
+  bool is_periodic() const { return options_->scrub_period > Duration::zero(); }
+  bool is_interrupted() const { return is_stopping_ || has_new_pass_; }
 
   Environment env_;
   std::shared_ptr<const ShardStoreOptions> options_;
-  std::shared_ptr<kv::KeyValueStore> index_;
   std::shared_ptr<DriveWriter> writer_;
   Hooks hooks_;
+  FileVerifier verifier_;
+  ScrubRecord record_;
   Signal wake_;
-  bool stopping_ = false;
-  ScrubReport totals_;
+  bool is_stopping_ = false;
+  bool has_new_pass_ = false;  // it replaces the pass that run() is working on
+
+  std::set<ShardFileId> rechecks_;
+  CurrentFile file_;
+  std::set<ShardKey> unqueued_shards_;
+  std::set<std::string> damaged_journal_files_;  // of this pass
+  std::string problem_;
+  int failed_pass_count_ = 0;  // consecutive ones
+
+  Instant opened_at_;
+  Instant next_pass_at_;
+  Instant compared_at_;  // the directory with the file table
+  Instant save_at_ = kNever;
+  Instant step_started_at_;
+  Instant busy_until_;
+  std::uint64_t transferred_bytes_ = 0;
 };
 
 }  // namespace predastore::shard

@@ -190,35 +190,5 @@ TEST_F(ShardScrub, a_pass_takes_its_period_and_goes_on_after_a_restart) {
   EXPECT_FALSE(machine_.damage.empty());
 }
 
-// The process ended before the repair queue had it.
-TEST_F(ShardScrub, damage_that_was_not_told_is_found_again_after_a_restart) {
-  machine_.options.run_scrub = true;
-  machine_.options.scrub_period = 1h;
-  bool is_told = false;
-  machine_.options.is_damage_told = [&is_told] { return is_told; };
-  ASSERT_TRUE(machine_.open());
-  for (std::uint32_t number = 0; number < 40; ++number) put(number, 60000);
-  ASSERT_TRUE(machine_.close());
-  std::string& bytes = machine_.disk.live_names.begin()->second->live;
-  bytes[kFileHeaderSizeBytes + 500] = static_cast<char>(bytes[kFileHeaderSizeBytes + 500] ^ 4);
-  const auto scrub_begins_with_it = [this] {
-    machine_.damage.clear();
-    EXPECT_TRUE(machine_.open());
-    // Time for a few of the ten files.
-    for (int minute = 0; minute < 3; ++minute) {
-      machine_.clock.advance(1min);
-      machine_.settle();
-    }
-    const bool is_found = !machine_.damage.empty();
-    EXPECT_TRUE(machine_.close());
-    return is_found;
-  };
-  EXPECT_TRUE(scrub_begins_with_it());
-  EXPECT_TRUE(scrub_begins_with_it());
-  is_told = true;
-  EXPECT_TRUE(scrub_begins_with_it());
-  EXPECT_FALSE(scrub_begins_with_it());  // it goes on behind
-}
-
 }  // namespace
 }  // namespace predastore::shard

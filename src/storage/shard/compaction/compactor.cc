@@ -268,8 +268,11 @@ Task<Result<std::vector<bool>>> Compactor::find_kept(const Victim& victim) {
   auto look = [index = index_, records = victim.records] { return look_up(*index, *records); };
   PREDA_CO_TRY(RecordStates states, co_await run_blocking(env_.blocking, std::move(look)));
   // A truncated file stays until the scrub has reported its lost shards and they are repaired.
-  if (states.live_bytes < writer_->usage().get(victim.file.id).live_bytes)
-    co_return make_error(ErrorCode::Corruption, "the shard file lacks indexed records");
+  if (states.live_bytes < writer_->usage().get(victim.file.id).live_bytes) {
+    const char* const detail = "the shard file lacks indexed records";
+    hooks_.report({options_->drive, std::nullopt, WriteId{}, victim.file.id, 0, detail});
+    co_return make_error(ErrorCode::Corruption, detail);
+  }
   for (const auto& [position, files] : states.dead_commit_files) {
     const RecordHeader& tombstone = (*victim.records)[position];
     const auto is_other_file = [&](ShardFileId id) {
@@ -294,7 +297,9 @@ Task<Result<void>> Compactor::copy(Round& round, const Victim& victim) {
 Task<Result<void>> Compactor::copy_run(Round& round, std::shared_ptr<File> file,
                                        std::vector<RecordHeader> run) {
   const RunPlace place = place_of(run);
-  PREDA_CO_TRY(const Buffer bytes, co_await file->read(place.begin_bytes, place.size_bytes));
+  const Result<Buffer> read = co_await file->read(place.begin_bytes, place.size_bytes);
+  if (!read && read.error().code != ErrorCode::Io) co_return read.error();
+  const Buffer bytes = read ? *read : Buffer{};  // an unreadable segment is a damaged one
   for (const RecordHeader& record : run) {
     // A decision is all in its header, which the file's index holds as well: good even if the
     // record itself is not.

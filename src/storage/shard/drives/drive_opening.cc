@@ -197,11 +197,15 @@ Task<Result<void>> DriveSet::close() {
 
 // Until all drives are closed, for that may hang as well.
 Task<void> DriveSet::watch_answers() {
+  static_assert(kAnswerInterval == SlowDriveDetector::kSampleInterval);
   if (!options_.make_access) co_return;
   while (!is_done_) {
     const bool is_closing_long = closed_ && env_.clock.now() > closed_at_ + kClosesWithin;
     for (const auto& drive : drives_) {
       if (drive->is_silent) continue;
+      if (drive->store != nullptr)
+        drive->slowness.sample(env_.clock.now(), drive->access->waiting(),
+                               drive->store->transferred_bytes());
       const auto late = drive->access->late(is_closing_long ? kClosesWithin : Duration::max());
       if (late)
         fall_silent(*drive, fmt::format("an I/O operation ({}) has not completed for {} s",

@@ -68,6 +68,22 @@ std::shared_ptr<DriveAccess> DriveSet::access_of(const DriveId& id) const {
   return drive == nullptr ? nullptr : drive->access;
 }
 
+Result<void> DriveSet::start_scrub(const std::string& path) {
+  Result<void> outcome = make_error(ErrorCode::NotFound, "the node has no drive " + path);
+  for (const auto& drive : drives_) {
+    const DrivePlace& at = drive->part.at;
+    if (!path.empty() && path != at.place && path != at.directory) continue;
+    if (takes_part(*drive)) {
+      drive->store->start_scrub();
+      outcome = {};
+    } else if (!outcome) {
+      outcome =
+          make_error(ErrorCode::Conflict, fmt::format("the drive at {} is offline", at.place));
+    }
+  }
+  return outcome;
+}
+
 std::vector<DriveInfo> DriveSet::drives() const {
   std::vector<DriveInfo> infos;
   for (const auto& drive : drives_) {
@@ -83,6 +99,10 @@ std::vector<DriveInfo> DriveSet::drives() const {
       if (failure && info.problem.empty()) info.problem = failure->detail;
     } else {
       info.status.is_available = false;
+    }
+    if (takes_part(*drive)) {
+      info.scrub = drive->store->scrub_status();
+      info.is_slow = drive->slowness.is_slow();
     }
     info.is_unreconciled = drive->is_unreconciled;
     info.is_given_up = drive->is_given_up;
@@ -136,6 +156,7 @@ void DriveSet::note_error(Drive& drive, DriveErrorKind kind, const Error& error)
                        {"kind", kind == DriveErrorKind::read ? "read" : "write"},
                        {"error", error.to_string()}});
   const Instant now = env_.clock.now();
+  if (drive.store != nullptr) drive.store->record_io_error();
   drive.errors.push_back(now);
   while (drive.errors.front() + kDriveErrorWindow < now) drive.errors.pop_front();
   // While it is opened there is nobody to take out yet; its damage is met again.

@@ -59,8 +59,14 @@ struct DriveInfo {
   RebuildProgress rebuild;  // while it is rebuilding
   // The highest durable sequence when it was opened, before anything was written.
   std::uint64_t opened_sequence = 0;
-  DriveStatus status;  // zeros when it was not opened
+  DriveStatus status;   // zeros when it was not opened
+  ScrubStatus scrub{};  // the defaults while the drive is offline
+  bool is_slow = false;
 };
+
+// The drive works, but damage was found on it, and the repair queue may not have all of it yet. It
+// does not count as redundancy. Valid for the drives of any node.
+inline bool is_suspect(const DriveInfo& drive) { return drive.scrub.is_suspect; }
 
 // Nothing that the metadata places on the node is missing because of it: it takes part with all
 // that it should have, or it was given up and what it held was looked for since.
@@ -141,6 +147,10 @@ class DriveSet final : public LocalShards {
                                                  std::size_t count_max) override;
   // Reads and checks every segment of a shard.
   Task<Result<void>> verify(ShardKey key, Instant deadline);
+
+  // Starts a priority scrub of the drive with this place or directory, or of all online drives if
+  // `path` is empty. NotFound; Conflict if no such drive is online.
+  Result<void> start_scrub(const std::string& path);
 
   std::vector<DriveInfo> drives() const;
   // Sums over the drives; available when at least one is, near full or full when all that are

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "shard/drives/drive_set.h"
+#include "shard/drives/slow_drive_detector.h"
 
 // Only drive_*.cc see this.
 namespace predastore::shard {
@@ -30,6 +31,7 @@ struct DriveSet::Drive {
   // Closed ones: who reads from them may still hold a part of their budget.
   std::vector<std::unique_ptr<ShardStore>> retired;
   double weight = 1;
+  SlowDriveDetector slowness;
   std::deque<Instant> errors;  // within the window
   bool is_told = false;        // that it failed
   bool is_taken_out = false;   // for its errors

@@ -55,6 +55,11 @@ FileUsage::File FileUsage::get(ShardFileId id) const {
   return found == files_.end() ? File{} : found->second;
 }
 
+std::optional<ShardFileId> FileUsage::next_file(std::optional<ShardFileId> after) const {
+  const auto found = after ? files_.upper_bound(*after) : files_.begin();
+  return found == files_.end() ? std::nullopt : std::optional{found->first};
+}
+
 std::optional<ShardFileId> FileUsage::next_sealed(std::optional<ShardFileId> after) const {
   for (auto at = after ? files_.upper_bound(*after) : files_.begin(); at != files_.end(); ++at) {
     if (at->second.is_sealed) return at->first;

@@ -49,6 +49,8 @@ class FileUsage {
   std::size_t file_count() const { return files_.size(); }
   std::uint64_t live_bytes() const { return live_bytes_; }
   std::uint64_t reclaimable_bytes() const { return reclaimable_bytes_; }
+  // The file with the lowest id above `after`.
+  std::optional<ShardFileId> next_file(std::optional<ShardFileId> after) const;
   // The sealed file with the lowest id above `after`.
   std::optional<ShardFileId> next_sealed(std::optional<ShardFileId> after) const;
   // The sealed file with the largest reclaimable share, at least `share_min`, that is not excluded.

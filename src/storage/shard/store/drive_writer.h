@@ -101,6 +101,7 @@ class DriveWriter {
   // fails the index.
   Task<Result<void>> commit_compaction(CompactionStep step);
   const FileUsage& usage() const { return usage_; }
+  std::uint64_t written_bytes() const { return counters_.written_bytes; }
   Sequence last_decision() const { return last_decision_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
   const SpaceLimits& limits() const { return limits_; }
@@ -114,6 +115,10 @@ class DriveWriter {
   // Files that hold segments of shards without a commit so far: they look like garbage and are not.
   std::set<ShardFileId> files_in_use() const;
   void file_removed(ShardFileId id);
+  // Null unless records are being appended to this file.
+  const FooterBuilder* footer_of_open_file(ShardFileId id) const {
+    return open_ && open_->id == id ? &open_->footer : nullptr;
+  }
   // The drive rejects writes from now on, and reads too unless the error is NoSpace.
   void fail_index(Error error);
   const std::optional<Error>& failure() const { return failed_; }

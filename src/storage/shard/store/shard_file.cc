@@ -95,6 +95,15 @@ void FooterBuilder::add(const segment::RecordHeader& header, ByteSpan encoded) {
   totals_.last_decision = std::max(totals_.last_decision, header.sequence);
 }
 
+Result<std::vector<segment::RecordHeader>> FooterBuilder::records() const {
+  std::vector<segment::RecordHeader> headers;
+  for (std::size_t at = 0; at < index_.size(); at += segment::kRecordHeaderSizeBytes) {
+    PREDA_TRY(const auto header, segment::decode_record_header(as_bytes(index_).subspan(at)));
+    headers.push_back(header);
+  }
+  return headers;
+}
+
 std::uint64_t FooterBuilder::size_bytes(std::uint64_t more) const {
   return round_up_to_block((totals_.record_count + more) * segment::kRecordHeaderSizeBytes +
                            kTrailerSizeBytes);

@@ -64,6 +64,7 @@ class FooterBuilder {
  public:
   void add(const segment::RecordHeader& header, ByteSpan encoded);
   const Trailer& totals() const { return totals_; }
+  Result<std::vector<segment::RecordHeader>> records() const;
   // Of the footer once `more` further records were added.
   std::uint64_t size_bytes(std::uint64_t more = 0) const;
   std::string encode(ShardFileId file_id, std::uint64_t footer_offset_bytes) const;

@@ -77,7 +77,13 @@ Task<Result<void>> ShardStore::recover() {
     PREDA_CO_CHECK(co_await env_.files.create_directories(options_->directory));
     PREDA_CO_TRY(lock_, co_await env_.files.lock(options_->directory));
   }
-  DriveLoader loader{env_, options_, [this](const Damage& damage) { report(damage); }};
+  ScrubRecord scrub_record = co_await load_scrub_record(env_, options_->directory, options_->drive);
+  std::vector<Damage> found;
+  const auto collect = [this, &found](const Damage& damage) {
+    publish(damage);
+    if (found.empty() || found.back().file_id != damage.file_id) found.push_back(damage);
+  };
+  DriveLoader loader{env_, options_, collect};
   PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
   index_ = std::move(loaded.index);
   rebuilt_ = loaded.rebuilt;
@@ -89,6 +95,7 @@ Task<Result<void>> ShardStore::recover() {
   tasks_.spawn(writer_->run());
   tasks_.spawn(writer_->run_index_flushes());
   start_upkeep();
+  start_scrubber(std::move(scrub_record), found);
   co_return Result<void>{};
 }
 
@@ -105,10 +112,22 @@ void ShardStore::start_upkeep() {
   hooks.is_in_use = [this] { return is_in_use(); };
   compactor_ = std::make_unique<Compactor>(env_, options_, index_, writer_, std::move(hooks));
   if (options_->run_compaction) tasks_.spawn(compactor_->run());
-  Scrubber::Hooks scrub_hooks;
-  scrub_hooks.report = [this](const Damage& damage) { report(damage); };
-  scrub_hooks.rewrite = [this](ShardFileId id) { compactor_->request(id); };
-  scrubber_ = std::make_unique<Scrubber>(env_, options_, index_, writer_, std::move(scrub_hooks));
+}
+
+void ShardStore::start_scrubber(ScrubRecord record, const std::vector<Damage>& found_at_open) {
+  Scrubber::Hooks hooks;
+  hooks.report = [this](const Damage& damage) { publish(damage); };
+  hooks.rewrite = [this](ShardFileId id) { compactor_->request(id); };
+  hooks.transferred_bytes = [this] { return transferred_bytes(); };
+  scrubber_ = std::make_unique<Scrubber>(env_, options_, index_, writer_, std::move(record),
+                                         std::move(hooks));
+  for (const Damage& damage : found_at_open) {
+    // A rebuilt index omits damaged records, so a comparison with it would find nothing.
+    if (rebuilt_.files_total > 0)
+      scrubber_->note_damage(damage);
+    else
+      scrubber_->recheck(damage.file_id);
+  }
   if (options_->run_scrub) tasks_.spawn(scrubber_->run());
 }
 
@@ -119,7 +138,27 @@ bool ShardStore::is_in_use() const {
 Task<Result<ScrubReport>> ShardStore::scrub_once() {
   InFlight in_flight{*this};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drive is closed");
-  co_return co_await scrubber_->run_once();
+  FileVerifier::Hooks hooks;
+  hooks.report = [this](const Damage& damage) { report(damage); };
+  hooks.rewrite = [this](ShardFileId id) { compactor_->request(id); };
+  FileVerifier verifier{env_, options_, index_, writer_, std::move(hooks)};
+  co_return co_await verifier.verify_all();
+}
+
+void ShardStore::start_scrub() {
+  if (scrubber_) scrubber_->request_pass();
+}
+
+ScrubStatus ShardStore::scrub_status() const {
+  return scrubber_ ? scrubber_->status() : ScrubStatus{};
+}
+
+void ShardStore::record_io_error() {
+  if (scrubber_) scrubber_->note_io_error();
+}
+
+std::uint64_t ShardStore::transferred_bytes() const {
+  return readers_->read_bytes() + writer_->written_bytes();
 }
 
 Task<Result<std::size_t>> ShardStore::compact_once() {
@@ -150,6 +189,11 @@ Task<Result<void>> ShardStore::close() {
 }
 
 void ShardStore::report(const Damage& damage) {
+  publish(damage);
+  if (scrubber_) scrubber_->note_damage(damage);
+}
+
+void ShardStore::publish(const Damage& damage) {
   ++damage_count_;
   if (options_->on_damage) options_->on_damage(damage);
 }

@@ -5,6 +5,7 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "kv/kv.h"
 #include "model/ids.h"
 #include "model/limits.h"
+#include "shard/checks/scrub_status.h"
 #include "shard/local_shards.h"
 #include "shard/shard_service.h"
 
@@ -24,6 +26,7 @@ class Compactor;
 class DriveReaders;
 class DriveWriter;
 class Scrubber;
+struct ScrubRecord;
 struct ScrubReport;
 struct Extent;
 struct IndexEntry;
@@ -37,6 +40,16 @@ struct Damage {
   ShardFileId file_id;
   std::uint64_t offset_bytes = 0;
   std::string detail;
+  bool is_queued_by_scrub = false;  // through ShardStoreOptions::queue_repairs
+};
+
+// How the scrub covers the files of the metadata journal, whose format belongs to a higher layer.
+struct JournalFiles {
+  std::string subdirectory;  // of the drive, with a leading slash
+  // Returns the number of bytes read, or Corruption. Empty: there is no journal.
+  std::function<Task<Result<std::uint64_t>>(FileSystem* files, std::string path)> verify;
+  // Repeated until it returns true: the journal's writer knows that it must replace the files.
+  std::function<bool(const DriveId& drive, const std::set<std::string>& names)> report_damage;
 };
 
 // Of a rebuild of the index while the drive is opened.
@@ -86,14 +99,15 @@ struct ShardStoreOptions {
   double compaction_garbage_share = 0.25;                 // of the drive, from which it copies
   std::uint64_t compaction_bytes_per_second = 64u << 20;  // read; 0: without a limit
   bool run_scrub = true;
-  Duration scrub_period = 14 * 24h;                  // in which everything is read once
-  std::uint64_t scrub_bytes_per_second = 32u << 20;  // at most
+  Duration scrub_period = 14 * 24h;          // zero: passes start only after damage or on request
+  std::uint64_t scrub_bytes_per_second = 0;  // at most; 0: depends on the load
   bool direct_io = true;
   OpenIndex open_index;                          // kv::open_rocks, or what a test has
   std::function<void(const Damage&)> on_damage;  // on the loop; may be empty
-  // Whether all of that is known elsewhere, durably. Until then the scrub finds it again after a
-  // restart. Empty: it is.
-  std::function<bool()> is_damage_told;
+  // Adds the scrub's findings to the repair queue, durably. May be empty.
+  std::function<Task<Result<void>>(std::vector<ShardKey> shards)> queue_repairs;
+  std::function<bool()> has_clients;  // on this node; may be empty
+  JournalFiles journal;
   // As on_damage; after every file, and once before the first. It is logged as well, every some
   // seconds.
   std::function<void(const RebuildProgress&)> on_rebuild;
@@ -175,6 +189,13 @@ class ShardStore final : public LocalShards {
   Task<Result<std::size_t>> compact_once();
   // Reads everything that counts, now; damage is reported as always.
   Task<Result<ScrubReport>> scrub_once();
+  // Starts a priority pass in the background, unless one is running.
+  void start_scrub();
+  ScrubStatus scrub_status() const;
+  // Adds an I/O error to the drive's stored history of faults.
+  void record_io_error();
+  // By reads and writes of shards since the drive was opened.
+  std::uint64_t transferred_bytes() const;
 
   // From now on everything is refused (Unavailable), and nothing more is written of its own accord.
   void take_out(Error reason);
@@ -204,9 +225,11 @@ class ShardStore final : public LocalShards {
                                                  const Extent& extent);
   Error report_unless_removed(const Damage& damage);
   void start_upkeep();
+  void start_scrubber(ScrubRecord record, const std::vector<Damage>& found_at_open);
   void note_use() { used_at_ = env_.clock.now(); }
-  bool is_in_use() const;  // shards were written or read a moment ago
-  void report(const Damage& damage);
+  bool is_in_use() const;             // shards were written or read a moment ago
+  void report(const Damage& damage);  // as publish(), and the scrub reacts
+  void publish(const Damage& damage);
   void note_error(DriveErrorKind kind, const Error& error);
 
   Environment env_;

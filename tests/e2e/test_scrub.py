@@ -1,0 +1,152 @@
+#!/usr/bin/env python3
+"""Damage starts a scrub, and the cluster does not rely on the drive until that scrub has ended."""
+
+import contextlib
+import json
+import shutil
+
+import harness
+from harness import KIB, Ledger, Pattern, wait_for
+from joined_cluster import JoinedClusterTest
+from lost_metadata import run_restore, wait_for_recovery_point
+from one_server import OneServerTest
+
+SLOW_SCRUB = 'scrub_bytes_per_second = "64KiB"\n'
+
+
+def flip(path, offset):
+    with path.open("r+b") as file:
+        file.seek(offset)
+        byte = file.read(1)[0]
+        file.seek(offset)
+        file.write(bytes([byte ^ 0xFF]))
+
+
+def corrupt_shards(directory):
+    """Damages every shard, whether data or parity."""
+    for path in harness.find_files(directory, "*.shard"):
+        for offset in range(20_000, path.stat().st_size - 20_000, 30_000):
+            flip(path, offset)
+
+
+def suspects(report):
+    return [each["node"] for each in report["drives"] if each.get("scrub", {}).get("suspect")]
+
+
+class ScrubTest(JoinedClusterTest):
+    def fill(self, count, size):
+        bucket, ledger = self.bucket("archive"), Ledger()
+        for number in range(count):
+            ledger.put(self.s3, bucket, f"object/{number}", Pattern(number, size))
+        self.cluster.wait_healthy()
+        return ledger
+
+    def assert_rejected(self, text, *words):
+        def attempt():
+            done = self.cluster.run_admin(*words)
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            return done.stderr
+
+        wait_for(f"{words} is rejected with {text!r}", attempt, until=lambda error: text in error)
+
+
+class CorruptingDrive(ScrubTest):
+    cluster_options = {"settings": "[upkeep]\nscrub_period_hours = 0\n"}
+
+    def test_reads_of_another_node_lead_to_the_repair_of_parity_in_the_open_file(self):
+        cluster, ledger = self.cluster, self.fill(24, 256 * KIB)
+        corrupt_shards(cluster.dir / "n2")
+        ledger.verify(cluster.boto3(1))
+        report = cluster.wait_for_report(
+            "scrub status --node n2",
+            lambda report: any("last_pass" in each["scrub"] for each in report["drives"]),
+        )
+        self.assertGreater(report["drives"][0]["scrub"]["last_pass"]["findings"], 0)
+        cluster.wait_for_status(state="healthy", may_fail="any 1 node")
+        cluster.kill(1)
+        ledger.verify(cluster.boto3(3), "without the node that status allowed to fail")
+
+        def on_joined_node():
+            done = cluster.run("scrub", "status", "--json", "--config", cluster.config(3))
+            return json.loads(done.stdout)["unreachable_nodes"]
+
+        self.assert_rejected("started no scrub on node n1", "scrub", "start")
+        self.assert_rejected("no drive matches", "scrub", "start", "--node", "n9")
+        cluster.kill(2)
+        wait_for("n3 reports without a quorum", on_joined_node, until=lambda s: len(s) == 2)
+        cluster.start(2)
+        cluster.wait_for_report("scrub status --node n2", lambda r: "last_pass" in str(r))
+
+
+class SuspectDrive(ScrubTest):
+    """The rate limit keeps the drive suspect for minutes, until the test removes it."""
+
+    cluster_options = {"drives": 2, "settings": "[upkeep]\n" + SLOW_SCRUB}
+
+    def test_planned_removals_wait_for_the_scrub_even_after_a_restart(self):
+        cluster, ledger = self.cluster, self.fill(48, 2048 * KIB)
+        bad, good = (each["place"] for each in cluster.report("drive ls --node n2")["drives"])
+        corrupt_shards(cluster.dir / "n2/data/drives/0")
+        cluster.report("heal pause")
+        cluster.report(f"scrub start {bad} --node n2")
+        record = cluster.dir / "n2/data/drives/0/scrub.json"
+        wait_for("the suspicion is stored", lambda: json.loads(record.read_text())["is_suspect"])
+        cluster.kill(2)
+        cluster.start(2)
+        cluster.wait_for_report("scrub status", lambda report: suspects(report) == ["n2"])
+        cluster.wait_for_problem(f"{bad} of node n2", code="drive_suspect")
+        cluster.expect_status(state="degraded", failures_left=0)
+        self.assertIn("suspect", cluster.run_admin("drive", "ls", "--node", "n2").stdout)
+        self.assert_rejected("damage was found", "drive", "remove", good, "--node", "n2")
+        self.assert_rejected("must not stop yet", "node", "maintenance", "n1", "on")
+
+        cluster.kill(2)
+        cluster.config(2).write_text(cluster.config(2).read_text().replace(SLOW_SCRUB, ""))
+        cluster.start(2)
+        cluster.report("heal resume")
+        self.assertEqual(suspects(cluster.report("scrub status --wait")), [])
+        cluster.wait_healthy()
+        cluster.report("node maintenance n1 on")
+        cluster.kill(1)
+        ledger.verify(cluster.boto3(2))
+
+
+class DamagedJournal(OneServerTest):
+    def damage_parity(self):
+        self.s3.put_object(Bucket="data", Key="key", Body=b"inline")
+        wait_for_recovery_point(self.expect_status)
+        files = harness.find_files(self.base, "journal/psj1-*.1")
+        self.assertTrue(files)
+        for path in files:
+            with contextlib.suppress(FileNotFoundError):
+                flip(path, 10)
+        return files
+
+    def wait_until_replaced(self, files):
+        wait_for("the damaged files are replaced", lambda: not any(f.exists() for f in files))
+        self.wait_healthy()
+
+    def test_damaged_parity_is_reported_and_replaced(self):
+        self.start("second")
+        files = self.damage_parity()
+        self.stop()
+        checked = self.cli("fsck", check=False)
+        self.assertEqual(checked.returncode, 1)
+        self.assertRegex(checked.stdout, "the journal file .* is damaged")
+        self.assertIn("unreadable journal files", run_restore(self.config, "--dry-run").stdout)
+        self.start("second")
+        self.wait_until_replaced(files)
+
+        files = self.damage_parity()
+        drives = self.query("scrub", "start", "--wait")["drives"]
+        self.assertGreater(sum(each["scrub"]["last_pass"]["findings"] for each in drives), 0)
+        self.wait_until_replaced(files)
+        self.stop()
+        for path in harness.find_files(self.base, "journal/psj1-*.0"):
+            path.unlink()
+        shutil.rmtree(self.base / "data/data/meta")
+        self.assertRegex(run_restore(self.config, "--yes").stdout, "restored +1 objects")
+
+
+if __name__ == "__main__":
+    harness.main()
