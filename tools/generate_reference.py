@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Regenerates the references of commands, configuration keys and metrics in docs/reference.
+"""Regenerates the references of commands, configuration keys, metrics and health checks.
 
 Only the text between a "generated" comment and the next "end" comment is replaced. The comment
 lists the name prefixes that belong there; the longest matching prefix wins.
 
 Commands, keys, defaults and ranges come from the program, descriptions of keys from
-src/program/config/keys.toml, and metrics from their definitions in src/.
+src/program/config/keys.toml, and the others from their definitions in src/.
 """
 import argparse
 import json
@@ -145,6 +145,23 @@ def all_metric_entries() -> Entries:
             yield from metric_entries(source)
 
 
+def check_entries() -> Entries:
+    """Reads the constants of the type `cluster::Advice`, and the table of the core's advice."""
+    advice = re.compile(rf'(?:Advice k\w+\{{|\{{ProblemKind::\w+,)\s*"(\w+)",\s*{STRING}'
+                        rf"(?:,\s*{STRING})?")
+    remedies: dict[str, list[str]] = {}
+    for path in sorted((ROOT / "src").rglob("*.cc")):
+        if path.stem.endswith("_test"):
+            continue
+        source = re.sub(r'"\s*\n\s*"', "", path.read_text(encoding="utf-8"))
+        for code, text, command in advice.findall(source):
+            words = command.format("NODE", "PATH")
+            remedy = text.replace('\\"', '"') + (f" `predastore {words}`" if command else "")
+            remedies.setdefault(code, []).append(remedy)
+    for code, texts in sorted(remedies.items()):
+        yield "check", row(f"`{code}`", "<br>".join(texts))
+
+
 def fill(page: str, title_row: str, entries: Entries) -> str:
     regions = {prefix: found[2] for found in REGION.finditer(page) for prefix in found[2].split()}
     texts = dict.fromkeys(regions.values(), title_row)
@@ -176,6 +193,7 @@ def main() -> int:
         ("configuration.md", header("Key", "Default", "Range", "Description"),
          key_entries(schema["configuration"], descriptions)),
         ("metrics.md", header("Metric", "Type", "Labels", "Description"), all_metric_entries()),
+        ("health_checks.md", header("Code", "Remedy"), check_entries()),
     ):
         path = options.pages / name
         current = path.read_text(encoding="utf-8")

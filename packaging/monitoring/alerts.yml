@@ -3,6 +3,12 @@
 groups:
   - name: predastore
     rules:
+      # The codes of which every problem is muted.
+      - record: job_code:muted_health_checks:count
+        expr: |
+          count by (job, code) (predastore_health_check{muted="true"})
+          unless count by (job, code) (predastore_health_check{muted!="true"})
+
       - alert: PredastoreUnavailable
         expr: max by (job) (predastore_cluster_health_status) == 2
         for: 2m
@@ -40,12 +46,26 @@ groups:
           runbook: guides/runbooks.md#a-drive-is-full
 
       - alert: PredastoreDegraded
-        expr: max by (job) (predastore_cluster_health_status) == 1
+        expr: |
+          max by (job) (predastore_cluster_health_status) == 1
+          unless (
+            count by (job) (predastore_health_check{severity!="warning",muted="true"})
+            unless count by (job) (predastore_health_check{severity!="warning",muted!="true"})
+          )
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "Cluster {{ $labels.job }} is degraded."
+          runbook: guides/troubleshooting.md#status-messages
+
+      - alert: PredastoreHealthWarning
+        expr: max by (job, code, resource) (predastore_health_check{severity="warning",muted!="true"})
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: "Cluster {{ $labels.job }} reports {{ $labels.code }} for {{ $labels.resource }}."
           runbook: guides/troubleshooting.md#status-messages
 
       - alert: PredastoreNodeDown
@@ -58,7 +78,9 @@ groups:
           runbook: guides/runbooks.md#a-node-is-down
 
       - alert: PredastoreDriveFailed
-        expr: max by (job) (predastore_cluster_drives{state="failed"}) > 0
+        expr: |
+          max by (job) (predastore_cluster_drives{state="failed"}) > 0
+          unless on (job) job_code:muted_health_checks:count{code=~"drive_failed|drive_lost"}
         for: 2m
         labels:
           severity: warning
@@ -67,7 +89,9 @@ groups:
           runbook: guides/runbooks.md#replace-a-failed-drive
 
       - alert: PredastoreDriveSuspect
-        expr: predastore_drive_suspect == 1
+        expr: |
+          predastore_drive_suspect == 1
+          unless on (job) job_code:muted_health_checks:count{code="drive_suspect"}
         for: 5m
         labels:
           severity: warning
@@ -76,7 +100,9 @@ groups:
           runbook: guides/runbooks.md#a-drive-has-damaged-data
 
       - alert: PredastoreScrubOverdue
-        expr: predastore_scrub_overdue == 1
+        expr: |
+          predastore_scrub_overdue == 1
+          unless on (job) job_code:muted_health_checks:count{code="scrub_overdue"}
         for: 30m
         labels:
           severity: warning
@@ -85,7 +111,9 @@ groups:
           runbook: guides/scrub.md#warnings
 
       - alert: PredastoreDriveNearlyFull
-        expr: max by (job) (predastore_cluster_drives{state="near_full"}) > 0
+        expr: |
+          max by (job) (predastore_cluster_drives{state="near_full"}) > 0
+          unless on (job) job_code:muted_health_checks:count{code="drive_near_full"}
         for: 15m
         labels:
           severity: warning
@@ -97,6 +125,7 @@ groups:
         expr: |
           max by (job) (predastore_repair_pending_chunks) > 0
           unless sum by (job) (increase(predastore_heal_chunks_total[5m])) > 0
+          unless on (job) job_code:muted_health_checks:count{code="repair_pending"}
         for: 30m
         labels:
           severity: warning
@@ -117,7 +146,9 @@ groups:
           runbook: guides/troubleshooting.md#s3-errors
 
       - alert: PredastoreJournalFailing
-        expr: max by (job) (predastore_journal_failing) == 1
+        expr: |
+          max by (job) (predastore_journal_failing) == 1
+          unless on (job) job_code:muted_health_checks:count{code="metadata_journal"}
         for: 10m
         labels:
           severity: warning
@@ -126,7 +157,9 @@ groups:
           runbook: guides/runbooks.md#the-metadata-journal-has-stalled
 
       - alert: PredastoreBackupFailing
-        expr: max by (job) (predastore_backup_failing) == 1
+        expr: |
+          max by (job) (predastore_backup_failing) == 1
+          unless on (job) job_code:muted_health_checks:count{code="metadata_backup"}
         for: 30m
         labels:
           severity: warning
@@ -136,7 +169,9 @@ groups:
 
       # Set the threshold to twice the backup interval.
       - alert: PredastoreBackupStale
-        expr: max by (job) (predastore_backup_age_seconds) > 48 * 3600
+        expr: |
+          max by (job) (predastore_backup_age_seconds) > 48 * 3600
+          unless on (job) job_code:muted_health_checks:count{code="metadata_backup"}
         for: 5m
         labels:
           severity: warning
@@ -145,7 +180,9 @@ groups:
           runbook: guides/runbooks.md#back-up-the-metadata
 
       - alert: PredastoreKeyringNotExported
-        expr: max by (job) (predastore_kms_unexported_versions) > 0
+        expr: |
+          max by (job) (predastore_kms_unexported_versions) > 0
+          unless on (job) job_code:muted_health_checks:count{code="keyring_export"}
         for: 1h
         labels:
           severity: warning
@@ -163,7 +200,9 @@ groups:
           runbook: guides/encryption.md#failures
 
       - alert: PredastoreNodeCertificateExpiring
-        expr: predastore_certificate_end_timestamp_seconds - time() < 30 * 86400
+        expr: |
+          predastore_certificate_end_timestamp_seconds - time() < 30 * 86400
+          unless on (job) job_code:muted_health_checks:count{code="node_certificate"}
         for: 5m
         labels:
           severity: warning
@@ -172,7 +211,9 @@ groups:
           runbook: guides/security.md#certificates
 
       - alert: PredastoreS3CertificateExpiring
-        expr: predastore_s3_certificate_end_timestamp_seconds - time() < 14 * 86400
+        expr: |
+          predastore_s3_certificate_end_timestamp_seconds - time() < 14 * 86400
+          unless on (job) job_code:muted_health_checks:count{code="s3_certificate"}
         for: 5m
         labels:
           severity: warning
@@ -181,7 +222,9 @@ groups:
           runbook: guides/security.md#certificates
 
       - alert: PredastoreNotificationsDelayed
-        expr: max by (job, target) (predastore_notification_oldest_event_age_seconds) > 300
+        expr: |
+          max by (job, target) (predastore_notification_oldest_event_age_seconds) > 300
+          unless on (job) job_code:muted_health_checks:count{code="notifications_failing"}
         for: 5m
         labels:
           severity: warning
@@ -215,7 +258,9 @@ groups:
           runbook: guides/notifications.md#troubleshooting
 
       - alert: PredastoreStandbyLagging
-        expr: max by (job) (predastore_standby_lag_seconds) > 600
+        expr: |
+          max by (job) (predastore_standby_lag_seconds) > 600
+          unless on (job) job_code:muted_health_checks:count{code="standby"}
         for: 5m
         labels:
           severity: warning
@@ -224,7 +269,9 @@ groups:
           runbook: guides/standby.md#troubleshooting
 
       - alert: PredastoreStandbyFailing
-        expr: max by (job) (predastore_standby_failing_buckets) > 0
+        expr: |
+          max by (job) (predastore_standby_failing_buckets) > 0
+          unless on (job) job_code:muted_health_checks:count{code="standby"}
         for: 5m
         labels:
           severity: warning
@@ -233,7 +280,9 @@ groups:
           runbook: guides/standby.md#troubleshooting
 
       - alert: PredastoreReplicationLagging
-        expr: max by (job, target) (predastore_replication_lag_seconds) > 900
+        expr: |
+          max by (job, target) (predastore_replication_lag_seconds) > 900
+          unless on (job) job_code:muted_health_checks:count{code=~"replication_behind|replication_paused"}
         for: 5m
         labels:
           severity: warning
@@ -242,7 +291,9 @@ groups:
           runbook: guides/replication.md#troubleshooting
 
       - alert: PredastoreReplicationStopped
-        expr: max by (job, target) (predastore_replication_paused_destinations + predastore_replication_failing_destinations) > 0
+        expr: |
+          max by (job, target) (predastore_replication_paused_destinations + predastore_replication_failing_destinations) > 0
+          unless on (job) job_code:muted_health_checks:count{code=~"replication_behind|replication_paused"}
         for: 15m
         labels:
           severity: warning
@@ -251,7 +302,9 @@ groups:
           runbook: guides/replication.md#troubleshooting
 
       - alert: PredastoreReplicationIncomplete
-        expr: max by (job, target) (predastore_replication_failed_changes + predastore_replication_skipped_versions + predastore_replication_lost_deletes) > 0
+        expr: |
+          max by (job, target) (predastore_replication_failed_changes + predastore_replication_skipped_versions + predastore_replication_lost_deletes) > 0
+          unless on (job) job_code:muted_health_checks:count{code=~"replication_incomplete|replication_lost_deletes"}
         for: 15m
         labels:
           severity: warning

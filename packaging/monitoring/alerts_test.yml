@@ -81,6 +81,14 @@ tests:
         values: 1+0x60
       - series: predastore_cluster_health_status{job="predastore-ok",instance="n1"}
         values: 0+0x60
+      - series: predastore_health_check{job="predastore",code="a",severity="error",muted="true"}
+        values: 1+0x60
+      - series: predastore_health_check{job="predastore",code="b",severity="unknown",muted="false"}
+        values: 1+0x60
+      - series: predastore_cluster_health_status{job="predastore-muted",instance="n1"}
+        values: 1+0x60
+      - series: predastore_health_check{job="predastore-muted",code="a",severity="error",muted="true"}
+        values: 1+0x60
     alert_rule_test:
       - {alertname: PredastoreDegraded, eval_time: 14m, exp_alerts: []}
       - alertname: PredastoreDegraded
@@ -89,6 +97,25 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: Cluster predastore is degraded.
+              runbook: guides/troubleshooting.md#status-messages
+
+  - interval: 1m
+    input_series:
+      - series: predastore_health_check{job="predastore",code="clock_wrong",resource="n1",severity="warning",muted="false"}
+        values: 1+0x70
+      - series: predastore_health_check{job="predastore",code="drive_near_full",resource="n1",severity="warning",muted="true"}
+        values: 1+0x70
+      - series: predastore_cluster_drives{job="predastore",state="near_full"}
+        values: 1+0x70
+    alert_rule_test:
+      - {alertname: PredastoreDriveNearlyFull, eval_time: 62m, exp_alerts: []}
+      - {alertname: PredastoreHealthWarning, eval_time: 59m, exp_alerts: []}
+      - alertname: PredastoreHealthWarning
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {job: predastore, code: clock_wrong, resource: n1, severity: info}
+            exp_annotations:
+              summary: Cluster predastore reports clock_wrong for n1.
               runbook: guides/troubleshooting.md#status-messages
 
   - interval: 1m

@@ -28,9 +28,10 @@ NODE_DOWN = re.compile(r"node (\S+) is down")
 NO_RESPONSE = re.compile(
     r"the metadata has no leader"
     r"|node \S+ cannot reach node"
+    r"|failed to check"
     r"|redundancy is not verified: (failed to|node \S+ has not been queried)"
 )
-DISAGREEMENT = "the nodes do not agree on the state of the cluster"
+NO_METADATA = re.compile(r"node \S+ cannot read the metadata")
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -278,7 +279,7 @@ class Observer:
         table = done.stdout
         assert done.returncode == EXIT_CODES[table.split()[1].lower()], f"wrong exit code: {done}"
         has_gaps = re.search(r"(?m)^raft +leader none", table)
-        if has_gaps or self._lacks_a_response(re.findall(r"(?m)^reason +(.*)", table)):
+        if has_gaps or self._lacks_a_response(re.findall(r"(?m)^(?:reason|unknown) +(.*)", table)):
             raise Incomplete(table)
         return table
 
@@ -288,5 +289,5 @@ class Observer:
             any(map(self.should_respond, down))
             or any(map(NO_RESPONSE.match, reasons))
             # Without another reason, a minority of the nodes has not reached the metadata.
-            or reasons == [DISAGREEMENT]
+            or (bool(reasons) and all(map(NO_METADATA.match, reasons)))
         )

@@ -84,6 +84,7 @@ class ExportedMetrics(harness.ClusterTest):
             ("bucket", "set", "data", "--quota", "1GiB"),
             ("meta", "schedule", "--endpoint", cluster.endpoint(), "--bucket", "data",
              "--key-file", cluster.dir / "root_key.toml", "--ca", cluster.dir / "s3_ca.pem"),
+            ("health", "mute", "no_redundancy", "--for", "1h"),
             ("cert", "monitor", "prometheus", "--out", cluster.dir / "prometheus"),
         ):
             cluster.run(*words, "--dir", cluster.dir)

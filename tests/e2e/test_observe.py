@@ -50,7 +50,8 @@ class Observing(unittest.TestCase):
             status("node n1 cannot reach node n2: TimedOut"),
             status("the metadata has no leader with a quorum"),
             status("redundancy is not verified: failed to read the repair queue"),
-            status(observe.DISAGREEMENT),
+            status("node n2 cannot read the metadata: timed out"),
+            status("failed to check backups: timed out"),
         ):
             with self.subTest(incomplete):
                 Scripted(incomplete, status(objects=1)).expect_status(objects=1)
@@ -59,7 +60,7 @@ class Observing(unittest.TestCase):
         for reasons in (
             ["node n3 is down: refused"],
             ["redundancy is not verified: node n2 is verifying its shards after a start"],
-            ["a backup has failed", observe.DISAGREEMENT],
+            ["a backup has failed", "node n2 cannot read the metadata: it was removed"],
         ):
             with self.subTest(reasons), self.assertRaisesRegex(AssertionError, reasons[0]):
                 Scripted(status(*reasons), status()).expect_status(state="healthy")

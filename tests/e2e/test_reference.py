@@ -27,7 +27,7 @@ class Reference(unittest.TestCase):
 
     def test_a_stale_page_is_reported_and_regenerated(self):
         pages = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        names = ("command_line.md", "configuration.md", "metrics.md")
+        names = ("command_line.md", "configuration.md", "metrics.md", "health_checks.md")
         for name in names:
             page = shutil.copy(harness.ROOT / "docs" / "reference" / name, pages / name)
             page.write_bytes(page.read_bytes().replace(b"<!-- end", b"outdated\n<!-- end"))

@@ -6,9 +6,11 @@
 #include <optional>
 
 #include "access/bucket/bucket_access.h"
+#include "admin/checks/assessment.h"
 #include "admin/session_access.h"
 #include "base/parse.h"
 #include "base/text.h"
+#include "cluster/health/may_fail.h"
 
 namespace predastore::admin {
 namespace {
@@ -82,6 +84,12 @@ Task<Result<std::string>> Dispatcher::fetch_bucket_account(RouteMatch match,
                                                           services_.env.clock.now() + 10s, nullptr);
   if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
   co_return bucket ? (*bucket)->account(*state) : std::string{};
+}
+
+Task<bool> Dispatcher::may_stop_node() {
+  const cluster::SelfReportRequest request;
+  const Assessment health = co_await assess_health(&services_, &policy_survey_, request);
+  co_return may_stop(health.report, health.verdict, health.report.self);
 }
 
 Task<Result<Response>> Dispatcher::dispatch(RouteMatch match, Caller caller, std::string body) {

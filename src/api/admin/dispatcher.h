@@ -45,6 +45,9 @@ class Dispatcher {
   // `match` must have a route for which the transport has authorized `caller`.
   Task<Result<Response>> dispatch(RouteMatch match, Caller caller, std::string body);
 
+  // Whether the cluster continues to serve all data without this node.
+  Task<bool> may_stop_node();
+
  private:
   Services services_;
   repair::ObjectNames object_names_;

@@ -31,9 +31,21 @@ struct FeatureHealth {
   std::vector<std::string> unknown{};  // why parts of the check could not run
 };
 
-// A check returns an empty value if the state is unknown. It returns an error only if objects could
-// then be at risk: the status shows the error, and promises no failure tolerance.
-using HealthCheck = std::function<Task<Result<FeatureHealth>>(Instant deadline)>;
+struct HealthCheck {
+  std::string subject;  // completes "failed to check ..."
+  // Returns an error if the state is unknown.
+  std::function<Task<Result<FeatureHealth>>(Instant deadline)> run;
+  bool guards_data = false;  // while its state is unknown, no failure tolerance is promised
+};
+
+struct CheckResult {
+  HealthCheck check;
+  Result<FeatureHealth> health = make_error(ErrorCode::Unavailable, "the check has not run");
+};
+
+// The results of the checks that ran, and a finding for each that did not.
+std::vector<FeatureHealth> collect_results(cluster::ClusterReport& report,
+                                           std::vector<CheckResult> results);
 
 // Like cluster::judge(), with the findings and limits of the features.
 cluster::Verdict judge_with_features(cluster::ClusterReport report,

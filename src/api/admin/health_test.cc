@@ -40,5 +40,23 @@ TEST(FeatureFindings, no_failure_is_promised_that_would_lose_the_last_copy) {
   EXPECT_FALSE(status_with(health).readable);
 }
 
+TEST(FeatureFindings, a_check_that_cannot_run_is_unknown) {
+  for (const bool guards_data : {false, true}) {
+    cluster::ClusterReport report = cluster::three_nodes();
+    const auto features = collect_results(
+        report, {{{"backups", {}, guards_data}, make_error(ErrorCode::Io, "disk error")},
+                 {{"newer feature", {}}, make_error(ErrorCode::Unsupported, "low level")},
+                 {{"targets", {}}, FeatureHealth{.unknown = {"no response"}}}});
+    const api::Status status = status_body(report, judge_with_features(report, features));
+    EXPECT_EQ(status.state, "degraded");
+    EXPECT_EQ(status.failures_left, guards_data ? 0U : 1U);
+    std::vector<std::string> unknown;
+    for (const api::Problem& problem : status.problems) {
+      if (problem.severity == "unknown") unknown.push_back(problem.resource);
+    }
+    EXPECT_EQ(unknown, (std::vector<std::string>{"backups", "targets"}));
+  }
+}
+
 }  // namespace
 }  // namespace predastore::admin

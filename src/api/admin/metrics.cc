@@ -272,11 +272,11 @@ void add_process(Page& page, const LocalNumbers& local) {
                "Log lines dropped because the output blocked or failed.", local.dropped_log_lines);
   page.gauge("predastore_certificate_end_timestamp_seconds",
              "Expiry of the node certificate, in Unix time.",
-             static_cast<double>(local.certificate_ends_ms) / 1000);
-  if (local.s3_certificate_ends_ms != 0)
+             static_cast<double>(local.certificates.ends_ms) / 1000);
+  if (local.certificates.s3_ends_ms != 0)
     page.gauge("predastore_s3_certificate_end_timestamp_seconds",
                "Expiry of this node's S3 certificate, in Unix time.",
-               static_cast<double>(local.s3_certificate_ends_ms) / 1000);
+               static_cast<double>(local.certificates.s3_ends_ms) / 1000);
   page.counter("process_cpu_seconds_total", "User and system CPU time.", local.cpu_seconds);
 }
 

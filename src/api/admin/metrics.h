@@ -57,9 +57,7 @@ struct LocalNumbers {
   std::uint64_t access_log_lines_lost = 0;
   std::uint64_t audit_lines_lost = 0;
   std::uint64_t rate_limited_requests = 0;
-  std::int64_t certificate_ends_ms = 0;
-  std::int64_t s3_certificate_ends_ms = 0;  // 0 without HTTPS
-  std::string certificate_renewal_problem;
+  cluster::CertificateState certificates;
   std::vector<prometheus::MetricFamily> more;  // of the S3 face and the features, as they are
 };
 

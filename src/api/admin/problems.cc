@@ -98,6 +98,13 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "heal status"},
     {ProblemKind::ineffective_policy, "ineffective_policy",
      "Correct the part of the statement that has no effect, and save the policy."},
+    {ProblemKind::tcp_fallback, "tcp_fallback",
+     "Allow TCP on the cluster port, or correct the cause that the message names."},
+    {ProblemKind::weak_scheme, "weak_scheme", "Migrate the buckets that have one parity shard.",
+     "bucket show"},
+    {ProblemKind::unknown, "check_unknown",
+     "A problem may be hidden. Correct the other problems first. If this one remains, check the "
+     "load and the logs of the nodes."},
 });
 
 std::string shell_word(std::string_view text) {
@@ -133,6 +140,12 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   return general;
 }
 
+std::string resource_of(const cluster::ProblemCause& cause) {
+  if (!cause.resource.empty()) return cause.resource;
+  if (cause.node.empty()) return "cluster";
+  return cause.drive.empty() ? cause.node : cause.node + ":" + cause.drive;
+}
+
 api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
                         const std::string& text, bool is_warning) {
   const auto known = verdict.causes.find(text);
@@ -142,6 +155,7 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   if (cause.advice != nullptr) advice = *cause.advice;
   if (cause.kind == ProblemKind::node_rebuild) advice = rebuild_advice(report, cause.node, advice);
   const char* severity = advice.is_critical ? "critical" : "error";
+  if (cause.kind == ProblemKind::unknown) severity = "unknown";
   api::Problem problem{advice.code, is_warning ? "warning" : severity, text, advice.next_step};
   if (advice.command != nullptr) {
     const std::string drive = cause.drive.empty() ? "PATH" : shell_word(cause.drive);
@@ -159,6 +173,7 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   }
   if (!cause.node.empty()) problem.node = cause.node;
   if (!cause.drive.empty()) problem.drive = cause.drive;
+  problem.resource = resource_of(cause);
   return problem;
 }
 

@@ -9,7 +9,7 @@
 #include "access/identity/access_cache.h"
 #include "admin/drive_call.h"
 #include "admin/health.h"
-#include "cluster/health/cluster_view.h"
+#include "cluster/health/health_survey.h"
 #include "cluster/members/membership.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
@@ -35,6 +35,7 @@ struct Services {
   Environment env;
   meta::MetaService& meta;
   cluster::ClusterView& view;
+  cluster::HealthSurvey& survey;
   cluster::Membership& membership;
   access::AccessKeys& keys;
   access::AccessCache& identities;

@@ -10,6 +10,7 @@
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/self_report_checks.h"
 #include "model/bulk_transport.h"
 
 namespace predastore::admin {
@@ -169,6 +170,20 @@ api::LifecycleOverview lifecycle_overview(const meta::LifecycleStatus& status) {
   return body;
 }
 
+void describe_self_reports(const cluster::ClusterReport& report, api::Status& body) {
+  for (const cluster::BrokenLink& link : report.broken_links)
+    body.failing_paths.push_back({link.from, link.to, link.problem});
+  body.complete = true;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (node.own) {
+      for (const cluster::TaskFailure& task : node.own->failed_tasks)
+        body.failing_tasks.push_back({node.name, task.name, task.error});
+    } else if (node.is_up || is_behind_broken_link(report, node)) {
+      body.complete = false;
+    }
+  }
+}
+
 }  // namespace
 
 api::Status status_body(const cluster::ClusterReport& report, const cluster::Verdict& verdict) {
@@ -193,6 +208,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   for (const cluster::TaskReport& task : report.tasks)
     body.tasks.push_back(
         {task.name, task.interval / 1ms, task.is_enabled, unless_empty(task.last_error)});
+  describe_self_reports(report, body);
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;

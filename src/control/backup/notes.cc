@@ -55,10 +55,11 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
 
 }  // namespace
 
-Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instant deadline) {
+Task<Result<std::vector<std::string>>> restore_notes(meta::SettingsService* meta,
+                                                     Instant deadline) {
   const auto page =
       co_await meta->list_settings(meta::kRestoreSettings, "", kSettingsMax, deadline);
-  if (!page) co_return std::vector<std::string>{};
+  if (!page) co_return page.error();
   co_return notes_of(*page);
 }
 

@@ -9,7 +9,7 @@
 namespace predastore::backup {
 
 // What people should know of a restore of the metadata; for `status`. Empty when there was none.
-Task<std::vector<std::string>> restore_notes(meta::SettingsService* meta, Instant deadline);
+Task<Result<std::vector<std::string>>> restore_notes(meta::SettingsService* meta, Instant deadline);
 
 // For the output of `meta restore`.
 inline constexpr const char* kPausedWork =

@@ -209,17 +209,19 @@ cluster::BackupHealth judge_backups(const BackupSchedule& schedule, const Backup
   return health;
 }
 
-Task<std::optional<cluster::BackupHealth>> ScheduledBackups::fetch_health(Instant deadline) {
+Task<Result<std::optional<cluster::BackupHealth>>> ScheduledBackups::fetch_health(
+    Instant deadline) {
   const auto text = co_await kScheduleSetting.get(parts_.meta, deadline);
-  if (!text || !*text) co_return std::nullopt;
+  if (!text) co_return text.error();
+  if (!*text) co_return std::optional<cluster::BackupHealth>{};
   const auto stored = co_await kResultSetting.get(parts_.meta, deadline);
-  if (!stored) co_return std::nullopt;
+  if (!stored) co_return stored.error();
   BackupResult last = stored->value_or(BackupResult{});
   const auto schedule = parse_schedule(**text);
-  if (schedule) co_return judge_backups(*schedule, last, now_ms());
+  if (schedule) co_return std::optional{judge_backups(*schedule, last, now_ms())};
   last.problem = "the schedule is invalid: " + schedule.error().detail;
   const BackupSchedule defaults;
-  co_return judge_backups(defaults, last, now_ms());
+  co_return std::optional{judge_backups(defaults, last, now_ms())};
 }
 
 }  // namespace predastore::backup

@@ -58,8 +58,8 @@ class ScheduledBackups final : public PeriodicTask {
   Task<Result<BackupState>> state(Instant deadline);
   // nullopt deletes the schedule. InvalidArgument if it is invalid.
   Task<Result<void>> set_schedule(std::optional<BackupSchedule> schedule, Instant deadline);
-  // None if no backups are scheduled or the metadata is unavailable.
-  Task<std::optional<cluster::BackupHealth>> fetch_health(Instant deadline);
+  // None if no backups are scheduled.
+  Task<Result<std::optional<cluster::BackupHealth>>> fetch_health(Instant deadline);
 
  private:
   Task<Result<void>> run_once() override;

@@ -135,7 +135,7 @@ Result<std::optional<cluster::JournalHealth>> Journal::health() const {
   const std::shared_ptr<Tenure> tenure = appender_.tenure();
   if (!tenure || !tenure->is_audited) {
     if (!report.problem.empty()) return std::optional{report};
-    return make_error(ErrorCode::Unavailable, "the leader is listing the journal");
+    return make_error(ErrorCode::NotFound, "the leader is listing the journal");
   }
   report.is_overdue = report.is_overdue || tenure->has_damage;
   report.stored_bytes = tenure->stored_bytes;

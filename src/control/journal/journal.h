@@ -41,7 +41,8 @@ class Journal {
   std::uint64_t retained_after() const;
   // For repair::RepairOptions. Also succeeds if only garbage collection can make space.
   Task<Result<void>> wait_for_garbage(WriteEpoch newest, Instant deadline);
-  // From the leader. None below feature::kMetadataJournal.
+  // From the leader. None below feature::kMetadataJournal. NotFound until a new leader has listed
+  // the journal.
   Task<Result<std::optional<cluster::JournalHealth>>> fetch_health(Instant deadline);
 
  private:

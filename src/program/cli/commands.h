@@ -29,6 +29,8 @@ void add_replication_commands(Command& root);
 void add_server_commands(Command& root);
 void add_standby_commands(Command& root);
 void add_status_command(Command& root);
+void add_mute_commands(Command& health, const std::string& config_file,
+                       const std::string& directory);
 void add_target_commands(Command& root);
 void add_topology_commands(Command& root);
 void add_trace_command(Command& root);

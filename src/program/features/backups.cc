@@ -11,6 +11,9 @@ using BackupCall = admin::FeatureCall<backup::ScheduledBackups>;
 constexpr Duration kBackupCallTimeout = 20s;
 constexpr cluster::Advice kBackupAdvice{
     "metadata_backup", "Check the destination and credentials of the backup.", "meta schedule"};
+constexpr cluster::Advice kRestoreAdvice{
+    "restore_unconfirmed",
+    "Verify the objects and their protections before you turn the sweep on."};
 
 class BackupStream final : public admin::BodyStream {
  public:
@@ -85,7 +88,7 @@ constexpr std::array kBackupRoutes{
 
 Task<Result<FeatureHealth>> check_backups(backup::ScheduledBackups* source, Instant deadline) {
   FeatureHealth health;
-  const auto backups = co_await source->fetch_health(deadline);
+  PREDA_CO_TRY(const auto backups, co_await source->fetch_health(deadline));
   if (!backups) co_return health;
   if (!backups->problem.empty())
     health.findings.push_back({{.advice = &kBackupAdvice}, backups->problem, !backups->is_overdue});
@@ -102,10 +105,11 @@ Task<Result<FeatureHealth>> check_backups(backup::ScheduledBackups* source, Inst
 // The sweep is off until the operator has verified a restore.
 Task<Result<FeatureHealth>> check_restore(meta::MetaService* meta, Instant deadline) {
   FeatureHealth health;
-  const auto state = co_await meta->cluster_state(deadline);
-  if (!state || !state->is_sweep_off) co_return health;
-  const std::vector<std::string> notes = co_await backup::restore_notes(meta, deadline);
-  for (const std::string& note : notes) health.findings.push_back({{}, note});
+  PREDA_CO_TRY(const auto state, co_await meta->cluster_state(deadline));
+  if (!state.is_sweep_off) co_return health;
+  PREDA_CO_TRY(const auto notes, co_await backup::restore_notes(meta, deadline));
+  for (const std::string& note : notes)
+    health.findings.push_back({{.advice = &kRestoreAdvice}, note});
   co_return health;
 }
 
@@ -119,8 +123,8 @@ void attach_backups(Registry& registry, const Host& host, Shared& shared) {
   shared.backups = &backups;
   registry.task(backups);
   registry.routes({kBackupRoutes}, backups);
-  registry.health(std::bind_front(check_restore, &host.meta));
-  registry.health(std::bind_front(check_backups, &backups));
+  registry.health({"restores", std::bind_front(check_restore, &host.meta)});
+  registry.health({"backups", std::bind_front(check_backups, &backups)});
 }
 
 }  // namespace predastore::features

@@ -38,6 +38,8 @@ api::JournalStatus journal_status(const cluster::JournalHealth& health) {
 Task<Result<FeatureHealth>> check_journal(journal::Journal* source, Instant deadline) {
   FeatureHealth health;
   const auto fetched = co_await source->fetch_health(deadline);
+  // NotFound: a new leader has no problem to report, and no recovery point yet.
+  if (!fetched && fetched.error().code != ErrorCode::NotFound) co_return fetched.error();
   if (!fetched || !*fetched) co_return health;
   const cluster::JournalHealth& journal = **fetched;
   if (!journal.problem.empty())
@@ -82,7 +84,7 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
   registry.messages({Type::survey_drives, Type::list_fragments, Type::fetch_fragment,
                      Type::store_fragment, Type::remove_fragments, Type::journal_health},
                     journal);
-  registry.health(std::bind_front(check_journal, &journal));
+  registry.health({"the journal", std::bind_front(check_journal, &journal)});
   registry.on(Event::stopping, [&journal] { journal.stop(); });
   registry.on_close([&journal] { return journal.close(); });
 }

@@ -211,6 +211,7 @@ admin::Services Node::admin_services() {
   return {.env = env_,
           .meta = meta(),
           .view = view(),
+          .survey = *parts_->survey,
           .membership = membership(),
           .keys = keys(),
           .identities = access(),
@@ -241,6 +242,7 @@ void Node::open_view() {
                                         .tasks = tasks(),
                                         .copies = copies()};
   parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
+  parts_->survey = std::make_unique<cluster::HealthSurvey>(env_, view(), parts_->client);
   const NodeId self = config().node_id;
   parts_->locator = std::make_unique<cluster::ShardLocator>(self, *parts_->drives, parts_->client);
   parts_->collector =
@@ -253,6 +255,7 @@ void Node::attach_handlers() {
   using Type = rpc::MessageType;
   features::Registry& attached = *parts_->attached;
   attached.messages({Type::ping}, parts_->peers);
+  attached.messages({Type::health_report}, *parts_->survey);
   attached.messages({Type::clock}, parts_->clocks);
   attached.messages({Type::repair_chunk, Type::move_chunk, Type::copy_chunk}, *parts_->heal_peers);
   attached.messages({Type::presence}, *parts_->identity);

@@ -125,6 +125,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::MembersFileWriter> members_writer;
   std::unique_ptr<cluster::Membership> membership;
   std::unique_ptr<cluster::ClusterView> view;
+  std::unique_ptr<cluster::HealthSurvey> survey;
   std::unique_ptr<cluster::ShardLocator> locator;
   std::unique_ptr<activity::Collector> collector;
   features::Shared shared;

@@ -365,6 +365,7 @@ class Process {
     node_->tasks().start(*admission_rules_);
     admin::Services services = node_->admin_services();
     services.local_numbers = [this] { return local_numbers(); };
+    services.survey.certificates = [this] { return certificate_state(); };
     services.invalidate_buckets = [this] {
       if (s3_) s3_->invalidate_buckets();
     };
@@ -436,6 +437,15 @@ class Process {
     audit_.close();
   }
 
+  cluster::CertificateState certificate_state() const {
+    cluster::CertificateState state;
+    if (const auto holder = crypto::holder_of(certificate_.cert_pem))
+      state = {holder->serial, holder->ends_ms};
+    state.renewal_problem = node_certificate_.renewal_problem(admission_);
+    if (s3_certificate_) state.s3_ends_ms = s3_certificate_->expiry_ms();
+    return state;
+  }
+
   admin::LocalNumbers local_numbers() const {
     admin::LocalNumbers numbers;
     numbers.node = node_->status();
@@ -444,10 +454,6 @@ class Process {
     numbers.cpu_seconds = process.cpu_seconds;
     numbers.open_files = process.open_files;
     numbers.dropped_log_lines = telemetry::dropped_log_lines();
-    if (const auto holder = crypto::holder_of(certificate_.cert_pem))
-      numbers.certificate_ends_ms = holder->ends_ms;
-    numbers.certificate_renewal_problem = node_certificate_.renewal_problem(admission_);
-    if (s3_certificate_) numbers.s3_certificate_ends_ms = s3_certificate_->expiry_ms();
     numbers.audit_lines_lost = audit_.lost_lines();
     if (!is_s3_open_) return numbers;
     numbers.rate_limited_requests = s3_->rate_limited_requests();

@@ -1,7 +1,7 @@
 import type { Schema } from "../../api/client";
 import type { Status } from "../../api/status";
 import { CodeBlock, Icon, Message, Notice, TONE_ICONS, type Tone } from "../../components";
-import { formatClock, plural, sentence } from "../../lib/format";
+import { formatClock, formatTime, plural, sentence } from "../../lib/format";
 import type { Resource } from "../../lib/hooks";
 import { href } from "../../lib/router";
 import "./cluster.css";
@@ -56,14 +56,25 @@ export function Problems({ problems, linkNodes }: ProblemsProps) {
   );
 }
 
+export function MutedProblems({ problems }: ProblemsProps) {
+  return (
+    <div class="problem-groups">
+      <details>
+        <summary>{plural(problems.length, "muted problem")}</summary>
+        <ProblemList problems={problems} linkNodes />
+      </details>
+    </div>
+  );
+}
+
 /** This warning means that one failure can destroy data. */
 const isRisk = (code: string): boolean => code === "shared_file_system";
 
 function ProblemList({ problems, linkNodes }: ProblemsProps) {
   return (
     <ul class="plain-list problems" aria-label="Problems">
-      {problems.map(({ code, severity, text, next_step, command, node }, index) => {
-        const tone = severity === "critical" ? "danger" : severity === "error" || isRisk(code) ? "warning" : "info";
+      {problems.map(({ code, severity, text, next_step, command, node, muted_until_ms: mutedUntil }, index) => {
+        const tone = severity === "critical" ? "danger" : severity !== "warning" || isRisk(code) ? "warning" : "info";
         return (
           <li key={index} class={`tone-${tone}`}>
             <Icon name={TONE_ICONS[tone]} size={18} />
@@ -73,6 +84,7 @@ function ProblemList({ problems, linkNodes }: ProblemsProps) {
               </p>
               <p class="muted">
                 <Message text={next_step.replace(/run: (predastore .*)$/, "run `$1`")} />{" "}
+                {mutedUntil !== undefined && `Muted until ${formatTime(mutedUntil)}. `}
                 {linkNodes && node && <a href={href(["cluster", node])}>Open node {node}</a>}
               </p>
             </div>

@@ -3,7 +3,7 @@ import { useStatus, type Status } from "../../api/status";
 import { Button, Card, Icon, Loaded, Message, Page, stateTone, TONE_ICONS } from "../../components";
 import { capitalize } from "../../lib/format";
 import { href } from "../../lib/router";
-import { Problems, StaleNotice } from "../cluster/status";
+import { MutedProblems, Problems, StaleNotice } from "../cluster/status";
 import { RepairCard } from "../jobs/RepairCard";
 import { Activity } from "./Activity";
 import "./overview.css";
@@ -46,6 +46,7 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
         {status.state !== "unavailable" && <FaultTolerance status={status} />}
       </div>
       {status.problems.length > 0 && <Problems problems={status.problems} linkNodes />}
+      {status.muted.length > 0 && <MutedProblems problems={status.muted} />}
     </section>
   );
 }

@@ -17,14 +17,16 @@ constexpr std::size_t kListedPoliciesMax = 20;
 
 }  // namespace
 
-Task<std::vector<std::string>> PolicySurvey::fetch_warnings(Instant deadline) {
+Task<Result<std::vector<std::string>>> PolicySurvey::fetch_warnings(Instant deadline) {
   std::vector<std::string> warnings;
   const auto state = co_await identities_.state(deadline);
-  if (!state || !(*state)->is_enabled()) co_return warnings;
+  if (!state) co_return state.error();
+  if (!(*state)->is_enabled()) co_return warnings;
   // The next call continues after a failure.
   const Result<void> scanned = co_await scan_buckets(*state, deadline);
   const bool is_scanning = !unscanned_.empty();
-  if (scanned && !is_scanning) has_scanned_all_ = true;
+  if (!scanned && !is_scanning) co_return scanned.error();
+  if (!is_scanning) has_scanned_all_ = true;
   for (const auto& [bucket, problem] : problems_)
     warnings.push_back(fmt::format("the policy of bucket {}, {}", bucket, problem));
   for (const access::Record* record : (*state)->list("")) {

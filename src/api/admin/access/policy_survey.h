@@ -19,7 +19,7 @@ class PolicySurvey {
 
   // One sentence for each policy. A scan of many buckets continues over several calls, and is
   // repeated after a minute. The reported buckets are read again each time.
-  Task<std::vector<std::string>> fetch_warnings(Instant deadline);
+  Task<Result<std::vector<std::string>>> fetch_warnings(Instant deadline);
 
  private:
   Task<Result<void>> scan_buckets(access::AccessStatePtr state, Instant deadline);

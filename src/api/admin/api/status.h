@@ -128,15 +128,37 @@ BOOST_DESCRIBE_STRUCT(JournalStatus, (),
 // One entry of `reasons` or `warnings`, with advice.
 struct Problem {
   std::string code{};  // Stable, such as node_down or drive_failed. New codes may be added.
-  // One of: critical, error, warning. `critical`: requests fail. `error`: the cluster is degraded.
+  // One of: critical, error, unknown, warning. `critical`: requests fail. `error`: the cluster is
+  // degraded. `unknown`: a check could not run, which also counts as degraded.
   std::string severity{};
   std::string text{};
   std::string next_step{};               // Complete sentences.
   std::optional<std::string> command{};  // For a shell. Words in upper case are placeholders.
   std::optional<std::string> node{};     // The name of the affected node.
   std::optional<std::string> drive{};    // The path of the affected drive.
+  // What is affected: NODE, NODE:DRIVE, the name of a bucket, target or check, or `cluster`.
+  std::string resource{};
+  std::optional<std::int64_t> muted_until_ms{};  // Since 1970. Only in `muted`.
 };
-BOOST_DESCRIBE_STRUCT(Problem, (), (code, severity, text, next_step, command, node, drive))
+BOOST_DESCRIBE_STRUCT(Problem, (),
+                      (code, severity, text, next_step, command, node, drive, resource,
+                       muted_until_ms))
+
+// Both nodes are running, but the first cannot reach the second.
+struct FailingPath {
+  std::string from{};
+  std::string to{};
+  std::string problem{};
+};
+BOOST_DESCRIBE_STRUCT(FailingPath, (), (from, to, problem))
+
+// A background task whose last run failed.
+struct FailingTask {
+  std::string node{};
+  std::string name{};
+  std::string error{};
+};
+BOOST_DESCRIBE_STRUCT(FailingTask, (), (node, name, error))
 
 // Of the nodes that are up and store data. Drives on one file system count its free space once.
 struct Capacity {
@@ -202,6 +224,10 @@ struct Status {
   // The expected time to rebuild the fullest drive while clients are active. Absent without shards.
   std::optional<std::uint64_t> drive_rebuild_seconds{};
   std::vector<Problem> problems{};  // The most severe first.
+  std::vector<Problem> muted{};     // Omitted from `problems`, `reasons` and `warnings`.
+  std::vector<FailingPath> failing_paths{};
+  std::vector<FailingTask> failing_tasks{};
+  bool complete = false;  // Every node that is known to run has reported its own view.
   Capacity capacity{};
   std::string node{};  // The name of the responding node.
   // How many whole zones may fail, whichever they are. Absent if the ring names no zone.
@@ -221,9 +247,36 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        drive_failures_left, may_fail, repair_pending, garbage_pending, objects,
                        ring_epoch, write_epoch, feature_level, upgrade, lifecycle, rs, leader, term,
                        nodes_up, nodes, tasks, certificate_renewal_problem, s3_certificate_ends_ms,
-                       drive_rebuild_seconds, problems, capacity, node, zone_failures_left,
-                       conversion_pending, misplaced_chunks, file_system_failures_left, journal,
-                       notifications, standby, standbys))
+                       drive_rebuild_seconds, problems, muted, failing_paths, failing_tasks,
+                       complete, capacity, node, zone_failures_left, conversion_pending,
+                       misplaced_chunks, file_system_failures_left, journal, notifications, standby,
+                       standbys))
+
+struct MuteRequest {
+  std::string code{};
+  std::optional<std::string> resource{};  // By default, all that have the problem now.
+  std::int64_t seconds = 0;               // Up to 365 days.
+};
+BOOST_DESCRIBE_STRUCT(MuteRequest, (), (code, resource, seconds))
+
+struct UnmuteRequest {
+  std::string code{};
+  std::optional<std::string> resource{};  // By default, all.
+};
+BOOST_DESCRIBE_STRUCT(UnmuteRequest, (), (code, resource))
+
+struct Mute {
+  std::string code{};
+  std::string resource{};
+  std::string severity{};     // The mute does not cover a more severe problem.
+  std::int64_t until_ms = 0;  // Since 1970.
+};
+BOOST_DESCRIBE_STRUCT(Mute, (), (code, resource, severity, until_ms))
+
+struct MuteList {
+  std::vector<Mute> mutes{};
+};
+BOOST_DESCRIBE_STRUCT(MuteList, (), (mutes))
 
 struct Health {
   bool serving = false;
@@ -233,5 +286,7 @@ BOOST_DESCRIBE_STRUCT(Health, (), (serving))
 inline constexpr Endpoint<Empty, Status> kGetStatus{"GET", "/v1/status"};
 inline constexpr Endpoint<Empty, Empty> kGetMetrics{"GET", "/metrics"};
 inline constexpr Endpoint<Empty, Health> kGetHealth{"GET", "/health"};
+inline constexpr Endpoint<MuteRequest, MuteList> kMuteCheck{"POST", "/v1/health/mute"};
+inline constexpr Endpoint<UnmuteRequest, MuteList> kUnmuteCheck{"POST", "/v1/health/unmute"};
 
 }  // namespace predastore::admin::api

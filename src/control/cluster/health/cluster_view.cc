@@ -10,10 +10,7 @@
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/cluster_time.h"
-#include "cluster/health/repair_outlook.h"
 #include "cluster/health/time_agreement.h"
-#include "cluster/members/founders.h"
-#include "cluster/members/members_file.h"
 #include "cluster/members/registry.h"
 #include "cluster/upgrades/upgrades.h"
 #include "meta/lifecycle.h"
@@ -158,6 +155,13 @@ UpgradeReport upgrade_report(const meta::UpgradeRecord& record, const meta::Clus
   return report;
 }
 
+// A feature that the cluster has not reached has nothing to check.
+bool has_run(const auto& result, const char* subject, ClusterReport& report) {
+  if (!result && result.error().code != ErrorCode::Unsupported)
+    report.unknown[subject] = failure_text(result.error());
+  return result.has_value();
+}
+
 }  // namespace
 
 Task<ClusterReport> ClusterView::look(Instant deadline) {
@@ -169,13 +173,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   report.near_full_share = node_.near_full_share;
   report.full_share = node_.full_share;
   report.metadata_dir = node_.local.data_dir;
-  if (node_.copies != nullptr) {
-    const raft::CopiesStatus copies = node_.copies->status();
-    report.copies.wanted = copies.wanted;
-    report.copies.whole = copies.whole;
-    report.copies.drives_to_spare = std::min(copies.drives_to_spare, copies.whole - 1);
-    report.copies.problem = copies.problem;
-  }
+  report.copies = metadata_copies();
   for (const NodeRecord& entry : registry.nodes())
     report.nodes.push_back(report_of(entry, node_.local.node_id));
   for (NodeReport& entry : report.nodes) entry.may_hold_data = registry.may_hold_data(entry.id);
@@ -190,7 +188,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(verify_redundancy(&report, &answers, deadline));
   questions.spawn(read_early_state(&answers, deadline));
   questions.spawn(read_members(&answers, deadline));
-  questions.spawn(read_upgrade(&answers, deadline));
+  questions.spawn(read_upgrade(&report, &answers, deadline));
   questions.spawn(read_lifecycle(&report, deadline));
   questions.spawn(read_repair_settings(&report, deadline));
   questions.spawn(count_uploads(deadline));
@@ -204,6 +202,21 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
   for (const PeriodicTask* task : node_.tasks.periodic()) report.tasks.push_back(report_of(*task));
   co_return report;
+}
+
+MetadataCopies ClusterView::metadata_copies() const {
+  if (node_.copies == nullptr) return {};
+  const raft::CopiesStatus copies = node_.copies->status();
+  return {copies.wanted, copies.whole, std::min(copies.drives_to_spare, copies.whole - 1),
+          copies.problem};
+}
+
+std::optional<std::string> ClusterView::outdated_scheme(const meta::ClusterState& state) const {
+  const RsConfig rs = node_.growth.rs();
+  if (!node_.growth.is_automatic() ||
+      rs.parity_shards >= automatic_rs(place_count(state.ring)).parity_shards)
+    return std::nullopt;
+  return to_text(rs);
 }
 
 // A node queues its missing shards before it reports its drives as good. The queue is therefore
@@ -235,25 +248,16 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
   }
   if (report.state) {
     report.rs = node_.growth.rs();
-    if (node_.growth.is_automatic() &&
-        report.rs.parity_shards < automatic_rs(place_count(report.state->ring)).parity_shards)
-      report.unverified.push_back(fmt::format("node {} still creates buckets with {}",
-                                              node_.local.node_name, to_text(report.rs)));
+    if (const auto scheme = outdated_scheme(*report.state))
+      report.unverified.push_back(
+          fmt::format("node {} still creates buckets with {}", node_.local.node_name, *scheme));
     note_ring(*report.state, report);
     note_uploads(answers.statuses, report);
-    if (auto advice = migration_advice(report)) report.notes.push_back(*std::move(advice));
     note_time_agreement(node_.agreement, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
   }
   report.write_quorum = chunk::write_quorum(report.rs);
-  const MembersFile& file = node_.members_file;
-  if (!file.exists() && !file.write_error().empty() && report.nodes.size() > 1 &&
-      is_sole_founder(node_.local))
-    report.alerts.push_back(fmt::format(
-        "node {} failed to write {} ({}) and would bootstrap a new cluster after losing its "
-        "storage. Make the directory writable, or set `meta = false` in its own [[nodes]] section",
-        node_.local.node_name, file.path(), file.write_error()));
 }
 
 Task<void> ClusterView::read_early_state(MetadataAnswers* answers, Instant deadline) {
@@ -305,20 +309,21 @@ Task<void> ClusterView::read_members(MetadataAnswers* answers, Instant deadline)
   if (found) answers->voters = std::move(*found);
 }
 
-Task<void> ClusterView::read_upgrade(MetadataAnswers* answers, Instant deadline) {
+Task<void> ClusterView::read_upgrade(ClusterReport* report, MetadataAnswers* answers,
+                                     Instant deadline) {
   auto found = co_await meta::load_upgrade(&node_.meta, deadline);
-  if (found) answers->upgrade = std::move(*found);
+  if (has_run(found, "upgrades", *report)) answers->upgrade = std::move(*found);
 }
 
 Task<void> ClusterView::read_lifecycle(ClusterReport* report, Instant deadline) {
   meta::LifecycleClient client{node_.meta};
   auto status = co_await client.status(meta::LifecycleDetail::buckets, deadline);
-  if (status) report->lifecycle = *std::move(status);
+  if (has_run(status, "lifecycle", *report)) report->lifecycle = *std::move(status);
 }
 
 Task<void> ClusterView::read_repair_settings(ClusterReport* report, Instant deadline) {
   auto found = co_await repair::fetch_repair_settings(&node_.meta, deadline);
-  if (found) report->repair_settings = std::move(*found);
+  if (has_run(found, "rebuilds", *report)) report->repair_settings = std::move(*found);
 }
 
 // `entry` and `report` are the caller's, which waits for this.
@@ -326,7 +331,7 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
                             Instant deadline) {
   auto status = co_await node_.peers.ping(entry->id, deadline);
   if (!status) {
-    entry->problem = status.error().to_string();
+    entry->problem = failure_text(status.error());
     co_return;
   }
   entry->is_up = true;

@@ -48,6 +48,9 @@ class ClusterView {
   // Queries all nodes in parallel. A node that has not responded by `deadline` is down.
   Task<ClusterReport> look(Instant deadline);
   const Sources& sources() const { return node_; }
+  MetadataCopies metadata_copies() const;
+  // The scheme of this node's new buckets, if it has less parity than the ring now allows.
+  std::optional<std::string> outdated_scheme(const meta::ClusterState& state) const;
 
  private:
   struct MetadataAnswers {
@@ -64,7 +67,7 @@ class ClusterView {
   Task<void> read_early_state(MetadataAnswers* answers, Instant deadline);
   void complete(ClusterReport& report, MetadataAnswers& answers) const;
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
-  Task<void> read_upgrade(MetadataAnswers* answers, Instant deadline);
+  Task<void> read_upgrade(ClusterReport* report, MetadataAnswers* answers, Instant deadline);
   Task<void> read_repair_settings(ClusterReport* report, Instant deadline);
   Task<void> read_lifecycle(ClusterReport* report, Instant deadline);
 

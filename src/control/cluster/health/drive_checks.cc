@@ -1,6 +1,7 @@
 #include "cluster/health/drive_checks.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <vector>

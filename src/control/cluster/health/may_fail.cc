@@ -9,6 +9,7 @@
 
 #include "base/codec.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/self_report_checks.h"
 #include "model/degraded_writes.h"
 #include "ring/ring.h"
 
@@ -66,6 +67,19 @@ int spare_with_zones(const ClusterReport& report, RsConfig rs, int spare_by_node
   return std::max(spare_by_node, is_verified ? spare : std::min(spare, 0));
 }
 
+// Of one chunk, in the worst case. A shard on a suspect drive may be readable, but provides no
+// redundancy.
+int suspect_shards(const ClusterReport& report, const Spread& spread) {
+  int count = 0;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_up || !node.may_hold_data) continue;
+    const auto drives = static_cast<int>(std::ranges::count_if(node.drives, shard::is_suspect));
+    const int counted = shards_away(report, node, spread.shards_on_one_node);
+    count += std::min(drives, spread.shards_on_one_node - counted);
+  }
+  return count;
+}
+
 // Of chunks that are not in the repair queue: all their shards were made durable. Departed nodes
 // have them still, as long as nobody has looked.
 Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
@@ -79,8 +93,8 @@ Tolerance whole_chunks(const ClusterReport& report, const Spread& spread) {
   // Whether a chunk with shards on nodes that are gone is still readable is not for a guess to
   // deny: reads find out.
   const int gone = report.state ? static_cast<int>(report.state->unsettled_nodes.size()) : 0;
-  int worst = spare;
-  if (gone > 0) worst = std::min(worst, std::max(0, spare - gone * spread.shards_on_one_node));
+  const int doubtful = gone * spread.shards_on_one_node + suspect_shards(report, spread);
+  const int worst = std::min(spare, std::max(0, spare - doubtful));
   return {worst, std::max(0, worst) / spread.shards_on_one_node};
 }
 
@@ -108,6 +122,13 @@ bool is_there(const ShardPlace& place, const std::map<NodeId, const NodeReport*>
   return std::ranges::any_of(node.drives, has_it) && node.upkeep.drives_rolled_back == 0;
 }
 
+bool may_be_on_suspect_drive(const ShardPlace& place, const NodeReport& node) {
+  return std::ranges::any_of(node.drives, [&place](const shard::DriveInfo& drive) {
+    return shard::is_suspect(drive) &&
+           (place.drive == ShortDriveId{} || place.drive == shard::short_id(drive.id));
+  });
+}
+
 // Of a shard whose drive the layout does not name: it may be on one that works, or on one that is
 // out of order.
 bool may_be_there(const ShardPlace& place, const std::map<NodeId, const NodeReport*>& nodes) {
@@ -118,7 +139,7 @@ bool may_be_there(const ShardPlace& place, const std::map<NodeId, const NodeRepo
 
 // Chunks that were not examined may have lost any number of shards.
 bool is_redundancy_unknown(const ClusterReport& report) {
-  return !report.unverified.empty() ||
+  return !report.unverified.empty() || are_paths_doubtful(report) ||
          (report.state && report.state->repair_pending > report.waiting.size()) ||
          std::ranges::any_of(report.nodes,
                              [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
@@ -137,7 +158,8 @@ Tolerance waiting_chunk(const meta::RepairItem& item,
         std::ranges::count(item.damaged, ShardRole{static_cast<std::uint8_t>(role)}) > 0;
     if (!place.is_stored) {
       ++present;  // a role without bytes is known to be zero, wherever it would be
-    } else if (!place.is_missing && !is_damaged && is_there(place, nodes)) {
+    } else if (!place.is_missing && !is_damaged && is_there(place, nodes) &&
+               !may_be_on_suspect_drive(place, *nodes.at(place.node))) {
       ++present;
       ++by_node[place.node];
     } else if (!place.is_missing && (is_there(place, nodes) || may_be_there(place, nodes))) {
@@ -261,6 +283,22 @@ Tolerance data_tolerance(const ClusterReport& report) {
   for (const meta::RepairItem& item : report.waiting) take(waiting_chunk(item, nodes));
   if (is_redundancy_unknown(report)) take({0, 0});
   return worst;
+}
+
+bool may_stop(const ClusterReport& report, const Verdict& verdict, NodeId id) {
+  const auto node = std::ranges::find(report.nodes, id, &NodeReport::id);
+  if (!verdict.is_readable || node == report.nodes.end()) return false;
+  if (!node->may_hold_data && !node->is_voter) return !is_redundancy_unknown(report);
+  if (verdict.failures_left == 0) return false;
+  // A second outage can leave all data readable, but too few nodes for a write.
+  std::size_t others = 0;
+  std::size_t working = 0;
+  for (const NodeReport& each : report.nodes) {
+    if (each.id == id || !each.may_hold_data) continue;
+    ++others;
+    if (each.is_up && each.is_drive_good) ++working;
+  }
+  return working == others || working * report.shards_on_one_node >= report.write_quorum;
 }
 
 std::string may_fail(const ClusterReport& report, const Verdict& verdict) {

@@ -29,6 +29,9 @@ inline bool is_missed(const NodeReport& node) {
   return node.is_up || node.may_hold_data || node.is_voter;
 }
 
+// Whether the cluster continues to serve all data without this node.
+bool may_stop(const ClusterReport& report, const Verdict& verdict, NodeId id);
+
 // For people: "any 1 node". `verdict` has everything else.
 std::string may_fail(const ClusterReport& report, const Verdict& verdict);
 

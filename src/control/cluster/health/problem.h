@@ -36,6 +36,9 @@ enum class ProblemKind : std::uint8_t {
   zone_layout,
   zone_placement,
   ineffective_policy,
+  tcp_fallback,
+  weak_scheme,
+  unknown,  // a check could not run
 };
 
 // What `status` shows with a problem.

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/health/drive_checks.h"
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/self_report_checks.h"
 #include "cluster/health/zones.h"
 #include "lifecycle/warnings.h"
 
@@ -136,14 +138,16 @@ void warn_of_tcp_fallbacks(const ClusterReport& report, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
     const LaneStatus& lane = node.lane;
     if (!lane.problem.empty())
-      verdict.warnings.push_back(
+      verdict.add_warning(
+          {ProblemKind::tcp_fallback, node.name},
           fmt::format("node {} cannot accept shard data over TCP: {}", node.name, lane.problem));
     if (lane.fallback_count == 0) continue;
     const auto peer = std::ranges::find(report.nodes, lane.fallback_peer, &NodeReport::id);
     if (peer == report.nodes.end()) continue;
     const std::string others =
         lane.fallback_count > 1 ? fmt::format(" and {} more", lane.fallback_count - 1) : "";
-    verdict.warnings.push_back(
+    verdict.add_warning(
+        {ProblemKind::tcp_fallback, node.name},
         fmt::format("node {} falls back to QUIC for node {}{} ({}). Allow TCP to {}", node.name,
                     peer->name, others, lane.fallback_reason, peer->cluster_address));
   }
@@ -198,6 +202,7 @@ void explain_clocks(const ClusterReport& report, Verdict& verdict) {
 
 void explain_nodes(const ClusterReport& report, Verdict& verdict) {
   for (const NodeReport& node : report.nodes) {
+    if (!node.is_up && is_behind_broken_link(report, node)) continue;
     if (!is_missed(node)) {
       verdict.add_warning(
           {ProblemKind::node_unused, node.name},
@@ -227,6 +232,8 @@ void explain_nodes(const ClusterReport& report, Verdict& verdict) {
 
 void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   explain_nodes(report, verdict);
+  explain_self_reports(report, verdict);
+  check_drives(report, verdict);
   explain_clocks(report, verdict);
   if (!verdict.is_writable)
     verdict.add_reason(
@@ -247,12 +254,11 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
     verdict.add_reason({ProblemKind::data_unavailable},
                        "some data has too few shards on nodes that are up");
   warn_of_few_voters(report, verdict);
-  if (report.copies.whole < report.copies.wanted)
-    verdict.add_reason(
-        {ProblemKind::metadata_copies},
-        fmt::format("{} of {} copies of the metadata {} in sync{}{}", report.copies.whole,
-                    report.copies.wanted, report.copies.whole == 1 ? "is" : "are",
-                    report.copies.problem.empty() ? "" : ": ", report.copies.problem));
+  if (auto shortage = shortage_of(report.copies)) {
+    const auto self = std::ranges::find(report.nodes, report.self, &NodeReport::id);
+    verdict.add_reason({ProblemKind::metadata_copies, self == report.nodes.end() ? "" : self->name},
+                       *std::move(shortage));
+  }
   if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
     verdict.add_warning({ProblemKind::no_redundancy}, "nothing may fail: 1+0 has no redundancy");
   if (!report.state) return;
@@ -264,7 +270,8 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
             "the shards of removed node {} are being rebuilt: see `job ls` for the rebalance",
             node.name));
   }
-  verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
+  if (auto advice = migration_advice(report))
+    verdict.add_warning({ProblemKind::weak_scheme}, *std::move(advice));
   if (report.lifecycle) {
     for (std::string& text : lifecycle::warnings_of(*report.lifecycle))
       verdict.add_warning({ProblemKind::lifecycle}, std::move(text));
@@ -306,7 +313,7 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   if (short_of_shards > lost && verdict.is_readable && !report.state->is_heal_paused &&
       verdict.nodes_up < report.nodes.size()) {
     verdict.is_readable = false;
-    verdict.add_reason({ProblemKind::other},
+    verdict.add_reason({ProblemKind::data_unavailable},
                        fmt::format("{} chunks have too few intact shards on the running nodes. "
                                    "Start the nodes that are down, and do not remove them",
                                    short_of_shards));
@@ -339,6 +346,22 @@ std::string duration_text(Duration duration) {
   if (seconds < 2 * 3600) return fmt::format("{} min", seconds / 60);
   return seconds < 2 * 86400 ? fmt::format("{} h", seconds / 3600)
                              : fmt::format("{} days", seconds / 86400);
+}
+
+std::string failure_text(const Error& error) {
+  if (error.code == ErrorCode::TimedOut) return "the request timed out";
+  return error.detail.empty() ? error.to_string() : error.detail;
+}
+
+std::string unknown_text(std::string_view subject, std::string_view failure) {
+  return fmt::format("failed to check {}: {}", subject, failure);
+}
+
+std::optional<std::string> shortage_of(const MetadataCopies& copies) {
+  if (copies.whole >= copies.wanted) return std::nullopt;
+  return fmt::format("{} of {} copies of the metadata {} in sync{}{}", copies.whole, copies.wanted,
+                     copies.whole == 1 ? "is" : "are", copies.problem.empty() ? "" : ": ",
+                     copies.problem);
 }
 
 bool is_clock_wrong(const NodeReport& node) {
@@ -388,6 +411,8 @@ Verdict judge(const ClusterReport& report) {
   }
   judge_zones(report, verdict);
   verdict.may_fail = may_fail(report, verdict);
+  verdict.is_impaired = verdict.state != State::healthy || !verdict.reasons.empty();
+  verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
   if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;
   return verdict;

@@ -10,6 +10,7 @@
 
 #include "cluster/health/lane_status.h"
 #include "cluster/health/problem.h"
+#include "cluster/health/self_report.h"
 #include "env/clock.h"
 #include "meta/lifecycle_status.h"
 #include "meta/meta_service.h"
@@ -48,6 +49,17 @@ struct NodeReport {
   std::optional<Duration> clock_ahead;  // of those of most nodes; none: not known
   LaneStatus lane;
   Duration uptime{};  // zero: unknown
+  // HealthSurvey sets one of these for a node that is up.
+  std::optional<SelfReport> own;
+  std::optional<std::string> self_report_problem;
+  bool lacks_self_reports = false;  // it runs an older release
+};
+
+// Between two running nodes, by name.
+struct BrokenLink {
+  std::string from;
+  std::string to;
+  std::string problem;
 };
 
 // A node whose clock differs more refuses signed requests sooner or later.
@@ -71,6 +83,7 @@ struct MetadataCopies {
   std::size_t drives_to_spare = 0;  // any so many may be lost, and the node still has it
   std::string problem;              // why there are fewer than wanted
 };
+std::optional<std::string> shortage_of(const MetadataCopies& copies);
 
 struct TaskReport {
   std::string name;
@@ -116,6 +129,9 @@ struct ClusterReport {
   std::uint64_t chunk_count = 0;
   // Checks that could not be completed. With any of them, nothing may fail.
   std::vector<std::string> unverified;
+  // Other checks that could not run: the failure of each, by its subject.
+  std::map<std::string, std::string> unknown;
+  std::vector<BrokenLink> broken_links;
   std::vector<TaskReport> tasks;  // the periodic tasks of this node
 };
 
@@ -126,6 +142,7 @@ std::string_view name_of(State state);
 // known: data whose layouts are not looked at counts as lying on every node that is down.
 struct Verdict {
   State state = State::unavailable;
+  bool is_impaired = true;                // not healthy, even without the alerts of the report
   bool is_readable = false;               // all data, through S3
   bool is_writable = true;                // there is room for new data
   std::uint32_t failures_left = 0;        // more nodes that may fail and all data is still readable
@@ -145,6 +162,8 @@ struct Verdict {
 
 // Rounded down to one unit, such as "59 min".
 std::string duration_text(Duration duration);
+std::string failure_text(const Error& error);  // without the name of its code
+std::string unknown_text(std::string_view subject, std::string_view failure);
 
 Verdict judge(const ClusterReport& report);
 

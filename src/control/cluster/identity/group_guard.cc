@@ -208,6 +208,7 @@ Result<void> GroupGuard::admit(NodeId peer, rpc::MessageType type) {
                       "the node has not verified that its metadata is current");
   switch (type) {
     case rpc::MessageType::ping:
+    case rpc::MessageType::health_report:
     case rpc::MessageType::raft:
     case rpc::MessageType::read_index:
     case rpc::MessageType::snapshot:

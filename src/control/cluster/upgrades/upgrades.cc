@@ -108,6 +108,7 @@ Result<void> Upgrades::admit(NodeId peer, rpc::MessageType type) const {
   if (refused == refused_.end()) return {};
   switch (type) {
     case rpc::MessageType::ping:
+    case rpc::MessageType::health_report:
     case rpc::MessageType::raft:
     case rpc::MessageType::read_index:
     case rpc::MessageType::snapshot:

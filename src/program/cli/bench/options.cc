@@ -80,15 +80,14 @@ Result<std::uint64_t> parse_size(const std::string& text) {
       "\"" + text + "\" is not a valid size. Use a value such as 64KiB, 10MiB or 4096");
 }
 
-Result<Duration> parse_duration(const std::string& text) {
+Result<Duration> parse_duration_up_to(const std::string& text, Duration max) {
   constexpr std::array<std::pair<const char*, double>, 6> kUnits{
       {{"", 1e9}, {"s", 1e9}, {"ms", 1e6}, {"m", 60e9}, {"h", 3600e9}, {"d", 24 * 3600e9}}};
-  constexpr double kNanosecondsMax = 7 * 24 * 3600e9;
   double number = 0;
   std::string unit;
   if (split_number(text, number, unit)) {
     for (const auto& [name, factor] : kUnits) {
-      if (unit == name && number * factor <= kNanosecondsMax)
+      if (unit == name && number * factor <= static_cast<double>(max.count()))
         return Duration(static_cast<std::int64_t>(number * factor));
     }
   }

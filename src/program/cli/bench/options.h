@@ -17,7 +17,10 @@ std::string name_of(Mode mode);
 // "64KiB", "10MB", "4096". InvalidArgument.
 Result<std::uint64_t> parse_size(const std::string& text);
 // "500ms", "10s", "2m". InvalidArgument.
-Result<Duration> parse_duration(const std::string& text);
+Result<Duration> parse_duration_up_to(const std::string& text, Duration max);
+inline Result<Duration> parse_duration(const std::string& text) {
+  return parse_duration_up_to(text, std::chrono::days{7});
+}
 
 // How large objects are: one size, or several with their weights ("4KiB:70,1MiB:30").
 class SizeMix {

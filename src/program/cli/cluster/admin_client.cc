@@ -11,10 +11,11 @@
 
 #include "admin/api/status.h"
 #include "cli/cluster/admin_call.h"
-#include "cli/cluster/certificate_report.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/identity.h"
 #include "cli/cluster/status_view.h"
 #include "cluster/members/members_file.h"
+#include "crypto/holder.h"
 #include "env/run_task.h"
 #include "env/sync.h"
 #include "http/client.h"
@@ -25,7 +26,9 @@ namespace {
 
 constexpr Duration kConnectTimeout = 1s;  // before another node is used
 constexpr Duration kOnlyNodeConnectTimeout = 10s;
-constexpr Duration kAnswerTimeout = 4s;
+constexpr Duration kAnswerTimeout = 5s;
+constexpr Duration kFirstNodePatience = 2s;
+constexpr std::chrono::days kClientExpiryNotice{30};
 constexpr Duration kOthersPatience = 2500ms;  // after the first answer; a node asks others for 2 s
 constexpr Duration kChangeTimeout = 25s;      // longer than a node tries
 constexpr Duration kElectionWaitMax = 10s;
@@ -51,31 +54,48 @@ class Questions {
       : env_(env),
         options_(std::move(options)),
         answered_(env.clock),
-        certificates_(env.clock.wall_now().time_since_epoch().count()),
         tasks_(env.executor, env.clock) {}
 
-  Task<StatusAnswer> ask(std::vector<node::NodeEntry> nodes) {
-    ask_more(nodes);
+  Task<StatusAnswer> ask(std::vector<node::NodeEntry> nodes, StatusScope scope) {
+    known_ = std::move(nodes);
+    if (scope == StatusScope::cluster && !known_.empty()) {
+      ask_more({known_.front()});
+      if (pending_ > 0) (void)co_await answered_.wait_until(env_.clock.now() + kFirstNodePatience);
+    }
     Instant patience = kNever;
-    while (pending_ > 0) {
+    while (!is_concluded_ || scope == StatusScope::every_node) {
+      ask_more(known_);
+      if (pending_ == 0) break;
       const bool has_answer = !views_.empty();
       if (has_answer && patience == kNever) patience = env_.clock.now() + kOthersPatience;
       if (!co_await answered_.wait_until(patience)) break;
     }
     for (http::Client* client : clients_) client->close();
     (void)co_await tasks_.join();
-    CombinedView all = combine_views(views_);
-    if (const auto own = crypto::holder_of(options_.tls->identity.cert_pem))
-      certificates_.add_client(*own);
-    StatusAnswer answer{std::move(all.json), std::move(all.state), std::move(problems_), {}};
+    StatusAnswer answer{{}, "unavailable", std::move(problems_), client_warnings()};
+    if (const NodeView* shown = best_informed(views_)) {
+      answer.json = shown->json;
+      answer.state = decode_response<api::Status>(shown->json).state;
+    }
     // A single untrusted server may only have taken over the address of a removed node.
     answer.is_denied = views_.empty() && (is_client_rejected_ || untrusted_ == asked_.size());
     answer.views = std::move(views_);
-    certificates_.apply_to(answer);
     co_return answer;
   }
 
  private:
+  // The server does not know which certificates its clients hold.
+  std::vector<std::string> client_warnings() const {
+    const auto own = crypto::holder_of(options_.tls->identity.cert_pem);
+    const WallTime soon = env_.clock.wall_now() + kClientExpiryNotice;
+    if (!own || own->role == crypto::Role::node || own->ends_ms > soon.time_since_epoch().count())
+      return {};
+    return {
+        fmt::format("the certificate of {} (serial {}) expires at {} UTC. Run "
+                    "`predastore cert renew` on the host that holds ca.key",
+                    own->to_text(), own->serial, time_text(own->ends_ms))};
+  }
+
   void ask_more(const std::vector<node::NodeEntry>& nodes) {
     for (const node::NodeEntry& node : nodes) {
       if (!asked_.insert(node.id).second) continue;
@@ -89,8 +109,12 @@ class Questions {
     --pending_;
     if (answer) {
       options_.connect_timeout = kConnectTimeout;
-      ask_more(nodes_in(*answer));  // some may have joined since the configuration was written
+      // Some nodes may have joined since the configuration was written.
+      for (node::NodeEntry& named : nodes_in(*answer)) {
+        if (!asked_.contains(named.id)) known_.push_back(std::move(named));
+      }
       views_.push_back({node.id, *std::move(answer)});
+      is_concluded_ = is_concluded_ || is_conclusive(views_.back());
     } else {
       if (answer.error().code == ErrorCode::Unauthorized) ++untrusted_;
       problems_.push_back(problem_at(node, answer.error()));
@@ -100,7 +124,6 @@ class Questions {
 
   Task<Result<std::string>> fetch(node::NodeEntry node) {
     PREDA_CO_TRY(auto client, co_await connect_to(env_, options_, node));
-    PREDA_CO_TRY(const crypto::Holder presented, crypto::holder_of(client->peer_certificate_pem()));
     clients_.push_back(client.get());
     const auto entry = std::prev(clients_.end());
     http::RequestHead head;
@@ -114,9 +137,7 @@ class Questions {
     if (response->head.status != 200)
       co_return make_error(ErrorCode::Unavailable,
                            fmt::format("the admin API returned HTTP {}", response->head.status));
-    std::string status{response->body.text()};
-    certificates_.add_node(node.name, presented, status);
-    co_return status;
+    co_return std::string{response->body.text()};
   }
 
   Environment env_;
@@ -129,7 +150,8 @@ class Questions {
   std::set<NodeId> asked_;
   std::vector<NodeView> views_;
   std::vector<std::string> problems_;
-  CertificateReport certificates_;
+  std::vector<node::NodeEntry> known_;
+  bool is_concluded_ = false;
   TaskGroup tasks_;
 };
 
@@ -257,11 +279,14 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
   return nodes;
 }
 
-Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config) {
+Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config,
+                                StatusScope scope) {
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
+  std::ranges::stable_partition(
+      nodes, [&](const node::NodeEntry& entry) { return entry.id == config.node_id; });
   PREDA_TRY(http::ClientOptions options, member_options(config, nodes.size()));
   Questions questions{host.environment(), std::move(options)};
-  return run_until_done(host.loop, questions.ask(std::move(nodes)));
+  return run_until_done(host.loop, questions.ask(std::move(nodes), scope));
 }
 
 std::string AdminAnswer::error() const {

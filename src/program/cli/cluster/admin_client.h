@@ -16,15 +16,18 @@ struct StatusAnswer {
   std::string json;                   // empty when no node answered
   std::string state;                  // "unavailable" without an answer
   std::vector<std::string> problems;  // of the nodes that did not answer
-  std::vector<std::string> warnings;  // certificates that end soon: of the nodes, and the one shown
+  std::vector<std::string> warnings;  // about the certificate of this command
   std::vector<NodeView> views{};      // the individual responses
   bool is_denied = false;             // no response, because a certificate was rejected
 };
 
-// Asks all nodes at once, also those that the answers name, and combines what they see (see
-// status_view.h). `config` is that of any node; identity.h says whose certificate is shown. Runs
+enum class StatusScope : std::uint8_t { cluster, every_node };
+
+// Queries the node of `config`. Unless it soon sends a conclusive response, also queries all other
+// nodes, including those that the responses name. identity.h says whose certificate is shown. Runs
 // the loop of `host`. Errors: the certificate or its key cannot be read.
-Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config);
+Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config,
+                                StatusScope scope = StatusScope::cluster);
 
 // The configured nodes and, if the members file is readable, those that joined later.
 std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config);

@@ -79,14 +79,34 @@ std::string upgrade_line(const api::Status& all) {
                      level, next, minutes / 60, minutes % 60);
 }
 
-// The advice for a reason or warning, unless `advised` shows that it has been printed.
-std::string advice_lines(const api::Status& all, const std::string& text,
-                         std::set<std::string>& advised) {
+// A reason or warning with its advice, unless `advised` shows that the advice has been printed.
+std::string problem_lines(const api::Status& all, std::string_view label, const std::string& text,
+                          std::set<std::string>& advised) {
   const auto problem = std::ranges::find(all.problems, text, &api::Problem::text);
-  if (problem == all.problems.end() || problem->code == "other") return {};
-  std::string lines = fmt::format("  next   {}\n", problem->next_step);
-  if (problem->command) lines += fmt::format("         {}\n", *problem->command);
-  return advised.insert(lines).second ? lines : std::string{};
+  std::string advice;
+  if (problem != all.problems.end() && problem->code != "other") {
+    if (problem->severity == "unknown") label = "unknown";
+    advice = fmt::format("  next   {}\n", problem->next_step);
+    if (problem->command) advice += fmt::format("         {}\n", *problem->command);
+    advice += fmt::format("  code   {}\n", problem->code);
+  }
+  return fmt::format("{:<9}{}\n{}", label, text, advised.insert(advice).second ? advice : "");
+}
+
+std::string check_lines(const api::Status& all) {
+  std::string out;
+  std::set<std::string> advised;
+  for (const std::string& text : all.reasons) out += problem_lines(all, "reason", text, advised);
+  for (const std::string& text : all.warnings) out += problem_lines(all, "warning", text, advised);
+  for (const api::Problem& problem : all.muted)
+    out += fmt::format("muted    {} {} until {} UTC: {}\n", problem.code, problem.resource,
+                       time_text(problem.muted_until_ms.value_or(0)), problem.text);
+  if (all.state == "degraded" && all.reasons.empty() && !all.muted.empty())
+    out += "  note   A mute does not restore redundancy, so the cluster stays degraded.\n";
+  for (const api::FailingTask& task : all.failing_tasks)
+    out += fmt::format("task     \"{}\" failed its last run on node {}: {}\n", task.name, task.node,
+                       task.error);
+  return out;
 }
 
 std::string packet_loss_hint(const api::Status& all) {
@@ -132,6 +152,20 @@ std::string journal_line(const api::Status& all) {
                      all.journal->encrypted ? "; a restore needs the default master key" : "");
 }
 
+std::string standby_lines(const api::Status& all) {
+  const auto progress = [](const auto& copy) {
+    if (!copy.complete_until_ms) return copy.state;
+    return fmt::format("{}, complete until {} UTC", copy.state, time_text(*copy.complete_until_ms));
+  };
+  std::string out;
+  if (all.standby)
+    out = fmt::format("role     standby of {}: {}\n", all.standby->source, progress(*all.standby));
+  for (const api::StandbyContact& each : all.standbys)
+    out += fmt::format("standby  {}: {}; last contact {} UTC\n", each.id, progress(each),
+                       time_text(each.contact_ms));
+  return out;
+}
+
 std::string drain_line(const api::Status& all) {
   std::vector<std::string> names;
   for (const api::NodeStatus& node : all.nodes) {
@@ -156,10 +190,17 @@ std::string nobody_answers(const node::Config& config, const StatusAnswer& answe
   return encode_json(silent);
 }
 
-// What the answers cannot say: it was seen while they were fetched.
+// Patching the text keeps the fields of newer servers, and adds these if an older one lacks them.
+struct StatusPatch {
+  std::vector<std::string> warnings{};
+  std::vector<api::FailingPath> failing_paths{};
+};
+BOOST_DESCRIBE_STRUCT(StatusPatch, (), (warnings, failing_paths))
+
 std::string with_warnings(const std::string& text, const std::vector<std::string>& warnings) {
-  StatusPatch patch = StatusPatch::from(text);
-  for (const std::string& warning : warnings) patch.add_warning(warning);
+  StatusPatch patch;
+  (void)decode_json(text, patch);
+  patch.warnings.insert(patch.warnings.end(), warnings.begin(), warnings.end());
   return patch_json(text, patch);
 }
 
@@ -170,7 +211,7 @@ int print_cluster_status(const ClusterChoice& cluster, const node::Config& confi
     while (!json.empty() && json.back() == '\n') json.pop_back();
     fmt::print("{}\n", printable_json(json));
   } else {
-    fmt::print("{}{}", status_text(json), failing_task_lines(answer.views));
+    fmt::print("{}", status_text(json));
   }
   return exit_code_of(answer.state);
 }
@@ -259,6 +300,7 @@ std::string status_text(const std::string& text) {
     out += fmt::format("rebuild  about {} for a failed drive, under client load\n",
                        duration_text(static_cast<double>(*all.drive_rebuild_seconds)));
   out += journal_line(all);
+  out += standby_lines(all);
   out += transport_line(all);
   out += drain_line(all);
   out += upgrade_line(all);
@@ -267,13 +309,7 @@ std::string status_text(const std::string& text) {
     add_node_row(table, node);
     add_drive_rows(table, node);
   }
-  out += table.text();
-  std::set<std::string> advised;
-  for (const std::string& reason : all.reasons)
-    out += fmt::format("reason   {}\n{}", reason, advice_lines(all, reason, advised));
-  for (const std::string& warning : all.warnings)
-    out += fmt::format("warning  {}\n{}", warning, advice_lines(all, warning, advised));
-  return out;
+  return out + table.text() + check_lines(all);
 }
 
 void add_status_command(Command& root) {
@@ -286,7 +322,7 @@ void add_status_command(Command& root) {
                               "Wait up to this long for a healthy cluster, such as 90 or 5m")
       .value_name("SECONDS");
   status.footer(
-      "Queries all nodes and combines their responses.\n"
+      "One node runs the health checks, with the reports of all others.\n"
       "--wait also waits for a server that is starting, and prints only the last status.\n"
       "Exit codes: 0 healthy, 10 degraded, 11 unavailable.\n\n"
       "EXAMPLES\n"
@@ -295,7 +331,7 @@ void add_status_command(Command& root) {
       "    predastore status --output json --dir /tmp/five | jq .failures_left\n"
       "    predastore status --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n"
-      "  predastore health, predastore debug bundle");
+      "  predastore health mute, predastore debug bundle");
 }
 
 }  // namespace predastore::cli

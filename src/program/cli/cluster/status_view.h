@@ -16,32 +16,6 @@ struct NodeView {
   std::string json;
 };
 
-struct FailingPath {
-  std::string from{};
-  std::string to{};
-  std::string problem{};
-};
-BOOST_DESCRIBE_STRUCT(FailingPath, (), (from, to, problem))
-
-// The fields of a status response that the CLI amends. It patches the JSON text, so that fields of
-// newer servers survive and fields that older servers lack stay absent.
-struct StatusPatch {
-  std::optional<std::string> state{};
-  std::optional<std::vector<std::string>> reasons{};
-  std::optional<std::vector<std::string>> warnings{};
-  std::optional<std::uint32_t> failures_left{};
-  std::optional<std::uint32_t> drive_failures_left{};
-  std::optional<std::string> may_fail{};
-  std::optional<std::vector<FailingPath>> failing_paths{};
-
-  static StatusPatch from(const std::string& json);
-  void add_reason(std::string reason);
-  void add_warning(std::string warning);
-};
-BOOST_DESCRIBE_STRUCT(StatusPatch, (),
-                      (state, reasons, warnings, failures_left, drive_failures_left, may_fail,
-                       failing_paths))
-
 struct SilentNode {
   std::string name{};
   std::string state{};
@@ -69,16 +43,11 @@ BOOST_DESCRIBE_STRUCT(SilentStatus, (),
                       (state, reasons, answered, readable, failures_left, drive_failures_left,
                        repair_pending, leader, term, nodes_up, nodes))
 
-struct CombinedView {
-  std::string state = "unavailable";
-  std::string json;  // as of one node, with what others say added; empty: nobody's answer counts
-};
-
-// The state of the cluster from what its nodes see. Each sees the others from its own place in the
-// network: one that is cut off calls everybody else down, and a link that fails is seen from its
-// two ends only. So the state is the majority's, at least "degraded" when answers differ, and the
-// paths that fail are named. A node that was removed does not count, whatever it still answers.
-CombinedView combine_views(const std::vector<NodeView>& views);
+// No other node can know more than the one that sent this response.
+bool is_conclusive(const NodeView& view);
+// The response to show if none is conclusive: the most cautious one of the nodes that can serve
+// requests. A node that is cut off or was removed cannot. Null if no response is valid.
+const NodeView* best_informed(const std::vector<NodeView>& views);
 
 // Where the nodes are that an answer names: id, name and administration address.
 std::vector<node::NodeEntry> nodes_in(const std::string& json);
@@ -87,8 +56,5 @@ node::NodeEntry responder_of(const NodeView& view);
 
 // A status response as `predastore status` prints it.
 std::string status_text(const std::string& json);
-
-// One line for each enabled background task whose last run failed. A node reports only its own.
-std::string failing_task_lines(const std::vector<NodeView>& views);
 
 }  // namespace predastore::cli

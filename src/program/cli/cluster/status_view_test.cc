@@ -1,61 +1,45 @@
 #include "cli/cluster/status_view.h"
 
-#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <boost/json.hpp>
-#include <set>
-
+#include "admin/api/status.h"
 #include "cli/commands.h"
 
 namespace predastore::cli {
 namespace {
 
 using ::testing::HasSubstr;
-using ::testing::Not;
 
-// What node `self` answers of nodes 1 to `count`, when it does not reach those of `down`.
-NodeView view(std::uint64_t self, const std::string& state, const std::set<int>& down = {},
-              int count = 3, int term = 5) {
-  std::string nodes;
-  for (int i = 1; i <= count; ++i) {
-    nodes +=
-        fmt::format(R"({}{{"id":"{:016x}","name":"n{}",{}}})", i == 1 ? "" : ",", i, i,
-                    down.contains(i) ? R"("state":"down","problem":"silent")" : R"("state":"up")");
-  }
-  return {NodeId{self}, fmt::format(R"({{"state":"{}","term":{},"reasons":[],"nodes":[{}]}})",
-                                    state, term, nodes)};
+NodeView view(std::uint64_t node, const admin::api::Status& status) {
+  return {NodeId{node}, encode_json(status)};
 }
 
-TEST(StatusView, nodes_that_agree_are_believed) {
-  const CombinedView all = combine_views({view(1, "healthy"), view(2, "healthy")});
-  EXPECT_EQ(all.state, "healthy");
-  EXPECT_THAT(all.json, HasSubstr(R"("reasons":[])"));
-  EXPECT_EQ(combine_views({}).state, "unavailable");
-  EXPECT_EQ(combine_views({{NodeId{1}, "no JSON"}}).json, "");
+std::uint64_t shown(const std::vector<NodeView>& views) {
+  const NodeView* best = best_informed(views);
+  return best == nullptr ? 0 : best->node.value();
 }
 
-TEST(StatusView, a_node_that_is_cut_off_is_outvoted) {
-  const CombinedView all = combine_views(
-      {view(1, "unavailable", {2, 3}), view(2, "degraded", {1}), view(3, "degraded", {1})});
-  EXPECT_EQ(all.state, "degraded");
-  EXPECT_THAT(all.json, HasSubstr("node n2 cannot reach node n1: silent"));
+TEST(StatusView, a_node_that_is_cut_off_or_removed_does_not_count) {
+  const NodeView alone = view(1, {.state = "unavailable", .term = 9, .complete = true});
+  EXPECT_FALSE(is_conclusive(alone));
+  EXPECT_EQ(shown({alone, view(2, {.state = "healthy"})}), 2U);
+  EXPECT_EQ(shown({alone, view(2, {.state = "unavailable", .ring_epoch = 1})}), 2U);
+  EXPECT_EQ(shown({{NodeId{1}, "no JSON"}}), 0U);
 }
 
-TEST(StatusView, a_link_that_fails_is_named_though_most_nodes_see_none) {
-  const CombinedView all = combine_views({view(3, "healthy"), view(4, "healthy", {}, 4),
-                                          view(1, "degraded", {2}, 4), view(2, "healthy", {}, 4)});
-  EXPECT_EQ(all.state, "degraded");
-  EXPECT_THAT(all.json, HasSubstr("node n1 cannot reach node n2: silent"));
+TEST(StatusView, a_node_that_reaches_both_ends_of_a_broken_link_is_shown) {
+  const NodeView third = view(3, {.state = "degraded", .complete = true});
+  EXPECT_TRUE(is_conclusive(third));
+  EXPECT_EQ(shown({view(1, {.state = "degraded"}), third}), 3U);
 }
 
-// It has the old list, and answers as if nothing had happened.
-TEST(StatusView, a_removed_node_does_not_count) {
-  const CombinedView all = combine_views(
-      {view(4, "unavailable", {1, 2, 3}, 4, 3), view(1, "healthy"), view(2, "healthy")});
-  EXPECT_EQ(all.state, "healthy");
-  EXPECT_THAT(all.json, Not(HasSubstr("n4")));
+TEST(StatusView, of_older_servers_the_most_cautious_is_shown) {
+  const NodeView healthy = view(1, {.state = "healthy", .failures_left = 1});
+  EXPECT_FALSE(is_conclusive(healthy));
+  EXPECT_EQ(shown({healthy, view(2, {.state = "degraded", .failures_left = 1}),
+                   view(3, {.state = "degraded", .failures_left = 0})}),
+            3U);
 }
 
 TEST(StatusText, no_answer_is_not_said_to_be_lost_data) {
@@ -74,29 +58,17 @@ TEST(StatusText, the_node_column_fits_the_longest_name) {
   EXPECT_NE(text.find("NODE        ADDRESS"), std::string::npos) << text;
 }
 
-TEST(StatusText, failing_tasks_of_any_node_are_listed) {
-  std::vector<NodeView> views{view(1, "healthy"), view(2, "healthy")};
-  EXPECT_EQ(failing_task_lines(views), "");
-  views[1].json.insert(1, R"("tasks":[{"name":"sweep","enabled":true},
-      {"name":"backup","enabled":true,"last_error":"timed out"},
-      {"name":"growth","enabled":false,"last_error":"not the leader"}],)");
-  EXPECT_EQ(failing_task_lines(views),
-            "task     \"backup\" failed its last run on node n2: timed out\n");
-}
-
-TEST(StatusView, the_lowest_redundancy_of_any_node_is_shown_with_its_reason) {
-  std::vector<NodeView> views{view(1, "healthy"), view(2, "healthy"), view(3, "degraded")};
-  for (NodeView& each : views) {
-    auto fields = boost::json::parse(each.json).as_object();
-    const bool is_degraded = each.node == NodeId{3};
-    fields["failures_left"] = is_degraded ? 0 : 1;
-    fields["may_fail"] = is_degraded ? "nothing more" : "any 1 node";
-    if (is_degraded) fields["reasons"].as_array().emplace_back("a drive has failed");
-    each.json = boost::json::serialize(fields);
-  }
-  const CombinedView all = combine_views(views);
-  EXPECT_THAT(all.json, HasSubstr(R"("failures_left":0,"may_fail":"nothing more")"));
-  EXPECT_THAT(all.json, HasSubstr("a drive has failed"));
+TEST(StatusText, unknown_checks_mutes_and_failing_tasks_are_listed) {
+  const admin::api::Status status{
+      .state = "degraded",
+      .reasons = {"failed to check backups"},
+      .problems = {{"check_unknown", "unknown", "failed to check backups", "Wait."}},
+      .muted = {{.code = "lag", .text = "it lags", .resource = "photos", .muted_until_ms = 1000}},
+      .failing_tasks = {{"n2", "backup", "timed out"}}};
+  EXPECT_THAT(status_text(encode_json(status)),
+              HasSubstr("unknown  failed to check backups\n  next   Wait.\n  code   check_unknown\n"
+                        "muted    lag photos until 1970-01-01 00:00:01 UTC: it lags\n"
+                        "task     \"backup\" failed its last run on node n2: timed out\n"));
 }
 
 TEST(StatusText, the_number_of_objects_is_unknown_without_a_quorum) {

@@ -115,11 +115,11 @@ class Bundle {
 
   void add_cluster() {
     if (!config_) return skip("status and metrics", "no valid configuration");
-    const auto answer = ask_status(host_, *config_);
+    const auto answer = ask_status(host_, *config_, StatusScope::every_node);
     if (!answer) return skip("status and metrics", answer.error().detail);
     const std::string json = status_json(*config_, *answer);
     add("status.json", "all nodes", json);
-    add("status.txt", "all nodes", status_text(json) + failing_task_lines(answer->views));
+    add("status.txt", "all nodes", status_text(json));
     for (const std::string& problem : answer->problems) skip("status and metrics", problem);
     std::vector<node::NodeEntry> reachable;
     for (const NodeView& view : answer->views) {

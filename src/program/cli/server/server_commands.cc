@@ -119,6 +119,7 @@ void add_health_command(Command& root) {
   health.option("--config", options.config_file, "Check the node with this TOML file");
   health.option("--dir", options.directory, "Check the node in this directory")
       .variable("PREDASTORE_DEMO_DIR");
+  add_mute_commands(health, options.config_file, options.directory);
   health.footer(
       "Needs no credentials. Exit codes: 0 healthy, 1 not healthy.\n\n"
       "EXAMPLES\n"

@@ -27,7 +27,7 @@ void attach_import(Registry& registry, const Host& host, Shared& shared) {
   registry.messages({rpc::MessageType::import_order}, worker);
   for (const ImportRoutes rows : {import_iam_routes(), import_routes(), import_source_routes()})
     registry.routes(rows, context);
-  registry.health(std::bind_front(check_imports, context));
+  registry.health({"imports", std::bind_front(check_imports, context)});
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
   registry.on(Event::draining, [&sources] { sources.stop(); });
 }

@@ -95,15 +95,14 @@ std::vector<std::string> key_file_warnings(const Host& host) {
 
 // A cluster that encrypts nothing does not query its nodes for keys.
 Task<Result<FeatureHealth>> check_keys(kms::KeyManager* manager, Instant deadline) {
-  const Error failure = make_error(ErrorCode::Unavailable, "failed to check the master keys");
   const auto keys = co_await manager->catalog().list_keys(deadline);
-  if (!keys) co_return failure;
+  if (!keys) co_return keys.error();
   const auto is_unused = [](const kms::MasterKey& key) {
     return !key.is_used && key.current().provider == kms::kKeyringProvider;
   };
   if (std::ranges::all_of(*keys, is_unused)) co_return feature_health({});
   const auto report = co_await manager->fetch_report(deadline);
-  if (!report) co_return failure;
+  if (!report) co_return report.error();
   co_return feature_health(judge_keys(*report));
 }
 
@@ -134,7 +133,9 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   registry.messages({rpc::MessageType::fetch_keys, rpc::MessageType::store_keys}, keyring);
   registry.messages({rpc::MessageType::keyring_status}, manager);
   registry.routes(kms_routes(), shared);
-  registry.health(std::bind_front(check_keys, &manager));
+  registry.health({.subject = "master keys",
+                   .run = std::bind_front(check_keys, &manager),
+                   .guards_data = true});
   registry.on(Event::drives_changed, [&keyring] { keyring.wake(); });
 }
 

@@ -282,7 +282,7 @@ std::span<const admin::FeatureRoute<TargetTests>> target_routes() {
 void attach_targets(Registry& registry, const Host& host) {
   auto& tests = registry.create<TargetTests>(TargetTests{host.is_leader});
   registry.routes(target_routes(), tests);
-  registry.health(std::bind_front(check_notifications, &host.meta));
+  registry.health({"notifications", std::bind_front(check_notifications, &host.meta)});
   registry.on(Event::draining, [&tests] {
     for (const auto& sink : tests.sinks) sink->stop();
   });

@@ -115,7 +115,7 @@ void attach_deferred_targets(Registry& registry, const Host& host) {
       (startup.manifest != nullptr && admin::declares_notifications(*startup.manifest))) {
     auto& targets = registry.create<DeferredTargets>(host);
     registry.task(targets);
-    registry.health(std::bind_front(&DeferredTargets::check, &targets));
+    registry.health({"declared targets", std::bind_front(&DeferredTargets::check, &targets)});
   }
 }
 

@@ -322,7 +322,7 @@ std::span<const admin::FeatureRoute<ReplicationRoutes>> replication_routes() {
 void attach_replication_routes(Registry& registry, const Host& host) {
   registry.routes(replication_routes(),
                   registry.create<ReplicationRoutes>(ReplicationRoutes{host.meta}));
-  registry.health(std::bind_front(check_replication, &host.meta));
+  registry.health({"replication", std::bind_front(check_replication, &host.meta)});
 }
 
 }  // namespace predastore::features

@@ -106,7 +106,7 @@ void attach_settings(Registry& registry, const Host& host, Shared& shared) {
   shared.settings = &sync;
   registry.messages({rpc::MessageType::node_settings}, sync);
   registry.routes<SettingsSync>(kRoutes, sync);
-  registry.health(std::bind_front(&SettingsSync::check, &sync));
+  registry.health({"node settings", std::bind_front(&SettingsSync::check, &sync)});
 }
 
 }  // namespace predastore::features

@@ -53,8 +53,8 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
                std::bind_front(standby::run_standby_job, context.mirror, workers));
   registry.messages({workers.message}, worker);
   registry.routes(standby_routes(), context);
-  registry.health(std::bind_front(check_standby, &host));
-  registry.health(std::bind_front(check_remote_standbys, &host));
+  registry.health({"the standby", std::bind_front(check_standby, &host)});
+  registry.health({"remote standbys", std::bind_front(check_remote_standbys, &host)});
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
   registry.on(Event::draining, [&sources] { sources.stop(); });
   attach_standby_retention(registry, host);

@@ -25,10 +25,10 @@ std::optional<Probe> probe_at(const http::RequestHead& request) {
       request.target.find("Signature=") != std::string::npos)
     return std::nullopt;
   if (path == "/minio/health/live") return Probe::live;
-  if (path == "/minio/health/ready" || path == "/minio/health/cluster" ||
-      path == "/minio/health/cluster/read")
-    return Probe::health;
-  return std::nullopt;
+  if (path == "/minio/health/ready") return Probe::health;
+  if (path != "/minio/health/cluster" && path != "/minio/health/cluster/read") return std::nullopt;
+  const bool is_maintenance = request.target.find("maintenance=true") != std::string::npos;
+  return is_maintenance ? Probe::maintenance : Probe::health;
 }
 
 Task<void> respond_to_probe(http::Exchange* exchange, unsigned status) {
@@ -46,7 +46,8 @@ Task<void> answer(const ProbeCheck* problem, Probe probe, http::Exchange* exchan
   const bool is_read = method == "GET" || method == "HEAD";
   std::string wrong;
   if (is_read) wrong = co_await (*problem)(probe);
-  const unsigned status = !is_read ? 405 : wrong.empty() ? 200 : 503;
+  const unsigned failure = probe == Probe::maintenance ? 412 : 503;
+  const unsigned status = !is_read ? 405 : wrong.empty() ? 200 : failure;
   co_await respond_to_probe(exchange, status);
 }
 
@@ -74,6 +75,7 @@ http::Handler Health::around(http::Handler next) {
 
 Task<std::string> Health::problem(Probe probe) {
   if (probe == Probe::live) co_return std::string{};
+  if (probe == Probe::maintenance) co_return co_await maintenance_problem();
   while (!is_stopping_ && (is_looking_ || env_.clock.now() - looked_at_ >= kLooksApart)) {
     if (is_looking_) {
       co_await looked_.wait();
@@ -89,6 +91,26 @@ Task<std::string> Health::problem(Probe probe) {
   if (needs_catch_up) co_await check_caught_up();
   if (is_stopping_) co_return "the node is stopping";
   co_return needs_catch_up ? catch_up_problem_ : problem_;
+}
+
+// The caller may have just stopped another node, so only an assessment that starts after its
+// request counts. Anyone can send the probe, so callers share assessments, which are spaced.
+Task<std::string> Health::maintenance_problem() {
+  const std::uint64_t wanted = assessment_count_ + (is_assessing_ ? 2 : 1);
+  while (assessment_count_ < wanted && !is_stopping_) {
+    if (is_assessing_ || env_.clock.now() < next_assessment_at_) {
+      const Instant until = is_assessing_ ? kNever : next_assessment_at_;
+      (void)co_await looked_.wait_until(until);
+      continue;
+    }
+    is_assessing_ = true;
+    may_stop_ = co_await sources_.may_stop();
+    is_assessing_ = false;
+    ++assessment_count_;
+    next_assessment_at_ = env_.clock.now() + kLooksApart;
+    looked_.notify_all();
+  }
+  co_return may_stop_ && !is_stopping_ ? "" : "the cluster needs this node";
 }
 
 Task<void> Health::check_caught_up() {

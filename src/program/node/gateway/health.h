@@ -18,6 +18,8 @@ enum class Probe : std::uint8_t {
   // /-/ready: it serves, and it has caught up since it started. Later failures of other nodes do
   // not revoke this, or one failure would take every node out of service.
   ready,
+  // MinIO's ?maintenance=true: the cluster can do without this node. It fails with 412.
+  maintenance,
 };
 // Why the probe fails; empty if it succeeds.
 using ProbeCheck = std::function<Task<std::string>(Probe)>;
@@ -40,6 +42,7 @@ class Health {
     std::function<Task<std::vector<Duration>>(Instant deadline)> clock_offsets;
     std::function<std::size_t()> node_count;                              // this one included
     std::function<Task<Result<void>>(Instant deadline)> check_caught_up;  // see CatchUp
+    std::function<Task<bool>()> may_stop{};
   };
 
   Health(Environment env, Sources sources);
@@ -54,6 +57,7 @@ class Health {
  private:
   Task<void> look();
   Task<void> check_caught_up();
+  Task<std::string> maintenance_problem();
 
   Environment env_;
   Sources sources_;
@@ -64,6 +68,10 @@ class Health {
   Instant catch_up_check_at_{};
   std::string catch_up_problem_ = "not checked yet";  // stays empty once the node has caught up
   Signal looked_;
+  bool may_stop_ = false;
+  bool is_assessing_ = false;
+  std::uint64_t assessment_count_ = 0;  // completed
+  Instant next_assessment_at_{};
 };
 
 }  // namespace predastore::node

@@ -14,11 +14,13 @@ struct Surroundings {
   std::vector<Duration> offsets{0s, 1s};
   Result<void> caught_up;
   int reads = 0;
+  bool may_stop = true;
 
   Task<Result<void>> read(Instant) {
     ++reads;
     co_return metadata;
   }
+  Task<bool> assess() { co_return may_stop; }
   Task<Result<void>> check() { co_return caught_up; }
   Task<std::vector<Duration>> ask(Instant) { co_return offsets; }
 };
@@ -74,10 +76,11 @@ Task<void> answer_as_a_gateway(http::Exchange& exchange) {
 class HealthTest : public ::testing::Test {
  protected:
   Health make() {
-    return Health{host_.environment(),
-                  {[this](Instant deadline) { return around_.read(deadline); },
-                   [this](Instant deadline) { return around_.ask(deadline); }, [] { return 3; },
-                   [this](Instant) { return around_.check(); }}};
+    return Health{
+        host_.environment(),
+        {[this](Instant deadline) { return around_.read(deadline); },
+         [this](Instant deadline) { return around_.ask(deadline); }, [] { return 3; },
+         [this](Instant) { return around_.check(); }, [this] { return around_.assess(); }}};
   }
   std::string problem() {
     Health health = make();
@@ -107,6 +110,15 @@ TEST_F(HealthTest, the_clock_is_wrong_when_most_others_say_so) {
   EXPECT_NE(problem(), "");
   around_.offsets = {1h};  // it or this one
   EXPECT_EQ(problem(), "");
+}
+
+TEST_F(HealthTest, the_maintenance_probe_never_repeats_an_earlier_permission) {
+  Health health = make();
+  const http::Handler handler = health.around(answer_as_a_gateway);
+  EXPECT_EQ(ask(handler, "GET", "/minio/health/cluster?maintenance=true"), 200U);
+  around_.may_stop = false;
+  EXPECT_EQ(ask(handler, "GET", "/minio/health/cluster?maintenance=true"), 412U);
+  EXPECT_EQ(ask(handler, "GET", "/minio/health/cluster"), 200U);
 }
 
 TEST_F(HealthTest, load_balancers_are_answered_and_all_others_passed_on) {

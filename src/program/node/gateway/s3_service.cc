@@ -77,7 +77,8 @@ Health::Sources S3Service::health_sources() {
   return {[this, is_read](Instant deadline) { return is_read(node_, deadline); },
           [this](Instant deadline) { return node_.clock_offsets(deadline); },
           [this] { return node_.registry().nodes().size(); },
-          [catch_up](Instant deadline) { return catch_up->check(deadline); }};
+          [catch_up](Instant deadline) { return catch_up->check(deadline); },
+          [this] { return dispatcher_->may_stop_node(); }};
 }
 
 // For one of the loops.
@@ -149,6 +150,7 @@ Task<Result<void>> S3Service::open(Options options) {
   }
   S3Loop::Parts own = parts(options, {env_, node_.objects(), node_.meta()}, node_.access());
   own.server.tls = options.tls;
+  dispatcher_ = options.dispatcher;
   own.problem = [this](Probe probe) { return health_.problem(probe); };
   PREDA_CO_TRY(own_, S3Loop::make(std::move(own), true));
   std::vector<http::Server*> servers;

@@ -76,6 +76,7 @@ class S3Service {
   iam::oidc::ProviderKeys provider_keys_{env_};
   minio_admin::KeyDeriver admin_keys_{env_, {}};
   S3Metrics metrics_;
+  admin::Dispatcher* dispatcher_ = nullptr;
   Health health_;
   // Of all loops.
   std::shared_ptr<SharedCount> documents_;

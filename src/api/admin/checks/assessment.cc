@@ -1,0 +1,104 @@
+#include "admin/checks/assessment.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+
+#include "admin/checks/core_checks.h"
+#include "admin/checks/mutes.h"
+#include "admin/status.h"
+#include "cluster/health/cluster_time.h"
+#include "cluster/members/registry.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr Duration kCheckTimeout = 1500ms;
+constexpr Duration kCheckRetryTimeout = 1s;
+
+Task<void> run_check(CheckResult* result, Instant deadline) {
+  result->health = co_await result->check.run(deadline);
+}
+
+void start_pending_checks(TaskGroup& tasks, std::vector<CheckResult>& results, Instant deadline) {
+  for (CheckResult& result : results) {
+    if (!result.health) tasks.spawn(run_check(&result, deadline));
+  }
+}
+
+Task<Result<FeatureHealth>> load_mutes(meta::MetaService* meta, Mutes* mutes, Instant deadline) {
+  PREDA_CO_TRY(auto stored, co_await kMutesSetting.get(*meta, deadline));
+  if (stored) *mutes = *std::move(stored);
+  co_return FeatureHealth{};
+}
+
+MetricsPage problem_metrics(const api::Status& status) {
+  // Two problems can have the same labels, and Prometheus rejects a repeated series.
+  std::set<std::tuple<std::string, std::string, std::string, bool>> series;
+  for (const auto* problems : {&status.problems, &status.muted}) {
+    for (const api::Problem& each : *problems)
+      series.emplace(each.code, each.severity, each.resource, each.muted_until_ms.has_value());
+  }
+  MetricsPage page;
+  for (const auto& [code, severity, resource, is_muted] : series)
+    page.gauge("predastore_health_check", "1 for each health check that reports a problem.", 1,
+               {{"code", code},
+                {"severity", severity},
+                {"resource", resource},
+                {"muted", is_muted ? "true" : "false"}});
+  return page;
+}
+
+api::Status describe_health(const Services& services, const Assessment& health,
+                            const std::vector<FeatureHealth>& features) {
+  api::Status status = status_body(health.report, health.verdict);
+  status.node = services.node_name;
+  for (const FeatureHealth& each : features) {
+    if (each.describe) each.describe(status);
+  }
+  const std::set<NodeId>& draining = services.view.sources().registry.draining();
+  for (std::size_t i = 0; i < status.nodes.size(); ++i) {
+    if (draining.contains(health.report.nodes[i].id)) status.nodes[i].membership = "draining";
+  }
+  const cluster::CertificateState certificates = services.survey.certificates();
+  status.certificate_renewal_problem = certificates.renewal_problem;
+  if (certificates.s3_ends_ms != 0) status.s3_certificate_ends_ms = certificates.s3_ends_ms;
+  return status;
+}
+
+}  // namespace
+
+Task<Assessment> assess_health(const Services* services, PolicySurvey* policies,
+                               cluster::SelfReportRequest request) {
+  Clock& clock = services->env.clock;
+  Mutes mutes;
+  std::vector<CheckResult> results;
+  for (const HealthCheck& check : services->health_checks) results.push_back({check});
+  results.push_back({{"policies", std::bind_front(check_policies, policies)}});
+  results.push_back({{"jobs", std::bind_front(check_jobs, &services->meta)}});
+  results.push_back({{"mutes", std::bind_front(load_mutes, &services->meta, &mutes)}});
+
+  Assessment health;
+  TaskGroup attempts{services->env.executor, clock};
+  start_pending_checks(attempts, results, clock.now() + kCheckTimeout);
+  health.report = co_await services->survey.fetch(request);
+  (void)co_await attempts.join();
+  // The first attempt fails immediately during an election.
+  TaskGroup retries{services->env.executor, clock};
+  if (health.report.state) start_pending_checks(retries, results, clock.now() + kCheckRetryTimeout);
+  (void)co_await retries.join();
+
+  const WallTime now = services->view.sources().time.now();
+  std::vector<FeatureHealth> features = collect_results(health.report, std::move(results));
+  features.push_back(check_nodes(health.report, now));
+  health.verdict = judge_with_features(health.report, features);
+  health.status = describe_health(*services, health, features);
+  mutes.apply(health.verdict, health.status, now);
+  health.metrics = problem_metrics(health.status).families();
+  for (const FeatureHealth& each : features)
+    std::ranges::copy(each.metrics.families(), std::back_inserter(health.metrics));
+  co_return health;
+}
+
+}  // namespace predastore::admin

@@ -1,0 +1,105 @@
+#include "admin/checks/core_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "env/utc.h"
+#include "jobs/job_pass.h"
+#include "model/job_kinds.h"
+
+namespace predastore::admin {
+namespace {
+
+constexpr std::chrono::days kExpiryNotice{30};
+// ACME clients renew 30 days before expiry, which must not cause a warning.
+constexpr std::chrono::days kS3ExpiryNotice{14};
+
+constexpr cluster::Advice kJobAdvice{"job_stalled", "Correct the cause, or cancel the job.",
+                                     "job ls"};
+constexpr cluster::Advice kNodeCertificateAdvice{
+    "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
+constexpr cluster::Advice kS3CertificateAdvice{"s3_certificate",
+                                               "Replace the file in `s3.tls_certificate`."};
+constexpr cluster::Advice kMembersFileAdvice{
+    "members_file",
+    "Make the directory writable, or set `meta = false` in the node's own `[[nodes]]` section."};
+
+// Empty if the node will renew its certificate automatically.
+std::string renewal_obstacle(const cluster::ClusterReport& report,
+                             const cluster::CertificateState& state) {
+  // Renewal uses the level that all nodes support, even if the cluster has not raised it yet.
+  if (report.state &&
+      std::max(report.state->feature_level, report.upgrade.next) < feature::kSelfRenewal)
+    return "automatic renewal requires that all nodes are upgraded";
+  return state.renewal_problem;
+}
+
+void check_certificates(const cluster::ClusterReport& report, const std::string& node,
+                        const cluster::CertificateState& state, WallTime now,
+                        std::vector<Finding>& findings) {
+  const WallTime s3_expiry{std::chrono::milliseconds{state.s3_ends_ms}};
+  if (state.s3_ends_ms != 0 && s3_expiry <= now + kS3ExpiryNotice)
+    findings.push_back({{.node = node, .advice = &kS3CertificateAdvice},
+                        fmt::format("the S3 certificate of node {} {} at {} UTC", node,
+                                    s3_expiry > now ? "expires" : "expired", utc_text(s3_expiry)),
+                        s3_expiry > now});
+  const WallTime expiry{std::chrono::milliseconds{state.ends_ms}};
+  if (state.ends_ms == 0 || expiry > now + kExpiryNotice) return;
+  const std::string obstacle = renewal_obstacle(report, state);
+  const std::string outlook =
+      obstacle.empty() ? "is renewed automatically. Run `predastore cert renew` only if other TLS "
+                         "clients, such as Prometheus, verify the node with ca.pem"
+                       : "its renewal is overdue: " + obstacle;
+  findings.push_back({{.node = node, .advice = &kNodeCertificateAdvice},
+                      fmt::format("the certificate of node {} (serial {}) expires at {} UTC and {}",
+                                  node, state.serial, utc_text(expiry), outlook),
+                      obstacle.empty()});
+}
+
+}  // namespace
+
+Task<Result<FeatureHealth>> check_policies(PolicySurvey* survey, Instant deadline) {
+  PREDA_CO_TRY(const auto warnings, co_await survey->fetch_warnings(deadline));
+  FeatureHealth health;
+  for (const std::string& text : warnings)
+    health.findings.push_back({{cluster::ProblemKind::ineffective_policy}, text});
+  co_return health;
+}
+
+// Omits the details, which name objects: monitors may read the status.
+Task<Result<FeatureHealth>> check_jobs(meta::MetaService* meta, Instant deadline) {
+  PREDA_CO_TRY(const auto all, co_await meta->jobs(deadline));
+  FeatureHealth health;
+  for (const JobRecord& job : all) {
+    const auto supersedes = [&job](const JobRecord& other) {
+      return other.id > job.id && other.kind == job.kind && other.argument == job.argument;
+    };
+    const bool has_failed = job.state == JobState::failed && std::ranges::none_of(all, supersedes);
+    const bool waits = job.state == JobState::running && jobs::is_waiting(job.progress);
+    if (info_of(job.kind).has_health_check || !(has_failed || waits)) continue;
+    health.findings.push_back(
+        {{.advice = &kJobAdvice, .resource = std::string{name_of(job.kind)}},
+         fmt::format("job {} ({}) {}; `predastore job ls` shows why", job.id.value(),
+                     name_of(job.kind),
+                     waits ? "is waiting" : "has failed, and is retried until you cancel it")});
+  }
+  co_return health;
+}
+
+FeatureHealth check_nodes(const cluster::ClusterReport& report, WallTime now) {
+  FeatureHealth health;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (!node.own) continue;
+    check_certificates(report, node.name, node.own->certificates, now, health.findings);
+    if (const auto& problem = node.own->members_file_problem)
+      health.findings.push_back({{.node = node.name, .advice = &kMembersFileAdvice},
+                                 fmt::format("node {} failed to write {} and would bootstrap a new "
+                                             "cluster after losing its storage",
+                                             node.name, *problem),
+                                 false});
+  }
+  return health;
+}
+
+}  // namespace predastore::admin

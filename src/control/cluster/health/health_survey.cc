@@ -1,0 +1,107 @@
+#include "cluster/health/health_survey.h"
+
+#include <fmt/format.h>
+
+#include "cluster/health/self_report_checks.h"
+#include "cluster/health/time_agreement.h"
+#include "cluster/members/founders.h"
+#include "cluster/members/members_file.h"
+#include "cluster/members/registry.h"
+
+namespace predastore::cluster {
+namespace {
+
+constexpr Duration kNodeTimeout = 1500ms;
+// A node must have time to report that its own requests have timed out.
+constexpr Duration kLinkTimeout = 1250ms;
+constexpr Duration kSelfReportTimeout = 1750ms;
+constexpr Duration kLinkRecentFor = 10s;
+
+Result<SelfReport> decode_self_report(const Result<Buffer>& response) {
+  if (!response) return response.error();
+  SelfReport report;
+  PREDA_CHECK(decode_json(response->text(), report));
+  return report;
+}
+
+}  // namespace
+
+Task<ClusterReport> HealthSurvey::fetch(SelfReportRequest request) {
+  Responses responses;
+  TaskGroup requests{env_.executor, env_.clock};
+  for (const NodeRecord& node : view_.sources().registry.nodes()) {
+    if (node.node != view_.sources().local.node_id)
+      requests.spawn(collect(node.node, request, &responses));
+  }
+  ClusterReport report = co_await view_.look(env_.clock.now() + kNodeTimeout);
+  (void)co_await requests.join();
+
+  SelfReport own = describe_self();
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_self) continue;
+    own.links.push_back({node.id.value()});
+    if (!node.is_up) own.links.back().problem = node.problem;
+  }
+  responses.emplace(report.self, std::move(own));
+  add_self_reports(report, responses);
+  co_return report;
+}
+
+// The request does not wait for a feature level: an older node rejects it as unsupported.
+Task<void> HealthSurvey::collect(NodeId node, SelfReportRequest request, Responses* responses) {
+  BufferChain body{Buffer::take(encode_json(request))};
+  const auto response =
+      co_await client_.call(node, rpc::MessageType::health_report, std::move(body),
+                            env_.clock.now() + kSelfReportTimeout);
+  responses->emplace(node, decode_self_report(response));
+}
+
+Task<void> HealthSurvey::answer(rpc::Call call) {
+  SelfReportRequest request;
+  if (const Result<void> decoded = decode_json(call.body().text(), request); !decoded)
+    co_return co_await call.answer(decoded.error());
+  const ClusterView::Sources& self = view_.sources();
+  SelfReport report = describe_self();
+  for (const NodeRecord& node : self.registry.nodes()) {
+    if (node.node != self.local.node_id) report.links.push_back({node.node.value()});
+  }
+  TaskGroup tests{env_.executor, env_.clock};
+  for (LinkState& link : report.links) {
+    if (!request.accepts_recent_links || env_.clock.now() >= link_recent_until_[NodeId{link.to}])
+      tests.spawn(test_link(&link));
+  }
+  const auto state = co_await self.meta.cluster_state(env_.clock.now() + kLinkTimeout);
+  (void)co_await tests.join();
+  if (state)
+    report.outdated_scheme = view_.outdated_scheme(*state);
+  else
+    report.metadata_problem = failure_text(state.error());
+  BufferChain body{Buffer::take(encode_json(report))};
+  co_await call.answer(std::move(body));
+}
+
+Task<void> HealthSurvey::test_link(LinkState* link) {
+  const NodeId node{link->to};
+  const auto status = co_await view_.sources().peers.ping(node, env_.clock.now() + kLinkTimeout);
+  link_recent_until_[node] = status ? env_.clock.now() + kLinkRecentFor : Instant{};
+  if (!status) link->problem = failure_text(status.error());
+}
+
+SelfReport HealthSurvey::describe_self() const {
+  const ClusterView::Sources& self = view_.sources();
+  SelfReport report{.copies_problem = shortage_of(view_.metadata_copies()),
+                    .certificates = certificates()};
+  const MembersFile& file = self.members_file;
+  if (!file.exists() && !file.write_error().empty() && self.registry.nodes().size() > 1 &&
+      is_sole_founder(self.local))
+    report.members_file_problem = fmt::format("{} ({})", file.path(), file.write_error());
+  if (const auto step = self.agreement.distrusted_step())
+    report.distrusted_clock_step_ms = *step / 1ms;
+  for (const PeriodicTask* task : self.tasks.periodic()) {
+    if (const std::optional<Error>& error = task->last_error(); error && task->is_enabled())
+      report.failed_tasks.push_back({std::string{task->task_schedule().name}, error->to_string()});
+  }
+  return report;
+}
+
+}  // namespace predastore::cluster

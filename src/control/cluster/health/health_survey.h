@@ -1,0 +1,36 @@
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "cluster/health/cluster_view.h"
+
+namespace predastore::cluster {
+
+// Extends the view of this node by the self-reports of all nodes, so that the verdict does not
+// depend on which node computes it. Used on the home loop.
+class HealthSurvey {
+ public:
+  HealthSurvey(Environment env, ClusterView& view, rpc::Client& client)
+      : env_(env), view_(view), client_(client) {}
+
+  Task<ClusterReport> fetch(SelfReportRequest request);
+  Task<void> answer(rpc::Call call);
+
+  // The process owns the certificates.
+  std::function<CertificateState()> certificates = [] { return CertificateState{}; };
+
+ private:
+  using Responses = std::map<NodeId, Result<SelfReport>>;
+
+  Task<void> collect(NodeId node, SelfReportRequest request, Responses* responses);
+  Task<void> test_link(LinkState* link);
+  SelfReport describe_self() const;
+
+  Environment env_;
+  ClusterView& view_;
+  rpc::Client& client_;
+  std::map<NodeId, Instant> link_recent_until_;
+};
+
+}  // namespace predastore::cluster

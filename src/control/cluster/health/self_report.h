@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/json/codec.h"
+
+// The request and the response of rpc::MessageType::health_report, as JSON.
+namespace predastore::cluster {
+
+struct SelfReportRequest {
+  bool accepts_recent_links = false;  // a link that worked some seconds ago is not tested again
+};
+BOOST_DESCRIBE_STRUCT(SelfReportRequest, (), (accepts_recent_links))
+
+struct LinkState {
+  std::uint64_t to = 0;
+  std::optional<std::string> problem{};
+};
+BOOST_DESCRIBE_STRUCT(LinkState, (), (to, problem))
+
+struct CertificateState {
+  std::string serial{};
+  std::int64_t ends_ms = 0;  // 0: unknown
+  std::string renewal_problem{};
+  std::int64_t s3_ends_ms = 0;  // 0 without HTTPS
+};
+BOOST_DESCRIBE_STRUCT(CertificateState, (), (serial, ends_ms, renewal_problem, s3_ends_ms))
+
+struct TaskFailure {
+  std::string name{};
+  std::string error{};
+};
+BOOST_DESCRIBE_STRUCT(TaskFailure, (), (name, error))
+
+// The part of the cluster's health that only one node can observe.
+struct SelfReport {
+  std::vector<LinkState> links{};  // to every other node that it knows
+  std::optional<std::string> metadata_problem{};
+  std::optional<std::string> copies_problem{};
+  std::optional<std::string> members_file_problem{};
+  std::optional<std::string> outdated_scheme{};  // of its new buckets, after the cluster has grown
+  std::optional<std::int64_t> distrusted_clock_step_ms{};
+  CertificateState certificates{};
+  std::vector<TaskFailure> failed_tasks{};
+};
+BOOST_DESCRIBE_STRUCT(SelfReport, (),
+                      (links, metadata_problem, copies_problem, members_file_problem,
+                       outdated_scheme, distrusted_clock_step_ms, certificates, failed_tasks))
+
+}  // namespace predastore::cluster

@@ -1,0 +1,235 @@
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "admin/api/heal.h"
+#include "admin/api/topology.h"
+#include "sim/testing/api_cluster.h"
+#include "sim/testing/object_cluster.h"
+#include "sim/testing/seeds.h"
+
+namespace predastore::sim {
+namespace {
+
+class SimulatedHealth : public ObjectCluster {
+ protected:
+  Door door(std::size_t machine) { return Door{cluster_->life(machine)}; }
+  admin::api::Status status(std::size_t machine) {
+    return call_admin(door(machine), admin::api::kGetStatus).value();
+  }
+  bool becomes_healthy() {
+    return holds_within(5min, [this] { return status(gateway_).state == "healthy"; });
+  }
+  bool may_stop(std::size_t machine) {
+    return run_on(machine, door(machine).program().dispatcher().may_stop_node());
+  }
+  std::set<std::string> codes(std::size_t machine) {
+    std::set<std::string> found;
+    for (const admin::api::Problem& problem : status(machine).problems) found.insert(problem.code);
+    return found;
+  }
+  void cut_link(std::size_t one, std::size_t other) {
+    cluster_->network().block(cluster_->node_of(one), cluster_->node_of(other));
+    cluster_->network().block(cluster_->node_of(other), cluster_->node_of(one));
+  }
+};
+
+TEST_F(SimulatedHealth, every_node_reports_a_link_between_two_of_them) {
+  start(3);
+  for (std::size_t end = 0; end < 3; ++end) {
+    ASSERT_TRUE(becomes_healthy());
+    cut_link(end, (end + 1) % 3);
+    pass(5s);
+    for (std::size_t machine = 0; machine < 3; ++machine) {
+      EXPECT_EQ(status(machine).state, "degraded") << encode_json(status(machine).problems);
+      EXPECT_EQ(status(machine).failures_left, 0U);
+      EXPECT_THAT(codes(machine), ::testing::Contains("link_down"));
+      EXPECT_FALSE(codes(machine).contains("node_down"));
+      EXPECT_FALSE(may_stop(machine));
+    }
+    cluster_->network().heal();
+  }
+}
+
+TEST_F(SimulatedHealth, a_muted_outage_does_not_allow_the_next_node_to_stop) {
+  start(3);
+  ASSERT_TRUE(becomes_healthy());
+  EXPECT_TRUE(may_stop(1));
+  cluster_->kill(2, Cluster::Death::power);
+  EXPECT_FALSE(may_stop(1));
+  pass(10s);
+  ASSERT_TRUE(call_admin(door(0), admin::api::kMuteCheck, {.code = "node_down", .seconds = 30}));
+  EXPECT_FALSE(codes(1).contains("node_down"));
+  EXPECT_EQ(status(1).state, "degraded");
+  EXPECT_FALSE(may_stop(1));
+  pass(30s);
+  EXPECT_TRUE(codes(1).contains("node_down"));
+}
+
+TEST_F(SimulatedHealth, checks_are_unknown_without_a_quorum) {
+  start(3);
+  cluster_->kill(1, Cluster::Death::power);
+  cluster_->kill(2, Cluster::Death::power);
+  pass(5s);
+  EXPECT_THAT(codes(0), ::testing::IsSupersetOf({"no_quorum", "check_unknown"}));
+}
+
+// After random faults and operator actions, destroys what `status` says may fail, and reads
+// everything. Data is destroyed or damaged only with that permission, so any loss is a false
+// report.
+class StatusAtItsWord : public SimulatedHealth,
+                        public ::testing::WithParamInterface<std::uint64_t> {
+ protected:
+  void SetUp() override {
+    struct Topology {
+      std::size_t nodes;
+      std::uint32_t drives;
+      RsConfig rs;
+    };
+    const auto topologies =
+        std::to_array<Topology>({{4, 2, {2, 1}}, {3, 1, {2, 1}}, {1, 3, {2, 1}}, {5, 1, {3, 2}}});
+    const Topology& topology = topologies.at(GetParam() % topologies.size());
+    tunables_.rs = topology.rs;
+    tunables_.drive_count = topology.drives;
+    start(topology.nodes);
+    create_bucket("data", topology.rs);
+    for (const char* prefix : {"a", "b", "c"}) put_each_form("data", prefix);
+  }
+
+  void act() {
+    const std::size_t machine = random_.below(cluster_->size());
+    const std::uint64_t action = random_.below(10);
+    note(fmt::format("action {} on machine {}", action, machine));
+    switch (action) {
+      case 0:
+        if (machine != gateway_ && cluster_->life(machine) != nullptr)
+          cluster_->kill(machine, Cluster::Death::power);
+        break;
+      case 1:
+        if (machine != gateway_) cut_link(machine, gateway_);
+        break;
+      case 2: fill(machine); break;
+      case 3: change_heal("pause"); break;
+      case 4: change_heal("start"); break;
+      case 5: mute_everything(); break;
+      case 6:
+        (void)call_admin(door(gateway_), admin::api::kSetMaintenance, {true},
+                         fmt::format("/v1/nodes/n{}/maintenance", machine + 1));
+        break;
+      default: (void)put("data", "k" + std::to_string(stored_.size()));
+    }
+    pass(random_.between(Duration{0s}, Duration{3s}));
+  }
+
+  // Damages every shard of a drive. Clients then find the damage of its data shards, but only a
+  // scrub finds that of its parity.
+  void corrupt_drive() {
+    ASSERT_TRUE(becomes_healthy()) << history_ << encode_json(status(gateway_).problems);
+    pass(30s);  // gateways avoid a node that has failed recently
+    const std::size_t machine = random_.below(cluster_->size());
+    const std::string directory = drive_path(random_.below(tunables_.drive_count)) + "/shards/";
+    note(fmt::format("corrupt {} of machine {}", directory, machine));
+    const auto findings = [&] { return status(machine).nodes.at(machine).damage_count; };
+    const std::uint64_t findings_before = findings();
+    SimDisk& disk = cluster_->disk(machine);
+    std::vector<std::pair<std::string, std::uint64_t>> flips;
+    for (const std::string& path : disk.file_paths()) {
+      if (!path.starts_with(directory)) continue;
+      for (std::uint64_t offset = 9001; disk.flip_bit(path, offset); offset += 20'011)
+        flips.emplace_back(path, offset);
+    }
+    ASSERT_EQ(count_unreadable(), 0U) << history_;
+    if (findings() > findings_before) return;
+    note("undo the damage, which no read could find: the drive has only parity");
+    for (const auto& [path, offset] : flips) disk.flip_bit(path, offset);
+  }
+
+  void end_faults() {
+    note("end the faults");
+    cluster_->network().heal();
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      make_room(i);
+      if (cluster_->life(i) == nullptr) cluster_->start(i);
+    }
+    ASSERT_TRUE(holds_within(1min, [this] {
+      return running().size() == cluster_->size() && change_heal("resume");
+    })) << history_;
+  }
+
+  // Acts on the first promise of any node. False if there is none within this time.
+  bool destroy_what_may_fail(Duration patience) {
+    admin::api::Status said;
+    const auto promises = [&] {
+      const std::vector<std::size_t> machines = running();
+      said = status(machines[random_.below(machines.size())]);
+      return said.failures_left > 0U || said.drive_failures_left > 0U;
+    };
+    const bool has_promise = holds_within(patience, promises);
+    note("may fail: " + said.may_fail);
+    if (!has_promise) return false;
+    const bool are_nodes = said.failures_left > 0U;
+    std::vector<std::size_t> machines = running();
+    for (auto left = (are_nodes ? said.failures_left : said.drive_failures_left).value_or(0);
+         left > 0 && !machines.empty(); --left) {
+      const std::size_t victim = machines[random_.below(machines.size())];
+      std::erase(machines, victim);
+      destroy(victim, are_nodes);
+    }
+    pass(8s);  // for an election
+    gateway_ = running().at(0);
+    EXPECT_EQ(count_unreadable(), 0U) << history_;
+    return true;
+  }
+
+  SimRandom random_{GetParam()};
+  std::string history_;
+
+ private:
+  static std::string drive_path(std::uint64_t drive) {
+    return fmt::format("{}/drives/{}", NodeProgram::kDataDirectory, drive);
+  }
+  void note(const std::string& event) { history_ += event + "\n"; }
+  std::vector<std::size_t> running() {
+    std::vector<std::size_t> machines;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      if (cluster_->is_up(i)) machines.push_back(i);
+    }
+    return machines;
+  }
+  bool change_heal(const std::string& verb) {
+    return call_admin(door(gateway_), admin::api::kChangeHeal, {}, "/v1/heal/" + verb).has_value();
+  }
+  void mute_everything() {
+    for (const std::string& code : codes(gateway_))
+      (void)call_admin(door(gateway_), admin::api::kMuteCheck, {.code = code, .seconds = 3600});
+  }
+  // A destroyed node stays down. After the loss of one drive, its node restarts.
+  void destroy(std::size_t machine, bool is_node) {
+    const std::uint64_t chosen = random_.below(tunables_.drive_count);
+    note(is_node ? fmt::format("destroy machine {}", machine)
+                 : fmt::format("destroy drive {} of machine {}", chosen, machine));
+    cluster_->kill(machine, Cluster::Death::power);
+    for (std::uint64_t drive = 0; drive < tunables_.drive_count; ++drive) {
+      if (!is_node && drive != chosen) continue;
+      cluster_->disk(machine).wipe(drive_path(drive) + "/shards");
+      cluster_->disk(machine).wipe(drive_path(drive) + "/kv");
+    }
+    if (!is_node) cluster_->start(machine);
+  }
+};
+
+TEST_P(StatusAtItsWord, nothing_is_lost_with_what_may_fail) {
+  for (int round = 0; round < 4 && !HasFailure(); ++round) {
+    if (round % 2 == 1) corrupt_drive();
+    for (std::uint64_t left = random_.below(5); left > 0; --left) act();
+    destroy_what_may_fail(random_.between(Duration{0s}, Duration{10s}));
+    end_faults();
+    // The moment at which the redundancy seems restored is the most likely to be wrong.
+    ASSERT_TRUE(destroy_what_may_fail(5min)) << history_;
+    end_faults();
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, StatusAtItsWord, ::testing::ValuesIn(seeds_to_run(16)));
+
+}  // namespace
+}  // namespace predastore::sim
