@@ -28,15 +28,20 @@ def bench(mode: str, where: Sequence[object], env: dict[str, str], **options: ob
 
 
 class Demo:
-    """Three nodes with RS(2,1), which stop at the end of a `with` block."""
+    """Nodes with RS(2,1), which stop at the end of a `with` block."""
 
     def __init__(
-        self, parent: pathlib.Path, port: int, *options: object, binary: pathlib.Path = BINARY
+        self,
+        parent: pathlib.Path,
+        port: int,
+        *options: object,
+        binary: pathlib.Path = BINARY,
+        nodes: int = 3,
     ) -> None:
         self.directory, self.port, self.binary = parent / "demo", port, binary
         # The caller's variables may name another server.
         self.env = {key: value for key, value in os.environ.items() if not key.startswith("AWS_")}
-        self.run("demo", "--nodes=3", "--rs=2+1", f"--s3-port={port}", "--detach", *options)
+        self.run("demo", f"--nodes={nodes}", "--rs=2+1", f"--s3-port={port}", "--detach", *options)
 
     def __enter__(self) -> Self:
         return self

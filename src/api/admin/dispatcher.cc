@@ -87,7 +87,8 @@ Task<Result<std::string>> Dispatcher::fetch_bucket_account(RouteMatch match,
 }
 
 Task<bool> Dispatcher::may_stop_node() {
-  const cluster::SelfReportRequest request;
+  // Anyone can send the probe to all nodes, and each would test every link.
+  const cluster::SelfReportRequest request{.max_age_ms = 1000};
   const Assessment health = co_await assess_health(&services_, &policy_survey_, request);
   co_return may_stop(health.report, health.verdict, health.report.self);
 }

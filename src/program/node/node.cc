@@ -135,7 +135,10 @@ Task<void> Node::wait_until_running() {
 }
 
 void Node::give_up() { parts_->meta->give_up(); }
-void Node::drain() { parts_->attached->notify(features::Event::draining); }
+void Node::drain() {
+  parts_->survey->set_stopping();
+  parts_->attached->notify(features::Event::draining);
+}
 
 // First nobody asks any more, then what would have answered goes; the stores last.
 Task<void> Node::stop() {

@@ -201,7 +201,7 @@ class Process {
     co_await node_->wait_until_running();
     node_->tasks().start(settings_sync);
     if (!config_.startup.metrics_address.empty()) {
-      metrics_server_.emplace(env_, answer_metrics(admin_api_->dispatcher()));
+      metrics_server_.emplace(env_, answer_metrics(env_.clock, admin_api_->dispatcher()));
       PREDA_CO_CHECK(
           co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
     }

@@ -227,7 +227,8 @@ struct Status {
   std::vector<Problem> muted{};     // Omitted from `problems`, `reasons` and `warnings`.
   std::vector<FailingPath> failing_paths{};
   std::vector<FailingTask> failing_tasks{};
-  bool complete = false;  // Every node that is known to run has reported its own view.
+  // Every node that is known to run has reported its own view. Absent from older servers.
+  std::optional<bool> complete{};
   Capacity capacity{};
   std::string node{};  // The name of the responding node.
   // How many whole zones may fail, whichever they are. Absent if the ring names no zone.

@@ -18,7 +18,7 @@ Task<Result<api::Status>> get_status(const Call& call) {
 
 Task<Result<Response>> get_metrics(const Call& call) {
   // Prometheus scrapes every node, and each scrape would test every link of the cluster.
-  const cluster::SelfReportRequest request{.accepts_recent_links = true};
+  const cluster::SelfReportRequest request{.max_age_ms = 10'000};
   const Assessment health = co_await assess_health(&call, &call.policy_survey, request);
   LocalNumbers local = call.local_numbers();
   local.certificates = call.survey.certificates();

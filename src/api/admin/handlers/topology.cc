@@ -97,7 +97,8 @@ Task<Result<api::Maintenance>> set_maintenance(const Call& call, api::Maintenanc
   }
   if (node.is_departed)
     co_return make_error(ErrorCode::Conflict, "node " + node.name + " has been removed");
-  const cluster::ClusterReport report = co_await call.poll_nodes();
+  const cluster::SelfReportRequest fresh;
+  const cluster::ClusterReport report = co_await call.survey.fetch(fresh);
   PREDA_CO_CHECK(check_no_reliance_on_suspects(report, node.node));
   PREDA_CO_CHECK(co_await kMaintenance.put(call.meta, 1, call.deadline(), id));
   co_return request;

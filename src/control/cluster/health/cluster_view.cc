@@ -194,6 +194,14 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   questions.spawn(count_uploads(deadline));
   questions.spawn(read_buckets(deadline));
   (void)co_await questions.join();
+  // The first attempts fail immediately during an election.
+  if (report.state && !report.unknown.empty()) {
+    report.unknown.clear();
+    deadline = std::max(deadline, env_.clock.now() + kVerifyTimeMin);
+    if (!answers.upgrade) co_await read_upgrade(&report, &answers, deadline);
+    if (!report.lifecycle) co_await read_lifecycle(&report, deadline);
+    if (!report.repair_settings) co_await read_repair_settings(&report, deadline);
+  }
   complete(report, answers);
   if (report.state && answers.upgrade)
     report.upgrade = upgrade_report(*answers.upgrade, *report.state, node_.upgrades.options());

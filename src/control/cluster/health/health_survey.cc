@@ -15,7 +15,6 @@ constexpr Duration kNodeTimeout = 1500ms;
 // A node must have time to report that its own requests have timed out.
 constexpr Duration kLinkTimeout = 1250ms;
 constexpr Duration kSelfReportTimeout = 1750ms;
-constexpr Duration kLinkRecentFor = 10s;
 
 Result<SelfReport> decode_self_report(const Result<Buffer>& response) {
   if (!response) return response.error();
@@ -65,17 +64,13 @@ Task<void> HealthSurvey::answer(rpc::Call call) {
   for (const NodeRecord& node : self.registry.nodes()) {
     if (node.node != self.local.node_id) report.links.push_back({node.node.value()});
   }
+  const Instant oldest = env_.clock.now() - std::chrono::milliseconds{request.max_age_ms};
   TaskGroup tests{env_.executor, env_.clock};
   for (LinkState& link : report.links) {
-    if (!request.accepts_recent_links || env_.clock.now() >= link_recent_until_[NodeId{link.to}])
-      tests.spawn(test_link(&link));
+    if (link_passed_at_[NodeId{link.to}] <= oldest) tests.spawn(test_link(&link));
   }
-  const auto state = co_await self.meta.cluster_state(env_.clock.now() + kLinkTimeout);
+  if (metadata_passed_at_ <= oldest) tests.spawn(test_metadata(&report));
   (void)co_await tests.join();
-  if (state)
-    report.outdated_scheme = view_.outdated_scheme(*state);
-  else
-    report.metadata_problem = failure_text(state.error());
   BufferChain body{Buffer::take(encode_json(report))};
   co_await call.answer(std::move(body));
 }
@@ -83,14 +78,27 @@ Task<void> HealthSurvey::answer(rpc::Call call) {
 Task<void> HealthSurvey::test_link(LinkState* link) {
   const NodeId node{link->to};
   const auto status = co_await view_.sources().peers.ping(node, env_.clock.now() + kLinkTimeout);
-  link_recent_until_[node] = status ? env_.clock.now() + kLinkRecentFor : Instant{};
+  link_passed_at_[node] = status ? std::optional{env_.clock.now()} : std::nullopt;
   if (!status) link->problem = failure_text(status.error());
+}
+
+Task<void> HealthSurvey::test_metadata(SelfReport* report) {
+  const auto state = co_await view_.sources().meta.cluster_state(env_.clock.now() + kLinkTimeout);
+  if (state)
+    report->outdated_scheme = view_.outdated_scheme(*state);
+  else
+    report->metadata_problem = failure_text(state.error());
+  const bool has_passed = state && !report->outdated_scheme;
+  metadata_passed_at_ = has_passed ? std::optional{env_.clock.now()} : std::nullopt;
 }
 
 SelfReport HealthSurvey::describe_self() const {
   const ClusterView::Sources& self = view_.sources();
-  SelfReport report{.copies_problem = shortage_of(view_.metadata_copies()),
-                    .certificates = certificates()};
+  const MetadataCopies copies = view_.metadata_copies();
+  SelfReport report{.copies_problem = shortage_of(copies),
+                    .certificates = certificates(),
+                    .metadata_drives_to_spare = static_cast<std::uint32_t>(copies.drives_to_spare),
+                    .is_stopping = is_stopping_};
   const MembersFile& file = self.members_file;
   if (!file.exists() && !file.write_error().empty() && self.registry.nodes().size() > 1 &&
       is_sole_founder(self.local))

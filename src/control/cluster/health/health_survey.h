@@ -16,6 +16,8 @@ class HealthSurvey {
 
   Task<ClusterReport> fetch(SelfReportRequest request);
   Task<void> answer(rpc::Call call);
+  // The node responds until its requests have finished, but no longer counts as redundancy.
+  void set_stopping() { is_stopping_ = true; }
 
   // The process owns the certificates.
   std::function<CertificateState()> certificates = [] { return CertificateState{}; };
@@ -25,12 +27,15 @@ class HealthSurvey {
 
   Task<void> collect(NodeId node, SelfReportRequest request, Responses* responses);
   Task<void> test_link(LinkState* link);
+  Task<void> test_metadata(SelfReport* report);
   SelfReport describe_self() const;
 
   Environment env_;
   ClusterView& view_;
   rpc::Client& client_;
-  std::map<NodeId, Instant> link_recent_until_;
+  std::map<NodeId, std::optional<Instant>> link_passed_at_;
+  std::optional<Instant> metadata_passed_at_;
+  bool is_stopping_ = false;
 };
 
 }  // namespace predastore::cluster

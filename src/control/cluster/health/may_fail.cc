@@ -197,7 +197,7 @@ std::string excluded_drives(const ClusterReport& report, int drive_failures) {
   std::vector<std::string> names;
   bool is_own = false;
   for (const NodeReport& node : report.nodes) {
-    if (!node.is_up || (node.is_self && has_copies)) continue;
+    if (!node.is_up || (node.is_voter && has_copies)) continue;
     if (!(node.is_voter && are_voters_needed) && !(node.drives.size() > 1 && are_nodes_needed))
       continue;
     is_own = node.is_self;
@@ -259,14 +259,10 @@ int voters_to_spare(const ClusterReport& report) {
 }
 
 int copied_drives_to_spare(const ClusterReport& report) {
-  int voters = 0;
-  bool is_own = false;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.is_voter) continue;
-    ++voters;
-    is_own = node.is_self;
-  }
-  return voters == 1 && is_own ? static_cast<int>(report.copies.drives_to_spare) : 0;
+  if (std::ranges::count_if(report.nodes, &NodeReport::is_voter) != 1) return 0;
+  const NodeReport& voter = *std::ranges::find_if(report.nodes, &NodeReport::is_voter);
+  if (voter.is_self) return static_cast<int>(report.copies.drives_to_spare);
+  return voter.own ? static_cast<int>(voter.own->metadata_drives_to_spare) : 0;
 }
 
 Tolerance data_tolerance(const ClusterReport& report) {
@@ -286,10 +282,7 @@ Tolerance data_tolerance(const ClusterReport& report) {
 }
 
 bool may_stop(const ClusterReport& report, const Verdict& verdict, NodeId id) {
-  const auto node = std::ranges::find(report.nodes, id, &NodeReport::id);
-  if (!verdict.is_readable || node == report.nodes.end()) return false;
-  if (!node->may_hold_data && !node->is_voter) return !is_redundancy_unknown(report);
-  if (verdict.failures_left == 0) return false;
+  if (!verdict.is_readable || verdict.failures_left == 0) return false;
   // A second outage can leave all data readable, but too few nodes for a write.
   std::size_t others = 0;
   std::size_t working = 0;

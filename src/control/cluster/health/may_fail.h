@@ -19,8 +19,7 @@ bool has_unprotected_chunks(const ClusterReport& report);
 // Whether chunks that were narrowed in an earlier outage can be unreadable now.
 bool may_lack_narrowed_chunks(const ClusterReport& report);
 int voters_to_spare(const ClusterReport& report);
-// Of a node that alone has the metadata, as this one knows of itself: so many drives may be lost,
-// whichever they are, and it still has it.
+// How many drives a sole voter can lose without losing the metadata.
 int copied_drives_to_spare(const ClusterReport& report);
 
 // A node that has no part in anything is not missed while it is down: it has not joined yet, or is

@@ -11,9 +11,9 @@
 namespace predastore::cluster {
 
 struct SelfReportRequest {
-  bool accepts_recent_links = false;  // a link that worked some seconds ago is not tested again
+  std::uint32_t max_age_ms = 0;  // a test that passed this recently is not repeated
 };
-BOOST_DESCRIBE_STRUCT(SelfReportRequest, (), (accepts_recent_links))
+BOOST_DESCRIBE_STRUCT(SelfReportRequest, (), (max_age_ms))
 
 struct LinkState {
   std::uint64_t to = 0;
@@ -45,9 +45,12 @@ struct SelfReport {
   std::optional<std::int64_t> distrusted_clock_step_ms{};
   CertificateState certificates{};
   std::vector<TaskFailure> failed_tasks{};
+  std::uint32_t metadata_drives_to_spare = 0;
+  bool is_stopping = false;
 };
 BOOST_DESCRIBE_STRUCT(SelfReport, (),
                       (links, metadata_problem, copies_problem, members_file_problem,
-                       outdated_scheme, distrusted_clock_step_ms, certificates, failed_tasks))
+                       outdated_scheme, distrusted_clock_step_ms, certificates, failed_tasks,
+                       metadata_drives_to_spare, is_stopping))
 
 }  // namespace predastore::cluster

@@ -62,6 +62,7 @@ void add_self_reports(ClusterReport& report,
     if (!node.own) continue;
     const SelfReport& own = *node.own;
     add_links(report, node, own, running);
+    if (own.is_stopping) report.unverified.push_back(fmt::format("node {} is stopping", node.name));
     if (node.is_self || !report.state) continue;  // ClusterView covers this node
     if (own.outdated_scheme)
       report.unverified.push_back(
@@ -99,7 +100,8 @@ void explain_self_reports(const ClusterReport& report, Verdict& verdict) {
     if (node.is_self || !node.own) continue;
     const SelfReport& own = *node.own;
     if (own.copies_problem)
-      verdict.add_reason({ProblemKind::metadata_copies, node.name}, *own.copies_problem);
+      verdict.add_reason({ProblemKind::metadata_copies, node.name},
+                         fmt::format("node {}: {}", node.name, *own.copies_problem));
     if (own.metadata_problem && report.state)
       verdict.add_reason(
           {.node = node.name, .advice = &kNoMetadataAdvice},

@@ -68,6 +68,19 @@ TEST_F(SelfReports, a_missing_report_is_unknown_but_an_older_release_only_a_warn
   EXPECT_EQ(verdict().warnings.size(), 1U);
 }
 
+TEST_F(SelfReports, a_stopping_node_is_no_redundancy) {
+  of(2)->is_stopping = true;
+  EXPECT_THAT(verdict().reasons, ElementsAre(::testing::HasSubstr("node n2 is stopping")));
+  EXPECT_EQ(verdict().failures_left, 0U);
+}
+
+TEST_F(SelfReports, every_node_counts_the_metadata_copies_of_a_sole_voter) {
+  report_.nodes[0].is_voter = report_.nodes[2].is_voter = false;
+  of(2)->metadata_drives_to_spare = 1;
+  add_self_reports(report_, responses_);
+  EXPECT_EQ(copied_drives_to_spare(report_), 1);
+}
+
 TEST(MayStop, a_second_node_may_stop_only_if_writes_keep_their_quorum) {
   ClusterReport report = three_nodes();
   report.rs = {3, 2};

@@ -16,7 +16,7 @@ struct StatusAnswer {
   std::string json;                   // empty when no node answered
   std::string state;                  // "unavailable" without an answer
   std::vector<std::string> problems;  // of the nodes that did not answer
-  std::vector<std::string> warnings;  // about the certificate of this command
+  std::vector<std::string> warnings;  // that only the client can detect
   std::vector<NodeView> views{};      // the individual responses
   bool is_denied = false;             // no response, because a certificate was rejected
 };

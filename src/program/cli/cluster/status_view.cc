@@ -12,7 +12,7 @@ namespace predastore::cli {
 
 bool is_conclusive(const NodeView& view) {
   const auto status = decode_response<api::Status>(view.json);
-  return status.complete && status.state != "unavailable";
+  return status.complete.value_or(false) && status.state != "unavailable";
 }
 
 const NodeView* best_informed(const std::vector<NodeView>& views) {
@@ -20,7 +20,7 @@ const NodeView* best_informed(const std::vector<NodeView>& views) {
     const bool serves = status.state != "unavailable";
     return std::tuple{serves,
                       status.ring_epoch != 0,
-                      serves && status.complete,
+                      serves && status.complete.value_or(false),
                       status.state != "healthy",
                       -std::int64_t{status.failures_left.value_or(0)},
                       status.nodes_up,

@@ -26,6 +26,12 @@ constexpr cluster::Advice kKeyProviderAdvice{
     "key_provider",
     "Start or unseal Vault, and check the node's token, before the cached keys expire.",
     "kms status"};
+constexpr cluster::Advice kProviderWarningAdvice{
+    "key_provider_warning", "Check the node's token and its configuration for Vault.",
+    "kms status"};
+constexpr cluster::Advice kKeyUnusableAdvice{
+    "key_unusable", "Restart no node. Restore the key version in Vault, or rotate the key.",
+    "kms status", true};
 
 struct KeysInUse {
   std::set<kms::VersionName> in_keyring;
@@ -76,13 +82,13 @@ void judge_keyring(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& 
 void judge_provider(const kms::NodeKeys& node, const KeysInUse& used, KeyHealth& health) {
   const cluster::ProblemCause cause{.node = node.name, .advice = &kKeyProviderAdvice};
   for (const std::string& warning : node.keyring.provider_warnings)
-    health.findings.push_back(
-        {{.node = node.name}, fmt::format("node {}: {}", node.name, warning)});
+    health.findings.push_back({{.node = node.name, .advice = &kProviderWarningAdvice},
+                               fmt::format("node {}: {}", node.name, warning)});
   const auto& versions = node.keyring.unusable_versions;
   if (!versions.empty() && node.keyring.access_error.empty()) {
     health.nodes_without_provider += 1;
     health.findings.push_back(
-        {{.node = node.name},
+        {{.node = node.name, .advice = &kKeyUnusableAdvice},
          fmt::format(
              "node {} cannot use Vault to decrypt with {}. If Vault has lost the version, "
              "restart no node, and run `predastore kms rotate NAME --provider keyring` before the "

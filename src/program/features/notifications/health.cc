@@ -48,10 +48,10 @@ void report_target(admin::FeatureHealth& health, const std::string& name,
                    const DeliveryState& state) {
   if (state.last_error) {
     health.findings.push_back(
-        {{.advice = &kDeliveryAdvice},
+        {{.advice = &kDeliveryAdvice, .resource = name},
          fmt::format("delivery to target {} is failing: {}", name, *state.last_error)});
   } else if (state.oldest_age_ms >= kDelayWarningMs) {
-    health.findings.push_back({{.advice = &kDeliveryAdvice},
+    health.findings.push_back({{.advice = &kDeliveryAdvice, .resource = name},
                                fmt::format("delivery to target {} is {} minutes behind", name,
                                            state.oldest_age_ms / 60'000)});
   }
@@ -78,7 +78,7 @@ void report_full_feeds(admin::FeatureHealth& health, const meta::pb::FeedList& l
     });
     if (buckets.empty()) continue;
     health.findings.push_back(
-        {{.advice = &kFullFeedAdvice},
+        {{.advice = &kFullFeedAdvice, .resource = buckets},
          fmt::format("the event backlog of {} is full, so {}", buckets,
                      refuses ? "writes are rejected" : "new events replace the oldest ones")});
   }
@@ -96,7 +96,7 @@ void report_gaps(admin::FeatureHealth& health, const meta::pb::FeedList& list,
         buckets_where(list, [&](const meta::pb::Feed& feed) { return is_recent(feed.counts()); });
     if (buckets.empty()) buckets = "a deleted bucket";
     health.findings.push_back(
-        {{.advice = &kGapAdvice},
+        {{.advice = &kGapAdvice, .resource = buckets},
          fmt::format("events of {} were {} in the last 24 hours", buckets, outcome)});
   };
   report(&meta::pb::FeedCounts::last_loss_ms, "lost or discarded");

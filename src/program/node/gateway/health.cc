@@ -67,7 +67,10 @@ Task<void> answer_starting(http::Exchange& exchange) {
 }
 
 Health::Health(Environment env, Sources sources)
-    : env_(env), sources_(std::move(sources)), looked_(env.clock) {}
+    : env_(env),
+      sources_(std::move(sources)),
+      looked_(env.clock),
+      may_stop_(env.clock, kLooksApart, sources_.may_stop) {}
 
 http::Handler Health::around(http::Handler next) {
   return answer_health([this](Probe probe) { return problem(probe); }, std::move(next));
@@ -93,24 +96,10 @@ Task<std::string> Health::problem(Probe probe) {
   co_return needs_catch_up ? catch_up_problem_ : problem_;
 }
 
-// The caller may have just stopped another node, so only an assessment that starts after its
-// request counts. Anyone can send the probe, so callers share assessments, which are spaced.
 Task<std::string> Health::maintenance_problem() {
-  const std::uint64_t wanted = assessment_count_ + (is_assessing_ ? 2 : 1);
-  while (assessment_count_ < wanted && !is_stopping_) {
-    if (is_assessing_ || env_.clock.now() < next_assessment_at_) {
-      const Instant until = is_assessing_ ? kNever : next_assessment_at_;
-      (void)co_await looked_.wait_until(until);
-      continue;
-    }
-    is_assessing_ = true;
-    may_stop_ = co_await sources_.may_stop();
-    is_assessing_ = false;
-    ++assessment_count_;
-    next_assessment_at_ = env_.clock.now() + kLooksApart;
-    looked_.notify_all();
-  }
-  co_return may_stop_ && !is_stopping_ ? "" : "the cluster needs this node";
+  bool may_stop = false;
+  if (!is_stopping_) may_stop = co_await may_stop_.fetch();
+  co_return may_stop && !is_stopping_ ? "" : "the cluster needs this node";
 }
 
 Task<void> Health::check_caught_up() {

@@ -8,6 +8,7 @@
 #include "env/environment.h"
 #include "env/sync.h"
 #include "http/server.h"
+#include "node/gateway/shared_query.h"
 
 namespace predastore::node {
 
@@ -68,10 +69,7 @@ class Health {
   Instant catch_up_check_at_{};
   std::string catch_up_problem_ = "not checked yet";  // stays empty once the node has caught up
   Signal looked_;
-  bool may_stop_ = false;
-  bool is_assessing_ = false;
-  std::uint64_t assessment_count_ = 0;  // completed
-  Instant next_assessment_at_{};
+  SharedQuery<bool> may_stop_;
 };
 
 }  // namespace predastore::node

@@ -1,29 +1,46 @@
 #include "node/startup/metrics_port.h"
 
+#include <memory>
 #include <utility>
+
+#include "node/gateway/shared_query.h"
 
 namespace predastore::node {
 namespace {
 
-Task<void> send_metrics(http::Exchange* exchange, admin::Dispatcher* dispatcher) {
+constexpr Duration kScrapePause = 250ms;
+
+struct Scrape {
   http::ResponseHead head;
-  head.status = 404;
-  Buffer body;
-  if (exchange->request().method == "GET" && exchange->request().path() == "/metrics") {
-    const admin::RouteMatch match = dispatcher->find_route("GET", "/metrics");
-    const admin::Caller anonymous;
-    auto response = co_await dispatcher->dispatch(match, anonymous, "");
-    head.status = response ? 200 : 503;
-    head.headers.add("Content-Type", std::string{match.route->options.content_type});
-    if (response) body = Buffer::take(std::move(response->body));
-  }
-  (void)co_await exchange->respond(std::move(head), std::move(body));
+  std::string body;
+};
+
+Task<Scrape> scrape_metrics(admin::Dispatcher* dispatcher) {
+  const admin::RouteMatch match = dispatcher->find_route("GET", "/metrics");
+  const admin::Caller anonymous;
+  auto response = co_await dispatcher->dispatch(match, anonymous, "");
+  Scrape scrape;
+  scrape.head.status = response ? 200 : 503;
+  scrape.head.headers.add("Content-Type", std::string{match.route->options.content_type});
+  if (response) scrape.body = std::move(response->body);
+  co_return scrape;
+}
+
+Task<void> send_metrics(http::Exchange* exchange, SharedQuery<Scrape>* scrapes) {
+  Scrape scrape;
+  scrape.head.status = 404;
+  if (exchange->request().method == "GET" && exchange->request().path() == "/metrics")
+    scrape = co_await scrapes->fetch();
+  Buffer body = Buffer::take(std::move(scrape.body));
+  (void)co_await exchange->respond(std::move(scrape.head), std::move(body));
 }
 
 }  // namespace
 
-http::Handler answer_metrics(admin::Dispatcher& dispatcher) {
-  return [&dispatcher](http::Exchange& exchange) { return send_metrics(&exchange, &dispatcher); };
+http::Handler answer_metrics(Clock& clock, admin::Dispatcher& dispatcher) {
+  auto scrapes = std::make_shared<SharedQuery<Scrape>>(
+      clock, kScrapePause, std::bind_front(scrape_metrics, &dispatcher));
+  return [scrapes](http::Exchange& exchange) { return send_metrics(&exchange, scrapes.get()); };
 }
 
 }  // namespace predastore::node

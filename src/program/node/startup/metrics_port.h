@@ -6,6 +6,6 @@
 namespace predastore::node {
 
 // Serves GET /metrics without authentication, and nothing else. `dispatcher` outlives the handler.
-http::Handler answer_metrics(admin::Dispatcher& dispatcher);
+http::Handler answer_metrics(Clock& clock, admin::Dispatcher& dispatcher);
 
 }  // namespace predastore::node
