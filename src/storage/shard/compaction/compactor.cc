@@ -15,6 +15,8 @@ using segment::RecordKind;
 
 constexpr std::size_t kVictimRecordsMax = 1 << 17;  // a round keeps their headers in memory
 constexpr Duration kHoldBack = 600s;
+constexpr Duration kDamageBackoffMin = 10s;
+constexpr Duration kDamageBackoffMax = 24h;
 // Smaller files of only tombstones are merged into the next output.
 constexpr std::uint64_t kMergedTombstonesMax = 128;
 constexpr Duration kPaceSlice = 100ms;  // after which the rate is looked at again
@@ -146,7 +148,8 @@ std::vector<ShardFileId> Compactor::pick() const {
   const std::set<ShardFileId> excluded = writer_->files_in_use();
   const auto is_excluded = [&](ShardFileId id) {
     const auto held = held_back_.find(id);
-    return excluded.contains(id) || (held != held_back_.end() && env_.clock.now() < held->second);
+    return excluded.contains(id) || is_postponed(id) ||
+           (held != held_back_.end() && env_.clock.now() < held->second);
   };
   const FileUsage& usage = writer_->usage();
   std::vector<ShardFileId> picked;
@@ -156,6 +159,20 @@ std::vector<ShardFileId> Compactor::pick() const {
   }
   pick_victims(usage, writer_->space_for_compaction(), plan().share_min, is_excluded, picked);
   return picked;
+}
+
+void Compactor::postpone_damaged(ShardFileId id) {
+  DamagedFile& file = damaged_[id];
+  file.backoff = std::clamp(2 * file.backoff, kDamageBackoffMin, kDamageBackoffMax);
+  file.retry_at = env_.clock.now() + file.backoff;
+  file.had_shards = writer_->usage().get(id).live_bytes > 0;
+}
+
+bool Compactor::is_postponed(ShardFileId id) const {
+  const auto file = damaged_.find(id);
+  if (file == damaged_.end() || env_.clock.now() >= file->second.retry_at) return false;
+  const bool was_emptied = file->second.had_shards && writer_->usage().get(id).live_bytes == 0;
+  return !was_emptied;
 }
 
 // Tombstones count as reclaimable until they prove to be needed. Without this note, every round
@@ -193,6 +210,7 @@ Task<Result<Compactor::Victim>> Compactor::load(ShardFileId id) {
 // A file that was deleted from outside, once repair has rewritten all of its shards.
 Task<void> Compactor::forget_missing(ShardFileId id) {
   requested_.erase(id);
+  damaged_.erase(id);
   writer_->file_removed(id);
   hooks_.file_removed(id);
   kv::Batch batch;
@@ -216,7 +234,7 @@ Task<Result<void>> Compactor::select(Round& round, std::vector<ShardFileId> pick
     Result<std::vector<bool>> kept = make_error(ErrorCode::Corruption);
     if (victim) kept = co_await find_kept(*victim);
     if (!kept && kept.error().code == ErrorCode::Corruption) {
-      held_back_[id] = env_.clock.now() + kHoldBack;
+      postpone_damaged(id);
       continue;
     }
     PREDA_CO_TRY(victim->is_kept, std::move(kept));
@@ -234,7 +252,7 @@ Task<Result<std::size_t>> Compactor::compact(Round& round, std::vector<ShardFile
     const auto result = co_await copy(round, victim);
     if (!result && result.error().code == ErrorCode::Corruption) {
       // Something live in it is damaged; repair writes it anew, and it is dead then.
-      held_back_[victim.file.id] = env_.clock.now() + kHoldBack;
+      postpone_damaged(victim.file.id);
       round.given_up.insert(victim.file.id);
       continue;
     }
@@ -445,6 +463,7 @@ Task<Result<std::size_t>> Compactor::remove_victims(Round& round) {
     auto file = co_await env_.files.open(path, FileMode{.write = true});
     PREDA_CO_CHECK(co_await env_.files.remove(path));
     requested_.erase(victim.file.id);
+    damaged_.erase(victim.file.id);
     writer_->file_removed(victim.file.id);
     hooks_.file_removed(victim.file.id);
     if (file) nameless.emplace_back(*std::move(file), victim.file.size_bytes);

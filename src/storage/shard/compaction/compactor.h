@@ -83,6 +83,12 @@ class Compactor {
     std::map<ShardKey, std::vector<Moved>> moved;
     std::set<ShardFileId> given_up;  // victims that stay: their copies are garbage
   };
+  // A file that could not be copied. Each attempt may leave a partial copy to be compacted in turn.
+  struct DamagedFile {
+    Instant retry_at;
+    Duration backoff{};
+    bool had_shards = false;
+  };
   struct Switch {
     std::map<ShardKey, std::vector<Moved>> moved;
     std::set<ShardFileId> given_up;
@@ -94,6 +100,8 @@ class Compactor {
   CompactionPlan plan() const;
   std::vector<ShardFileId> pick() const;
   Task<Result<void>> select(Round& round, std::vector<ShardFileId> picked);
+  void postpone_damaged(ShardFileId id);
+  bool is_postponed(ShardFileId id) const;
   bool note_tombstones(const Victim& victim);
   void expire_tombstone_count();
   Task<Result<Victim>> load(ShardFileId id);
@@ -124,7 +132,8 @@ class Compactor {
   bool stopping_ = false;
   bool is_running_ = false;
   std::set<ShardFileId> requested_;
-  std::map<ShardFileId, Instant> held_back_;  // until when: nothing to gain, or damaged
+  std::map<ShardFileId, DamagedFile> damaged_;
+  std::map<ShardFileId, Instant> held_back_;                      // until when: nothing to gain
   std::deque<std::pair<Instant, ShardFileId>> tombstone_counts_;  // when each expires
 };
 
