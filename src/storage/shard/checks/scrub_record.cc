@@ -24,9 +24,9 @@ std::chrono::milliseconds time_since(std::int64_t then_ms, WallTime now) {
   return now.time_since_epoch() - std::chrono::milliseconds{then_ms};
 }
 
-std::uint32_t record_checksum(ScrubRecord record) {
-  record.crc32 = 0;
-  return segment::crc32(as_bytes(encode_json(record)));
+// Covers the stored text, so that a release with other fields accepts the record.
+std::uint32_t record_checksum(std::string_view text) {
+  return segment::crc32(as_bytes(text.substr(0, text.rfind("\"crc32\""))));
 }
 
 }  // namespace
@@ -83,6 +83,18 @@ std::chrono::seconds ScrubRecord::age(WallTime now) const {
   return std::max(0s, std::chrono::floor<std::chrono::seconds>(elapsed));
 }
 
+std::string encode_scrub_record(ScrubRecord record) {
+  record.crc32 = record_checksum(encode_json(record));
+  return encode_json(record);
+}
+
+Result<ScrubRecord> decode_scrub_record(std::string_view text) {
+  ScrubRecord record;
+  if (!decode_json(text, record) || record.crc32 != record_checksum(text))
+    return make_error(ErrorCode::Corruption, "the scrub record is damaged");
+  return record;
+}
+
 Task<ScrubRecord> load_scrub_record(Environment env, std::string directory, DriveId drive) {
   ScrubRecord fresh;
   fresh.drive = to_hex(drive.span());
@@ -90,21 +102,21 @@ Task<ScrubRecord> load_scrub_record(Environment env, std::string directory, Driv
   const std::string path = directory + "/" + kScrubRecordFile;
   const auto bytes = co_await read_file(env.files, path, kScrubRecordMaxBytes);
   if (!bytes && bytes.error().code == ErrorCode::NotFound) co_return fresh;
-  ScrubRecord stored;
-  if (!bytes || !decode_json(bytes->text(), stored) || stored.crc32 != record_checksum(stored)) {
+  const Result<ScrubRecord> stored =
+      bytes ? decode_scrub_record(bytes->text()) : Result<ScrubRecord>{bytes.error()};
+  if (!stored) {
     telemetry::log_warn("failed to read the scrub record; the drive is suspect", {{"file", path}});
     fresh.is_suspect = true;
     co_return fresh;
   }
-  if (stored.drive != fresh.drive) co_return fresh;
-  co_return stored;
+  if (stored->drive != fresh.drive) co_return fresh;
+  co_return *stored;
 }
 
 Task<Result<void>> store_scrub_record(Environment env, std::string directory, ScrubRecord record) {
   // This directory is missing beneath the mount point of a disk that was unmounted (rule 22).
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory + "/shards"));
-  record.crc32 = record_checksum(record);
-  Buffer bytes = Buffer::take(encode_json(record));
+  Buffer bytes = Buffer::take(encode_scrub_record(std::move(record)));
   const std::string path = directory + "/" + kScrubRecordFile;
   co_return co_await write_file_durably(env.files, path, std::move(bytes));
 }
