@@ -11,6 +11,7 @@ namespace predastore::shard {
 namespace {
 
 constexpr Duration kDirectoryInterval = 1h;
+constexpr Duration kJournalInterval = 24h;  // a pass can outlast many generations of its files
 constexpr Duration kCursorSaveInterval = 1min;
 constexpr Duration kScrubRetryInterval = 1s;
 constexpr Duration kFailedPassBackoff = 10s;  // doubles up to about a day
@@ -118,9 +119,13 @@ Task<void> Scrubber::run_pass() {
   file_ = {};
   co_await save_if_due();
   step_started_at_ = env_.clock.now();
-  const Result<void> journal = co_await scrub_journal();
-  if (!journal && !is_interrupted()) record_.pass->failure = journal.error().detail;
-  while (!is_interrupted()) {
+  for (Instant journal_due = step_started_at_; !is_interrupted();) {
+    if (env_.clock.now() >= journal_due) {
+      const Result<void> journal = co_await scrub_journal();
+      if (is_interrupted()) co_return;
+      if (!journal) record_.pass->failure = journal.error().detail;
+      journal_due = env_.clock.now() + kJournalInterval;
+    }
     (void)hand_over_journal_files();
     const auto id = writer_->usage().next_file(std::optional<ShardFileId>{record_.pass->cursor});
     if (!id) break;

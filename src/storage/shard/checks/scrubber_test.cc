@@ -1,6 +1,7 @@
 // When passes run, and when a drive is suspect.
 #include "shard/checks/scrubber.h"
 
+#include "digest/crc.h"
 #include "shard/checks/scrub_pace.h"
 #include "shard/testing/test_support.h"
 
@@ -27,6 +28,15 @@ class ScrubSchedule : public ::testing::Test {
     if (!has_quorum_) co_return make_error(ErrorCode::Unavailable, "no quorum");
     queue_.insert(shards.begin(), shards.end());
     co_return Result<void>{};
+  }
+  Task<Result<std::uint64_t>> verify_journal_file() const {
+    if (is_journal_damaged_) co_return make_error(ErrorCode::Corruption, "injected");
+    co_return std::uint64_t{1};
+  }
+  void remove(std::uint32_t first, std::uint32_t last) {
+    for (std::uint32_t i = first; i <= last; ++i)
+      ASSERT_TRUE(
+          machine_.run(machine_.store->remove({{key_of(i), Generation{1}}}, machine_.soon())));
   }
   Result<void> put(std::uint32_t number) {
     return machine_.run(
@@ -76,6 +86,7 @@ class ScrubSchedule : public ::testing::Test {
   }
 
   bool has_quorum_ = true;
+  bool is_journal_damaged_ = false;
   std::set<ShardKey> queue_;
   testing::TestMachine machine_;
 };
@@ -130,6 +141,39 @@ TEST_F(ScrubSchedule, unrepaired_damage_starts_no_further_pass) {
     machine_.store->start_scrub();
     EXPECT_FALSE(after(15s).is_suspect);
   }
+}
+
+TEST_F(ScrubSchedule, compaction_does_not_copy_a_file_with_unrepaired_damage_endlessly) {
+  const auto compact = [this] { return machine_.run(machine_.store->compact_once()).value(); };
+  const std::string damaged = locate(3).first;
+  corrupt_and_read(3);
+  after(20s);
+  remove(4, 7);
+  std::size_t removed_count = 0;
+  for (int minute = 0; minute < 600; ++minute) {
+    removed_count += compact();
+    if (minute > 2) after(1min);
+  }
+  EXPECT_EQ(removed_count, 2U);  // the empty file, and a partial copy of the damaged one
+  EXPECT_LT(machine_.damage.size(), 20U);
+  remove(0, 3);
+  compact();
+  EXPECT_FALSE(machine_.disk.live_names.contains(damaged));
+}
+
+TEST_F(ScrubSchedule, a_long_pass_verifies_the_journal_daily) {
+  ASSERT_TRUE(machine_.run(machine_.files.create_directories("/drive/journal")));
+  ASSERT_TRUE(machine_.run(
+      write_file_durably(machine_.files, "/drive/journal/a", Buffer::take(std::string{"a"}))));
+  machine_.options.journal = {
+      "/journal", [this](FileSystem*, const std::string&) { return verify_journal_file(); },
+      [](const DriveId&, const std::set<std::string>&) { return true; }};
+  machine_.options.scrub_period = 14 * 24h;
+  machine_.options.scrub_bytes_per_second = 4;  // a pass takes three days
+  restart();
+  EXPECT_FALSE(after(1h).is_suspect);
+  is_journal_damaged_ = true;
+  EXPECT_TRUE(after(47h).is_suspect);
 }
 
 TEST_F(ScrubSchedule, only_new_damage_behind_the_cursor_repeats_the_pass) {
@@ -206,10 +250,10 @@ TEST_F(ScrubSchedule, a_file_that_was_abandoned_after_a_write_error_is_covered) 
 }
 
 TEST_F(ScrubSchedule, a_pass_that_skips_a_file_clears_no_suspicion) {
-  corrupt_and_read(0);
   machine_.disk.fault = [bad = locate(6).first](std::string_view, const std::string& path) {
     return path == bad ? make_error(ErrorCode::Unavailable, "injected") : Result<void>{};
   };
+  corrupt_and_read(0);
   EXPECT_EQ(after(20s).state, ScrubState::failed);
   EXPECT_TRUE(status().is_suspect);
   EXPECT_FALSE(status().has_completed_pass);
@@ -226,6 +270,18 @@ TEST_F(ScrubSchedule, a_damaged_record_makes_the_drive_suspect) {
   ASSERT_TRUE(machine_.open());
   EXPECT_TRUE(status().is_suspect);
   EXPECT_FALSE(after(20s).is_suspect);
+}
+
+TEST_F(ScrubSchedule, a_record_of_a_release_with_more_fields_is_valid) {
+  machine_.store->start_scrub();
+  after(20s);
+  ASSERT_TRUE(machine_.close());
+  std::string& text = machine_.disk.live_names.at("/drive/scrub.json")->live;
+  text = text.substr(0, text.find("\"crc32\"")) + "\"later\":1,";
+  text += "\"crc32\":" + std::to_string(digest::crc32(as_bytes(text))) + "}";
+  ASSERT_TRUE(machine_.open());
+  EXPECT_FALSE(status().is_suspect);
+  EXPECT_TRUE(status().has_completed_pass);
 }
 
 TEST_F(ScrubSchedule, a_scrub_is_overdue_after_two_periods_but_not_just_after_a_start) {
