@@ -111,7 +111,7 @@ class Build(stores.PredastoreCluster):
         if report["errors"]:
             raise RuntimeError(f"requests failed: {report['errors']}")
         self.command("scrub", "status", "--wait")
-        return float(report["requests_per_second"])
+        return float(report["operations"][load[0]]["requests_per_s"])
 
     def idle_scrub_rate(self) -> float:
         """MiB/s of each drive, including the time of the commands."""
