@@ -47,7 +47,7 @@ ResolvedSetting SettingsRecord::resolve(const std::string& key, std::string_view
                 supplier};
     }
   }
-  return {node::default_shared_settings().at(key)};
+  return {node::default_shared_settings()[key]};
 }
 
 node::SharedSettings SettingsRecord::values_of(std::string_view id) const {
@@ -73,12 +73,16 @@ void SettingsRecord::publish(const std::string& id, const node::SharedSettings& 
 }
 
 void SettingsRecord::remove_node(const std::string& id) {
+  if (!lists_node(removed, id)) removed.push_back(id);
+  withdraw_node(entries, id, [&](const SettingEntry& entry) {
+    const auto inherits = [&](const std::string& heir) {
+      return !lists_node(removed, heir) && resolve(entry.key, heir).supplier == id;
+    };
+    return !inherits({}) && std::ranges::none_of(joined, inherits);
+  });
   const auto has_node = [&](const SettingEntry& entry) { return lists_node(entry.nodes, id); };
-  if (std::ranges::none_of(entries, has_node)) {
-    for (auto* const ids : {&founders, &joined, &removed}) std::erase(*ids, id);
-  } else if (!lists_node(removed, id)) {
-    removed.push_back(id);
-  }
+  if (std::ranges::any_of(entries, has_node)) return;
+  for (auto* const ids : {&founders, &joined, &removed}) std::erase(*ids, id);
 }
 
 void SettingsRecord::set(const std::string& key, std::optional<node::SettingValue> value) {

@@ -45,7 +45,8 @@ struct SettingsRecord {
 
   // Replaces all that the node has published before.
   void publish(const std::string& id, const node::SharedSettings& configured);
-  // Keeps the node's values: replacing the first machine must not end the audit log.
+  // Keeps the values that a member or a joining node inherits: replacing the first machine must not
+  // end the audit log. Drops the others, so that they cannot come into effect later.
   void remove_node(const std::string& id);
   // Also drops the values of removed nodes, whose files can no longer be edited.
   void set(const std::string& key, std::optional<node::SettingValue> value);

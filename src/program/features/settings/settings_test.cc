@@ -84,6 +84,19 @@ TEST_F(SettingInheritance, the_value_of_a_removed_node_stays_with_a_warning) {
   EXPECT_EQ(proxies(), "----");
 }
 
+TEST_F(SettingInheritance, an_unused_value_of_a_removed_node_does_not_return) {
+  start("a", "1");
+  start("b");
+  start("c", "3");
+  record_.remove_node("a");
+  EXPECT_EQ(proxies(), "1133");
+  start("b", "2");
+  record_.remove_node("a");
+  start("b");
+  start("c");
+  EXPECT_EQ(proxies(), "----");
+}
+
 TEST_F(SettingInheritance, differences_and_an_overridden_command_are_named) {
   start("a", "1");
   EXPECT_TRUE(findings({{"a", config_}, {"b", config_}}).empty());
