@@ -7,6 +7,7 @@ import threading
 
 import harness
 from joined_cluster import JoinedClusterTest
+from lost_metadata import lose_metadata, restore_cluster, wait_for_recovery_point
 
 SECURE = '[audit]\nfile = "audit.log"\n[s3]\ntrusted_proxies = ["127.0.0.1"]\n'
 INTERNAL_ONLY = {"Version": "2012-10-17", "Statement": [{
@@ -73,6 +74,13 @@ class SharedSettings(JoinedClusterTest):
         self.addCleanup(self.restart, number, config)
         self.restart(number, config.replace(old, new))
 
+    def elect_first_node(self):
+        def transfer():
+            self.cluster.run_admin("meta", "transfer", "n1")
+            return self.cluster.expect_status()["leader"] == "n1"
+
+        harness.wait_for("n1 is the leader", transfer)
+
     def wait_audited(self, file, text):
         path = self.cluster.dir / file
         harness.wait_for(f"{file} has {text}", lambda: path.exists() and text in path.read_text())
@@ -123,6 +131,11 @@ class SharedSettings(JoinedClusterTest):
         obstacle.mkdir()
         self.set("audit.file", "--audit-file", "audit-2.log")
         self.cluster.wait_for_problem("node n2 cannot deliver", code="audit_log_failing")
+        self.elect_first_node()
+        self.cluster.pause(2)  # a slow response must not hide the problem
+        delay = threading.Timer(1, self.cluster.resume, (2,))
+        delay.start()
+        self.addCleanup(delay.join)
         self.cluster.expect_status(state="degraded")
         self.get(2, "/intranet/queued")
         obstacle.rmdir()
@@ -145,15 +158,17 @@ class SharedSettings(JoinedClusterTest):
         self.addCleanup(collector.server_close)
         self.addCleanup(collector.shutdown)
 
-        def wait_received(path, authorization, text, count=1):
-            harness.wait_for(f"{path} has {text}", lambda: count <= sum(
-                batch[2].count(text) for batch in collector.batches
-                if batch[:2] == (path, authorization)))
+        def wait_received(path, authorization, text):
+            harness.wait_for(f"{path} has {text}", lambda: any(
+                text in batch[2] for batch in collector.batches if batch[:2] == (path, authorization)))
 
         origin, token = f"http://127.0.0.1:{collector.server_port}", self.cluster.base / "bearer"
         token.write_text("s3cret\n")
         self.set("audit.webhook", "--audit-webhook", f"{origin}/s3cret",
                  "--audit-webhook-token-file", token)
+        self.cluster.report("cluster show")
+        wait_received("/s3cret", "Bearer s3cret", "predastore:GetCluster")
+        collector.batches.clear()
         shown = str(self.cluster.through(2).report("cluster show"))
         self.assertIn(origin, shown)
         self.assertNotIn("s3cret", shown + str(self.cluster.expect_status()))
@@ -161,12 +176,11 @@ class SharedSettings(JoinedClusterTest):
         self.set("audit.webhook", "--audit-webhook", f"{origin}/second")
         self.cluster.report("cluster show")
         wait_received("/second", None, "predastore:GetCluster")
-        wait_received("/s3cret", "Bearer s3cret", "predastore:SetCluster", 2)
+        wait_received("/s3cret", "Bearer s3cret", "predastore:SetCluster")
         self.cluster.expect_not_logged("s3cret")
 
     def test_diagnosis_works_while_the_first_machine_is_down(self):
-        self.cluster.run_admin("meta", "transfer", "n1")
-        self.cluster.wait_for_status(leader="n1")
+        self.elect_first_node()
         self.cluster.kill(1)
         second = self.cluster.through(2)
         second.wait_for_status(state="degraded")
@@ -176,6 +190,14 @@ class SharedSettings(JoinedClusterTest):
         self.assertNotIn("differs", second.problems())
         for command in ("key ls", "heal pause", "cluster set --trusted-proxies none"):
             self.assertIn("requires an operator", second.run_admin(*command.split()).stderr)
+
+    def test_the_settings_survive_a_restore(self):
+        self.set("audit.file", "--audit-file", "restored-audit.log")
+        wait_for_recovery_point(self.cluster.expect_status)
+        lose_metadata(self.cluster)
+        restore_cluster(self.cluster)
+        self.assertEqual(self.decision(2), 403)
+        self.wait_audited("n2/restored-audit.log", "203.0.113.7")
 
 
 if __name__ == "__main__":

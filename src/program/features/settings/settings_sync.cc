@@ -12,7 +12,9 @@ namespace {
 
 constexpr Duration kSettingsSyncTimeout = 5s;
 constexpr Duration kSettingsStartInterval = 100ms;
-constexpr Duration kSettingsPollTimeout = 500ms;
+constexpr Duration kSettingsReportTimeout = 250ms;
+// As long as the health survey waits, so that `status` names each node whose report is missing.
+constexpr Duration kSettingsPollTimeout = 1500ms;
 
 }  // namespace
 
@@ -100,7 +102,7 @@ Instant SettingsSync::next_run(Instant now) {
 
 // A node that cannot refresh reports the values that it still uses.
 Task<SettingsReport> SettingsSync::report() {
-  (void)co_await refresh(host_.env.clock.now() + kSettingsPollTimeout / 2);
+  (void)co_await refresh(host_.env.clock.now() + kSettingsReportTimeout);
   SettingsReport own{.values = comparable_settings(host_.options.config, values_),
                      .publish_failure = publish_failure_};
   if (gateway_.add_problems) gateway_.add_problems(own);
