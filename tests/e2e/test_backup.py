@@ -32,6 +32,7 @@ class BackupTest(harness.ClusterTest):
         done = self.cluster.run("meta", "restore", backup, "--config", config, "--yes", timeout=1800)
         log(f"restored in {time.monotonic() - begin:.1f} s: {done.stdout}")
         self.assertIn("assigns votes automatically", done.stdout)
+        self.assertIn("shared settings", done.stdout)
         self.cluster.start_all()
         wait_for("all replicas vote again", lambda: sorted(self.voters()) == ["n1", "n2", "n3"], 600)
 

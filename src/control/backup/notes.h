@@ -28,6 +28,7 @@ inline constexpr const char* kRevertedProtections =
     "  policies and public access blocks: `predastore user ls`, GetBucketPolicy\n"
     "  disabled or removed access keys: `predastore key ls`\n"
     "  revoked certificates: `predastore cert revoke` without arguments\n"
+    "  trusted proxies, the audit log and other shared settings: `predastore cluster show`\n"
     "  master key rotations: `predastore kms key ls`\n"
     "No notifications are sent for reverted changes. Check `predastore target ls`, and compare\n"
     "the state of each consumer with a listing of its bucket.\n";
