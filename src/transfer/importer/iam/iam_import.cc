@@ -35,7 +35,7 @@ constexpr std::ptrdiff_t kPlannedLinksMax = 100;  // groups or policies of a use
 constexpr std::size_t kKeyDescriptionMaxBytes = 256;
 constexpr std::string_view kMinioNameConditionKey = "aws:PrincipalTag/minio-name";
 constexpr const char* kMinioRootPolicy =
-    R"({"Statement":[{"Effect":"Allow","copy::Action":"s3:*","Resource":"arn:aws:s3:::*"}]})";
+    R"({"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::*"}]})";
 
 std::string imported_key_description(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');

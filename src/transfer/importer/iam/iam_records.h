@@ -18,7 +18,7 @@ inline constexpr std::string_view kMinioNameTag = "minio-name";
 // The inline policy of a disabled group.
 inline constexpr const char* kDisabledGroupPolicyName = "disabled-in-minio";
 inline constexpr const char* kDenyEverythingPolicy =
-    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","copy::Action":"*","Resource":"*"}]})";
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Deny","Action":"*","Resource":"*"}]})";
 
 // Chooses the names of one kind of entity. MinIO accepts any character, and distinguishes case.
 class IamNames {
