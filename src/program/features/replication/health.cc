@@ -142,6 +142,31 @@ void export_target_totals(admin::MetricsPage& page, const std::string& name,
              "Destinations that accept no changes at present.", totals.failing_count, labels);
 }
 
+Task<Result<Described>> inspect_with(const replication::Coverages& coverages,
+                                     meta::SettingsService& meta,
+                                     const meta::pb::Replication& replication,
+                                     const meta::pb::ReplicationDestination& stored,
+                                     Instant deadline) {
+  const std::int64_t now_ms = meta.wall_now().time_since_epoch().count();
+  Described body = describe_destination(replication, stored, now_ms);
+  const auto coverage = coverages.of(replication, stored);
+  if (coverage) body.coverage = json_names(*coverage)[static_cast<std::size_t>(*coverage)];
+  body.state = destination_state(body);
+  if (body.failed == 0 || body.degraded) co_return body;
+  // A destination that denies every write passes its probes, and has no lag.
+  meta::pb::ReadReplication query;
+  query.set_incarnation(replication.incarnation());
+  query.set_destination(stored.id());
+  query.set_list(static_cast<std::uint32_t>(meta::ItemList::failed));
+  query.set_items_max(kInspectedFailures);
+  PREDA_CO_TRY(const auto page, co_await meta.fetch(std::move(query), deadline));
+  body.degraded =
+      page.is_truncated() || std::ranges::any_of(page.items(), [now_ms](const auto& item) {
+        return now_ms - item.time_ms() > kReplicationFailingMs;
+      });
+  co_return body;
+}
+
 }  // namespace
 
 std::string ascii_error(std::string text) {
@@ -187,35 +212,20 @@ Task<Result<Described>> inspect_destination(meta::SettingsService& meta,
                                             const meta::pb::Replication& replication,
                                             const meta::pb::ReplicationDestination& stored,
                                             Instant deadline) {
-  const std::int64_t now_ms = meta.wall_now().time_since_epoch().count();
-  Described body = describe_destination(replication, stored, now_ms);
-  PREDA_CO_TRY(const auto coverage,
-               co_await replication::fetch_coverage(meta, replication, stored, deadline));
-  if (coverage) body.coverage = json_names(*coverage)[static_cast<std::size_t>(*coverage)];
-  body.state = destination_state(body);
-  if (body.failed == 0 || body.degraded) co_return body;
-  // A destination that denies every write passes its probes, and has no lag.
-  meta::pb::ReadReplication query;
-  query.set_incarnation(replication.incarnation());
-  query.set_destination(stored.id());
-  query.set_list(static_cast<std::uint32_t>(meta::ItemList::failed));
-  query.set_items_max(kInspectedFailures);
-  PREDA_CO_TRY(const auto page, co_await meta.fetch(std::move(query), deadline));
-  body.degraded =
-      page.is_truncated() || std::ranges::any_of(page.items(), [now_ms](const auto& item) {
-        return now_ms - item.time_ms() > kReplicationFailingMs;
-      });
-  co_return body;
+  PREDA_CO_TRY(const auto coverages, co_await replication::Coverages::fetch(&meta, deadline));
+  co_return co_await inspect_with(coverages, meta, replication, stored, deadline);
 }
 
 Task<Result<Destinations>> fetch_destinations(meta::SettingsService* meta, Instant deadline) {
   PREDA_CO_TRY(const auto list, co_await meta::fetch_replications(*meta, deadline));
   Destinations all;
+  if (list.replications().empty()) co_return all;
+  PREDA_CO_TRY(const auto coverages, co_await replication::Coverages::fetch(meta, deadline));
   for (const meta::pb::Replication& replication : list.replications()) {
     for (const meta::pb::ReplicationDestination& stored : replication.destinations()) {
       if (stored.is_removed()) continue;
       PREDA_CO_TRY(Described each,
-                   co_await inspect_destination(*meta, replication, stored, deadline));
+                   co_await inspect_with(coverages, *meta, replication, stored, deadline));
       all.push_back(std::move(each));
     }
   }

@@ -111,18 +111,21 @@ struct SurveyStep {
 
 }  // namespace
 
-Task<Result<std::optional<Coverage>>> fetch_coverage(meta::SettingsService& meta,
-                                                     const meta::pb::Replication& replication,
-                                                     const Destination& destination,
-                                                     Instant deadline) {
-  PREDA_CO_TRY(const bool is_surveyed,
-               co_await meta.has_reached(feature::kHealthReports, deadline));
-  if (!is_surveyed || replication.is_bucket_deleted()) co_return std::optional<Coverage>{};
-  PREDA_CO_TRY(const auto text,
-               co_await kSurveys.get(meta, deadline, survey_id(replication, destination)));
-  const SurveyRecord record = survey_in(text.value_or(""));
-  co_return std::optional{record.generation < destination.generation() ? Coverage::checking
-                                                                       : record.coverage};
+Task<Result<Coverages>> Coverages::fetch(meta::SettingsService* meta, Instant deadline) {
+  Coverages all;
+  PREDA_CO_TRY(all.is_surveyed_, co_await meta->has_reached(feature::kHealthReports, deadline));
+  PREDA_CO_TRY(const auto members, co_await kSurveys.list(*meta, deadline));
+  all.records_.insert(members.begin(), members.end());
+  co_return all;
+}
+
+std::optional<Coverage> Coverages::of(const meta::pb::Replication& replication,
+                                      const Destination& destination) const {
+  if (!is_surveyed_ || replication.is_bucket_deleted()) return std::nullopt;
+  const auto found = records_.find(survey_id(replication, destination));
+  if (found == records_.end()) return Coverage::checking;
+  const SurveyRecord record = survey_in(found->second);
+  return record.generation < destination.generation() ? Coverage::checking : record.coverage;
 }
 
 CoverageSurvey::CoverageSurvey(Clock& clock, meta::MetaService& meta,

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "base/json/codec.h"
@@ -23,10 +24,19 @@ constexpr std::array<std::string_view, 5> json_names(Coverage /*tag*/) {
   return {"checking", "complete", "empty", "unmatched", "not_sent"};
 }
 
-// None in a cluster that is too old for the survey, and for a deleted bucket.
-Task<Result<std::optional<Coverage>>> fetch_coverage(
-    meta::SettingsService& meta, const meta::pb::Replication& replication,
-    const meta::pb::ReplicationDestination& destination, Instant deadline);
+// The stored results for all destinations. A health check has no time to read them one by one.
+class Coverages {
+ public:
+  static Task<Result<Coverages>> fetch(meta::SettingsService* meta, Instant deadline);
+
+  // None in a cluster that is too old for the survey, and for a deleted bucket.
+  std::optional<Coverage> of(const meta::pb::Replication& replication,
+                             const meta::pb::ReplicationDestination& destination) const;
+
+ private:
+  bool is_surveyed_ = false;
+  std::map<std::string, std::string> records_;
+};
 
 // On the leader: after a change of the rules, lists the bucket up to the first object that they
 // leave unsent. It continues when that object is replaced or deleted.
