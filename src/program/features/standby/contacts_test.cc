@@ -51,12 +51,23 @@ TEST_F(StandbyContacts, the_downtime_of_the_source_is_no_alarm_unless_the_standb
   EXPECT_EQ(summary(), "following");
   report(Condition::failing);
   report(Condition::lagging);
-  EXPECT_EQ(summary(), "lagging");
+  EXPECT_EQ(summary(), "failing");
   watch(1min);
   report(Condition::lagging);
   EXPECT_EQ(summary(), "lagging degraded");
   report(Condition::following);
   EXPECT_EQ(summary(), "following");
+}
+
+TEST_F(StandbyContacts, a_standby_that_stops_for_changing_reasons_degrades_the_source) {
+  for (int i = 0; i < 7; ++i) {
+    report(i % 2 == 0 ? Condition::failing : Condition::lagging);
+    watch(10s);
+  }
+  EXPECT_EQ(summary(), "failing degraded");
+  for (const Condition each : {Condition::following, Condition::paused, Condition::lagging})
+    report(each);
+  EXPECT_EQ(summary(), "lagging degraded");
 }
 
 TEST_F(StandbyContacts, a_late_report_does_not_revive_a_standby_that_has_ended) {

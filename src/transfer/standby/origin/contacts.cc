@@ -23,7 +23,12 @@ bool is_valid(const Report& report) {
 bool is_news(const Contact& last, const Contact& next) {
   if (last.started_ms != next.started_ms) return true;
   if (last.condition == Condition::ended) return false;  // the report was overtaken
-  return last.is_silent || last.condition != next.condition ||
+  // A standby can alternate between these two, also after an outage of this cluster.
+  const auto is_behind = [](const Contact& each) {
+    return each.condition == Condition::lagging || each.condition == Condition::failing;
+  };
+  const bool is_same = last.condition == next.condition || (is_behind(last) && is_behind(next));
+  return last.is_silent || !is_same ||
          std::abs(next.contact_ms - last.contact_ms) * 1ms >= kReportInterval / 2;
 }
 
@@ -56,8 +61,7 @@ Task<Result<void>> record_contact(meta::Client* meta, std::string report, Instan
     if (stored.key() != change.name()) continue;
     const Contact last = Contact::decode(stored.value()).value_or(Contact{});
     if (!is_news(last, next)) co_return Result<void>{};
-    const bool persists = last.was_stopped || last.is_silent || last.condition == next.condition;
-    next.was_stopped = is_stopped(next.condition) && persists;
+    next.was_stopped = is_stopped(next.condition) && (last.is_silent || is_stopped(last.condition));
     change.set_has_expected(true);
     change.set_expected(stored.value());
   }
