@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """What both sites report when a standby or a replication stops, or omits objects."""
 
+import functools
+import http.client
 import json
+import ssl
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
+from harness import wait_for
 from observe import EXIT_DEGRADED
 from replication_pair import TIMEOUT, Pair
 from source_proxy import SourceProxy, error_reply, respond
@@ -19,6 +24,18 @@ def put_rule(pair, prefix):
         f"<Destination><Bucket>arn:aws:s3:::{pair.target}</Bucket></Destination>"
         "</Rule></ReplicationConfiguration>",
     )
+
+
+def wait_for_probes(site, *paths):
+    address = site.endpoint().removeprefix("https://")
+    trust = ssl.create_default_context(cafile=site.s3_ca)
+
+    def succeeds(path):
+        with closing(http.client.HTTPSConnection(address, timeout=TIMEOUT, context=trust)) as link:
+            link.request("GET", path)
+            return link.getresponse().status == 200
+
+    wait_for(f"{paths} succeed", lambda: all(map(succeeds, paths)), TIMEOUT)
 
 
 class SecondCopy(SiteTest):
@@ -43,6 +60,13 @@ class SecondCopy(SiteTest):
         first.wait_healthy()
         for number in 1, 2, 3:
             first.through(number).wait_for_problem("is paused", code="remote_standby")
+        for site, code in (first, "remote_standby"), (second, "standby"):
+            wait_for_probes(site, "/-/health", "/-/ready", "/minio/health/cluster")
+            mute = functools.partial(site.run_admin, "health", "mute", code, "--for", "1h")
+            wait_for("the mute", mute, TIMEOUT, until=lambda done: done.returncode == 0)
+            site.wait_for_status(state="healthy")
+            site.query("health", "unmute", code)
+        wait_for_probes(first, "/minio/health/cluster?maintenance=true")
 
         first.query("key", "disable", key.access_key)
         standby.run("resume")
@@ -58,6 +82,12 @@ class SecondCopy(SiteTest):
         standby.run("promote", "--yes")
         self.assertNotIn("standby", second.wait_for_status(state="healthy"))
         first.wait_for_status(state="healthy", standbys=[])
+
+    def test_the_source_lists_a_standby_from_its_start(self):
+        source = self.site()
+        key = source.create_key("--standby")
+        Standby(self.site(), key).run("start")
+        self.assertEqual(len(source.report("standby status")["standbys"]), 1)
 
     def test_a_rule_that_omits_existing_objects_says_so(self):
         site = self.site(tls=False)

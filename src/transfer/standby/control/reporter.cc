@@ -11,6 +11,11 @@ constexpr Duration kReportTimeout = 20s;
 constexpr Duration kEndReportTimeout = 2s;
 constexpr copy::SourceOptions kReportOptions{.connections_max = 1, .retry_timeout = 1s};
 
+// The start reports to a Predastore source before the follower has stored the kind of the source.
+bool may_be_listed(const Snapshot& snapshot) {
+  return snapshot.state.has_feed || snapshot.state.generation == 0;
+}
+
 Task<Result<void>> send_report(Clock& clock, meta::MetaService& meta, Origin& origin,
                                const Snapshot& snapshot, Condition condition) {
   const Instant deadline =
@@ -48,7 +53,7 @@ Task<Result<void>> Reporter::run_once() {
   PREDA_CO_TRY(const Snapshot snapshot, co_await fetch_snapshot(&meta_, &env_.clock, deadline));
   const Condition condition = snapshot.condition();
   const bool is_due = condition != reported_ || env_.clock.now() >= due_;
-  if (!snapshot.spec || !snapshot.state.has_feed || !is_due || is_stopping())
+  if (!snapshot.spec || !may_be_listed(snapshot) || !is_due || is_stopping())
     co_return Result<void>{};
   // An orderly end has its own report.
   const OperationKind pending = snapshot.spec->operation.value_or(Operation{}).kind;
@@ -65,7 +70,7 @@ Task<Result<void>> Reporter::run_once() {
 }
 
 Task<Result<void>> report_end(Environment env, meta::MetaService* meta, const Snapshot* snapshot) {
-  if (!snapshot->state.has_feed) co_return Result<void>{};
+  if (!may_be_listed(*snapshot)) co_return Result<void>{};
   PREDA_CO_TRY(const auto origin, make_origin(env, snapshot->spec->source, kReportOptions));
   co_return co_await send_report(env.clock, *meta, *origin, *snapshot, Condition::ended);
 }

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
 #include "copy/control.h"
 #include "copy/source/source_lease.h"
 #include "model/bucket_name.h"
@@ -132,6 +133,16 @@ Task<Result<ProbedSource>> probe_source(const ControlContext* context, const Spe
   co_return found;
 }
 
+// Otherwise the source would never miss a standby that fails before its first periodic report.
+Task<Result<void>> report_start(const copy::ControlContext* local, const Spec* spec) {
+  PREDA_CO_TRY(const auto cluster, co_await local->meta.cluster_state(local->deadline()));
+  PREDA_CO_TRY(const auto origin, make_origin(local->env, spec->source, kProbeOptions));
+  PREDA_CO_TRY(const auto lease, local->sources->acquire(spec->source));
+  lease->on_stop([client = origin.get()] { client->stop(); });
+  const Report report{to_hex(cluster.cluster_id.bytes), spec->started_ms, Condition::copying};
+  co_return co_await origin->send_report(encode_json(report));
+}
+
 // Leaves the buckets that this request adds. The others must not prevent a change of credentials.
 Result<void> keep_added_buckets(std::set<std::string>& found, const Spec& spec,
                                 const std::optional<Spec>& current) {
@@ -202,7 +213,10 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
     return {};
   };
   Store store{local.meta};
-  co_return co_await store.change_spec(change, with, local.deadline());
+  PREDA_CO_CHECK(co_await store.change_spec(change, with, local.deadline()));
+  // An older source rejects the report.
+  if (!snapshot.spec && source.overview) (void)co_await report_start(&local, &spec);
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::standby
