@@ -37,6 +37,11 @@ const STATES: Record<Destination["state"], [label: string, tone: Tone]> = {
   paused: ["Paused", "warning"],
 };
 
+const OMISSIONS: Partial<Record<string, string>> = {
+  not_sent: "Existing objects were not sent. To send them, enable ExistingObjectReplication in the rule.",
+  unmatched: "No enabled rule selects an existing object. A prefix is literal text, without wildcards.",
+};
+
 const BUCKET_COLUMN: Column<Destination> = {
   header: "Bucket",
   cell: ({ bucket, bucket_deleted: isDeleted }) =>
@@ -84,7 +89,7 @@ function Changes({ count, bytes }: { count: number; bytes: number }) {
 function State({ row }: { row: Destination }) {
   const [label, tone] = STATES[row.state];
   const { scan, failing_since_ms: since } = row;
-  const cause = row.pause_reason ?? row.last_error;
+  const cause = row.pause_reason ?? row.last_error ?? OMISSIONS[row.coverage ?? "complete"];
   return (
     <div class="delivery-state">
       <div class="row">
