@@ -34,7 +34,7 @@ Request& send_mute_request(ClusterCommand& command, api::Endpoint<Request, api::
     return call_cluster(cluster, endpoint, {}, request).print(cluster, print_mutes);
   });
   command.option("CODE", request.code, "The code that `predastore status` shows").required();
-  command.option("RESOURCE", request.resource, "Select one node, NODE:DRIVE, bucket or target")
+  command.option("RESOURCE", request.resource, "Select one of the resources that it shows")
       .non_empty();
   return request;
 }

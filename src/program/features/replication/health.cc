@@ -86,7 +86,8 @@ bool degrades(const Described& each, const cluster::Advice& advice) {
          (&advice == &kReplicationPausedAdvice || &advice == &kReplicationBehindAdvice);
 }
 
-// The last finding stands for all further destinations, and so has no resource.
+// The last finding stands for all further destinations. Its resource includes their number, so that
+// a mute does not cover the next one.
 void report_destinations(admin::FeatureHealth& health, Destinations affected,
                          const cluster::Advice& advice,
                          std::string (*problem_of)(const Described&)) {
@@ -96,8 +97,10 @@ void report_destinations(admin::FeatureHealth& health, Destinations affected,
   for (std::size_t i = 0; i < std::min(affected.size(), kNamedDestinationsMax); ++i) {
     const Described& each = affected[i];
     const std::size_t others = i + 1 < kNamedDestinationsMax ? 0 : affected.size() - i - 1;
+    std::string resource = each.bucket + ":" + each.target;
+    if (others > 0) resource += fmt::format("+{}", others);
     health.findings.push_back(
-        {{.advice = &advice, .resource = others == 0 ? each.bucket : ""},
+        {{.advice = &advice, .resource = std::move(resource)},
          fmt::format("replication of bucket {} to target {}{} {}", each.bucket, each.target,
                      others == 0 ? "" : fmt::format(" (and {} more)", others), problem_of(each)),
          !degrades(each, advice)});

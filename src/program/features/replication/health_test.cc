@@ -16,7 +16,7 @@ TEST(ReplicationHealth, reports_every_state_in_which_replicas_are_missing) {
     const auto described = describe_destination(source, stored, now_ms);
     std::string text = described.state;
     for (const admin::Finding& finding : judge_replication({described}).findings) {
-      EXPECT_EQ(finding.cause.resource, "b");
+      EXPECT_EQ(finding.cause.resource, "b:t");
       text += (finding.is_warning ? ";" : " DEGRADED") +
               finding.text.substr(finding.text.find("target t ") + 8);
     }
