@@ -362,6 +362,8 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
   entry->voter_failure = status->replica.failure;
   entry->capacity_bytes = status->drive.capacity_bytes;
   entry->used_bytes = status->drive.used_bytes;
+  entry->is_metadata_near_full = status->is_metadata_near_full;
+  entry->is_metadata_full = status->is_metadata_full;
   entry->damage_count = status->drive.damage_count;
   entry->applied_index = status->replica.applied_index;
   // A node that was cut off may know less than another one.

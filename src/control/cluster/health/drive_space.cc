@@ -11,6 +11,13 @@
 namespace predastore::cluster {
 namespace {
 
+constexpr Advice kMetadataFullAdvice{
+    "metadata_full", "Free space on the file system of the node's data directory, or enlarge it.",
+    nullptr, true};
+constexpr Advice kMetadataNearFullAdvice{
+    "metadata_near_full",
+    "Free space on the file system of the node's data directory, or enlarge it."};
+
 std::uint64_t unused_bytes(const shard::DriveStatus& status) {
   return status.capacity_bytes - std::min(status.capacity_bytes, status.used_bytes);
 }
@@ -50,6 +57,21 @@ bool does_deleting_help(const ClusterReport& report) {
                     (is_exhausted(drive) || is_too_small(drive));
            });
   });
+}
+
+// A full drive also stops inline objects, and has a separate warning.
+void check_metadata_space(const NodeReport& node, Verdict& verdict) {
+  if (node.is_metadata_full) {
+    verdict.add_reason(
+        {.node = node.name, .advice = &kMetadataFullAdvice},
+        fmt::format("node {} rejects uploads: the file system of its metadata is full", node.name));
+  } else if (node.is_metadata_near_full && std::ranges::count(node.drives, shard::DriveState::full,
+                                                              &shard::DriveInfo::state) == 0) {
+    verdict.add_warning({.node = node.name, .advice = &kMetadataNearFullAdvice},
+                        fmt::format("the file system of the metadata of node {} is near full: "
+                                    "small objects are stored as shards",
+                                    node.name));
+  }
 }
 
 std::uint64_t writable_bytes(const NodeReport& node, double full_share) {

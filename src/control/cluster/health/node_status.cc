@@ -168,7 +168,8 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool has_conditions = std::ranges::any_of(status.drives, has_condition);
+  const bool lacks_space = status.is_metadata_near_full || status.is_metadata_full;
+  const bool has_conditions = lacks_space || std::ranges::any_of(status.drives, has_condition);
   lane_fields(io, status.lane, has_conditions);
   if (!io.has_more(has_conditions)) return;
   std::uint64_t reclaimable_bytes = 0;
@@ -177,6 +178,7 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
     reclaimable_bytes += info.status.reclaimable_bytes;
   }
   io.set(status.drive.reclaimable_bytes, reclaimable_bytes);
+  if (io.has_more(lacks_space)) io(status.is_metadata_near_full, status.is_metadata_full);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

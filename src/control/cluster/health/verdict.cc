@@ -213,6 +213,7 @@ void explain_nodes(const ClusterReport& report, Verdict& verdict) {
                          fmt::format("node {} is down: {}", node.name, node.problem));
     } else {
       explain_drives(node, verdict);
+      check_metadata_space(node, verdict);
       warn_of_shared_file_systems(node, verdict);
     }
     const auto clone = report.clones.find(node.id);

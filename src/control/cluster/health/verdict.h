@@ -35,6 +35,8 @@ struct NodeReport {
   bool is_drive_good = false;  // and all its drives are accounted for
   bool is_voter = true;
   bool may_hold_data = true;  // some ring names it
+  bool is_metadata_near_full = false;
+  bool is_metadata_full = false;
   std::string problem;        // why it is not up, for people
   std::string voter_failure;  // why it no longer takes part in Raft; empty when it does
   std::string version;
