@@ -16,6 +16,12 @@ constexpr std::size_t kStatePieceBytes = 1u << 20;
 // A scan can race with an append or a trim, so only a repeated failure is damage.
 constexpr int kLogScanAttempts = 3;
 
+// A full drive has only 5 % or 64 MiB free, for both the log and the state that replaces it.
+std::uint64_t copy_log_bytes(std::uint64_t configured_bytes, const SpaceInfo& space) {
+  constexpr std::uint64_t kTwoLogFilesBytes = 16u << 20;
+  return std::min(configured_bytes, std::max(kTwoLogFilesBytes, space.capacity_bytes / 128));
+}
+
 // A file that is being written stays open while its drive owes an answer.
 Task<Result<void>> write_piece(std::shared_ptr<File> file, std::uint64_t offset, Buffer bytes) {
   co_return co_await file->write(offset, std::move(bytes));
@@ -82,8 +88,16 @@ Task<void> Copies::maintain(std::shared_ptr<LogCopy> copy) {
   }
   std::uint64_t state_bytes = 0;
   for (const SnapshotFile& file : copy->checkpoint.files) state_bytes += file.size_bytes;
-  if (copy->verified_at && copy->log->size_bytes() < options_.log_bytes + state_bytes / 2)
-    co_return;
+  const std::uint64_t log_bytes = copy->log->size_bytes();
+  if (copy->verified_at && log_bytes < options_.log_bytes + state_bytes / 2) {
+    // The limit of the smallest drive needs no query.
+    if (log_bytes < copy_log_bytes(options_.log_bytes, {}) + state_bytes / 2) co_return;
+    const auto space =
+        co_await copy->drive->in_time(copy->drive->files().space(copy->directory), kDriveTimeout);
+    if (!space || is_halted_ || copy->is_to_drop() ||
+        log_bytes < copy_log_bytes(options_.log_bytes, *space) + state_bytes / 2)
+      co_return;
+  }
   const auto copied = co_await copy_state(copy);
   (void)co_await env_.files.remove_tree(checkpoint_here());
   if (copied && !copy->verified_at) copy->verified_at = env_.clock.now();
@@ -224,7 +238,7 @@ Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
   }
   PREDA_CO_TRY(const SpaceInfo space,
                co_await drive.in_time(drive.files().space(copy->directory), kDriveTimeout));
-  if (space.free_bytes < 2 * state_bytes + 2 * options_.log_bytes)
+  if (space.free_bytes < 2 * state_bytes + 2 * copy_log_bytes(options_.log_bytes, space))
     co_return make_error(ErrorCode::NoSpace, "not enough free space for a metadata copy");
   const std::string to = checkpoint_directory_in(copy->directory, manifest);
   PREDA_CO_CHECK(co_await drive.in_time(drive.files().create_directories(to), kDriveTimeout));
