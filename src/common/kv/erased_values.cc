@@ -1,7 +1,5 @@
 #include "kv/erased_values.h"
 
-#include <rocksdb/env.h>
-
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -12,12 +10,13 @@ std::optional<int> plan_reclaim(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* fa
                                 std::uint64_t spare_bytes) {
   constexpr std::uint64_t kWorkingSpaceBytes = 16U << 20;  // the rest is for deletes
   constexpr std::uint64_t kEntriesPerTombstoneMax = 16;
-  std::uint64_t free_bytes = 0;
-  if (!db.GetEnv()->GetFreeSpace(db.GetName(), &free_bytes).ok()) return std::nullopt;
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(db.GetName(), error);
+  if (error) return std::nullopt;
   rocksdb::ColumnFamilyMetaData files;
   db.GetColumnFamilyMetaData(family, &files);
-  if (free_bytes < kWorkingSpaceBytes ||
-      free_bytes > files.size + files.blob_file_size + spare_bytes)
+  if (space.available < kWorkingSpaceBytes ||
+      !is_space_short(space, files.size + files.blob_file_size + spare_bytes))
     return std::nullopt;
 
   rocksdb::TablePropertiesCollection tables;
@@ -30,7 +29,7 @@ std::optional<int> plan_reclaim(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* fa
   }
   if (tombstone_count * kEntriesPerTombstoneMax <= entry_count) return std::nullopt;
   return static_cast<int>(
-      std::min<std::uint64_t>(100, free_bytes / 2 * 100 / (files.blob_file_size + 1)));
+      std::min<std::uint64_t>(100, space.available / 2 * 100 / (files.blob_file_size + 1)));
 }
 
 rocksdb::Status push_tombstones_down(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) {

@@ -3,11 +3,17 @@
 #include <rocksdb/db.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 
 // RocksDB compacts when a level has grown. On a full file system nothing grows, so erased values
-// would keep their space forever. Both functions block.
+// would keep their space forever. Functions that take a database block.
 namespace predastore::kv {
+
+// A drive that shares the file system is full at 5 % of free space, however much that is.
+inline bool is_space_short(const std::filesystem::space_info& space, std::uint64_t wanted_bytes) {
+  return space.available <= wanted_bytes || space.available <= space.capacity / 16;
+}
 
 // None unless space is short and many values are erased. Otherwise the percentage of the blob files
 // that compactions have the space to rewrite.

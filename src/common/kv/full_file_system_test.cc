@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "env/open_path.h"
+#include "kv/erased_values.h"
 #include "kv/kv.h"
 #include "kv/rocks_env.h"
 
@@ -209,6 +210,13 @@ TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
 TEST(RocksOnFullFileSystem, erased_values_free_their_space_without_further_writes) {
   run_on_tmpfs(erase_every_second_value<1000>, "size=64m");
   run_on_tmpfs(erase_every_second_value<4000>, "size=160m");
+}
+
+TEST(RocksOnFullFileSystem, space_is_short_at_the_watermark_of_a_drive_of_any_size) {
+  for (std::uint64_t size = 1U << 30; size < 40'000'000'000'000; size *= 2) {
+    EXPECT_TRUE(is_space_short({size, size / 20, size / 20}, 128U << 20)) << size;
+    EXPECT_FALSE(is_space_short({size, size / 5, size / 5}, 128U << 20)) << size;
+  }
 }
 
 TEST(RocksOnFullFileSystem, a_failed_compaction_releases_its_space_at_once) {
