@@ -153,8 +153,13 @@ api::Capacity capacity_of(const cluster::ClusterReport& report) {
     const std::uint64_t raw_bytes = distinct_capacity_bytes(node);
     capacity.raw_bytes += raw_bytes;
     capacity.raw_used_bytes += node.used_bytes;
-    const double writable = static_cast<double>(raw_bytes) * report.full_share;
     const auto free = static_cast<double>(cluster::writable_bytes(node, report.full_share));
+    auto stored = static_cast<double>(node.used_bytes);
+    for (const shard::DriveInfo& drive : node.drives)
+      stored -= static_cast<double>(drive.status.reclaimable_bytes);
+    // The reserve of a small drive is neither used nor free.
+    const double writable =
+        std::min(static_cast<double>(raw_bytes) * report.full_share, free + std::max(0.0, stored));
     capacity.usable_bytes += static_cast<std::uint64_t>(writable * data_share);
     capacity.usable_free_bytes += static_cast<std::uint64_t>(free * data_share);
   }

@@ -116,8 +116,10 @@ bool has_room(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes,
   // No place takes two shards of a chunk.
   const double at_one_place = needed / static_cast<double>(now.width());
   double taken = 0;
-  for (const double capacity : capacities(ring, nodes))
-    taken += std::min(capacity * share, at_one_place);
+  for (const double capacity : capacities(ring, nodes)) {
+    const double above_reserve = std::max(0.0, capacity - double{shard::kDriveReserveBytes});
+    taken += std::min({capacity * share, above_reserve, at_one_place});
+  }
   return taken >= needed * (1 - 1e-9);
 }
 

@@ -49,12 +49,13 @@ TEST(AutomaticGrowth, drives_take_the_place_of_nodes_where_one_node_is_alone) {
   EXPECT_FALSE(with_drives(cluster_of(2, 2).ring, {{NodeId{1}, 3}, {NodeId{2}, 2}}));
 }
 
-NodeStatus node_with(const std::vector<std::uint64_t>& capacities, std::uint64_t live_bytes) {
+NodeStatus node_with(const std::vector<std::uint64_t>& capacities, std::uint64_t live,
+                     std::uint64_t unit_bytes = 1U << 30) {
   NodeStatus status;
   for (const std::uint64_t capacity : capacities) {
     shard::DriveInfo& drive = status.drives.emplace_back();
-    drive.status.capacity_bytes = capacity;
-    drive.status.used_bytes = drive.status.live_bytes = std::exchange(live_bytes, 0);
+    drive.status.capacity_bytes = capacity * unit_bytes;
+    drive.status.used_bytes = drive.status.live_bytes = std::exchange(live, 0) * unit_bytes;
   }
   return status;
 }
@@ -68,6 +69,9 @@ TEST(AutomaticGrowth, a_wider_scheme_waits_for_room) {
   EXPECT_TRUE(fits(two, node_with({100, 100}, 0), {1, 1}));
   EXPECT_TRUE(fits(two, node_with({100, 100}, 80), {1, 1}));
   EXPECT_FALSE(fits(two, node_with({100, 100}, 81), {1, 1}));
+  // A drive keeps 64 MiB free.
+  EXPECT_TRUE(fits(two, node_with({1000, 100}, 36, 1U << 20), {1, 1}));
+  EXPECT_FALSE(fits(two, node_with({1000, 100}, 37, 1U << 20), {1, 1}));
   // Each of the two takes all of it, so the smaller one counts.
   EXPECT_FALSE(fits(two, node_with({1000, 50}, 81), {1, 1}));
   const RingRecord three = with_drives(alone, {{NodeId{1}, 3}}).value();
@@ -77,8 +81,8 @@ TEST(AutomaticGrowth, a_wider_scheme_waits_for_room) {
   NodeStatus shared = node_with({100, 100}, 40);
   for (shard::DriveInfo& drive : shared.drives) drive.status.file_system = 7;
   EXPECT_TRUE(fits(two, shared, {1, 1}));
-  shared.drives[0].status.live_bytes = shared.drives[0].status.used_bytes = 60;
-  shared.drives[1].status.capacity_bytes = 40;
+  shared.drives[0].status.live_bytes = shared.drives[0].status.used_bytes = 60ULL << 30;
+  shared.drives[1].status.capacity_bytes = 40ULL << 30;
   EXPECT_FALSE(fits(two, shared, {1, 1}));
 }
 
