@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Deleting frees space on full drives, and small objects obey the watermark."""
 import itertools
+import json
 import os
 import shutil
 
 import botocore.exceptions
 
+import disks
 import harness
 from harness import KIB, MIB, Ledger, Pattern, wait_for
 from joined_cluster import JoinedCluster, JoinedClusterTest
@@ -48,8 +50,13 @@ class SpaceTest(JoinedClusterTest):
         return self.cluster.run("status", "--output", "json", "--dir", self.cluster.dir,
                                 check=False).stdout
 
-    def leave_free(self, number, size):
-        directory = self.cluster.data_dir(number)
+    def wait_for_problem(self, code, node):
+        wait_for(code, lambda: json.loads(self.status())["problems"], 60, until=lambda problems: any(
+            (problem["code"], problem.get("node")) == (code, node) for problem in problems))
+
+    def leave_free(self, number, size, place="."):
+        directory = self.cluster.data_dir(number) / place
+        self.addCleanup((directory / "other").unlink, missing_ok=True)
         with open(directory / "other", "ab") as other:
             os.posix_fallocate(other.fileno(), other.tell(), shutil.disk_usage(directory).free - size)
 
@@ -104,10 +111,43 @@ class FullVoter(SpaceTest):
         self.assertEqual(self.drive()["live_bytes"], 0)
         self.leave_free(3, 56 * MIB)
         wait_for("uploads stop", lambda: not self.stores(2 * KIB), 60)
+        self.leave_free(3, 30 * MIB)
+        self.wait_for_problem("metadata_full", "n3")
         self.delete_every(2)
         (self.cluster.data_dir(3) / "other").unlink()
         wait_for("uploads resume", lambda: self.stores(2 * KIB), 60)
         self.ledger.verify(self.cluster.boto3(3), "after the space was freed")
+
+
+class SmallDrives(ClusterOnTmpfs):
+    """The metadata and three drives of 100 MiB have separate file systems."""
+    PLACES = ("drives/0", "drives/1", "drives/2")
+
+    def _configure_next_node(self):
+        super()._configure_next_node()
+        for place in self.PLACES:
+            disks.mount_tmpfs(self.data_dir(1) / place, "size=100m")
+
+
+class SeparateMetadata(SpaceTest):
+    cluster_class = SmallDrives
+    cluster_options = {"nodes": 1, "drives": 3}
+
+    def test_each_file_system_limits_inline_objects(self):
+        capacity = self.cluster.wait_for_status(state="healthy")["capacity"]
+        self.assertGreater(capacity["usable_free_bytes"], 0.9 * capacity["usable_bytes"])
+
+        self.leave_free(1, 56 * MIB)
+        self.wait_for_problem("metadata_near_full", "n1")
+        self.assertTrue(self.stores(2 * KIB))
+        wait_for("the object has shards", lambda: self.drive()["live_bytes"] > 0, 60)
+        (self.cluster.data_dir(1) / "other").unlink()
+        wait_for("the warning ends", lambda: "metadata_near_full" not in self.status(), 60)
+
+        for place in SmallDrives.PLACES:
+            self.leave_free(1, 60 * MIB, place)
+        wait_for("uploads stop", lambda: not self.stores(2 * KIB), 60)
+        self.ledger.verify(self.s3, "on full drives")
 
 
 if __name__ == "__main__":

@@ -14,6 +14,15 @@ constexpr std::uint64_t kMetadataReserveMaxBytes = std::uint64_t{2} << 30;
 constexpr std::uint64_t kUploadsStopBytes = 40U << 20;
 constexpr std::uint64_t kFillBytesPerMillisecond = 256U << 10;
 
+// The journal stores inline objects on the drives, even if the metadata has a separate disk.
+bool are_drives_full(const std::vector<shard::DriveInfo>& drives) {
+  using enum shard::DriveState;
+  const auto count = [&drives](shard::DriveState state) {
+    return std::ranges::count(drives, state, &shard::DriveInfo::state);
+  };
+  return count(full) > 0 && count(ok) + count(near_full) == 0;
+}
+
 }  // namespace
 
 MetadataRoom metadata_room(const SpaceInfo& space, const std::vector<shard::DriveInfo>& drives,
@@ -31,7 +40,7 @@ MetadataRoom metadata_room(const SpaceInfo& space, const std::vector<shard::Driv
   }
   const std::uint64_t margin_bytes =
       space.free_bytes > reserve_bytes ? space.free_bytes - reserve_bytes : space.free_bytes;
-  return {.is_near_full = space.free_bytes < reserve_bytes,
+  return {.is_near_full = space.free_bytes < reserve_bytes || are_drives_full(drives),
           .is_full = space.free_bytes < std::min(kUploadsStopBytes, space.capacity_bytes / 5 * 2),
           .check_after = std::chrono::milliseconds{
               std::clamp<std::uint64_t>(margin_bytes / kFillBytesPerMillisecond, 100, 5000)}};
