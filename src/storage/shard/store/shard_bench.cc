@@ -137,6 +137,8 @@ struct Drive {
       byte = static_cast<char>(number);
     }
     payload = Buffer::take(std::move(bytes));
+    full_crc = segment::crc32(payload);
+    small_crc = segment::crc32(payload.slice(0, kSmallBytes));
     open();
   }
   ~Drive() {
@@ -229,8 +231,6 @@ std::unique_ptr<Drive> drive_of(benchmark::State& state) {
     state.SkipWithError("no io_uring on this machine");
     return nullptr;
   }
-  drive->full_crc = segment::crc32(drive->payload);
-  drive->small_crc = segment::crc32(drive->payload.slice(0, kSmallBytes));
   return drive;
 }
 
