@@ -9,7 +9,7 @@ info:
     with certificates from the cluster's CA. Any node responds for the whole cluster: it polls
     the other nodes, and counts a node as down after 1.5 s.
 
-    `x-audience` specifies whose certificates may use a route: `everyone` in the cluster,
+    `x-audience` specifies whose certificates may use a route: `everyone` in the cluster, `nodes`,
     `its-node` (the node whose id is in the path), `serving-node`, or `operators`. Operators may
     use all routes, and so may nodes while `admin` in /v1/cluster is `nodes`.
     `x-action` is the route's IAM action, and `x-feature-level` the level that it requires.
@@ -517,7 +517,7 @@ paths:
     get:
       operationId: getImport
       summary: "Show the import of a bucket"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetImport
       x-feature-level: 11
       parameters:
@@ -583,7 +583,7 @@ paths:
       operationId: getImport2
       summary: "List the differences of the last comparison"
       description: "Pages are numbered from 0."
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetImport
       x-feature-level: 11
       parameters:
@@ -735,7 +735,7 @@ paths:
     get:
       operationId: listStorageClasses
       summary: "List the storage classes"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListStorageClasses
       responses:
         "200":
@@ -776,7 +776,7 @@ paths:
     get:
       operationId: getCluster
       summary: "Show the cluster settings"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetCluster
       responses:
         "200":
@@ -795,12 +795,39 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Cluster" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/cluster/shared:
+    get:
+      operationId: getCluster2
+      summary: "Show the settings that nodes inherit, with their origins"
+      x-audience: nodes
+      x-action: predastore:GetCluster
+      x-feature-level: 19
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SharedSettingList" } } }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      operationId: setCluster2
+      summary: "Change the settings that nodes inherit"
+      description: "A node's own configuration takes precedence."
+      x-audience: operators
+      x-action: predastore:SetCluster
+      x-sessions: never
+      x-feature-level: 19
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/SetSharedSettings" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/SharedSettingList" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/drives/{node}:
     get:
       operationId: listDrives
       summary: "List the drives of a node"
-      description: "From feature level 7, drive requests for another node are forwarded, and require an operator."
-      x-audience: serving-node
+      description: "From feature level 7, drive requests for another node are forwarded. Forwarded changes require an operator."
+      x-audience: nodes
       x-action: predastore:ListDrives
       parameters:
         - { name: node, in: path, required: true, schema: { type: string } }
@@ -871,11 +898,27 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/drives/{node}/scrub:
+    post:
+      operationId: startScrub
+      summary: "Start a priority scrub of a node's drives"
+      description: "A running priority scrub continues."
+      x-audience: serving-node
+      x-action: predastore:StartScrub
+      parameters:
+        - { name: node, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/StartScrub" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DriveList" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/heal:
     get:
       operationId: getHeal
       summary: "Show the progress of repair, as the leader reports it"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetHeal
       responses:
         "200":
@@ -908,6 +951,34 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Heal" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/health/mute:
+    post:
+      operationId: muteHealthCheck
+      summary: "Mute current problems for a time"
+      description: "Returns all mutes."
+      x-audience: operators
+      x-action: predastore:MuteHealthCheck
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/MuteRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/MuteList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/health/unmute:
+    post:
+      operationId: muteHealthCheck2
+      summary: "End mutes"
+      description: "Returns the remaining ones."
+      x-audience: operators
+      x-action: predastore:MuteHealthCheck
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/UnmuteRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/MuteList" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/import-iam:
     post:
@@ -988,7 +1059,7 @@ paths:
       operationId: listImports
       summary: "List the imports of buckets"
       description: "The list has at most 200 problems."
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListImports
       x-feature-level: 11
       responses:
@@ -1044,7 +1115,7 @@ paths:
     get:
       operationId: listJobs
       summary: "List the background jobs"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListJobs
       responses:
         "200":
@@ -1193,7 +1264,7 @@ paths:
     get:
       operationId: getKmsStatus
       summary: "Show the master keys, and which nodes can use them"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetKmsStatus
       x-feature-level: 10
       responses:
@@ -1248,7 +1319,7 @@ paths:
     get:
       operationId: listMasterKeys
       summary: "List the master keys and their versions"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListMasterKeys
       x-feature-level: 10
       responses:
@@ -1302,7 +1373,7 @@ paths:
     get:
       operationId: getLifecycle
       summary: "Show the state of lifecycle processing"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetLifecycle
       x-feature-level: 8
       responses:
@@ -1358,7 +1429,7 @@ paths:
     get:
       operationId: listMembers
       summary: "List the metadata replicas, as the leader sees them"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListMembers
       responses:
         "200":
@@ -1382,7 +1453,7 @@ paths:
     get:
       operationId: getBackupSchedule
       summary: "Show the backup schedule and its last result"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetBackupSchedule
       responses:
         "200":
@@ -1433,7 +1504,7 @@ paths:
     get:
       operationId: listNodes
       summary: "List the nodes, including removed ones"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListNodes
       responses:
         "200":
@@ -1552,7 +1623,7 @@ paths:
     get:
       operationId: listReplication
       summary: "Show the replication destinations of all buckets"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListReplication
       x-feature-level: 17
       responses:
@@ -1565,7 +1636,7 @@ paths:
       operationId: browse3
       summary: "Show the destinations of a bucket and the objects that were not replicated"
       description: "A session needs predastore:ListReplication, or sees less with s3:GetReplicationConfiguration."
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:Browse
       x-sessions: handler
       x-feature-level: 17
@@ -1627,7 +1698,7 @@ paths:
     get:
       operationId: showRing
       summary: "Show the ring, the staged change, and the data to move"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ShowRing
       responses:
         "200":
@@ -1671,11 +1742,23 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RingState" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/scrub:
+    get:
+      operationId: getScrub
+      summary: "Show the scrub of every drive in the cluster"
+      description: "Needs no quorum."
+      x-audience: everyone
+      x-action: predastore:GetScrub
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ScrubList" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/standby:
     get:
       operationId: getStandby
       summary: "Show the standby, and the time up to which its copy is complete"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetStandby
       responses:
         "200":
@@ -1701,7 +1784,7 @@ paths:
     post:
       operationId: getStandby5
       summary: "List a page of the retained versions of a bucket"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetStandby
       x-sessions: never
       x-feature-level: 17
@@ -1719,7 +1802,7 @@ paths:
       operationId: getStandby4
       summary: "List the differences of the last comparison"
       description: "Pages are numbered from 0."
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetStandby
       x-feature-level: 17
       parameters:
@@ -1734,7 +1817,7 @@ paths:
     get:
       operationId: getStandby3
       summary: "List the failed and skipped versions of a bucket"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetStandby
       x-feature-level: 17
       parameters:
@@ -1814,7 +1897,7 @@ paths:
     get:
       operationId: getStandby2
       summary: "List up to 1,000 settings and identities that differ from the source's"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:GetStandby
       x-feature-level: 17
       responses:
@@ -1852,7 +1935,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/resume:
     post:
-      operationId: changeStandby2
+      operationId: changeStandby3
       summary: "Follow the source again"
       description: "After a rewind or an automatic pause, this needs a certificate."
       x-audience: operators
@@ -1865,7 +1948,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/resync:
     post:
-      operationId: changeStandby3
+      operationId: changeStandby4
       summary: "Follow the source again, and compare all listings"
       x-audience: operators
       x-action: predastore:ChangeStandby
@@ -1921,6 +2004,21 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/standbys/{id}:
+    delete:
+      operationId: changeStandby2
+      summary: "At the source, stop expecting the reports of a standby"
+      description: "Its key stays valid."
+      x-audience: operators
+      x-action: predastore:ChangeStandby
+      x-feature-level: 19
+      parameters:
+        - { name: id, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/status:
     get:
       operationId: getStatus
@@ -1937,7 +2035,7 @@ paths:
     get:
       operationId: listTargets
       summary: "List the targets and the event backlogs of all buckets"
-      x-audience: operators
+      x-audience: nodes
       x-action: predastore:ListTargets
       x-feature-level: 16
       responses:
@@ -2337,6 +2435,12 @@ components:
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
+    CompletedScrub:
+      type: object
+      required: [age_seconds, findings]
+      properties:
+        age_seconds: { type: integer, minimum: 0, description: "Since its end." }
+        findings: { type: integer, minimum: 0 }
     ConfirmExport:
       type: object
       additionalProperties: false
@@ -2431,7 +2535,7 @@ components:
         buckets: { type: array, items: { $ref: "#/components/schemas/BucketLoss" } }
     Drive:
       type: object
-      required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, capacity_bytes]
+      required: [place, id, state, problem, given_up, leaving, obstacle, live_bytes, used_bytes, reclaimable_bytes, capacity_bytes]
       properties:
         place: { type: string, description: "The path in the configuration." }
         id: { type: string }
@@ -2442,8 +2546,10 @@ components:
         obstacle: { type: string, description: "Why a leaving drive makes no progress." }
         live_bytes: { type: integer, minimum: 0 }
         used_bytes: { type: integer, minimum: 0 }
+        reclaimable_bytes: { type: integer, minimum: 0, description: "Used space that compaction frees when writes need it." }
         capacity_bytes: { type: integer, minimum: 0 }
         removal_error: { type: string, description: "Why its removal has not finished." }
+        scrub: { $ref: "#/components/schemas/Scrub", description: "Absent while the drive is offline." }
     DriveList:
       type: object
       required: [drives]
@@ -2456,9 +2562,16 @@ components:
       required: [path]
       properties:
         path: { type: string, description: "The place or the absolute path of a drive." }
+    DriveScrub:
+      type: object
+      required: [node, place]
+      properties:
+        node: { type: string }
+        place: { type: string, description: "The path in the configuration." }
+        scrub: { $ref: "#/components/schemas/Scrub", description: "Absent if the drive is offline, or its node is not upgraded." }
     DriveStatus:
       type: object
-      required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, damage_count, error_count, given_up, leaving]
+      required: [id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes, reclaimable_bytes, damage_count, error_count, given_up, leaving]
       properties:
         id: { type: string }
         place: { type: string, description: "The path in the configuration." }
@@ -2467,6 +2580,7 @@ components:
         capacity_bytes: { type: integer, minimum: 0 }
         used_bytes: { type: integer, minimum: 0 }
         live_bytes: { type: integer, minimum: 0 }
+        reclaimable_bytes: { type: integer, minimum: 0, description: "Used space that compaction frees when writes need it." }
         damage_count: { type: integer, minimum: 0 }
         error_count: { type: integer, minimum: 0, description: "I/O errors since the node started." }
         given_up: { type: boolean, description: "The drive failed, and its shards are rebuilt elsewhere." }
@@ -2539,6 +2653,22 @@ components:
         reason: { type: string, description: "Names the deciding statement, if there is one." }
         missing_keys: { type: array, items: { type: string }, description: "Condition keys that were tested but had no value." }
         draft_line: { type: integer, minimum: 0, description: "Of the deciding statement, if a draft contains it." }
+    FailingPath:
+      type: object
+      description: "Both nodes are running, but the first cannot reach the second."
+      required: [from, to, problem]
+      properties:
+        from: { type: string }
+        to: { type: string }
+        problem: { type: string }
+    FailingTask:
+      type: object
+      description: "A background task whose last run failed."
+      required: [node, name, error]
+      properties:
+        node: { type: string }
+        name: { type: string }
+        error: { type: string }
     FinishImport:
       type: object
       additionalProperties: false
@@ -3076,7 +3206,7 @@ components:
         leads: { type: boolean }
         heard: { type: boolean, description: "The replica has recently responded to the leader." }
         needs_snapshot: { type: boolean }
-        stored_index: { type: integer, minimum: 0, description: "The last log entry that it is known to have stored." }
+        stored_index: { type: integer, minimum: 0, description: "The last log entry that it is known to have stored. 0 until it has responded to this leader." }
     Members:
       type: object
       required: [group, last_index, members]
@@ -3101,11 +3231,38 @@ components:
         estimated: { type: boolean, description: "Only a sample of the chunks was scanned." }
         seconds: { type: number, description: "At the current rate." }
         into: { type: object, additionalProperties: { $ref: "#/components/schemas/IncomingBytes" }, description: "By node name." }
+    Mute:
+      type: object
+      required: [code, resource, severity, until_ms]
+      properties:
+        code: { type: string }
+        resource: { type: string }
+        severity: { type: string, description: "The mute does not cover a more severe problem." }
+        until_ms: { type: integer, description: "Since 1970." }
+    MuteList:
+      type: object
+      required: [mutes]
+      properties:
+        mutes: { type: array, items: { $ref: "#/components/schemas/Mute" } }
+    MuteRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        code: { type: string }
+        resource: { type: string, description: "By default, all that have the problem now." }
+        seconds: { type: integer, description: "Up to 365 days." }
     NodeList:
       type: object
       required: [nodes]
       properties:
         nodes: { type: array, items: { $ref: "#/components/schemas/RegisteredNode" } }
+    NodeSetting:
+      type: object
+      required: [node, value, origin]
+      properties:
+        node: { type: string }
+        value: { type: string }
+        origin: { type: string }
     NodeStatus:
       type: object
       required: [id, name, state, drive_ok, voter, leader, cluster_address, s3_address, admin_address, version, capacity_bytes, used_bytes, damage_count, applied_index, drives]
@@ -3254,15 +3411,17 @@ components:
     Problem:
       type: object
       description: "One entry of `reasons` or `warnings`, with advice."
-      required: [code, severity, text, next_step]
+      required: [code, severity, text, next_step, resource]
       properties:
         code: { type: string, description: "Stable, such as node_down or drive_failed. New codes may be added." }
-        severity: { type: string, enum: ["critical", "error", "warning"], description: "`critical`: requests fail. `error`: the cluster is degraded." }
+        severity: { type: string, enum: ["critical", "error", "unknown", "warning"], description: "`critical`: requests fail. `error`: the cluster is degraded. `unknown`: a check could not run, which also counts as degraded." }
         text: { type: string }
         next_step: { type: string, description: "Complete sentences." }
         command: { type: string, description: "For a shell. Words in upper case are placeholders." }
         node: { type: string, description: "The name of the affected node." }
         drive: { type: string, description: "The path of the affected drive." }
+        resource: { type: string, description: "What is affected: NODE, NODE:DRIVE, the name of a bucket, target or check, or `cluster`." }
+        muted_until_ms: { type: integer, description: "Since 1970. Only in `muted`." }
     PromoteStandby:
       type: object
       additionalProperties: false
@@ -3354,7 +3513,7 @@ components:
     ReplicationDestination:
       type: object
       description: "The replication of one bucket to one bucket of a target."
-      required: [bucket, target, destination_bucket, state, bucket_deleted, pending, pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes]
+      required: [bucket, target, destination_bucket, state, bucket_deleted, pending, pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes, degraded]
       properties:
         bucket: { type: string }
         target: { type: string }
@@ -3373,6 +3532,8 @@ components:
         pause_reason: { type: string }
         last_error: { type: string, description: "Absent while the destination works." }
         failing_since_ms: { type: integer, description: "Since 1970." }
+        coverage: { type: string, enum: ["checking", "complete", "empty", "unmatched", "not_sent"], description: "`not_sent`: the rules select objects that were written before them. `unmatched`: no object has the prefix of an enabled rule." }
+        degraded: { type: boolean, description: "It is paused, keeps failing or lags, which degrades the cluster." }
     ReplicationOverview:
       type: object
       required: [time_ms, bytes_per_second, destinations, truncated]
@@ -3510,6 +3671,31 @@ components:
         provider: { type: string, enum: ["keyring", "vault"], description: "By default, the provider does not change." }
         vault_key: { type: string, description: "An existing transit key." }
         resume: { type: boolean, description: "Only rewrap the bucket keys, without a new version." }
+    Scrub:
+      type: object
+      required: [state, suspect, overdue, recent_faults]
+      properties:
+        state: { type: string, enum: ["idle", "periodic", "priority", "failed"] }
+        suspect: { type: boolean, description: "Damage was found, and the rest of the drive is not verified yet." }
+        overdue: { type: boolean }
+        recent_faults: { type: integer, minimum: 0, description: "Incidents of new damage or I/O errors within 30 days." }
+        progress: { $ref: "#/components/schemas/ScrubProgress", description: "Of the running pass." }
+        last_pass: { $ref: "#/components/schemas/CompletedScrub" }
+        problem: { type: string, description: "Why the pass waits or has failed." }
+    ScrubList:
+      type: object
+      required: [drives, unreachable_nodes]
+      properties:
+        drives: { type: array, items: { $ref: "#/components/schemas/DriveScrub" } }
+        unreachable_nodes: { type: array, items: { type: string }, description: "Their drives are not listed." }
+    ScrubProgress:
+      type: object
+      required: [percent, done_bytes, total_bytes, findings]
+      properties:
+        percent: { type: integer, minimum: 0 }
+        done_bytes: { type: integer, minimum: 0 }
+        total_bytes: { type: integer, minimum: 0, description: "The live data at the start of the pass." }
+        findings: { type: integer, minimum: 0, description: "Damaged shards, file frames and journal files." }
     SelectRetained:
       type: object
       additionalProperties: false
@@ -3590,6 +3776,12 @@ components:
         encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
         minio_profile: { type: boolean, description: "From feature level 14." }
+    SetSharedSettings:
+      type: object
+      additionalProperties: false
+      properties:
+        set: { type: object, additionalProperties: { type: array, items: { type: string } }, description: "By key. Each value is a list, which is empty for none. s3.signature_v2 has `on` or `off`, and audit.webhook has the URL and optionally a token." }
+        unset: { type: array, items: { type: string }, description: "Keys that the nodes' configurations decide again." }
     SetStorageClass:
       type: object
       description: "At least one field must be present."
@@ -3636,6 +3828,19 @@ components:
       properties:
         url: { type: string }
         expires_ms: { type: integer }
+    SharedSetting:
+      type: object
+      required: [key, value, origin, exceptions]
+      properties:
+        key: { type: string, description: "As in the configuration file, such as s3.trusted_proxies." }
+        value: { type: string, description: "What a joining node inherits. Omits a webhook's path and token." }
+        origin: { type: string, description: "`default`, `cluster set`, or the node whose configuration supplies it." }
+        exceptions: { type: array, items: { $ref: "#/components/schemas/NodeSetting" }, description: "The nodes that have another value." }
+    SharedSettingList:
+      type: object
+      required: [shared_settings]
+      properties:
+        shared_settings: { type: array, items: { $ref: "#/components/schemas/SharedSetting" } }
     SignIn:
       type: object
       additionalProperties: false
@@ -3689,6 +3894,16 @@ components:
         retained_bytes: { type: integer, minimum: 0 }
         error: { type: string, description: "Why the bucket cannot continue. It is retried." }
         verification: { $ref: "#/components/schemas/StandbyVerification" }
+    StandbyContact:
+      type: object
+      description: "A cluster that follows this one, by its last report."
+      required: [id, state, contact_ms, degraded]
+      properties:
+        id: { type: string, description: "Its `cluster_id`." }
+        state: { type: string, enum: ["copying", "following", "lagging", "failing", "paused", "silent", "unknown"] }
+        contact_ms: { type: integer, description: "Since 1970. A standby reports once a minute." }
+        complete_until_ms: { type: integer }
+        degraded: { type: boolean, description: "It makes this cluster degraded." }
     StandbyLimits:
       type: object
       description: "A request changes only the fields that it contains."
@@ -3717,11 +3932,19 @@ components:
       required: [keep_deleted_seconds]
       properties:
         keep_deleted_seconds: { type: integer, minimum: 0 }
+    StandbyRole:
+      type: object
+      description: "This cluster as a standby."
+      required: [source, state]
+      properties:
+        source: { type: string, description: "The endpoint." }
+        state: { type: string, description: "As in `GET /v1/standby`." }
+        complete_until_ms: { type: integer }
     StandbyStatus:
       type: object
-      required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems]
+      required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems, degraded, standbys]
       properties:
-        state: { type: string, enum: ["none", "copying", "following", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped"] }
+        state: { type: string, enum: ["none", "copying", "following", "failing", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped"] }
         time_ms: { type: integer, description: "The clock of the responding node." }
         endpoint: { type: string }
         all_buckets: { type: boolean, description: "It also follows the source's new buckets." }
@@ -3745,6 +3968,8 @@ components:
         verify_id: { type: integer, minimum: 0, description: "Of the last request for a comparison." }
         buckets: { type: array, items: { $ref: "#/components/schemas/StandbyBucket" } }
         problems: { type: array, items: { $ref: "#/components/schemas/StandbyProblem" }, description: "At most 200." }
+        degraded: { type: boolean, description: "This standby is paused, failing or lagging." }
+        standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
     StandbyVerification:
       type: object
       description: "The last comparison of a bucket with its source."
@@ -3769,6 +3994,11 @@ components:
         provider: { type: string }
         redirect_uri: { type: string, description: "The URL of the page." }
         role: { type: string }
+    StartScrub:
+      type: object
+      additionalProperties: false
+      properties:
+        path: { type: string, description: "The place of a drive. Empty selects all online drives of the node." }
     StartStandby:
       type: object
       description: "If the standby exists, absent options keep their values."
@@ -3783,7 +4013,7 @@ components:
         limits: { $ref: "#/components/schemas/StandbyLimits" }
     Status:
       type: object
-      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, capacity, node, conversion_pending, misplaced_chunks]
+      required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, muted, failing_paths, failing_tasks, capacity, node, conversion_pending, misplaced_chunks, standbys]
       properties:
         cluster_id: { type: string }
         state: { type: string, enum: ["healthy", "degraded", "unavailable"], description: "`degraded`: the cluster serves, but needs repair or attention. `unavailable`: some data, or the metadata, cannot be read." }
@@ -3811,6 +4041,10 @@ components:
         s3_certificate_ends_ms: { type: integer, description: "The expiry of the responding node's S3 certificate, since 1970. Absent without HTTPS." }
         drive_rebuild_seconds: { type: integer, minimum: 0, description: "The expected time to rebuild the fullest drive while clients are active. Absent without shards." }
         problems: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "The most severe first." }
+        muted: { type: array, items: { $ref: "#/components/schemas/Problem" }, description: "Omitted from `problems`, `reasons` and `warnings`." }
+        failing_paths: { type: array, items: { $ref: "#/components/schemas/FailingPath" } }
+        failing_tasks: { type: array, items: { $ref: "#/components/schemas/FailingTask" } }
+        complete: { type: boolean, description: "Every node that is known to run has reported its own view. Absent from older servers." }
         capacity: { $ref: "#/components/schemas/Capacity" }
         node: { type: string, description: "The name of the responding node." }
         zone_failures_left: { type: integer, minimum: 0, description: "How many whole zones may fail, whichever they are. Absent if the ring names no zone." }
@@ -3819,6 +4053,8 @@ components:
         file_system_failures_left: { type: integer, minimum: 0, description: "How many file systems may fail. Present only if that is less than `drive_failures_left`, because drives share a file system." }
         journal: { $ref: "#/components/schemas/JournalStatus", description: "Absent if the leader has not reported one." }
         notifications: { $ref: "#/components/schemas/NotificationStatus", description: "Absent if unknown, or never used." }
+        standby: { $ref: "#/components/schemas/StandbyRole", description: "Present while this cluster is a standby." }
+        standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -4002,6 +4238,12 @@ components:
         duration_us: { type: integer, minimum: 0 }
         received_bytes: { type: integer, minimum: 0 }
         sent_bytes: { type: integer, minimum: 0 }
+    UnmuteRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        code: { type: string }
+        resource: { type: string, description: "By default, all." }
     UnreplicatedObject:
       type: object
       required: [target, destination_bucket, key, version_id, state, error]
