@@ -63,7 +63,8 @@ def command_entries(parent: Json, common: list[Json]) -> Entries:
         name, options = command["name"], command["options"]
         for item in (command, *options):
             if not item["description"]:
-                raise Undocumented(f"{name}: add a description to {item['name']} in src/program/cli")
+                raise Undocumented(
+                    f"{name}: add a description to {item['name']} in src/program/cli")
         parts = [f"{'#' * (2 + name.count(' '))} {name}", f"{command['description']}."]
         if all(option in options for option in common):
             options = [option for option in options if option not in common]

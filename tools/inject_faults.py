@@ -29,7 +29,8 @@ class Fault:
 
 FAULTS = {
     "lost_shards": Fault(
-        "src/storage/repair/maintenance/sweeper.cc", "is_named(*layout->second, options_.self, info))",
+        "src/storage/repair/maintenance/sweeper.cc",
+        "is_named(*layout->second, options_.self, info))",
         "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile",
         "outcomes.Unreadable|damaged beyond repair"),
     "removed_system_call": Fault(
@@ -39,7 +40,8 @@ FAULTS = {
         "src/storage/shard/store/drive_group.cc", "bytes, is_at_once,", "bytes, false,",
         "simulator/crashes", "FAILED commit .*: seed "),
     "stale_read": Fault(
-        "src/metadata/meta/service/query_client.cc", "  if (!is_leader) {\n    if (now < local_again_at_)",
+        "src/metadata/meta/service/query_client.cc",
+        "  if (!is_leader) {\n    if (now < local_again_at_)",
         "  if (!is_leader) co_return Result<void>{};\n"
         "  if (!is_leader) {\n    if (now < local_again_at_)",
         "simulator/crashes", "a read of .* ended with NotFound|no order explains"),

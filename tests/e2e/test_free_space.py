@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Deleting frees space on full drives, and small objects obey the watermark."""
 import itertools
-import json
 import os
 import shutil
 
@@ -46,19 +45,15 @@ class SpaceTest(JoinedClusterTest):
     def drive(self):
         return self.cluster.query("drive", "ls", "--node", "n1")["drives"][0]
 
-    def status(self):
-        return self.cluster.run("status", "--output", "json", "--dir", self.cluster.dir,
-                                check=False).stdout
-
     def wait_for_problem(self, code, node):
-        wait_for(code, lambda: json.loads(self.status())["problems"], 60, until=lambda problems: any(
-            (problem["code"], problem.get("node")) == (code, node) for problem in problems))
+        wait_for(code, lambda: self.cluster.problems(code=code, node=node))
 
     def leave_free(self, number, size, place="."):
         directory = self.cluster.data_dir(number) / place
         self.addCleanup((directory / "other").unlink, missing_ok=True)
         with open(directory / "other", "ab") as other:
-            os.posix_fallocate(other.fileno(), other.tell(), shutil.disk_usage(directory).free - size)
+            excess = shutil.disk_usage(directory).free - size
+            os.posix_fallocate(other.fileno(), other.tell(), excess)
 
 
 class LowWatermarks(JoinedCluster):
@@ -74,12 +69,12 @@ class FullDrives(SpaceTest):
     cluster_options = {"drive_capacity": "250MiB", "settings": SHORT_EPOCHS}
 
     def test_scattered_deletes_free_their_space(self):
-        wait_for("full drives", lambda: self.fill(512 * KIB) and self.drive()["state"] == "full", 120)
+        wait_for("full drives", lambda: self.fill(512 * KIB) and self.drive()["state"] == "full")
         stored = len(self.ledger.objects)
         self.delete_every(5)
-        drive = wait_for("the warning ends", self.drive, 60, until=lambda drive: drive["state"] == "ok")
+        drive = wait_for("the warning ends", self.drive, until=lambda each: each["state"] == "ok")
         self.assertGreater(drive["reclaimable_bytes"], MIB)
-        wait_for("the space is reused", lambda: self.fill(512 * KIB) >= 0.95 * stored, 60)
+        wait_for("the space is reused", lambda: self.fill(512 * KIB) >= 0.95 * stored)
         self.ledger.verify(self.cluster.boto3(2), "after compaction")
 
 
@@ -89,14 +84,13 @@ class SmallObjects(SpaceTest):
 
     def test_uploads_stop_at_the_watermark(self):
         self.leave_free(1, 66 * MIB)
-        wait_for("a full drive", lambda: self.fill(8000) and self.drive()["state"] == "full", 120)
+        wait_for("a full drive", lambda: self.fill(8000) and self.drive()["state"] == "full")
         self.assertGreater(shutil.disk_usage(self.cluster.data_dir(1)).free, 48 * MIB)
-        self.assertIn("a drive keeps 64.0 MiB free", self.status())
+        self.cluster.wait_for_status_text("a drive keeps 64.0 MiB free")
 
         self.leave_free(1, 12 * MIB)
-        wait_for("empty objects are rejected", lambda: not self.stores(0), 60)
-        status = wait_for("the cause is named", self.status, 60,
-                          until=lambda status: "deletes can fail too" in status)
+        wait_for("empty objects are rejected", lambda: not self.stores(0))
+        status = self.cluster.wait_for_status_text("deletes can fail too")
         self.assertNotIn("Delete objects", status)
         self.delete_every(10)
         self.s3.create_bucket(Bucket="administration")
@@ -107,15 +101,15 @@ class FullVoter(SpaceTest):
     cluster_class = ClusterOnTmpfs
 
     def test_other_nodes_stop_storing_inline_objects(self):
-        wait_for("an upload", lambda: self.stores(2 * KIB), 60)
+        wait_for("an upload", lambda: self.stores(2 * KIB))
         self.assertEqual(self.drive()["live_bytes"], 0)
         self.leave_free(3, 56 * MIB)
-        wait_for("uploads stop", lambda: not self.stores(2 * KIB), 60)
+        wait_for("uploads stop", lambda: not self.stores(2 * KIB))
         self.leave_free(3, 30 * MIB)
         self.wait_for_problem("metadata_full", "n3")
         self.delete_every(2)
         (self.cluster.data_dir(3) / "other").unlink()
-        wait_for("uploads resume", lambda: self.stores(2 * KIB), 60)
+        wait_for("uploads resume", lambda: self.stores(2 * KIB))
         self.ledger.verify(self.cluster.boto3(3), "after the space was freed")
 
 
@@ -140,13 +134,13 @@ class SeparateMetadata(SpaceTest):
         self.leave_free(1, 56 * MIB)
         self.wait_for_problem("metadata_near_full", "n1")
         self.assertTrue(self.stores(2 * KIB))
-        wait_for("the object has shards", lambda: self.drive()["live_bytes"] > 0, 60)
+        wait_for("the object has shards", lambda: self.drive()["live_bytes"] > 0)
         (self.cluster.data_dir(1) / "other").unlink()
-        wait_for("the warning ends", lambda: "metadata_near_full" not in self.status(), 60)
+        wait_for("the warning ends", lambda: not self.cluster.problems(code="metadata_near_full"))
 
         for place in SmallDrives.PLACES:
             self.leave_free(1, 60 * MIB, place)
-        wait_for("uploads stop", lambda: not self.stores(2 * KIB), 60)
+        wait_for("uploads stop", lambda: not self.stores(2 * KIB))
         self.ledger.verify(self.s3, "on full drives")
 
 

@@ -26,7 +26,8 @@ class LinterTest(unittest.TestCase):
         for path in self.root.glob("tools/*_exempt.txt"):
             path.write_text("")
         self.write(".gitignore", "/build\n/tools\n")
-        command = f"c++ -std=c++20 -I{self.root}/src/common -include /pch.dir/a -o /predastore_base.dir/a"
+        command = (f"c++ -std=c++20 -I{self.root}/src/common -include /pch.dir/a"
+                   " -o /predastore_base.dir/a")
         entries = [{"command": "c++ -o /pch.dir/a"}, {"command": command}]
         self.write("build/release/compile_commands.json", json.dumps(entries))
         (self.root / "build/venv").symlink_to(harness.ROOT / "build/venv")
@@ -71,7 +72,8 @@ class ClangTidy(LinterTest):
         for clone, cached in (("second", 0), ("third", 1)):
             self.create_clone(clone)
             self.write("src/common/base/a.h", "inline int one() { return 1; }\n")
-            self.write("src/common/base/a.cc", '#include "base/a.h"\nint two() { return 2 * one(); }\n')
+            self.write("src/common/base/a.cc",
+                       '#include "base/a.h"\nint two() { return 2 * one(); }\n')
             self.assertTrue(self.passes("lint.py"), self.findings)
             self.assertIn(f"1 units ({cached} cached)", self.findings)
         self.write("src/common/base/a.h", "inline int one() { int unused; return 1; }\n")
@@ -87,7 +89,8 @@ class ChangedFiles(LinterTest):
         self.write("src/common/base/a.h", "")
         self.write("src/common/base/a.cc", '#include "base/a.h"\n')
         self.write("src/common/base/old.h", "")
-        self.write("src/common/base/old.cc", '#include "base/old.h"\nint two() { int x; return 2; }\n')
+        self.write("src/common/base/old.cc",
+                   '#include "base/old.h"\nint two() { int x; return 2; }\n')
         self.write("src/common/base/unchanged_test.cc", self.FINDING)
         self.write("tools/lint_exempt.txt", "src/common/base/old.cc\n")
         self.commit()

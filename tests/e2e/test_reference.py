@@ -39,7 +39,8 @@ class Reference(unittest.TestCase):
         self.assertEqual(generate("--pages", pages, "--check").returncode, 0)
 
     def test_a_key_needs_a_description(self):
-        with self.assertRaisesRegex(generator.Undocumented, "s3.new to src/program/config/keys.toml"):
+        with self.assertRaisesRegex(generator.Undocumented,
+                                    "s3.new to src/program/config/keys.toml"):
             list(generator.key_entries({"s3.new": {}}, {}))
 
     def test_a_metric_needs_a_description(self):

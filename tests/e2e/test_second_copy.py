@@ -5,10 +5,10 @@ import functools
 import http.client
 import json
 import ssl
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
+import harness
 from harness import wait_for
 from observe import EXIT_DEGRADED
 from replication_pair import TIMEOUT, Pair
@@ -143,4 +143,4 @@ class SecondCopy(SiteTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -160,7 +160,8 @@ class SharedSettings(JoinedClusterTest):
 
         def wait_received(path, authorization, text):
             harness.wait_for(f"{path} has {text}", lambda: any(
-                text in batch[2] for batch in collector.batches if batch[:2] == (path, authorization)))
+                text in batch[2] for batch in collector.batches
+                if batch[:2] == (path, authorization)))
 
         origin, token = f"http://127.0.0.1:{collector.server_port}", self.cluster.base / "bearer"
         token.write_text("s3cret\n")
