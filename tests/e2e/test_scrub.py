@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import pathlib
 import shutil
 
 import harness
@@ -76,6 +77,34 @@ class CorruptingDrive(ScrubTest):
         wait_for("n3 reports without a quorum", on_joined_node, until=lambda s: len(s) == 2)
         cluster.start(2)
         cluster.wait_for_report("scrub status --node n2", lambda r: "last_pass" in str(r))
+
+
+class UnlinkedFiles(ScrubTest):
+    """The server still has descriptors of these files, which read intact data until it exits."""
+
+    def test_deleted_and_replaced_files_are_repaired(self):
+        def replace(path):
+            size = path.stat().st_size
+            path.unlink()
+            path.write_bytes(bytes(size))
+
+        cluster, ledger = self.cluster, self.fill(12, 256 * KIB)
+        bucket = self.bucket("later")
+        for damage in (pathlib.Path.unlink, replace):
+            ledger.verify(self.s3)
+            for path in harness.find_files(cluster.dir / "n2", "*.shard"):
+                with contextlib.suppress(FileNotFoundError):
+                    damage(path)
+            cluster.report("scrub start --node n2 --wait")
+            ledger.put(self.s3, bucket, damage.__name__, Pattern("later", 256 * KIB))
+            cluster.wait_for_status(state="healthy", may_fail="any 1 node")
+            cluster.kill(2)
+            cluster.kill(3)
+            cluster.start(2)
+            cluster.wait_for_status(readable=True, nodes_up=2)
+            ledger.verify(self.s3, f"after {damage.__name__}")
+            cluster.start(3)
+            cluster.wait_healthy()
 
 
 class SuspectDrive(ScrubTest):

@@ -56,6 +56,10 @@ Task<Result<void>> FileVerifier::verify(ShardFileId id) {
 }
 
 Task<Result<void>> FileVerifier::check_file(ShardFileId id) {
+  if (writer_->footer_of_open_file(id) != nullptr) {
+    // Its records are listed from memory, and it may have none to read.
+    PREDA_CO_CHECK(co_await env_.files.open(path_of(id), FileMode{}));
+  }
   const bool is_growing = writer_->footer_of_open_file(id) != nullptr;
   PREDA_CO_TRY(Records loaded, co_await load_records(id));
   const auto records = std::make_shared<const Records>(std::move(loaded));
@@ -138,6 +142,7 @@ Task<Result<void>> FileVerifier::check_run(Records run,
   });
   // Compaction truncates the files that it has removed.
   if (run.empty() || !writer_->usage().contains(id)) co_return Result<void>{};
+  writer_->stop_appending(id);
   hooks_.rewrite(id);
   // Repair reads the shard again, and must not find an intact copy in the page cache.
   co_await file->forget_cached();
@@ -188,8 +193,7 @@ Task<Result<void>> FileVerifier::find_deleted_files() {
   const FileUsage& usage = writer_->usage();
   std::set<ShardFileId> lost;
   std::size_t compared_count = 0;
-  for (auto id = usage.next_sealed({}); id && lost.size() < kLostFilesMax;
-       id = usage.next_sealed(id)) {
+  for (auto id = usage.next_file({}); id && lost.size() < kLostFilesMax; id = usage.next_file(id)) {
     if (++compared_count % kFilesPerTurn == 0) co_await sleep_for(env_.clock, 1ms);
     if (std::ranges::binary_search(listed, *id)) continue;
     // The file may have been created after the listing.
@@ -201,6 +205,7 @@ Task<Result<void>> FileVerifier::find_deleted_files() {
 
 // A file without live bytes needs no repair; compaction may just be removing it.
 Task<Result<void>> FileVerifier::report_lost(std::set<ShardFileId> ids, std::string detail) {
+  for (const ShardFileId id : ids) co_await writer_->note_lost_file(id);
   std::erase_if(ids, [this](ShardFileId id) { return writer_->usage().get(id).live_bytes == 0; });
   if (ids.empty()) co_return Result<void>{};
   for (const ShardFileId id : ids)

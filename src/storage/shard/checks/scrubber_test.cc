@@ -104,6 +104,22 @@ TEST_F(ScrubSchedule, a_read_starts_a_pass_that_also_covers_the_open_file) {
   EXPECT_EQ(status().fault_count, 1U);
 }
 
+TEST_F(ScrubSchedule, the_descriptors_of_deleted_files_serve_neither_reads_nor_writes) {
+  for (std::uint32_t number = 0; number < kShardCount; ++number)
+    ASSERT_TRUE(machine_.run(machine_.store->verify(key_of(number), machine_.soon())));
+  const auto upload = machine_.store->create(key_of(99), testing::stamp_of(100)).value();
+  ASSERT_TRUE(machine_.run(upload->append(testing::segments_of(100, 400'000), machine_.soon())));
+  after(1s);
+  machine_.disk.live_names.clear();
+  machine_.store->start_scrub();
+  EXPECT_FALSE(after(1min).is_suspect);
+  EXPECT_EQ(queue_.size(), kShardCount);
+  for (std::uint32_t number = 0; number < kShardCount; ++number) read_damaged(number);
+  EXPECT_FALSE(machine_.run(upload->commit(machine_.soon())));
+  ASSERT_TRUE(put(kShardCount));
+  EXPECT_NE(locate(kShardCount).first, "");
+}
+
 TEST_F(ScrubSchedule, the_drive_is_suspect_until_findings_are_queued_even_if_the_index_is_lost) {
   has_quorum_ = false;
   corrupt(9);

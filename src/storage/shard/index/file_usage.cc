@@ -60,13 +60,6 @@ std::optional<ShardFileId> FileUsage::next_file(std::optional<ShardFileId> after
   return found == files_.end() ? std::nullopt : std::optional{found->first};
 }
 
-std::optional<ShardFileId> FileUsage::next_sealed(std::optional<ShardFileId> after) const {
-  for (auto at = after ? files_.upper_bound(*after) : files_.begin(); at != files_.end(); ++at) {
-    if (at->second.is_sealed) return at->first;
-  }
-  return std::nullopt;
-}
-
 std::optional<ShardFileId> FileUsage::most_wasteful(
     double share_min, const std::function<bool(ShardFileId)>& is_excluded) const {
   for (const auto& [negated_share, id] : by_garbage_) {

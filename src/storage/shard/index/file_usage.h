@@ -51,8 +51,6 @@ class FileUsage {
   std::uint64_t reclaimable_bytes() const { return reclaimable_bytes_; }
   // The file with the lowest id above `after`.
   std::optional<ShardFileId> next_file(std::optional<ShardFileId> after) const;
-  // The sealed file with the lowest id above `after`.
-  std::optional<ShardFileId> next_sealed(std::optional<ShardFileId> after) const;
   // The sealed file with the largest reclaimable share, at least `share_min`, that is not excluded.
   std::optional<ShardFileId> most_wasteful(
       double share_min, const std::function<bool(ShardFileId)>& is_excluded) const;

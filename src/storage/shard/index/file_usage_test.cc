@@ -28,13 +28,14 @@ void expect_searches_match(const FileUsage& usage, std::uint64_t id_max, ShardFi
     const FileUsage::File file = usage.get(id);
     live_bytes += file.live_bytes;
     reclaimable_bytes += file.reclaimable_bytes();
-    if (!file.is_sealed) continue;
-    ASSERT_EQ(usage.next_sealed(previous), id);
+    if (!usage.contains(id)) continue;
+    ASSERT_EQ(usage.next_file(previous), id);
     previous = id;
+    if (!file.is_sealed) continue;
     if (id == excluded || file.reclaimable_bytes() < kUsageFileBytes / 2) continue;
     if (!best || file.reclaimable_bytes() > usage.get(*best).reclaimable_bytes()) best = id;
   }
-  ASSERT_EQ(usage.next_sealed(previous), std::nullopt);
+  ASSERT_EQ(usage.next_file(previous), std::nullopt);
   ASSERT_EQ(usage.most_wasteful(0.5, [excluded](ShardFileId id) { return id == excluded; }), best);
   ASSERT_EQ(usage.live_bytes(), live_bytes);
   ASSERT_EQ(usage.reclaimable_bytes(), reclaimable_bytes);

@@ -103,7 +103,7 @@ void DriveWriter::decide(Placed& placed, std::map<ShardKey, std::optional<HeldTr
   if (attempt.error) return refuse(*attempt.error);
   if (header.kind == RecordKind::segment) return;
   for (const Extent& extent : attempt.extents) {
-    if (abandoned_.contains(extent.file_id))
+    if (abandoned_.contains(extent.file_id) || lost_.contains(extent.file_id))
       return refuse(make_error(ErrorCode::Io, "failed to write a shard file"));
   }
   placed.record.attempt->stored_instead = WriteId{};
@@ -306,7 +306,8 @@ void DriveWriter::answer(Group& group, const Result<void>& result) {
 
 Task<Result<void>> DriveWriter::ensure_room() {
   PREDA_ASSERT(!queue_.empty());
-  if (open_ && !fits(queue_.front().header.record_size_bytes(), 1)) {
+  if (open_ && open_->is_damaged && open_->end_bytes == 0) co_await abandon_file();
+  if (open_ && (open_->is_damaged || !fits(queue_.front().header.record_size_bytes(), 1))) {
     const auto sealed = co_await seal_file();
     if (!sealed) note_error(sealed.error());
     if (!sealed)

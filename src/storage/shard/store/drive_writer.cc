@@ -427,7 +427,16 @@ Task<Result<void>> DriveWriter::commit_compaction(CompactionStep step) {
   co_return Result<void>{};
 }
 
+Task<void> DriveWriter::note_lost_file(ShardFileId id) {
+  if (!usage_.contains(id)) co_return;
+  lost_.insert(id);
+  stop_appending(id);
+  (void)co_await index_lock_.acquire(1, kNever);  // waits for the group that is being written
+  const SemaphoreHold lock{index_lock_, 1};
+}
+
 void DriveWriter::file_removed(ShardFileId id) {
+  lost_.erase(id);
   if (!usage_.contains(id)) return;
   used_bytes_ -= std::min(used_bytes_, usage_.get(id).size_bytes);
   usage_.forget(id);

@@ -115,6 +115,12 @@ class DriveWriter {
   // Files that hold segments of shards without a commit so far: they look like garbage and are not.
   std::set<ShardFileId> files_in_use() const;
   void file_removed(ShardFileId id);
+  // The file's path may no longer lead to the file that is open, so the next group starts another.
+  void stop_appending(ShardFileId id) {
+    if (open_ && open_->id == id) open_->is_damaged = true;
+  }
+  // Once this returns, no further shard is committed with records in the file.
+  Task<void> note_lost_file(ShardFileId id);
   // Null unless records are being appended to this file.
   const FooterBuilder* footer_of_open_file(ShardFileId id) const {
     return open_ && open_->id == id ? &open_->footer : nullptr;
@@ -144,6 +150,7 @@ class DriveWriter {
     std::uint64_t end_bytes = 0;          // all before it is written
     std::uint64_t durable_end_bytes = 0;  // all before it was synced
     FooterBuilder footer;
+    bool is_damaged = false;
   };
   using Group = std::vector<Placed>;
 
@@ -208,6 +215,7 @@ class DriveWriter {
   std::size_t memory_bytes_ = 0;
   std::optional<OpenFile> open_;
   std::set<ShardFileId> abandoned_;
+  std::set<ShardFileId> lost_;
   std::uint64_t next_sequence_;
   Sequence last_decision_;
   std::uint64_t used_bytes_;

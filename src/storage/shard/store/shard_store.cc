@@ -37,6 +37,15 @@ Result<void> check_write_id(const IndexEntry& entry, WriteId wanted) {
   return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
 }
 
+// Later reads open the file by its path again.
+void close_for_reading(ShardFileId id, DriveReaders& readers, auto& open_files, auto& recent) {
+  readers.revoke_all();
+  const auto open = open_files.find(id);
+  if (open == open_files.end()) return;
+  recent.erase(open->second.recency);
+  open_files.erase(open);
+}
+
 }  // namespace
 
 // Counts a call that close() has to wait for.
@@ -103,11 +112,7 @@ void ShardStore::start_upkeep() {
   Compactor::Hooks hooks;
   hooks.report = [this](const Damage& damage) { report(damage); };
   hooks.file_removed = [this](ShardFileId id) {
-    readers_->revoke_all();
-    const auto open = open_files_.find(id);
-    if (open == open_files_.end()) return;
-    recent_files_.erase(open->second.recency);
-    open_files_.erase(open);
+    close_for_reading(id, *readers_, open_files_, recent_files_);
   };
   hooks.is_in_use = [this] { return is_in_use(); };
   compactor_ = std::make_unique<Compactor>(env_, options_, index_, writer_, std::move(hooks));
@@ -116,7 +121,11 @@ void ShardStore::start_upkeep() {
 
 void ShardStore::start_scrubber(ScrubRecord record, const std::vector<Damage>& found_at_open) {
   Scrubber::Hooks hooks;
-  hooks.report = [this](const Damage& damage) { publish(damage); };
+  hooks.report = [this](const Damage& damage) {
+    // Through the descriptor of a deleted or replaced file, repair would find the shard intact.
+    close_for_reading(damage.file_id, *readers_, open_files_, recent_files_);
+    publish(damage);
+  };
   hooks.rewrite = [this](ShardFileId id) { compactor_->request(id); };
   hooks.transferred_bytes = [this] { return transferred_bytes(); };
   scrubber_ = std::make_unique<Scrubber>(env_, options_, index_, writer_, std::move(record),
