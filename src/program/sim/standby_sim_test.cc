@@ -378,7 +378,9 @@ TEST_F(StandbyPair, a_new_object_costs_one_get_and_an_idle_bucket_no_request) {
   start();
   catch_up();
   source_.admits = [this](const std::string& target) {
-    if (target.find("overview") == std::string::npos) requests_.push_back(target);
+    const bool is_periodic = target.find("overview") != std::string::npos ||
+                             target.find("=contact") != std::string::npos;
+    if (!is_periodic) requests_.push_back(target);
     return true;
   };
   standby_.pass(10s);

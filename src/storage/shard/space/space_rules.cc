@@ -69,7 +69,8 @@ CompactionPlan plan_compaction(const ShardStoreOptions& options, const DriveSpac
 
   CompactionPlan plan;
   // The open file may be garbage too.
-  if (space.reclaimable_bytes + limits.file_bytes > std::max(allowed_by_use, 3 * limits.file_bytes))
+  if (options.compaction_garbage_share == 0 ||
+      space.reclaimable_bytes + limits.file_bytes > std::max(allowed_by_use, 3 * limits.file_bytes))
     plan.share_min = kRelaxedShareMin;
   if (space.reclaimable_bytes > allowed_by_free) plan.share_min = FileUsage::kReclaimableShareMin;
   plan.is_urgent = free_bytes < kUrgentBelowFiles * limits.file_bytes;

@@ -272,7 +272,8 @@ TEST_F(DriveLoading, a_deleted_file_is_reported_within_an_hour_and_forgotten_aft
   EXPECT_EQ(damaged_keys(), std::set{key_of(number)});
   put(number, 2);
   compact_all();
-  EXPECT_EQ(machine_.store->status().used_bytes, machine_.disk.used_bytes());
+  const std::size_t record_bytes = machine_.disk.live_names.at("/drive/scrub.json")->live.size();
+  EXPECT_EQ(machine_.store->status().used_bytes + record_bytes, machine_.disk.used_bytes());
   ASSERT_TRUE(machine_.close());
   expect_table_matches_files(machine_, "after the repair");
 }

@@ -24,6 +24,7 @@ inline FileTable file_table_of(TestMachine& machine) {
 inline void expect_table_matches_files(TestMachine& machine, const std::string& where) {
   FileTable expected;
   for (const auto& [path, inode] : machine.disk.live_names) {
+    if (path.ends_with("/scrub.json")) continue;
     const ByteSpan bytes = as_bytes(std::string_view{inode->durable});
     ASSERT_GE(bytes.size(), kDiskBlockBytes) << where << ": " << path;
     const ShardFileId id = id_of_path(path);

@@ -113,7 +113,8 @@ class SequenceRun {
 
   explicit SequenceRun(std::uint64_t seed) : machine(seed) {
     machine.options.shard_file_size_bytes = 256 * 1024;
-    machine.options.capacity_bytes = 600 * 1024;  // so little that every garbage is worth its copy
+    machine.options.capacity_bytes = 600 * 1024;
+    machine.options.compaction_garbage_share = 0;
     machine.options.reserve_bytes = 16 * 1024;
   }
 
