@@ -282,6 +282,9 @@ Task<Result<void>> Sender::probe() {
 
 // As find_objection(), which runs only once for a destination.
 Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
+  // The HeadBucket that follows suffices for an idle destination, and costs less than a listing.
+  if (permits_head_ && !has_work() && error_.empty() && stored_.is_checked())
+    co_return std::string{};
   PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_, stored_.bucket()));
   PREDA_CO_CHECK(co_await remote.ping());
   if (source.was_versioned()) {
@@ -300,7 +303,9 @@ Task<Result<bool>> Sender::check_lineage() {
   }
   const Result<std::string> lineage = co_await remote->fetch_lineage();
   // Other services need not permit HeadBucket.
-  if (!lineage && (lineage.error().code == ErrorCode::Unavailable || !stored_.lineage().empty())) {
+  const bool is_expected =
+      std::exchange(permits_head_, lineage.has_value()) || !stored_.lineage().empty();
+  if (!lineage && (lineage.error().code == ErrorCode::Unavailable || is_expected)) {
     begin_outage(lineage.error().detail, SenderEvent::probe_failed);
     co_return false;
   }

@@ -94,6 +94,7 @@ class Sender {
   std::string error_;  // of the destination as a whole
   SenderState state_ = SenderState::unchecked;
   bool is_predastore_ = false;
+  bool permits_head_ = false;  // the last HeadBucket succeeded
   Instant next_probe_{};
   Instant next_idle_probe_{};
   Backoff probe_backoff_{500ms, 15s};
