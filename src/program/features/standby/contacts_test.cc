@@ -32,6 +32,14 @@ class StandbyContacts : public access::AccessFixture {
   standby::SilenceDetector detector_;
 };
 
+TEST_F(StandbyContacts, a_new_leader_continues_to_count_the_silence) {
+  report(Condition::following);
+  watch(90s);
+  detector_ = {};
+  watch(90s);
+  EXPECT_EQ(summary(), "silent degraded");
+}
+
 TEST_F(StandbyContacts, silence_degrades_the_source_until_a_report_or_the_operator_ends_it) {
   for (int round = 0; round < 2; ++round) {
     report(Condition::following);

@@ -89,14 +89,14 @@ Task<Result<void>> SilenceDetector::check(meta::SettingsService* meta, Instant d
   for (const auto& entry : contacts) {
     const std::pair seen{entry.first, entry.second.contact_ms};
     if (entry.second.is_silent) continue;
-    if (const int count = previous[seen] + 1; count < kChecksMax) {
-      checks_[seen] = count;
-      continue;
-    }
-    const auto mark = [&seen](std::optional<Contact> stored) {
+    const std::uint32_t count = std::max(previous[seen], entry.second.missed_checks) + 1;
+    checks_[seen] = count;
+    if (count <= kUnstoredChecksMax) continue;
+    const auto mark = [&seen, count](std::optional<Contact> stored) {
       if (!stored || stored->contact_ms != seen.second) return stored;
-      stored->is_silent = true;
-      if (stored->condition == Condition::ended) stored.reset();
+      stored->missed_checks = count;
+      stored->is_silent = count >= kChecksMax;
+      if (stored->is_silent && stored->condition == Condition::ended) stored.reset();
       return stored;
     };
     PREDA_CO_CHECK(co_await kContacts.update(*meta, mark, deadline, entry.first));

@@ -47,11 +47,12 @@ struct Contact : Report {
   std::int64_t contact_ms = 0;
   bool was_stopped = false;  // in the previous report too, so not only by an outage of the source
   bool is_silent = false;    // the next report is overdue
+  std::uint32_t missed_checks = 0;  // of SilenceDetector, so that a new leader continues the count
 
   std::string encode() const;
   static std::optional<Contact> decode(std::string_view text);
 };
-BOOST_DESCRIBE_STRUCT(Contact, (Report), (contact_ms, was_stopped, is_silent))
+BOOST_DESCRIBE_STRUCT(Contact, (Report), (contact_ms, was_stopped, is_silent, missed_checks))
 
 inline constexpr meta::Setting<Contact> kContacts{meta::settings::kStandbyContactName};
 
@@ -65,12 +66,15 @@ Task<Result<void>> forget_contact(meta::SettingsService* meta, std::string id, I
 class SilenceDetector {
  public:
   static constexpr Duration kInterval = 5s;
-  static constexpr int kChecksMax = 3 * kReportInterval / kInterval;
+  static constexpr std::uint32_t kChecksMax = 3 * kReportInterval / kInterval;
+  // A standby that reports on time causes no further writes.
+  static constexpr std::uint32_t kUnstoredChecksMax = kReportInterval / kInterval + 2;
 
   Task<Result<void>> check(meta::SettingsService* meta, Instant deadline);
 
  private:
-  std::map<std::pair<std::string, std::int64_t>, int> checks_;  // by id and time of the contact
+  // By the id and the time of the contact.
+  std::map<std::pair<std::string, std::int64_t>, std::uint32_t> checks_;
 };
 
 }  // namespace predastore::standby
