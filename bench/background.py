@@ -1,4 +1,4 @@
-"""Compare the rates of import, event delivery and rebuild between an older build and this one.
+"""Compare import, event delivery and rebuild between two builds, and measure the scrub.
 
 Each build gets three nodes in a private network with an MTU of 1500, and the builds take turns.
 The objects are small, so that the cost of each object outweighs that of its bytes. A ratio is the

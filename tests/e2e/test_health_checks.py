@@ -46,7 +46,7 @@ class HealthChecks(unittest.TestCase):
         status = self.cluster.wait_healthy()
         self.assertIn("n2", [each["resource"] for each in status["muted"]])
         self.assertNotIn("node n2 share", str(status["warnings"]))
-        self.cluster.wait_for_status_text("shared_file_system n2")
+        self.cluster.wait_for_status_text("muted    shared_file_system n2")
         self.wait_for_metric(3, "shared_file_system", "warning", "n2", muted=True)
         self.wait_for_metric(3, "shared_file_system", "warning", "n1", muted=False)
         self.cluster.query("health", "unmute", "shared_file_system")
@@ -56,6 +56,7 @@ class HealthChecks(unittest.TestCase):
         for words, text in ((("shared", "--for", "1h"), "shared_file_system n1"),
                             (("shared_file_system",), "--for"),
                             (("shared_file_system", "--for", "ever"), "--for"),
+                            (("shared_file_system", "--for", "2"), "such as 30m"),
                             (("shared_file_system", "--for", "400d"), "365 days")):
             done = self.cluster.run_admin("health", "mute", *words)
             self.assertNotEqual(done.returncode, 0, words)

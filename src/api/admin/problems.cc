@@ -46,17 +46,17 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
     {ProblemKind::drive_full, "drive_full",
      "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
-     "add a drive or a node.",
+     "add a drive or a node. Deleted objects free their space after about 3 minutes.",
      "drive add NEW_PATH --node {0}"},
     {ProblemKind::drive_near_full, "drive_near_full",
      "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
-     "add a drive or a node.",
+     "add a drive or a node. Deleted objects free their space after about 3 minutes.",
      "drive add NEW_PATH --node {0}"},
     {ProblemKind::shared_file_system, "shared_file_system",
      "Add a separate disk, and remove one of these drives.", "drive ls --node {0}"},
     {ProblemKind::no_space, "no_space",
      "If other files fill the file systems, remove them. Otherwise find the largest buckets and "
-     "delete objects, or add capacity.",
+     "delete objects, or add capacity. Deleted objects free their space after about 3 minutes.",
      "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "

@@ -59,7 +59,7 @@ api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterS
                  .elapsed_seconds = static_cast<double>(progress.elapsed_ms) / 1000.0};
   const auto done = static_cast<double>(heal.bytes_done);
   const auto left = static_cast<double>(heal.bytes_left);
-  if (done > 0) heal.percent = 100.0 * done / (done + left);
+  if (done > 0) heal.percent = std::min(99.9, 100.0 * done / (done + left));
   if (heal.chunks_left == 0) heal.percent = 100;
   if (heal.chunks_left > 0 && heal.bytes_per_second > 0)
     heal.seconds_left = left / static_cast<double>(heal.bytes_per_second);

@@ -40,13 +40,14 @@ std::string describe_space(const shard::DriveInfo& drive) {
   if (is_too_small(drive))
     return fmt::format("Only {} are available to it, and a drive keeps {} free",
                        size_text(status.capacity_bytes), size_text(shard::kDriveReserveBytes));
-  const std::string used =
-      fmt::format("Shards use {} of the {} available to it", size_text(status.used_bytes),
-                  size_text(status.capacity_bytes));
+  std::string text = fmt::format("Shard files use {} of the {} available to it",
+                                 size_text(status.used_bytes), size_text(status.capacity_bytes));
   // Older nodes do not report reclaimable space.
-  return used + (status.reclaimable_bytes == 0 ? ""
-                                               : fmt::format(", and {} are reclaimable",
-                                                             size_text(status.reclaimable_bytes)));
+  if (status.reclaimable_bytes > 0)
+    text += fmt::format(", and {} are reclaimable", size_text(status.reclaimable_bytes));
+  if (unused_bytes(status) < 2 * shard::kDriveReserveBytes)
+    text += fmt::format("; a drive keeps {} free", size_text(shard::kDriveReserveBytes));
+  return text;
 }
 
 bool does_deleting_help(const ClusterReport& report) {

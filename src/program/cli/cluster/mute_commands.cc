@@ -9,7 +9,8 @@ namespace {
 
 Result<std::int64_t> parse_mute_seconds(const std::string& text) {
   const auto duration = bench::parse_duration_up_to(text, std::chrono::days{365});
-  if (!duration || *duration < 1s)
+  // A number without a unit would mean seconds.
+  if (!duration || *duration < 1s || text.find_first_of("smhd") == std::string::npos)
     return make_error(ErrorCode::InvalidArgument,
                       "--for needs a time from 1 second to 365 days, such as 30m, 12h or 7d");
   return std::int64_t{*duration / 1s};

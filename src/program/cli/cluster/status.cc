@@ -48,9 +48,13 @@ void add_node_row(Table& table, const api::NodeStatus& node) {
 }
 
 // A node with one good drive needs no lines about it.
-void add_drive_rows(Table& table, const api::NodeStatus& node) {
+void add_drive_rows(Table& table, const api::NodeStatus& node,
+                    const std::vector<api::Problem>& problems) {
   for (const api::DriveStatus& drive : node.drives) {
-    const std::string& state = drive.state;
+    const bool is_suspect = std::ranges::any_of(problems, [&](const api::Problem& each) {
+      return each.code == "drive_suspect" && each.node == node.name && each.drive == drive.place;
+    });
+    const std::string state = is_suspect && drive.state == "ok" ? "suspect" : drive.state;
     const bool is_new = !drive.reconciled;
     if (node.drives.size() == 1 && state == "ok" && !is_new) continue;
     std::string shown = is_new && state == "ok" ? "new" : state;
@@ -84,13 +88,16 @@ std::string problem_lines(const api::Status& all, std::string_view label, const 
                           std::set<std::string>& advised) {
   const auto problem = std::ranges::find(all.problems, text, &api::Problem::text);
   std::string advice;
+  std::string code;
   if (problem != all.problems.end() && problem->code != "other") {
     if (problem->severity == "unknown") label = "unknown";
     advice = fmt::format("  next   {}\n", problem->next_step);
     if (problem->command) advice += fmt::format("         {}\n", *problem->command);
-    advice += fmt::format("  code   {}\n", problem->code);
+    code = fmt::format("  code   {}{}\n", problem->code,
+                       problem->resource.empty() ? "" : " " + problem->resource);
   }
-  return fmt::format("{:<9}{}\n{}", label, text, advised.insert(advice).second ? advice : "");
+  return fmt::format("{:<9}{}\n{}{}", label, text, advised.insert(advice).second ? advice : "",
+                     code);
 }
 
 std::string check_lines(const api::Status& all) {
@@ -284,7 +291,8 @@ std::string status_text(const std::string& text) {
   std::string out = fmt::format("cluster  {}  {} of {} nodes up, {}", upper(all.state),
                                 all.nodes_up, all.nodes.size(), data);
   if (all.readable)
-    out += fmt::format(" ({}, can lose {} more)", all.rs, all.failures_left.value_or(0));
+    out += fmt::format(" ({}, can lose {} more{})", all.rs, all.failures_left.value_or(0),
+                       all.drive_failures_left > all.failures_left ? " of the nodes" : "");
   if (!all.may_fail.empty()) out += fmt::format("\nmay fail {}", all.may_fail);
   out += fmt::format("\nraft     leader {}, term {}\n", all.leader.value_or("none"), all.term);
   if (!is_silent && !all.readable && all.ring_epoch == 0)
@@ -307,7 +315,7 @@ std::string status_text(const std::string& text) {
   Table table{"NODE", "ADDRESS", "S3", "STATE", "USED"};
   for (const api::NodeStatus& node : all.nodes) {
     add_node_row(table, node);
-    add_drive_rows(table, node);
+    add_drive_rows(table, node, all.problems);
   }
   return out + table.text() + check_lines(all);
 }

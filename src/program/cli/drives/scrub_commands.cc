@@ -1,6 +1,8 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "admin/api/drives.h"
@@ -22,6 +24,13 @@ struct ScrubSelection {
   bool waits = false;
 };
 
+// Also accepts a path relative to the working directory.
+bool names_place(const std::string& path, const std::string& place) {
+  std::error_code ignored;
+  return path == place || path == place + "/" ||
+         (place.starts_with('/') && std::filesystem::equivalent(path, place, ignored));
+}
+
 Reply<api::ScrubList> fetch_scrubs(const ClusterChoice& cluster, const ScrubSelection& selected) {
   Reply<api::ScrubList> reply = call_cluster(cluster, api::kGetScrub);
   if (reply.exit_code != kExitOk) return reply;
@@ -31,13 +40,17 @@ Reply<api::ScrubList> fetch_scrubs(const ClusterChoice& cluster, const ScrubSele
     return !selected.node.empty() && name != selected.node;
   };
   std::erase_if(list.unreachable_nodes, is_other_node);
+  std::erase_if(list.drives, [&](const auto& drive) { return is_other_node(drive.node); });
+  std::set<std::string> places;
+  for (const api::DriveScrub& drive : list.drives) places.insert(printable(drive.place));
   std::erase_if(list.drives, [&](const api::DriveScrub& drive) {
-    const bool is_at_path = selected.path == drive.place || selected.path == drive.place + "/";
-    return is_other_node(drive.node) || (!selected.path.empty() && !is_at_path);
+    return !selected.path.empty() && !names_place(selected.path, drive.place);
   });
   if (list.drives.empty() && list.unreachable_nodes.empty())
-    return {{fail(kExitNotFound,
-                  "no drive matches. `predastore scrub status` lists the nodes and paths")}};
+    return {{fail(kExitNotFound, places.empty()
+                                     ? "no drive matches. `predastore node ls` lists the nodes"
+                                     : fmt::format("no drive matches. The configured paths are {}",
+                                                   fmt::join(places, ", ")))}};
   return {{kExitOk, printable_json(encode_json(list)) + "\n"}, list};
 }
 
@@ -125,7 +138,7 @@ int start_scrubs(const ClusterChoice& cluster, const ScrubSelection& selected) {
     } else if (requested.insert(drive.node).second) {
       const api::StartScrub request{selected.path.empty() ? "" : drive.place};
       const int code = call_cluster(cluster, api::kStartScrub, {drive.node}, request).exit_code;
-      if (code != kExitOk) exit_code = code;
+      if (code != kExitOk) exit_code = fail(code, "started no scrub on node " + drive.node);
     }
   }
   const int shown_code = show_scrubs(cluster, selected);
