@@ -15,7 +15,8 @@ class HealthChecks(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = JoinedCluster(drives=2)
         cls.addClassCleanup(cls.cluster.close)
-        cls.cluster.query("cert", "monitor", "monitor", "--out", cls.cluster.dir / "monitor")
+        cls.cluster.run("cert", "monitor", "monitor", "--out", cls.cluster.dir / "monitor",
+                        "--dir", cls.cluster.ca_dir)
 
     def get(self, node, path):
         context = ssl.create_default_context(cafile=self.cluster.ca_dir / "ca.pem")

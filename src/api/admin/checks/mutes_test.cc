@@ -38,7 +38,7 @@ TEST_F(MutesTest, a_muted_problem_stays_visible_and_returns_when_the_mute_ends) 
   add_lag("a");
   ASSERT_TRUE(mute("lag"));
   EXPECT_EQ(status().state, "healthy");
-  EXPECT_THAT(status().reasons, ::testing::IsEmpty());
+  EXPECT_TRUE(status().reasons.empty());
   EXPECT_EQ(status().muted.at(0).muted_until_ms, 3'660'000);
   now_ += 60s;
   EXPECT_EQ(status().state, "degraded");
@@ -59,7 +59,7 @@ TEST_F(MutesTest, a_mute_covers_no_other_resource_and_no_higher_severity) {
 TEST_F(MutesTest, reduced_redundancy_stays_degraded) {
   report_.nodes[2].is_up = false;
   ASSERT_TRUE(mute("node_down", "n3"));
-  EXPECT_THAT(status().reasons, ::testing::IsEmpty());
+  EXPECT_TRUE(status().reasons.empty());
   EXPECT_EQ(status().state, "degraded");
   EXPECT_EQ(status().failures_left, 0U);
 }
