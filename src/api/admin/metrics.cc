@@ -124,7 +124,8 @@ void add_buckets(Page& page, const std::vector<meta::BucketUse>& largest) {
   }
 }
 
-void add_scrub(Page& page, const shard::DriveInfo& drive, const Labels& labels) {
+void add_scrub(Page& page, const shard::DriveInfo& drive) {
+  const Labels labels{{"drive", drive.place}};
   const shard::ScrubStatus& scrub = drive.scrub;
   if (scrub.state == shard::ScrubState::unknown) return;
   page.gauge("predastore_drive_suspect", "1 from the detection of damage until the scrub ends.",
@@ -155,7 +156,7 @@ void add_drives(Page& page, const std::vector<shard::DriveInfo>& drives) {
                drive.is_unreconciled ? 0 : 1, labels);
     page.gauge("predastore_drive_given_up", "1 if the drive is marked as lost.",
                drive.is_given_up ? 1 : 0, labels);
-    add_scrub(page, drive, labels);
+    add_scrub(page, drive);
     page.gauge("predastore_drive_rebuild_files", "Shard files scanned by the index rebuild.",
                drive.rebuild.files_done, labels);
     page.gauge("predastore_drive_rebuild_files_expected",
