@@ -32,8 +32,8 @@ class JobRunnerTest : public ::testing::Test {
 
   struct Worker {
     Worker(JobRunnerTest& test, std::uint64_t id)
-        : runner(test.world_.env(files_), options(id), test.meta(), [this] { return is_leading; }) {
-    }
+        : runner(test.world_.env(test.files_), options(id), test.meta(),
+                 [this] { return is_leading; }) {}
     static JobRunnerOptions options(std::uint64_t id) {
       JobRunnerOptions options;
       options.self = NodeId{id};
