@@ -134,7 +134,8 @@ class SeparateMetadata(SpaceTest):
         self.leave_free(1, 56 * MIB)
         self.wait_for_problem("metadata_near_full", "n1")
         self.assertTrue(self.stores(2 * KIB))
-        wait_for("the object has shards", lambda: self.drive()["live_bytes"] > 0)
+        self.cluster.wait_for_report(  # so small an object has no shard on one of the drives
+            "drive ls --node n1", lambda found: any(each["live_bytes"] for each in found["drives"]))
         (self.cluster.data_dir(1) / "other").unlink()
         wait_for("the warning ends", lambda: not self.cluster.problems(code="metadata_near_full"))
 

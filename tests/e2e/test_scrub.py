@@ -115,7 +115,9 @@ class SuspectDrive(ScrubTest):
     def test_planned_removals_wait_for_the_scrub_even_after_a_restart(self):
         cluster, ledger = self.cluster, self.fill(48, 2048 * KIB)
         bad, good = (each["place"] for each in cluster.report("drive ls --node n2")["drives"])
-        corrupt_shards(cluster.dir / "n2/data/drives/0")
+        # The other records stay intact: a scrub does not read those that a start has rejected.
+        for path in harness.find_files(cluster.dir / "n2/data/drives/0", "*.shard"):
+            flip(path, 20_000)
         cluster.report("heal pause")
         cluster.report(f"scrub start {bad} --node n2")
         record = cluster.dir / "n2/data/drives/0/scrub.json"
