@@ -27,7 +27,13 @@ std::optional<int> plan_reclaim(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* fa
     entry_count += table->num_entries;
     tombstone_count += table->num_deletions;
   }
-  if (tombstone_count * kEntriesPerTombstoneMax <= entry_count) return std::nullopt;
+  // A compaction may have dropped the tombstones already.
+  std::uint64_t garbage_bytes = 0;
+  for (const rocksdb::BlobMetaData& blob : files.blob_files)
+    garbage_bytes += blob.garbage_blob_bytes;
+  if (tombstone_count * kEntriesPerTombstoneMax <= entry_count &&
+      garbage_bytes * kEntriesPerTombstoneMax <= files.blob_file_size)
+    return std::nullopt;
   return static_cast<int>(
       std::min<std::uint64_t>(100, space.available / 2 * 100 / (files.blob_file_size + 1)));
 }

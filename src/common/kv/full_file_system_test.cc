@@ -120,8 +120,20 @@ void compact_without_space(const std::string& directory) {
   EXPECT_TRUE(flush_table(*store, 6));
 }
 
+// Ordinary compactions drop the tombstones, and leave the erased values in the blob files.
+void erase_without_collecting(const std::string& directory, const Batch& erasures) {
+  RocksOptions options = server_options(directory);
+  options.large_values.reset();
+  const auto store = open_rocks(options).value();
+  for (int i = 0; i < 4; ++i) {
+    ASSERT_TRUE(store->write(erasures));
+    ASSERT_TRUE(store->flush());
+  }
+  ASSERT_TRUE(becomes_true([&] { return count_tables(options.path) < 4; }));
+}
+
 // With few values, all tables are on the first level. With many, the values are in blob files.
-template <int kCount>
+template <int kCount, bool kIsCompactedFirst = false>
 void erase_every_second_value(const std::string& directory) {
   auto store = open_rocks(server_options(directory)).value();
   const std::string value(8000, 'v');
@@ -133,7 +145,14 @@ void erase_every_second_value(const std::string& directory) {
     ASSERT_TRUE(store->write(batch));
     ASSERT_TRUE(i % 1000 != 0 || store->flush());
   }
-  ASSERT_TRUE(store->write(erasures));
+  if constexpr (kIsCompactedFirst) {
+    ASSERT_TRUE(becomes_true([&] { return count_tables(directory + "/kv") < 4; }));
+    store.reset();
+    erase_without_collecting(directory, erasures);
+    store = open_rocks(server_options(directory)).value();
+  } else {
+    ASSERT_TRUE(store->write(erasures));
+  }
   EXPECT_TRUE(becomes_true([&] {
     EXPECT_TRUE(store->flush());
     const std::filesystem::space_info space = std::filesystem::space(directory);
@@ -210,6 +229,7 @@ TEST(RocksOnFullFileSystem, a_compaction_without_space_does_not_stop_writes) {
 TEST(RocksOnFullFileSystem, erased_values_free_their_space_without_further_writes) {
   run_on_tmpfs(erase_every_second_value<1000>, "size=64m");
   run_on_tmpfs(erase_every_second_value<4000>, "size=160m");
+  run_on_tmpfs(erase_every_second_value<4000, true>, "size=160m");
 }
 
 TEST(RocksOnFullFileSystem, space_is_short_at_the_watermark_of_a_drive_of_any_size) {

@@ -370,9 +370,11 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
       return make_error(ErrorCode::Io, "flush: failed to read the blob garbage size");
     const std::optional<int> reclaim = plan_reclaim(*db_, family, kSpareSpaceBytes);
     const int percent = reclaim.value_or(garbage_bytes > size_bytes / kGarbageShare ? 25 : 0);
-    if (collected_percent_.exchange(percent) != percent) {
+    const bool was_reclaiming = is_reclaiming_.exchange(reclaim.has_value());
+    if (collected_percent_.exchange(percent) != percent || was_reclaiming != reclaim.has_value()) {
       const rocksdb::Status status = db_->SetOptions(
           family, {{"enable_blob_garbage_collection", percent > 0 ? "true" : "false"},
+                   {"blob_garbage_collection_force_threshold", reclaim ? "6e-2" : "1"},
                    {"blob_garbage_collection_age_cutoff", std::to_string(percent) + "e-2"}});
       if (!status.ok()) return damage_.error_of(status, "flush");
     }
@@ -407,6 +409,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   bool use_wal_;
   std::optional<Family> large_values_;
   std::atomic<int> collected_percent_ = 0;  // of their files, which compactions rewrite
+  std::atomic<bool> is_reclaiming_ = false;
   std::atomic<std::uint64_t> unflushed_large_bytes_ = 0;
   std::mutex blob_level_mutex_;
   int blob_level_ = kDeferredBlobLevel;
