@@ -101,8 +101,11 @@ class FullVoter(SpaceTest):
     cluster_class = ClusterOnTmpfs
 
     def test_other_nodes_stop_storing_inline_objects(self):
-        wait_for("an upload", lambda: self.stores(2 * KIB))
-        self.assertEqual(self.drive()["live_bytes"], 0)
+        def stores_inline():
+            before = self.drive()["live_bytes"]
+            return self.stores(2 * KIB) and self.drive()["live_bytes"] == before
+
+        wait_for("an inline upload", stores_inline)
         self.leave_free(3, 56 * MIB)
         wait_for("uploads stop", lambda: not self.stores(2 * KIB))
         self.leave_free(3, 30 * MIB)

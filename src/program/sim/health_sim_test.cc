@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "admin/api/drives.h"
 #include "admin/api/heal.h"
 #include "admin/api/topology.h"
 #include "sim/testing/api_cluster.h"
@@ -131,16 +132,16 @@ class StatusAtItsWord : public SimulatedHealth,
     const auto findings = [&] { return status(machine).nodes.at(machine).damage_count; };
     const std::uint64_t findings_before = findings();
     SimDisk& disk = cluster_->disk(machine);
-    std::vector<std::pair<std::string, std::uint64_t>> flips;
     for (const std::string& path : disk.file_paths()) {
       if (!path.starts_with(directory)) continue;
-      for (std::uint64_t offset = 9001; disk.flip_bit(path, offset); offset += 20'011)
-        flips.emplace_back(path, offset);
+      for (std::uint64_t offset = 9001; disk.flip_bit(path, offset);) offset += 20'011;
     }
     ASSERT_EQ(count_unreadable(), 0U) << history_;
     if (findings() > findings_before) return;
-    note("undo the damage, which no read could find: the drive has only parity");
-    for (const auto& [path, offset] : flips) disk.flip_bit(path, offset);
+    note("no read has used the drive, so scrub it until the first finding");
+    ASSERT_TRUE(call_admin(door(machine), admin::api::kStartScrub, {},
+                           fmt::format("/v1/drives/n{}/scrub", machine + 1)));
+    holds_within(10s, [&] { return findings() > findings_before; });  // the drive may be empty
   }
 
   void end_faults() {
