@@ -63,11 +63,11 @@ TEST_F(CommandTest, only_given_options_set_optional_fields) {
 }
 
 TEST_F(CommandTest, an_empty_value_is_omitted_kept_or_rejected_as_declared) {
-  std::optional<std::string> omitted;
+  std::optional<std::size_t> omitted;
   std::optional<std::string> kept;
-  set_.option("--omitted", omitted, "");
-  set_.option_as<std::string>("--kept", kept, "");
-  set_.option("--rejected", omitted, "").non_empty();
+  set_.parsed("--omitted", omitted, parse_stars, "");
+  set_.option("--kept", kept, "");
+  set_.option("--rejected", kept, "").non_empty();
   EXPECT_EQ(execute({"set", "--omitted", ""}), kHasRun);
   EXPECT_FALSE(omitted || kept);
   EXPECT_EQ(execute({"set", "--kept", ""}), kHasRun);

@@ -21,6 +21,9 @@ namespace predastore::cli {
 
 namespace {
 
+// For Command::parsed(), which omits an empty value, such as that of an unset shell variable.
+Result<std::string> unless_empty(const std::string& text) { return text; }
+
 namespace json = boost::json;
 
 // Names as S3 has them, so that none can be mistaken for a path.
@@ -213,9 +216,10 @@ void add_bucket_set(Command& bucket) {
   set.runs(bucket_set, set.argument("NAME", "Bucket name"), request);
   set.option("--compression", request.compression, "Compress new objects with this algorithm")
       .one_of({"default", "none", "lz4", "snappy", "zstd"});
-  set.option("--rs", request.rs, "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
-  set.option(
-      "--quota", request.quota,
+  set.parsed("--rs", request.rs, unless_empty,
+             "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
+  set.parsed(
+      "--quota", request.quota, unless_empty,
       "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or none");
   set.flag("--public", request.is_public, "Let everyone download the objects, without a key");
   set.flag("--private", request.is_public, "Block all public access", false).excludes("--public");
@@ -223,10 +227,10 @@ void add_bucket_set(Command& bucket) {
              "Treat /KEY and KEY as different objects (keep), or as the same one, like MinIO "
              "(strip). Stop clients that write such keys first")
       .one_of({"keep", "strip"});
-  set.option("--keep-changes", request.keep_changes,
+  set.parsed("--keep-changes", request.keep_changes, unless_empty,
              "Keep all changes for readers of the change feed, within the backlog limit: a "
              "duration such as 12h or 7d, or off");
-  set.option("--backlog-limit", request.backlog_limit,
+  set.parsed("--backlog-limit", request.backlog_limit, unless_empty,
              "Limit the size of kept changes and undelivered events: a size such as 1GiB, or "
              "default (256MiB)");
   set.option("--when-full", request.when_full,
