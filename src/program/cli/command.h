@@ -76,7 +76,7 @@ class Command {
     return *static_cast<T*>(keep(std::make_shared<T>(std::move(initial))));
   }
 
-  // A name without dashes is positional. An empty value leaves a std::optional unset.
+  // A name without dashes is positional. An empty value sets an optional string; see parsed().
   Option option(Text name, auto& field, Text help) { return bind(name, &field, help); }
   template <class T>
   Option option(Text name, std::optional<std::vector<T>>& field, Text help) {
@@ -87,7 +87,7 @@ class Command {
     });
     return option(name, values, help);
   }
-  // Parses a `Value` and assigns it. With std::string, an empty value sets a std::optional too.
+  // Parses a `Value` and assigns it, if the option is given.
   template <class Value>
   Option option_as(Text name, auto& field, Text help) {
     auto& value = state<Value>();
@@ -99,6 +99,7 @@ class Command {
     return added;
   }
   // `parse` converts the text, or else `fallback`, to a Result. Its errors are usage errors.
+  // An empty value counts as omitted, unless the option is required or has a fallback.
   Option parsed(Text name, auto& field, auto parse, Text help, Text fallback = {}) {
     auto& value = state(std::string{fallback});
     const Option added = option(name, value, help).shows_default();
