@@ -6,7 +6,7 @@ against new ones, and small objects with the metadata against small objects in c
 
     scripts/bench metadata [--quick] [--dir DIR] [--out FILE]
 
-DIR (default: build) must be on the disk that is to be measured. FILE (default: build/metadata_benchmarks.md) is a whole Markdown
+DIR (default: build) must be on the disk under test. FILE (default: build/metadata_benchmarks.md) is a whole Markdown
 document. Those of --quick only show that everything works.
 Takes about eight minutes and 3 GB; --quick takes one.
 """

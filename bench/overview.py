@@ -5,7 +5,7 @@ processes with `predastore bench`. Results go to bench/results/ with machine and
 
     scripts/bench [--quick] [--dir DIR] [--skip-large-lists] [--tls] [--peer NAME=URL[,URL...]]... [--peers-only]
 
-DIR (default: build) must be on the disk that is to be measured, with 70 GiB free (--quick: 20).
+DIR (default: build) must be on the disk under test, with 70 GiB free (--quick: 20).
 
 --peer measures a running S3 server beside this one, with the same client and in turn: another store, or another build. Its keys come from
 the environment: NAME_ACCESS_KEY_ID and NAME_SECRET_ACCESS_KEY (NAME in capitals), or else AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
@@ -408,7 +408,7 @@ def measure_all(report, base_directory, options, seconds):
             latencies[count] = growth_probe(cluster, seconds)
             cluster.note_peak(f"making and listing {count:,} objects")
         quiet, slow = one_node_slow(cluster, seconds)
-        # With a prefix of its own, for the others' objects are gone.
+        # Uses a separate prefix, because the objects of the other runs are deleted.
         large = dict(size="64MiB", concurrency=8, objects=16, prefix="degraded/", endpoint=cluster.endpoints(1, 3))
         cluster.bench("get", duration="100ms", warm_up="0s", keep=True, **large)
         healthy = one(cluster.bench("get", duration="8s", warm_up="2s", prepared=True, **large), "get")
