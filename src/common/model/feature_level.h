@@ -29,9 +29,10 @@ enum class FeatureLevel : std::uint32_t {
   seventeenth = 17,
   eighteenth = 18,
   nineteenth = 19,
+  twentieth = 20,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::nineteenth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twentieth;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -93,6 +94,13 @@ inline constexpr FeatureLevel kLineageRecheck = FeatureLevel::eighteenth;
 inline constexpr FeatureLevel kHealthReports = FeatureLevel::nineteenth;
 inline constexpr FeatureLevel kScrubControl = FeatureLevel::nineteenth;
 inline constexpr FeatureLevel kGatewaySettings = FeatureLevel::nineteenth;
+inline constexpr FeatureLevel kJournalGuard = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kAddressCandidates = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kSwitchover = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kConsistentPromotion = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kResumedCopies = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kAdaptiveReplication = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kAdaptiveDelivery = FeatureLevel::twentieth;
 }  // namespace feature
 
 }  // namespace predastore
