@@ -50,6 +50,15 @@ std::string_view name_of(ReplicaRole role) {
   return "follower";
 }
 
+// Not Corruption, because a damaged replica is discarded, and this one may be the newest.
+Error rollback_error(std::optional<NodeId> leader) {
+  return make_error(ErrorCode::Conflict,
+                    "its committed entries conflict with those of the leader " +
+                        telemetry::node_name(leader.value_or(NodeId{})) +
+                        ", so metadata was rolled back. Stop this node, and run `predastore "
+                        "recover` there");
+}
+
 }  // namespace
 
 Voter::Voter(Environment env, VoterParts parts, rpc::Client& client, StateMachine& state_machine)
@@ -295,6 +304,7 @@ void Voter::pump() {
 
 void Voter::handle(Output output) {
   if (output.lost_index.has_value()) return report_loss(*output.lost_index);
+  if (output.conflicting_leader) return fail(rollback_error(node_of(*output.conflicting_leader)));
   if (output.reset.has_value()) {
     cache_.clear();
     give_up_proposals(0, kLastIndex);

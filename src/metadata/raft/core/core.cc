@@ -121,7 +121,8 @@ void Core::stage_save() {
 bool Core::has_output() const {
   return is_hard_state_changed_ || !output_.entries.empty() || !output_.messages.empty() ||
          !output_.reads.empty() || !output_.refused_reads.empty() || output_.reset.has_value() ||
-         output_.needed_snapshot.has_value() || output_.lost_index.has_value();
+         output_.needed_snapshot.has_value() || output_.lost_index.has_value() ||
+         output_.conflicting_leader.has_value();
 }
 
 Output Core::take_output() {

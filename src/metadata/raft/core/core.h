@@ -131,6 +131,9 @@ struct Output {
   // This replica has acknowledged entries up to this one, and has lost some of them, or the term in
   // which it did: its disk forgets. It must neither vote nor store anything any more.
   std::optional<std::uint64_t> lost_index;
+  // A leader contradicts this replica, which only the rollback of a majority's disks can cause. The
+  // replica must stop, and keep its log.
+  std::optional<VoterId> conflicting_leader;
   // Said again and again for as long as it is so; answered by install(), or not at all.
   std::optional<NeededSnapshot> needed_snapshot;
 };

@@ -65,7 +65,10 @@ bool Core::begin_leader_message(const Message& message, Instant now) {
     send_after_save(std::move(answer));
     return false;
   }
-  PREDA_ASSERT(role_ != Role::leader);  // there is one a term
+  if (role_ == Role::leader) {  // a second leader in this term
+    output_.conflicting_leader = message.from;
+    return false;
+  }
   become_follower(message.term, message.from, now);
   leader_heard_ = now;
   reset_election_deadline(now);
@@ -74,10 +77,19 @@ bool Core::begin_leader_message(const Message& message, Instant now) {
 
 void Core::receive_append(Message message, Instant now) {
   if (!begin_leader_message(message, now)) return;
+  const auto contradicts = [this](std::uint64_t index, std::uint64_t term) {
+    return index <= commit_index_ && log_.term_at(index).value_or(term) != term;
+  };
+  bool has_conflict = contradicts(message.index, message.index_term);
   std::uint64_t expected = message.index;
   for (const Entry& entry : message.entries) {
     if (entry.index != ++expected || entry.term > message.term) return;  // no leader sends this
     if (entry.is_configuration && !decode_configuration(as_bytes(entry.command))) return;
+    has_conflict = has_conflict || contradicts(entry.index, entry.term);
+  }
+  if (has_conflict) {
+    output_.conflicting_leader = message.from;
+    return;
   }
   const bool is_trimmed = message.index < log_.base_index();
   if (!is_trimmed && log_.term_at(message.index) != message.index_term) {
@@ -230,10 +242,7 @@ void Core::look_for_losses(const Message& heartbeat) {
 
 void Core::receive_heartbeat(const Message& message, Instant now) {
   if (message.term == hard_state_.term) {
-    PREDA_ASSERT(role_ != Role::leader);
-    become_follower(message.term, message.from, now);
-    leader_heard_ = now;
-    reset_election_deadline(now);
+    if (!begin_leader_message(message, now)) return;
     // A voter that was restarted within the term learns here again how far its log is the leader's;
     // there may be nothing more to append. What is not verified in this term is not believed.
     if (message.index > 0 && log_.term_at(message.index) == message.index_term)
