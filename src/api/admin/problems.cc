@@ -60,8 +60,7 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "
-     "follow the runbook \"The metadata has no quorum\" in the manual (guides/runbooks.md). If no "
-     "replica is left, `predastore meta restore --from-drives` restores the metadata.",
+     "or have lost their metadata, stop one node and run `predastore recover` there.",
      nullptr, true},
     {ProblemKind::few_voters, "few_voters", "Add voters until there are at least three.",
      "meta add NODE"},

@@ -52,6 +52,8 @@ struct Services {
   std::function<void()> invalidate_buckets = [] {};
   // Runs a drive command on any node.
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
+  // Conflict if turning the sweep on needs a confirmation.
+  std::function<Task<Result<void>>(Instant deadline)> check_sweep{};
 };
 
 }  // namespace predastore::admin

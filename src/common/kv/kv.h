@@ -111,7 +111,8 @@ struct RocksOptions {
   std::size_t cache_bytes = 16u << 20;
   // Of the drive that it lies on; none: nobody looks whether the drive answers.
   std::shared_ptr<IoMonitor> monitor;
-  int open_files_max = 256;  // of tables
+  int open_files_max = 256;   // of tables
+  bool is_read_only = false;  // changes no file and takes no lock. NotFound without a database
 };
 // Makes the store when it is not there. Corruption is reported, never repaired here.
 Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options);

@@ -466,15 +466,20 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   if (outlasts_full_disk) database.listeners.push_back(space->compactions);
   const auto flush_guard = std::make_shared<FlushGuard>();
   database.listeners.push_back(flush_guard);
+  if (options.is_read_only && env->FileExists(options.path + "/CURRENT").IsNotFound())
+    return make_error(ErrorCode::NotFound, options.path + " has no database");
   (void)env->CreateDirIfMissing(options.path);  // or Open warns that it cannot be listed
   add_unknown_families(database, options.path, family, descriptors);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status status =
-      rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
+      options.is_read_only
+          ? rocksdb::DB::OpenForReadOnly(database, options.path, descriptors, &handles, &opened)
+          : rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
   if (!status.ok()) return error_of(status, "open " + options.path);
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
                                             std::move(handles), options, space, flush_guard);
+  if (options.is_read_only) return std::unique_ptr<KeyValueStore>{std::move(store)};
   PREDA_CHECK(store->remove_range_deletions());
   if (outlasts_full_disk) {
     space->waits = true;

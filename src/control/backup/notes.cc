@@ -14,6 +14,10 @@ namespace predastore::backup {
 namespace {
 
 constexpr std::uint32_t kSettingsMax = 1000;
+constexpr const char* kDivergedNote =
+    "the journal has changes that the metadata lacks, because a node ran from a snapshot while it "
+    "could not reach the others. Acknowledged writes may be missing. Their shards are kept until "
+    "`predastore cluster set --sweep on`";
 
 std::vector<std::string> notes_of(const meta::SettingPage& page) {
   std::uint64_t made_ms = 0;
@@ -25,6 +29,7 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
     if (name == meta::kRestoredFrom) {
       (void)std::from_chars(value.data(), value.data() + value.size(), made_ms);
     } else if (name == meta::settings::kIsRecovered.name) {
+      if (value == std::to_string(meta::settings::kHasDiverged)) return {kDivergedNote};
       is_recovered = true;
     } else if (name == meta::settings::kIsRestoredFromDrives.name) {
       source = "the drives, up to";
@@ -54,6 +59,14 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
 }
 
 }  // namespace
+
+Task<Result<std::uint64_t>> fetch_orphaned_bytes(meta::SettingsService* meta, Instant deadline) {
+  constexpr meta::Setting<repair::AdoptResult> kResults{meta::settings::kAdoptionResultName};
+  PREDA_CO_TRY(const auto results, co_await kResults.list(*meta, deadline));
+  std::uint64_t sum = 0;
+  for (const auto& [node, result] : results) sum += result.unnamed_bytes;
+  co_return sum;
+}
 
 Task<Result<std::vector<std::string>>> restore_notes(meta::SettingsService* meta,
                                                      Instant deadline) {

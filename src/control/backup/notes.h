@@ -10,6 +10,8 @@ namespace predastore::backup {
 
 // What people should know of a restore of the metadata; for `status`. Empty when there was none.
 Task<Result<std::vector<std::string>>> restore_notes(meta::SettingsService* meta, Instant deadline);
+// With parity, as far as the nodes have scanned their drives after a restore.
+Task<Result<std::uint64_t>> fetch_orphaned_bytes(meta::SettingsService* meta, Instant deadline);
 
 // For the output of `meta restore`.
 inline constexpr const char* kPausedWork =

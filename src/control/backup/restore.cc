@@ -218,7 +218,7 @@ Task<Result<meta::StateSummary>> write_state(Environment env, cluster::LocalNode
 
 // A log that goes on after the entry that the backup ends with, in a term of its own.
 Task<Result<void>> write_log(Environment env, std::string directory, raft::StatePoint head,
-                             raft::Configuration configuration) {
+                             raft::Configuration configuration, meta::JournalCutoff cutoff) {
   PREDA_CO_CHECK(co_await env.files.remove_tree(directory));
   PREDA_CO_CHECK(co_await env.files.create_directories(directory));
   raft::EntryLogOptions options;
@@ -232,7 +232,7 @@ Task<Result<void>> write_log(Environment env, std::string directory, raft::State
   raft::Entry entry;
   entry.index = head.index + 1;
   entry.term = term;
-  entry.command = meta::recovery_entry(env.clock.wall_now());
+  entry.command = meta::recovery_entry(env.clock.wall_now(), cutoff);
   std::vector<raft::Entry> entries;
   entries.push_back(std::move(entry));
   PREDA_CO_CHECK(co_await log->append(std::move(entries)));
@@ -269,7 +269,8 @@ Task<Result<void>> check_no_replica(FileSystem* files, std::string data_dir) {
         ErrorCode::AlreadyExists,
         directory +
             ": a replica already exists. If you have just restored it, start the node. If only the "
-            "quorum is lost, `meta recover` loses less data. To restore, first stop the node if it "
+            "quorum is lost, `predastore recover` loses less data. To restore, first stop the node "
+            "if it "
             "is running, then move this directory aside");
   co_return Result<void>{};
 }
@@ -296,13 +297,14 @@ Task<Result<BackupCheck>> check_backup(BackupInput* input) {
 }
 
 Task<Result<BackupCheck>> restore_metadata(Environment env, cluster::LocalNode local,
-                                           std::string path, cluster::OpenKv open_kv) {
+                                           std::string path, cluster::OpenKv open_kv,
+                                           std::uint64_t last_history) {
   PREDA_CO_TRY(BackupCheck check, co_await check_backup(&env.files, path));
   if (check.head.cluster != local.cluster_id)
     co_return make_error(ErrorCode::InvalidArgument, path + ": belongs to another cluster");
   PREDA_CO_TRY(auto file, co_await env.files.open(path, FileMode{}));
   FileInput input{std::move(file)};
-  const StateSource source{&input, static_cast<std::int64_t>(check.head.made_ms)};
+  const StateSource source{&input, static_cast<std::int64_t>(check.head.made_ms), last_history};
   PREDA_CO_CHECK(co_await restore_state(env, std::move(local), source, std::move(open_kv)));
   co_return check;
 }
@@ -329,8 +331,9 @@ Task<Result<meta::StateSummary>> restore_state(Environment env, cluster::LocalNo
   for (const NodeRecord& node : returning) {
     members.push_back({raft::VoterId{env.random.next_u64() | 1}, node.node, false});
   }
+  const meta::JournalCutoff cutoff{source.last_history, head.index, source.time_ms, true};
   PREDA_CO_CHECK(co_await write_log(env, cluster::raft_directory_of(directory, fresh), head,
-                                    raft::configuration_of(std::move(members))));
+                                    raft::configuration_of(std::move(members)), cutoff));
   PREDA_CO_CHECK(co_await env.files.remove_tree(state));
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   PREDA_CO_CHECK(co_await env.files.rename(state + ".restored", state));

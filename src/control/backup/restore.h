@@ -40,7 +40,8 @@ Task<Result<void>> check_no_replica(FileSystem* files, std::string data_dir);
 
 struct StateSource {
   BackupInput* backup = nullptr;
-  std::int64_t time_ms = 0;  // of the restored state
+  std::int64_t time_ms = 0;        // of the restored state
+  std::uint64_t last_history = 0;  // of the journal, which the restore ends
   // Applies the journal to the state of the backup. Empty for a backup file.
   std::function<Task<Result<void>>(meta::StateMachine* state)> replay{};
 };
@@ -57,6 +58,7 @@ Task<Result<meta::StateSummary>> restore_state(Environment env, cluster::LocalNo
                                                StateSource source, cluster::OpenKv open_kv);
 // The same from a file, which it verifies first. InvalidArgument: a backup of another cluster.
 Task<Result<BackupCheck>> restore_metadata(Environment env, cluster::LocalNode local,
-                                           std::string path, cluster::OpenKv open_kv);
+                                           std::string path, cluster::OpenKv open_kv,
+                                           std::uint64_t last_history);
 
 }  // namespace predastore::backup

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/health/verdict.h"
+#include "journal/compare/replica_position.h"
 #include "telemetry/log.h"
 
 namespace predastore::journal {
@@ -13,6 +14,7 @@ namespace {
 constexpr Duration kStalledAfter = 15s;
 constexpr Duration kOverdueAfter = 15min;
 constexpr Duration kGarbagePoll = 20ms;
+constexpr Duration kElectionAllowance = 3s;
 
 }  // namespace
 
@@ -26,9 +28,12 @@ Journal::Journal(Environment env, Parts parts)
       appender_(env, {parts_.replica, parts_.state, client_, survey_, writer_,
                       [this] { checkpointer_.wake(); }}),
       checkpointer_(env, {parts_.meta, parts_.backups, client_, survey_, writer_, appender_,
-                          parts_.has_clients, parts_.checkpoint_interval}) {}
+                          parts_.has_clients, parts_.checkpoint_interval}),
+      guard_(env.clock, {parts_.self, parts_.meta, parts_.state, parts_.replica, client_, survey_,
+                         appender_}) {}
 
 void Journal::start(TaskList& tasks) {
+  tasks.start(guard_);
   tasks.start(survey_);
   tasks.start(appender_);
   tasks.start(checkpointer_);
@@ -49,7 +54,8 @@ std::uint64_t Journal::retained_after() const {
 }
 
 Task<void> Journal::answer(rpc::Call call) {
-  const Result<Response> response = co_await execute(call.type(), call.body(), call.deadline());
+  const Result<Response> response =
+      co_await execute(call.peer(), call.type(), call.body(), call.deadline());
   if (!response) {
     co_await call.answer(response.error());
     co_return;
@@ -58,17 +64,52 @@ Task<void> Journal::answer(rpc::Call call) {
   co_await call.answer(std::move(body));
 }
 
-Task<Result<Response>> Journal::execute(rpc::MessageType type, Buffer body, Instant deadline) {
+Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buffer body,
+                                        Instant deadline) {
   PREDA_CO_TRY(Request request, decode_message<Request>(body));
   if (request.retained_after && !is_leader()) appender_.set_retained_after(*request.retained_after);
+  const bool is_survey = type == rpc::MessageType::survey_drives;
+  if (is_survey && !is_leader() && parts_.replica.status().leader == peer) {
+    cluster::LeaderGate& gate = parts_.replica.gate();
+    if (request.objection) guard_.object(*request.objection);
+    // The leader writes the journal again.
+    if (request.retained_after && !request.objection && !gate.objection().empty()) gate.close({});
+  }
+  const std::optional<JournalEnd> end = request.journal_end;
   Response response;
   if (type == rpc::MessageType::journal_health) {
     PREDA_CO_TRY(response.health, health());
   } else {
     PREDA_CO_TRY(response, co_await client_.call(parts_.self, type, std::move(request), deadline));
   }
+  if (end) response.metadata = co_await report_metadata(*end);
+  if (is_survey && parts_.replica.group_id() != 0) {
+    response.group = parts_.replica.group_id();
+    response.applied_index = parts_.state.applied_index();
+  }
   response.has_metadata = parts_.has_metadata();
   co_return response;
+}
+
+Task<MetadataReport> Journal::report_metadata(JournalEnd end) {
+  MetadataReport report{.is_blocked = !parts_.replica.gate().objection().empty()};
+  if (parts_.has_metadata() && !report.is_blocked) {
+    const auto state = co_await parts_.meta.cluster_state(env_.clock.now() + kElectionAllowance);
+    report.is_serving = state.has_value();
+  }
+  const std::uint64_t group = parts_.replica.group_id();
+  const std::uint64_t index = parts_.state.applied_index();
+  if (group != 0 && report.is_serving) {  // its log is being written
+    report.replica = ReplicaPosition{.group = group,
+                                     .applied_index = index,
+                                     .index = index,
+                                     .term = parts_.replica.status().term};
+  } else if (group != 0) {
+    const auto position = co_await load_position(env_, parts_.data_dir, &parts_.state, end);
+    if (position) report.replica = *position;
+  }
+  co_await load_replaced_groups(&env_.files, parts_.data_dir, parts_.cluster, &report);
+  co_return report;
 }
 
 // Why the recovery point does not advance.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "env/task_list.h"
+#include "journal/compare/rollback_guard.h"
 #include "journal/writer/checkpointer.h"
 
 namespace predastore::journal {
@@ -17,9 +18,10 @@ class Journal {
   struct Parts {
     ClusterId cluster;
     NodeId self;
+    std::string data_dir;
     meta::MetaService& meta;
     meta::StateMachine& state;
-    raft::Replica& replica;
+    cluster::MemberReplica& replica;
     backup::ScheduledBackups& backups;
     kms::KeyManager& keys;
     rpc::Client& client;
@@ -36,6 +38,7 @@ class Journal {
   void stop() { client_.cancel(); }  // with the tasks
   Task<void> close();                // after the tasks have ended
 
+  RollbackGuard& guard() { return guard_; }
   FragmentStore& store() { return parts_.store; }
   // For raft::ReplicaOptions.
   std::uint64_t retained_after() const;
@@ -48,7 +51,8 @@ class Journal {
  private:
   bool is_supported() const;
   bool is_leader() const;
-  Task<Result<Response>> execute(rpc::MessageType type, Buffer body, Instant deadline);
+  Task<Result<Response>> execute(NodeId peer, rpc::MessageType type, Buffer body, Instant deadline);
+  Task<MetadataReport> report_metadata(JournalEnd end);
   std::optional<Error> obstacle() const;
   bool needs_space() const;
   Result<std::optional<cluster::JournalHealth>> health() const;
@@ -61,6 +65,7 @@ class Journal {
   PieceWriter writer_;
   Appender appender_;
   Checkpointer checkpointer_;
+  RollbackGuard guard_;
 };
 
 }  // namespace predastore::journal

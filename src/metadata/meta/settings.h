@@ -48,6 +48,7 @@ inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 inline constexpr Setting<int> kIsRestoredFromDrives{"restore/drives"};
 inline constexpr Setting<int> kIsRecovered{"restore/recovered"};  // by a restore or a recovery
+inline constexpr int kHasDiverged = 2;  // in kIsRecovered: the journal had a second branch
 // Of the last restore or recovery, from feature::kStandby on.
 inline constexpr Setting<std::int64_t> kRecoveredMs{"restore/time"};
 inline constexpr Setting<std::string> kDeclaredRootKey{"startup/root_key_id"};
@@ -58,6 +59,7 @@ inline constexpr std::string_view kBackupScheduleName = "backup/schedule";
 inline constexpr std::string_view kGatewaySettingsName = "cluster/gateway";
 inline constexpr std::string_view kHealthMutesName = "health/mutes";
 inline constexpr std::string_view kJobStartersName = "jobs.started_by";
+inline constexpr std::string_view kJournalCutoffName = "journal/cutoff";
 inline constexpr std::string_view kBucketKeyName = "kms/bucket_key/";  // by slot
 inline constexpr std::string_view kMasterKeyName = "kms/master_key/";  // by name
 inline constexpr std::string_view kOutagesName = "repair/outages";

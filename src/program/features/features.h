@@ -16,7 +16,7 @@ struct Host : LoopParts {
   const Options& options;
   std::string meta_directory;
   meta::StateMachine& state;
-  raft::Replica& replica;
+  cluster::MemberReplica& replica;
   rpc::Client& client;
   shard::DriveSet& drives;
   access::AccessStore& identities;
@@ -51,6 +51,10 @@ inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
         attach_standby, attach_replication, attach_settings})
     attach(registry, host, shared);
 }
+
+// Conflict if the sweep would delete shards that a restore from the drives could still use.
+Task<Result<void>> check_sweep(journal::Journal* journal, meta::MetaService* meta,
+                               Instant deadline);
 
 // Needed before the metadata is opened: journal files prove that the cluster exists.
 Task<bool> has_journal_files(Environment env, shard::DriveSet* drives);

@@ -1,3 +1,6 @@
+#include <fmt/format.h>
+
+#include "backup/notes.h"
 #include "features/features.h"
 
 namespace predastore::features {
@@ -66,6 +69,7 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
   const journal::Journal::Parts parts{
       .cluster = host.options.config.cluster_id,
       .self = host.options.config.node_id,
+      .data_dir = host.options.config.data_dir,
       .meta = host.meta,
       .state = host.state,
       .replica = host.replica,
@@ -87,6 +91,23 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
   registry.health({"the journal", std::bind_front(check_journal, &journal)});
   registry.on(Event::stopping, [&journal] { journal.stop(); });
   registry.on_close([&journal] { return journal.close(); });
+}
+
+Task<Result<void>> check_sweep(journal::Journal* journal, meta::MetaService* meta,
+                               Instant deadline) {
+  PREDA_CO_TRY(const auto unconfirmed, co_await meta::settings::kIsRecovered.get(*meta, deadline));
+  if (!unconfirmed) co_return Result<void>{};
+  PREDA_CO_TRY(const std::uint64_t bytes, co_await backup::fetch_orphaned_bytes(meta, deadline));
+  PREDA_CO_TRY(const auto abandoned, co_await journal->guard().fetch_abandoned(deadline));
+  if (!abandoned) co_return Result<void>{};
+  co_return make_error(
+      ErrorCode::Conflict,
+      fmt::format("history {0} of the journal has changes up to {1} that the metadata lacks. The "
+                  "sweep would permanently delete their shards{2}. To see whether they can be "
+                  "restored, run `predastore meta restore --from-drives --history {0} --dry-run`. "
+                  "To accept the loss, repeat this command with --yes",
+                  abandoned->history.value(), journal::describe_entry(*abandoned),
+                  bytes == 0 ? "" : fmt::format(" ({} orphaned bytes found so far)", bytes)));
 }
 
 Task<bool> has_journal_files(Environment env, shard::DriveSet* drives) {

@@ -49,9 +49,9 @@ void Node::explain_missing_metadata() const {
   if (parts_->replica->group_id() != 0) return;
   if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
-      "If no other node is a metadata voter, mount the data directory, or run `predastore meta "
-      "recover`. If every replica is lost, stop one node and run `predastore meta restore "
-      "--from-drives --config {}` there. "
+      "If no other node is a metadata voter, mount the data directory. If the metadata is lost, "
+      "stop one node and run `predastore recover --config {}` there. It finds the newest source, "
+      "and uses `meta restore --from-drives` or `meta recover`. "
       "To start an empty cluster instead, delete the data and the members file ({}) of every node",
       config().path, parts_->members_file->path());
   telemetry::log_warn("found no usable metadata for an existing cluster; waiting for its leader",
@@ -199,7 +199,7 @@ void Node::attach_features() {
   features::Registry& attached = parts.attached.emplace(parts.server, parts.growing->job_runner());
   const auto& host = attached.create<features::Host>(
       features::LoopParts{env_, *parts.objects, meta()}, options_, meta_directory(config()),
-      state(), replica(), parts.client, drives(), *parts.identities, *parts.heal_peers,
+      state(), members(), parts.client, drives(), *parts.identities, *parts.heal_peers,
       parts.peers.self().is_leader,
       [this] { return members().group_id() != 0 || registry().was_read(); },
       [this] { return rs(); });
@@ -223,7 +223,8 @@ admin::Services Node::admin_services() {
           .node_name = config().node_name,
           .region = config().region,
           .bucket_rs = [this] { return rs(); },
-          .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get())};
+          .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get()),
+          .check_sweep = std::bind_front(features::check_sweep, features().journal, &meta())};
 }
 
 void Node::open_view() {
@@ -268,6 +269,9 @@ void Node::attach_handlers() {
       PREDA_CHECK(parts_->groups.admit(peer, type));
     }
     parts_->callers.insert(peer);
+    if (type == rpc::MessageType::read_index) {
+      PREDA_CHECK(members().gate().check());
+    }
     return parts_->upgrades->admit(peer, type);
   });
 }

@@ -35,8 +35,11 @@ class ReplacedGroup : public testing::TestCluster {
   }
   // Node 1 alone goes on with what it has.
   Task<void> recover() {
+    const auto wall = host_.environment().clock.wall_now().time_since_epoch();
+    const meta::JournalCutoff cutoff{.history = static_cast<std::uint64_t>(wall.count()),
+                                     .is_loss_accepted = true};
     const auto recovered = co_await cluster::recover_metadata(
-        host_.environment(), local_node(config_of(0)), kv::open_rocks);
+        host_.environment(), local_node(config_of(0)), kv::open_rocks, cutoff);
     EXPECT_TRUE(recovered.has_value()) << recovered.error().to_string();
     co_await start(0);
     const auto ready = co_await nodes_[0]->wait_until_ready(now() + 60s);

@@ -73,6 +73,26 @@ void SimDisk::wipe() {
   name_changes_.clear();
 }
 
+std::shared_ptr<SimDisk::Inode> SimDisk::Inode::clone() const {
+  auto copy = std::make_shared<Inode>();
+  copy->is_directory = is_directory;
+  copy->content = copy->durable_content = content;
+  for (const auto& [name, inode] : entries) copy->entries[name] = inode->clone();
+  copy->durable_entries = copy->entries;
+  if (key_value) copy->key_value = kv::MemoryDisk::of_dump(key_value->dump()).value();
+  return copy;
+}
+
+std::shared_ptr<SimDisk::Inode> SimDisk::snapshot() const { return root_->clone(); }
+
+void SimDisk::roll_back(const std::shared_ptr<Inode>& snapshot, const std::string& path) {
+  std::shared_ptr<Inode> old = snapshot;
+  for (const std::string& name : split_path(path)) old = old->entries.at(name);
+  const auto parent = find(parent_path(path));
+  const std::string name = last_component(path);
+  parent->entries[name] = parent->durable_entries[name] = old->clone();
+}
+
 void SimDisk::wipe(const std::string& path) {
   const auto parent = find(parent_path(path));
   if (!parent) return;

@@ -74,6 +74,10 @@ class SimDisk {
   void wipe();
   // A directory with all that is in it; no process runs.
   void wipe(const std::string& path);
+  // A copy of everything, and the return of one file or directory to it. After lose_power().
+  struct Inode;
+  std::shared_ptr<Inode> snapshot() const;
+  void roll_back(const std::shared_ptr<Inode>& snapshot, const std::string& path);
   std::uint64_t incarnation() const { return incarnation_; }
 
   DiskOptions options;
@@ -98,7 +102,6 @@ class SimDisk {
   // A copy of one in a directory that is made, as one durable file.
   Result<void> copy_key_value(const kv::MemoryDisk& from, const std::string& path);
 
-  struct Inode;
   struct NameChange;
 
  private:

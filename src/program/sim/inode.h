@@ -32,6 +32,8 @@ struct SimDisk::Inode {
   Entries entries;
   Entries durable_entries;
   std::shared_ptr<kv::MemoryDisk> key_value;  // a directory that a KeyValueStore lives in
+
+  std::shared_ptr<Inode> clone() const;  // deep, and durable
 };
 
 // Names that change together or not at all (a rename is two).

@@ -121,6 +121,7 @@ class SimulatedJournal : public ObjectCluster {
       command->transport->set_address(id, options.nodes[id] + ":7700");
     }
     PREDA_CO_TRY(const auto scan, co_await journal::scan_drives(&env.clock, client, options));
+    if (scan.unreached) co_return *scan.unreached;
     journal::PieceReader reader{env.clock, local.cluster_id, *client, {}};
     journal::DriveRestore restorer{env, reader, [](std::uint64_t, std::uint64_t) {}};
     const journal::RestoreTarget newest;

@@ -123,11 +123,13 @@ struct SetCluster {
   std::optional<bool> encryption{};              // Requires a master key. From feature level 10.
   std::optional<std::string> degraded_writes{};  // One of: protect, allow, reject.
   std::optional<bool> minio_profile{};           // From feature level 14.
+  // Turns the sweep on although the journal has changes that the metadata lacks.
+  std::optional<bool> accept_loss{};
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
                        minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption, degraded_writes, minio_profile))
+                       encryption, degraded_writes, minio_profile, accept_loss))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -344,6 +344,9 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   meta::ClusterOptions options;
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
   if (request.sweep) options.is_sweep_off = !*request.sweep;
+  if (request.sweep == true && request.accept_loss != true) {
+    PREDA_CO_CHECK(co_await call.check_sweep(call.deadline()));
+  }
   if (const auto bytes = request.inline_max_bytes) {
     if (*bytes < 0 || std::cmp_greater(*bytes, kInlineMaxBytes))
       co_return invalid_option("\"inline_max_bytes\" must be a number from 0 to " +

@@ -11,6 +11,7 @@
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/cluster_time.h"
 #include "cluster/health/time_agreement.h"
+#include "cluster/members/member_replica.h"
 #include "cluster/members/registry.h"
 #include "cluster/upgrades/upgrades.h"
 #include "meta/lifecycle.h"
@@ -182,6 +183,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   const raft::ReplicaStatus own = node_.peers.self().status().replica;
   report.leader = own.leader;
   report.term = own.term;
+  report.rollback = node_.members.gate().objection();
   TaskGroup questions{env_.executor, env_.clock};
   // Each of these reads waits for the leader, and under load that takes a while.
   MetadataAnswers answers;

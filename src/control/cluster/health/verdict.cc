@@ -19,6 +19,11 @@ namespace predastore::cluster {
 namespace {
 
 constexpr Duration kClockWarning = 10s;
+constexpr Advice kRollbackAdvice{
+    "metadata_rolled_back",
+    "Stop one node, keep the others running, and run the command there. It shows the newest source "
+    "and what would be lost. To continue without the newer changes, add --accept-loss.",
+    "recover", true};
 
 void explain_drives(const NodeReport& node, Verdict& verdict) {
   bool is_explained = false;
@@ -249,7 +254,9 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
             ring_node_count(report) < report.nodes.size()
                 ? ". Nodes outside the ring need `ring assign`"
                 : ""));
-  if (!report.state)
+  if (!report.state && !report.rollback.empty())
+    verdict.add_reason({.advice = &kRollbackAdvice}, report.rollback);
+  else if (!report.state)
     verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
   if (data_spare < 0)
     verdict.add_reason({ProblemKind::data_unavailable},

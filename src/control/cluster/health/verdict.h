@@ -112,6 +112,7 @@ struct ClusterReport {
   double full_share = 0.95;
   // None: the metadata could not be read (no leader that has a majority).
   std::optional<meta::ClusterState> state;
+  std::string rollback;                  // why the leader rejects all requests; see LeaderGate
   std::map<NodeId, std::string> clones;  // where a second process with a node's identity was heard
   // Either keeps the safe time from following the clocks; see TimeAgreement.
   bool lacks_time_agreement = false;

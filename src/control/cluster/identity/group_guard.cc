@@ -83,8 +83,9 @@ Task<Result<void>> GroupGuard::open(Access access) {
   if (is_replaced(own_group()))
     co_return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format("{0}/meta belongs to a Raft group that a metadata recovery has replaced. Move "
-                    "this directory aside and start the node: it fetches the metadata from the "
+        fmt::format("{0}/meta belongs to a Raft group that a metadata recovery has replaced. Run "
+                    "`predastore recover --yes`, which moves it aside, and start the node: it "
+                    "fetches the metadata from the "
                     "other nodes and reuses its drives",
                     access_.data_directory));
   co_await save();
@@ -118,8 +119,8 @@ void GroupGuard::refuse_if_rolled_back() {
   refusal_ = fmt::format(
       "{0}/meta was rolled back: node {1} has newer metadata. Writes that this node acknowledged "
       "since the rollback are not part of the cluster. Start this node again to discard its "
-      "metadata and rejoin. If no other node is a voter, first run `predastore meta recover` on "
-      "the node with the newest metadata",
+      "metadata and rejoin. If no other node is a voter, then stop the other node and run "
+      "`predastore recover` there",
       access_.data_directory, telemetry::node_name(*witness));
 }
 
@@ -160,7 +161,8 @@ void GroupGuard::hear(NodeId peer, const GroupNews& news) {
   if (is_replaced(own_group()) && refusal_.empty()) {
     refusal_ = fmt::format(
         "{}/meta belongs to a Raft group that a metadata recovery has replaced, according to {}. "
-        "Move this directory aside and restart the node: it fetches the metadata from the other "
+        "Run `predastore recover --yes`, which moves it aside, and start the node: it fetches the "
+        "metadata from the other "
         "nodes and reuses its drives",
         access_.data_directory, telemetry::node_name(peer));
     telemetry::log_error("stopped participating in the cluster", {{"reason", refusal_}});
@@ -196,8 +198,8 @@ Result<void> GroupGuard::check(NodeId peer) const {
   return make_error(
       ErrorCode::Unavailable,
       is_replaced(known->second.group)
-          ? "its metadata belongs to a Raft group that a metadata recovery has replaced. Move its "
-            "meta directory aside and start it: the node reuses its drives"
+          ? "its metadata belongs to a Raft group that a metadata recovery has replaced. Run "
+            "`predastore recover --yes` there, and start it: the node reuses its drives"
           : "its metadata belongs to another Raft group. Choose the group to keep, move the meta "
             "directories of the other group's nodes aside, and restart those nodes");
 }

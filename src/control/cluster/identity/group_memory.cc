@@ -125,4 +125,12 @@ Task<Result<void>> note_recovery(FileSystem& files, std::string data_directory, 
   co_return co_await store_group_memory(files, path, std::move(changed));
 }
 
+Task<Result<void>> note_replaced(FileSystem& files, std::string data_directory, ClusterId cluster,
+                                 std::vector<std::uint64_t> groups) {
+  const std::string path = group_memory_file(data_directory);
+  PREDA_CO_TRY(GroupMemory memory, co_await load_group_memory(files, path, cluster));
+  for (const std::uint64_t group : groups) (void)add_replaced(memory.replaced, group);
+  co_return co_await store_group_memory(files, path, std::move(memory));
+}
+
 }  // namespace predastore::cluster

@@ -46,5 +46,8 @@ bool add_replaced(std::vector<std::uint64_t>& replaced, std::uint64_t group);
 // else the first one of the cluster.
 Task<Result<void>> note_recovery(FileSystem& files, std::string data_directory, ClusterId cluster,
                                  std::uint64_t group, std::uint64_t next);
+// After a restore: that it has also replaced these groups, which this node may not have known.
+Task<Result<void>> note_replaced(FileSystem& files, std::string data_directory, ClusterId cluster,
+                                 std::vector<std::uint64_t> groups);
 
 }  // namespace predastore::cluster

@@ -154,6 +154,7 @@ Task<void> MemberReplica::run() {
 
 Task<void> MemberReplica::stop() {
   stopping_.stop();
+  gate_.stop();
   co_await remote_.stop();
   while (is_becoming_) co_await became_.wait();
   // Else the others would notice only after an election timeout that nobody leads.
@@ -165,6 +166,9 @@ Task<void> MemberReplica::stop() {
 Task<Result<std::string>> MemberReplica::propose(std::string command, Instant deadline) {
   const auto inner = inner_;
   if (inner == nullptr) co_return make_error(ErrorCode::NotLeader, "this node has no replica");
+  if (!gate_.is_open() && leads()) {
+    PREDA_CO_CHECK(co_await gate_.wait(deadline));
+  }
   co_return co_await inner->propose(std::move(command), deadline);
 }
 
@@ -172,7 +176,26 @@ Task<Result<std::uint64_t>> MemberReplica::read_barrier(Instant deadline) {
   const auto inner = inner_;
   if (inner == nullptr || needs_remote())
     co_return make_error(ErrorCode::NotLeader, "this node has no replica connected to a leader");
-  co_return co_await inner->read_barrier(deadline);
+  if (gate_.is_open()) co_return co_await inner->read_barrier(deadline);
+  const raft::ReplicaStatus before = inner->status();
+  PREDA_CO_TRY(const std::uint64_t index, co_await inner->read_barrier(deadline));
+  if (leads()) {
+    PREDA_CO_CHECK(co_await gate_.wait(deadline));
+  } else if (before.role == raft::ReplicaRole::follower && before.term == inner->status().term) {
+    // This replica has the log of a leader whose gate is open, so a failover needs no new check.
+    gate_.open();
+  }
+  PREDA_CO_CHECK(gate_.check());
+  co_return index;
+}
+
+Task<Result<void>> MemberReplica::confirm_leadership(Instant deadline) {
+  const auto inner = inner_;
+  if (!leads()) co_return make_error(ErrorCode::NotLeader);
+  const std::uint64_t term = inner->status().term;
+  PREDA_CO_CHECK(co_await inner->read_barrier(deadline));
+  if (!leads() || inner->status().term != term) co_return make_error(ErrorCode::NotLeader);
+  co_return Result<void>{};
 }
 
 Task<Result<void>> MemberReplica::transfer_leadership(NodeId to, Instant deadline) {
@@ -189,6 +212,9 @@ Task<void> MemberReplica::hand_over(Instant deadline) {
 Task<Result<void>> MemberReplica::change_members(raft::MemberChange change, Instant deadline) {
   const auto inner = inner_;
   if (inner == nullptr) co_return make_error(ErrorCode::NotLeader, "this node has no replica");
+  if (!gate_.is_open() && leads()) {
+    PREDA_CO_CHECK(co_await gate_.wait(deadline));
+  }
   co_return co_await inner->change_members(change, deadline);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/members/founders.h"
+#include "cluster/members/leader_gate.h"
 #include "cluster/members/member_messages.h"
 #include "cluster/members/remote_replica.h"
 #include "env/periodic_task.h"
@@ -70,6 +71,10 @@ class MemberReplica final : public raft::Replica {
   bool leads() const { return status().role == raft::ReplicaRole::leader; }
   // Of the replica here; 0: there is none.
   std::uint64_t group_id() const { return inner_ == nullptr ? 0 : identity_->group; }
+  // Applies to proposals, reads and changes of members. A read through another leader opens it.
+  LeaderGate& gate() { return gate_; }
+  // A read barrier that ignores the gate. NotLeader unless this replica leads throughout.
+  Task<Result<void>> confirm_leadership(Instant deadline);
 
   // By the leader, wherever it is. Errors as of Replica::change_members; Conflict, NotFound: the
   // node has a replica in the group already, or none.
@@ -129,6 +134,7 @@ class MemberReplica final : public raft::Replica {
   bool is_becoming_ = false;
   bool is_changing_ = false;  // the leader's: one at a time
   bool is_running_ = false;
+  LeaderGate gate_{env_.clock};
   StopSignal stopping_;
   Signal became_;
   TaskGroup tasks_;

@@ -44,7 +44,7 @@ Task<Result<void>> copy_directory(FileSystem* files, std::string from, std::stri
 // happened; a term above all that were, so that nothing of the old group could be taken for it.
 Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
                                         raft::Configuration configuration,
-                                        std::uint64_t applied_index) {
+                                        std::uint64_t applied_index, meta::JournalCutoff cutoff) {
   raft::EntryLogOptions options;
   options.directory = directory;
   PREDA_CO_TRY(const auto log, co_await raft::EntryLog::open(env.files, std::move(options)));
@@ -61,7 +61,7 @@ Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
   raft::Entry entry;
   entry.index = log->terms().last_index() + 1;
   entry.term = term;
-  entry.command = meta::recovery_entry(env.clock.wall_now());
+  entry.command = meta::recovery_entry(env.clock.wall_now(), cutoff);
   const std::uint64_t last_index = entry.index;
   std::vector<raft::Entry> entries;
   entries.push_back(std::move(entry));
@@ -72,7 +72,8 @@ Task<Result<std::uint64_t>> begin_group(Environment env, std::string directory,
 
 }  // namespace
 
-Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenKv open_kv) {
+Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenKv open_kv,
+                                         meta::JournalCutoff cutoff) {
   const std::string directory = local.data_dir + "/meta";
   const std::string identity_file = directory + "/replica";
   PREDA_CO_TRY(const auto old, co_await raft::load_identity(env.files, identity_file));
@@ -97,7 +98,7 @@ Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenK
   PREDA_CO_CHECK(co_await env.files.remove_tree(raft::loss_file_of(to)));
   raft::Configuration alone = raft::configuration_of({{fresh.id, local.node_id, true}});
   PREDA_CO_TRY(recovered.last_index,
-               co_await begin_group(env, to, std::move(alone), recovered.applied_index));
+               co_await begin_group(env, to, std::move(alone), recovered.applied_index, cutoff));
   PREDA_CO_CHECK(
       co_await note_recovery(env.files, local.data_dir, local.cluster_id, old->group, fresh.group));
   PREDA_CO_CHECK(co_await raft::store_identity(env.files, identity_file, fresh));

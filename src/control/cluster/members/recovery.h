@@ -3,6 +3,7 @@
 #include "cluster/local_node.h"
 #include "cluster/members/member_replica.h"
 #include "env/environment.h"
+#include "meta/state/recovery.h"
 #include "raft/identity.h"
 
 namespace predastore::cluster {
@@ -23,6 +24,7 @@ struct Recovered {
 // term; which group is being replaced by which; who the replica is; then the old log goes. A crash
 // before the third leaves everything as it was. NotFound: there is no replica here. Corruption: it
 // is damaged, and cannot be the one.
-Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenKv open_kv);
+Task<Result<Recovered>> recover_metadata(Environment env, LocalNode local, OpenKv open_kv,
+                                         meta::JournalCutoff cutoff);
 
 }  // namespace predastore::cluster

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "journal/compare/comparison.h"
 #include "journal/format/segment.h"
 #include "meta/state/entry_summary.h"
 
@@ -41,6 +42,7 @@ Task<Result<VerifiedPlan>> DriveRestore::verify(Catalog catalog, RestoreTarget t
   for (;;) {
     PREDA_CO_TRY(const RestorePlan plan, plan_restore(catalog, target));
     Result<VerifiedPlan> verified = co_await verify_plan(plan);
+    if (verified) verified->last_history = last_history(catalog, env_.clock.wall_now());
     if (verified || verified.error().code != ErrorCode::Corruption) co_return verified;
     catalog.mark_damaged(current_);
   }
@@ -67,7 +69,7 @@ Task<Result<meta::StateSummary>> DriveRestore::restore(VerifiedPlan verified,
                                                        cluster::OpenKv open_kv) {
   start_pass(verified.plan.chain);
   CheckpointInput input{*this, verified.plan.chain.checkpoint};
-  const backup::StateSource source{&input, verified.recovery_point_ms,
+  const backup::StateSource source{&input, verified.recovery_point_ms, verified.last_history,
                                    std::bind_front(&DriveRestore::replay, this, &verified.plan)};
   co_return co_await backup::restore_state(env_, std::move(local), source, std::move(open_kv));
 }

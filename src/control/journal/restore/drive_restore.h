@@ -15,6 +15,7 @@ struct VerifiedPlan {
   RestorePlan plan;
   backup::BackupCheck checkpoint{};
   std::int64_t recovery_point_ms = 0;  // the time of the last entry, or of the checkpoint
+  std::uint64_t last_history = 0;      // see backup::StateSource
 };
 
 // Restores the metadata from a checkpoint and the journal. Holds one piece at a time.

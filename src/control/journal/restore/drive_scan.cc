@@ -25,42 +25,53 @@ std::vector<std::string> silent_nodes(const Responses& responses, const ScanOpti
 }
 
 Result<void> check_nodes(const Responses& responses, const ScanOptions& options) {
-  for (const auto& [node, response] : responses) {
-    if (response && response->has_metadata && !options.is_dry_run)
-      return make_error(ErrorCode::Conflict,
-                        fmt::format("node {} has a metadata replica, or has not been restarted "
-                                    "since it used one. If the other "
-                                    "nodes work, just start this one: it fetches the metadata. If "
-                                    "only the quorum is lost, use "
-                                    "`predastore meta recover`. If no replica is intact, stop all "
-                                    "nodes, move their `meta` "
-                                    "directories aside, and start all except this one",
-                                    options.nodes.at(node)));
-  }
   const std::vector<std::string> silent = silent_nodes(responses, options);
   if (silent.empty()) return {};
   return make_error(
       ErrorCode::Unavailable,
       fmt::format(
-          "failed to reach {}. Any node may hold the newest part of the journal. Start the other "
-          "nodes, which then wait for the restore. For each node that is permanently lost, pass "
+          "failed to reach {}. Any node may hold the newest changes. Start the other "
+          "nodes, which serve their drives even without metadata. For each node that is "
+          "permanently lost, pass "
           "--without-node NAME. If you have already restored on another node, just start all nodes",
           fmt::join(silent, ", ")));
 }
 
+// After the listing, so that a running replica cannot appear to be behind the journal.
+Task<Result<void>> fetch_replicas(Clock* clock, FragmentClient* client, std::vector<NodeId> nodes,
+                                  const ScanOptions* options, DriveScan* scan) {
+  const Request request{.journal_end = end_of(scan->catalog)};
+  const Responses responses = co_await client->survey(nodes, clock->now() + kScanTimeout, request);
+  for (const auto& [node, response] : responses) {
+    if (!response) continue;
+    scan->peers.push_back({response->metadata.value_or(MetadataReport{}), options->nodes.at(node),
+                           response->has_metadata});
+  }
+  std::ranges::sort(scan->peers, {}, &NodeMetadata::name);
+  co_return check_nodes(responses, *options);
+}
+
 }  // namespace
+
+JournalEnd end_of(const Catalog& catalog) {
+  JournalEnd end;
+  for (const auto& [name, piece] : catalog.pieces()) {
+    if (name.kind == PieceKind::segment) end = {name.history.value(), name.last, name.link};
+  }
+  return end;
+}
 
 Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOptions options) {
   std::vector<NodeId> nodes;
   for (const auto& [node, name] : options.nodes) nodes.push_back(node);
-  const Instant retry_until = clock->now() + kStartupAllowance;
+  const Instant retry_until = clock->now() + (options.waits_for_nodes ? kStartupAllowance : 0s);
+  const Duration timeout = options.waits_for_nodes ? kStartupAllowance / 2 : 2s;
   Responses responses;
   for (;;) {
-    responses = co_await client->survey(nodes, clock->now() + kStartupAllowance / 2);
+    responses = co_await client->survey(nodes, clock->now() + timeout);
     if (silent_nodes(responses, options).empty() || clock->now() >= retry_until) break;
     co_await sleep_for(*clock, 1s);
   }
-  PREDA_CO_CHECK(check_nodes(responses, options));
 
   DriveScan scan;
   std::vector<DriveAddress> drives;
@@ -86,6 +97,10 @@ Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOp
     scan.warnings.push_back(text);
   }
   scan.catalog = std::move(listing.catalog);
+  std::erase_if(nodes, [&](NodeId node) { return node == client->self() || !responses.at(node); });
+  const Result<void> fetched = co_await fetch_replicas(clock, client, nodes, &options, &scan);
+  const Result<void> reached = fetched ? check_nodes(responses, options) : fetched;
+  if (!reached) scan.unreached = reached.error();
   co_return scan;
 }
 

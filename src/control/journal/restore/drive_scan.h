@@ -12,17 +12,26 @@ namespace predastore::journal {
 struct ScanOptions {
   std::map<NodeId, std::string> nodes{};  // names, including this node's
   std::set<NodeId> optional_nodes{};      // lost, or with their drives attached to this node
-  bool is_dry_run = false;                // other nodes may have metadata
+  bool waits_for_nodes = true;            // that are starting
+};
+
+struct NodeMetadata : MetadataReport {
+  std::string name{};
+  bool has_metadata = false;  // see Response
 };
 
 struct DriveScan {
   Catalog catalog;
   std::map<DriveAddress, std::string> drives;  // their names
   std::vector<std::string> warnings;           // about drives that were not searched
+  std::vector<NodeMetadata> peers;             // the other nodes that responded
+  // A node that is not optional did not respond. It may have the newest changes.
+  std::optional<Error> unreached;
 };
 
-// Lists the journal files on all nodes. Unavailable if a node that is not optional does not
-// respond, because it may have the newest segments. Conflict if another node has metadata.
+JournalEnd end_of(const Catalog& catalog);
+
+// Lists the journal files and the replicas of all nodes.
 Task<Result<DriveScan>> scan_drives(Clock* clock, FragmentClient* client, ScanOptions options);
 
 }  // namespace predastore::journal

@@ -46,6 +46,11 @@ std::vector<HistoryId> Catalog::histories() const {
   return found;
 }
 
+HistoryId Catalog::newest_history() const {
+  const std::vector<HistoryId> all = histories();
+  return all.empty() ? HistoryId{} : all.back();
+}
+
 std::vector<Checkpoint> Catalog::checkpoints() const {
   std::vector<Checkpoint> found;
   for (const auto& [name, piece] : pieces_) {

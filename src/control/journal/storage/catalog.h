@@ -55,6 +55,7 @@ class Catalog {
   std::uint64_t stored_bytes() const;
   // Oldest first. Omits a history that ended before it stored a segment or finished a checkpoint.
   std::vector<HistoryId> histories() const;
+  HistoryId newest_history() const;  // 0 if there is none
   // Those whose last piece was written, newest first.
   std::vector<Checkpoint> checkpoints() const;
   // Ends at the first gap, or with the segment that contains `through`.

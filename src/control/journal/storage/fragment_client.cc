@@ -41,16 +41,20 @@ Task<void> FragmentClient::close() { (void)co_await local_calls_.join(); }
 
 Task<std::map<NodeId, Result<Response>>> FragmentClient::survey(std::vector<NodeId> nodes,
                                                                 Instant deadline) {
+  return survey(std::move(nodes), deadline, Request{});
+}
+
+Task<std::map<NodeId, Result<Response>>> FragmentClient::survey(std::vector<NodeId> nodes,
+                                                                Instant deadline, Request request) {
   std::map<NodeId, Result<Response>> responses;
   TaskGroup calls{env_.executor, env_.clock};
-  for (const NodeId node : nodes) calls.spawn(survey_node(node, deadline, &responses));
+  for (const NodeId node : nodes) calls.spawn(survey_node(node, request, deadline, &responses));
   (void)co_await calls.join();
   co_return responses;
 }
 
-Task<void> FragmentClient::survey_node(NodeId node, Instant deadline,
+Task<void> FragmentClient::survey_node(NodeId node, Request request, Instant deadline,
                                        std::map<NodeId, Result<Response>>* responses) {
-  const Request request;
   auto response = co_await call(node, rpc::MessageType::survey_drives, request, deadline);
   responses->emplace(node, std::move(response));
 }

@@ -27,11 +27,14 @@ class FragmentClient {
 
   Task<Result<Response>> call(NodeId node, rpc::MessageType type, Request request,
                               Instant deadline);
-  // These three call all nodes concurrently.
+  // These call all nodes concurrently.
   Task<std::map<NodeId, Result<Response>>> survey(std::vector<NodeId> nodes, Instant deadline);
+  Task<std::map<NodeId, Result<Response>>> survey(std::vector<NodeId> nodes, Instant deadline,
+                                                  Request request);
   Task<Listing> list(std::vector<DriveAddress> drives, Duration page_timeout);
   Task<void> remove(std::vector<Piece> pieces, Instant deadline);  // best effort
 
+  NodeId self() const { return self_; }
   // Sent with every request.
   void set_retained_after(std::optional<std::uint64_t> index) { retained_after_ = index; }
   void cancel();  // local calls fail from now on, including those that wait
@@ -42,7 +45,7 @@ class FragmentClient {
   using LocalCall = std::optional<Result<Response>>;
   Task<void> execute_locally(rpc::MessageType type, Request request, Instant deadline,
                              std::shared_ptr<LocalCall> pending);
-  Task<void> survey_node(NodeId node, Instant deadline,
+  Task<void> survey_node(NodeId node, Request request, Instant deadline,
                          std::map<NodeId, Result<Response>>* responses);
   Task<Result<void>> list_pages(DriveAddress drive, Duration page_timeout, Catalog* catalog);
   Task<void> list_drive(DriveAddress drive, Duration page_timeout, Listing* listing);

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/json/codec.h"
 #include "cluster/health/journal_health.h"
+#include "journal/storage/metadata_report.h"
 #include "rpc/rpc.h"
 
 // From feature::kMetadataJournal on. A body is `json:string`, followed by the contents of a file.
@@ -28,9 +29,11 @@ struct Request {
   std::vector<std::string> names{};  // to remove
   // From the leader: the journal still needs the Raft log after this index.
   std::optional<std::uint64_t> retained_after{};
+  std::optional<std::string> objection{};   // from the leader: see cluster::LeaderGate
+  std::optional<JournalEnd> journal_end{};  // from a recovery, which requests a MetadataReport
   BufferChain file{};
 };
-BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after))
+BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after, objection, journal_end))
 
 struct DriveReport {
   std::uint64_t id = 0;  // a ShortDriveId
@@ -52,9 +55,14 @@ struct Response {
   std::vector<std::string> names{};    // sorted; a full page is followed by another
   std::vector<std::string> damaged{};  // those of `names` that the scrub has reported
   std::optional<cluster::JournalHealth> health{};
+  std::optional<std::uint64_t> group{};  // of the node's replica
+  std::optional<std::uint64_t> applied_index{};
+  std::optional<MetadataReport> metadata{};
   BufferChain file{};
 };
-BOOST_DESCRIBE_STRUCT(Response, (), (drives, failed_drives, has_metadata, names, damaged, health))
+BOOST_DESCRIBE_STRUCT(Response, (),
+                      (drives, failed_drives, has_metadata, names, damaged, health, group,
+                       applied_index, metadata))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

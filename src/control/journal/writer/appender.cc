@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "journal/compare/replica_position.h"
 #include "journal/format/segment.h"
 #include "meta/state/entry_summary.h"
 #include "telemetry/log.h"
@@ -80,16 +81,26 @@ Task<Result<void>> Appender::run_once() {
   co_return Result<void>{};
 }
 
+Task<Result<Cutoff>> Appender::current_cutoff() {
+  if (unstored_cutoff_) co_return unstored_cutoff_;
+  co_return co_await load_cutoff(&parts_.state);
+}
+
 Task<Result<void>> Appender::resume() {
   auto fresh = std::make_shared<Tenure>();
   fresh->term = parts_.replica.status().term;
   PREDA_CO_CHECK(co_await parts_.survey.refresh());
   const Listing listing = co_await parts_.client.list(parts_.survey.view().drives, kResumeTimeout);
   PREDA_CO_CHECK(co_await parts_.replica.read_barrier(env_.clock.now() + kResumeTimeout));
-  const std::vector<HistoryId> histories = listing.catalog.histories();
-  const HistoryId newest = histories.empty() ? HistoryId{} : histories.back();
+  PREDA_CO_TRY(const Cutoff cutoff, co_await current_cutoff());
+  // A new history would make the outdated metadata look current. RollbackGuard reports this.
+  if (find_missing(listing.catalog, cutoff, parts_.state.applied_index()))
+    co_return make_error(ErrorCode::Conflict, "the journal is ahead of the metadata");
+  const HistoryId ended{cutoff ? cutoff->history : 0};
+  const HistoryId newest = std::max(listing.catalog.newest_history(), ended);
+  const std::optional<Piece> tip = listing.catalog.tip_of(newest);
   bool is_continued = false;
-  if (const std::optional<Piece> tip = listing.catalog.tip_of(newest); tip && !is_log_broken_) {
+  if (tip && newest > ended && !is_log_broken_) {
     PREDA_CO_TRY(is_continued, co_await continue_after(*tip, fresh.get()));
   }
   if (!is_continued) {
@@ -112,7 +123,7 @@ Task<Result<void>> Appender::resume() {
   co_return Result<void>{};
 }
 
-// False if the log does not contain the tip's last entry: it was trimmed, rolled back or replaced.
+// False if the log does not contain the tip's last entry: it was trimmed or has diverged.
 Task<Result<bool>> Appender::continue_after(Piece tip, Tenure* fresh) {
   const auto link = co_await load_link(tip.name.last);
   if (!link && link.error().code == ErrorCode::Unavailable) co_return link.error();

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "journal/compare/comparison.h"
 #include "journal/writer/piece_writer.h"
 #include "journal/writer/tenure.h"
 #include "meta/state/state_machine.h"
@@ -16,7 +17,7 @@ class Appender final : public PeriodicTask {
  public:
   struct Parts {
     raft::Replica& replica;
-    const meta::StateMachine& state;
+    meta::StateMachine& state;
     FragmentClient& client;
     DriveSurvey& survey;
     PieceWriter& writer;
@@ -39,6 +40,11 @@ class Appender final : public PeriodicTask {
   // For raft::ReplicaOptions. A follower gets it from the leader.
   std::uint64_t retained_after() const { return retained_after_; }
   void set_retained_after(std::uint64_t index) { retained_after_ = index; }
+
+  Task<Result<Cutoff>> current_cutoff();
+  // That of a recovery, until RollbackGuard has stored it.
+  const Cutoff& unstored_cutoff() const { return unstored_cutoff_; }
+  void set_unstored_cutoff(const Cutoff& cutoff) { unstored_cutoff_ = cutoff; }
 
  private:
   // Entries that have been read from the log, and are not durable on the drives.
@@ -63,6 +69,7 @@ class Appender final : public PeriodicTask {
   Parts parts_;
   std::shared_ptr<Tenure> tenure_;
   Batch batch_;
+  Cutoff unstored_cutoff_;
   bool is_log_broken_ = false;  // entries after the last segment cannot be read
   std::uint64_t wanted_index_ = 0;
   std::uint64_t retained_after_ = 0;

@@ -197,7 +197,7 @@ class Choice {
     co_return make_error(
         ErrorCode::Unavailable,
         fmt::format("no in-sync metadata copy is usable: {}. Reconnect one of these drives, or "
-                    "run `predastore meta restore --from-drives`",
+                    "run `predastore recover`, which can use `meta restore --from-drives`",
                     problems_));
   }
 

@@ -210,7 +210,7 @@ Error CopyRecords::too_few(const char* what) const {
       fmt::format(
           "{}: a majority of this node's drives is required to identify the newest metadata copy. "
           "Reconnect these drives, or free space on them: {}. If they are permanently lost, run "
-          "`predastore meta recover`",
+          "`predastore recover`, which uses `meta recover` or the journal",
           what, problems));
 }
 

@@ -14,7 +14,8 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/kms/backup_keys.h"
-#include "cli/recovery/drive_restore_command.h"
+#include "cli/recovery/offline_node.h"
+#include "cli/recovery/source_output.h"
 #include "drives/copies/metadata_copies.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -82,16 +83,40 @@ int write_backup(const ClusterChoice& cluster, const std::string& file) {
 
 // Copies of what was there before are old from then on.
 Task<Result<backup::BackupCheck>> restore_here(Environment env, node::Config config,
-                                               std::string file) {
+                                               std::string file, std::uint64_t last_history) {
   PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env, config));
   auto restored = co_await backup::restore_metadata(env, node::local_node(config), std::move(file),
-                                                    kv::open_rocks);
+                                                    kv::open_rocks, last_history);
   if (restored) {
     const Result<void> taken = co_await copies->take_as_newest(config.data_dir);
     if (!taken) restored = taken.error();
   }
   co_await copies->close();
   co_return std::move(restored);
+}
+
+// Names a source that is newer than the backup, and returns the last history of the journal.
+std::uint64_t compare_backup(ProductionHost& host, const node::Config& config,
+                             const backup::BackupHead& head) {
+  DriveRestoreOptions search;
+  search.is_dry_run = true;
+  search.waits_for_nodes = false;
+  const Result<journal::Sources> sources = inspect_sources(host, config, search);
+  const WallTime now = host.environment().clock.wall_now();
+  if (!sources) {
+    print_field("warning", "failed to look for newer metadata: " + sources.error().detail);
+    return journal::last_history({}, now);
+  }
+  for (const std::string& warning : sources->scan.warnings) print_field("warning", warning);
+  const std::string newer = journal::find_newer(*sources, {.index = head.index, .term = head.term});
+  if (!newer.empty())
+    print_field("warning",
+                fmt::format("this backup is older than {}. `predastore recover` loses less. "
+                            "After this restore, only `meta restore --from-drives --history {}` "
+                            "can return the journal's "
+                            "changes, and only while the sweep is off",
+                            newer, sources->scan.catalog.newest_history().value()));
+  return journal::last_history(sources->scan.catalog, now);
 }
 
 int run_restore(const RestoreArguments& parsed) {
@@ -106,10 +131,13 @@ int run_restore(const RestoreArguments& parsed) {
   if (parsed.is_from_drives) return restore_from_drives(*check.config, parsed);
   const std::string keyring = node::keyring_path_of(*check.config);
   ProductionHost host{2};
+  FileSystem* files = &host.files;
+  const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
+  if (!checked) return fail(exit_code_for(checked.error().code), checked.error().detail);
+  std::uint64_t last_history = 0;
+  if (checked->head.cluster == check.config->cluster_id)
+    last_history = compare_backup(host, *check.config, checked->head);
   if (parsed.is_dry_run || !parsed.is_confirmed) {
-    FileSystem* files = &host.files;
-    const auto checked = run_until_done(host.loop, backup::check_backup(files, parsed.file));
-    if (!checked) return fail(exit_code_for(checked.error().code), checked.error().detail);
     fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
                needed_keys_text(*checked, keyring));
     if (parsed.is_dry_run) return kExitOk;
@@ -118,8 +146,8 @@ int run_restore(const RestoreArguments& parsed) {
         "a restore resets the cluster's metadata to this backup, and objects written since then "
         "become inaccessible. Read docs/guides/runbooks.md, then repeat the command with --yes");
   }
-  const auto restored =
-      run_until_done(host.loop, restore_here(host.environment(), *check.config, parsed.file));
+  const auto restored = run_until_done(
+      host.loop, restore_here(host.environment(), *check.config, parsed.file, last_history));
   if (!restored) return fail(exit_code_for(restored.error().code), restored.error().detail);
   fmt::print(
       "restored: {}\n"
@@ -197,7 +225,8 @@ void add_restore(Command& meta) {
       .option("--keyring", options.keyring_file,
               "Also look for the master key in this keyring or export")
       .existing_file();
-  restore.option("--history", options.history, "Restore this history instead of the newest");
+  restore.option("--history", options.history,
+                 "Restore this history, even if another history or a replica is newer");
   for (const char* name : {"--until", "--without-node", "--drive", "--keyring", "--history"})
     restore[name].needs("--from-drives");
 }

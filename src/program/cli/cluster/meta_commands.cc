@@ -8,15 +8,9 @@
 #include <thread>
 
 #include "admin/api/metadata.h"
-#include "backup/notes.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/recovery/replica_commands.h"
 #include "cli/table.h"
-#include "cluster/members/recovery.h"
-#include "drives/copies/metadata_copies.h"
-#include "env/host.h"
-#include "env/run_task.h"
-#include "kv/kv.h"
-#include "node/local_node.h"
 
 namespace predastore::cli {
 
@@ -69,40 +63,14 @@ int add_member(const ClusterChoice& cluster, const std::string& name, bool is_le
   }
 }
 
-// Copies of the replica before are of no use from then on: they are not of the new one.
-Task<Result<cluster::Recovered>> recover(Environment env, node::Config config) {
-  PREDA_CO_TRY(const drives::MetadataPlace place,
-               co_await drives::find_what_is_left(env, std::move(config)));
-  auto recovered =
-      co_await cluster::recover_metadata(env, node::local_node(place.config), kv::open_rocks);
-  if (place.copies) co_await place.copies->close();
-  co_return std::move(recovered);
-}
-
-int recover_here(const std::string& config_file, bool is_sure) {
+int recover_here(const std::string& config_file, const RecoveryOptions& options) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {
     fmt::print(stderr, "{}\n", check.report(config_file));
     return kExitConfig;
   }
-  if (!is_sure)
-    return fail(kExitUsage,
-                "recovery creates a new Raft group from this node's replica. Changes that this "
-                "replica lacks are lost, and the other replicas become permanently unusable. Read "
-                "docs/guides/runbooks.md, then repeat the command with --yes");
-  ProductionHost host{2};
-  PREDA_TRY_EXIT(kExitFailed, const auto recovered,
-                 run_until_done(host.loop, recover(host.environment(), *check.config)));
-  fmt::print(
-      "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n"
-      "next: move away the meta directory of every other node and start all nodes. The leader "
-      "assigns replicas and votes automatically\n"
-      "temporary credentials are invalid\n"
-      "the sweep is off until `predastore cluster set --sweep on`\n{}",
-      recovered.identity.id.value(), recovered.identity.group, recovered.last_index,
-      backup::kRevertedProtections);
-  return kExitOk;
+  return recover_replica(*check.config, options);
 }
 
 }  // namespace
@@ -128,9 +96,12 @@ void add_meta_commands(Command& root) {
       "recover", "Create a new Raft group from one replica after a permanent loss of quorum");
   const auto& config_file =
       recovery.argument("--config", "Recover from the stopped node with this configuration file");
-  recovery.runs(
-      recover_here, config_file,
-      recovery.flag("--yes", "Confirm the recovery; otherwise only describe its effects"));
+  auto& options = recovery.state<RecoveryOptions>();
+  recovery.flag("--yes", options.is_confirmed,
+                "Confirm the recovery; otherwise only describe its effects");
+  recovery.flag("--accept-loss", options.accepts_loss,
+                "Proceed although the journal or another replica is newer");
+  recovery.runs(recover_here, config_file, options);
   add_backup_commands(meta);
   meta.footer(
       "Membership changes run one at a time. A change that would break the quorum is rejected.\n\n"

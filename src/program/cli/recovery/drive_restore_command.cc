@@ -1,11 +1,8 @@
 #include "cli/recovery/drive_restore_command.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <cstdio>
-#include <set>
 #include <utility>
 
 #include "backup/notes.h"
@@ -13,49 +10,18 @@
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
+#include "cli/recovery/server_user.h"
+#include "cli/recovery/source_output.h"
 #include "cli/terminal.h"
+#include "cluster/identity/group_memory.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/new_drive.h"
 #include "env/run_task.h"
 #include "journal/restore/drive_restore.h"
 #include "node/local_node.h"
-#include "telemetry/log.h"
 
 namespace predastore::cli {
 namespace {
-
-void print_field(std::string_view label, std::string_view text) {
-  fmt::print("{:<15} {}\n", label, printable(text));
-  std::fflush(stdout);
-}
-
-// The server could not open a replica that another user has created.
-Result<void> check_user(const node::Config& config) {
-  for (const node::DriveEntry& drive : node::drives_of(config)) {
-    struct stat file{};
-    if (::stat((drive.directory + "/drive.id").c_str(), &file) != 0) continue;
-    if (::geteuid() != 0 || file.st_uid == 0) continue;
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("{} belongs to user {}. Run the command as the server's user, "
-                                  "for example with `runuser -u predastore --`",
-                                  drive.directory, file.st_uid));
-  }
-  return {};
-}
-
-void print_scan(const journal::DriveScan& scan) {
-  std::set<journal::DriveAddress> holders;
-  for (const auto& [name, piece] : scan.catalog.pieces()) {
-    for (const auto& [role, drive] : piece.fragments) holders.insert(drive);
-  }
-  print_field("drives", fmt::format("{} with journal files ({})", holders.size(),
-                                    size_text(scan.catalog.stored_bytes())));
-  for (const std::string& warning : scan.warnings) print_field("warning", warning);
-  if (!scan.warnings.empty())
-    print_field("warning",
-                "if the recovery point is earlier than you expect, the missing drives may have the "
-                "rest of the journal");
-}
 
 void print_plan(const journal::VerifiedPlan& verified) {
   const backup::BackupCheck& checkpoint = verified.checkpoint;
@@ -95,12 +61,12 @@ class DriveRestoreCommand {
  private:
   Task<Result<void>> verify_and_restore() {
     if (!options_.is_dry_run) {
-      PREDA_CO_CHECK(check_user(config_));
       PREDA_CO_CHECK(drives::check_fstab(config_.data_dir));
-      PREDA_CO_CHECK(co_await backup::check_no_replica(&env_.files, config_.data_dir));
     }
-    PREDA_CO_TRY(const journal::DriveScan scan, co_await node_.open());
-    print_scan(scan);
+    PREDA_CO_TRY(const journal::Sources sources, co_await node_.open());
+    const journal::DriveScan& scan = sources.scan;
+    if (scan.unreached) co_return *scan.unreached;
+    if (!options_.are_sources_shown) print_sources(sources);
     journal::PieceReader reader{env_.clock, config_.cluster_id, node_.fragments(),
                                 std::bind_front(&OfflineNode::unwrap, &node_)};
     journal::DriveRestore restore{env_, reader,
@@ -123,18 +89,31 @@ class DriveRestoreCommand {
                                          scan.drives.at(drive), files.size()));
     if (!verified) co_return verified.error();
     print_plan(*verified);
-    if (options_.is_dry_run || !options_.is_confirmed) co_return Result<void>{};
+    if (options_.is_dry_run) co_return Result<void>{};
+    PREDA_CO_CHECK(journal::check_replaceable(sources, verified->plan.last_index,
+                                              options_.history.has_value()));
+    if (!options_.is_confirmed) co_return Result<void>{};
+    co_return co_await replace(&restore, *verified, journal::groups_of(sources));
+  }
 
+  // An interruption leaves a node without a replica, on which the command can be repeated.
+  Task<Result<void>> replace(journal::DriveRestore* restore, journal::VerifiedPlan verified,
+                             std::vector<std::uint64_t> old_groups) {
     start_stage("restoring");
+    PREDA_CO_CHECK(become_server_user(config_));
+    PREDA_CO_TRY(const auto moved, co_await drives::set_metadata_aside(env_, config_));
+    print_set_aside(moved);
     PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env_, config_));
     const cluster::LocalNode local = node::local_node(config_);
-    auto state = co_await restore.restore(*verified, local, kv::open_rocks);
+    auto state = co_await restore->restore(verified, local, kv::open_rocks);
     if (state) {
       const Result<void> taken = co_await copies->take_as_newest(config_.data_dir);
       if (!taken) state = taken.error();
     }
     co_await copies->close();
     if (!state) co_return state.error();
+    PREDA_CO_CHECK(co_await cluster::note_replaced(env_.files, config_.data_dir, config_.cluster_id,
+                                                   old_groups));
     print_field("restored", fmt::format("{} objects", state->object_count));
     co_return Result<void>{};
   }
@@ -161,7 +140,6 @@ class DriveRestoreCommand {
 }  // namespace
 
 int restore_from_drives(const node::Config& config, const DriveRestoreOptions& options) {
-  telemetry::set_log_level(telemetry::LogLevel::error);  // the command reports silent nodes itself
   ProductionHost host{2};
   DriveRestoreCommand command{host, config, options};
   const Result<void> result = run_until_done(host.loop, command.run());
@@ -175,10 +153,9 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
                 "nothing was changed. A restore loses the changes after the recovery point; to "
                 "accept that, repeat the command with --yes");
   fmt::print(
-      "next: start this node, and restore on no other. Other nodes fetch the metadata from it.\n"
-      "`predastore status` shows the progress, and any master key that is missing.\n"
+      "{}`predastore status` shows the progress, and any master key that is missing.\n"
       "All temporary credentials are invalid.\n{}{}",
-      backup::kPausedWork, backup::kRevertedProtections);
+      kAfterRecovery, backup::kPausedWork, backup::kRevertedProtections);
   return kExitOk;
 }
 

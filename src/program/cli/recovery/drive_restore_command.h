@@ -12,6 +12,8 @@ namespace predastore::cli {
 struct DriveRestoreOptions {
   bool is_dry_run = false;
   bool is_confirmed = false;
+  bool waits_for_nodes = true;
+  bool are_sources_shown = false;  // by `predastore recover`
   std::optional<std::uint64_t> until;
   std::optional<std::uint64_t> history;
   std::vector<std::string> lost_nodes;

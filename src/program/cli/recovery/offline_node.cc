@@ -10,12 +10,16 @@
 #include "cluster/identity/node_certificate.h"
 #include "cluster/members/members_file.h"
 #include "crypto/key_wrap.h"
+#include "drives/copies/metadata_copies.h"
 #include "drives/saved_files.h"
+#include "env/run_task.h"
 #include "env/text_file.h"
+#include "journal/compare/replica_position.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
 #include "node/listen_address.h"
 #include "shard/drives/drive_identity.h"
+#include "telemetry/log.h"
 
 namespace predastore::cli {
 namespace {
@@ -23,6 +27,12 @@ namespace {
 Result<shard::DriveIdentity> load_drive_identity(const std::string& directory) {
   PREDA_TRY(const std::string text, load_text(directory + "/drive.id"));
   return shard::decode_drive_identity(text);
+}
+
+Task<Result<journal::Sources>> open_and_close(OfflineNode* node) {
+  auto sources = co_await node->open();
+  co_await node->close();
+  co_return sources;
 }
 
 }  // namespace
@@ -33,10 +43,11 @@ OfflineNode::OfflineNode(ProductionHost& host, const node::Config& config,
       env_(host.environment()),
       config_(config),
       options_(options),
-      scan_{.is_dry_run = options.is_dry_run},
+      scan_{.waits_for_nodes = options.waits_for_nodes},
       store_(env_, [this] { return drives_; }) {}
 
-Task<Result<journal::DriveScan>> OfflineNode::open() {
+Task<Result<journal::Sources>> OfflineNode::open() {
+  telemetry::set_log_level(telemetry::LogLevel::error);  // the commands report silent nodes
   const std::vector<node::DriveEntry> configured = node::drives_of(config_);
   for (const node::DriveEntry& drive : configured) {
     PREDA_CO_CHECK(co_await add_drive(drive.directory, true));
@@ -57,7 +68,38 @@ Task<Result<journal::DriveScan>> OfflineNode::open() {
   PREDA_CO_TRY(journal::DriveScan scan,
                co_await journal::scan_drives(&env_.clock, fragments_.get(), scan_));
   scan.warnings.insert(scan.warnings.begin(), warnings_.begin(), warnings_.end());
-  co_return scan;
+  journal::Sources sources{std::move(scan)};
+  sources.local.name = config_.node_name;
+  if (!options_.is_dry_run) {
+    PREDA_CO_CHECK(co_await inspect_replica(&sources));
+  }
+  co_return sources;
+}
+
+Task<Result<void>> OfflineNode::inspect_replica(journal::Sources* sources) {
+  PREDA_CO_TRY(const auto directories, co_await drives::find_metadata_directories(env_, config_));
+  const journal::JournalEnd end = journal::end_of(sources->scan.catalog);
+  const cluster::OpenKv open_kv = kv::open_rocks;
+  std::optional<journal::ReplicaPosition>& newest = sources->local.replica;
+  std::string newest_directory = config_.data_dir;
+  for (const std::string& directory : directories) {
+    const auto found = co_await journal::verify_replica(env_, directory, open_kv, end);
+    if (found && (!newest || found->index > newest->index)) {
+      newest = *found;
+      newest_directory = directory;
+    }
+    if (found || found.error().code == ErrorCode::NotFound) continue;
+    // A replica that is merely inaccessible may be the newest.
+    if (found.error().code != ErrorCode::Corruption) co_return found.error();
+    sources->local_damage = found.error().detail;
+  }
+  if (newest) sources->local_damage.clear();
+  co_await journal::load_replaced_groups(&env_.files, newest_directory, config_.cluster_id,
+                                         &sources->local);
+  const drives::MakeDrive plain_access;
+  const auto can_start = co_await drives::check_metadata_exists(env_, config_, plain_access);
+  if (!can_start) sources->start_obstacle = can_start.error().detail;
+  co_return Result<void>{};
 }
 
 Task<void> OfflineNode::close() {
@@ -154,6 +196,12 @@ Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key)
   co_return make_error(
       ErrorCode::NotFound,
       problem + ". Pass --keyring FILE with an export, or with the keyring of another node");
+}
+
+Result<journal::Sources> inspect_sources(ProductionHost& host, const node::Config& config,
+                                         const DriveRestoreOptions& options) {
+  OfflineNode node{host, config, options};
+  return run_until_done(host.loop, open_and_close(&node));
 }
 
 }  // namespace predastore::cli

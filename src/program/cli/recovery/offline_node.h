@@ -7,19 +7,20 @@
 #include "cli/recovery/drive_restore_command.h"
 #include "env/host.h"
 #include "journal/format/envelope.h"
-#include "journal/restore/drive_scan.h"
+#include "journal/restore/recovery_plan.h"
 #include "net/quic_transport.h"
 
 namespace predastore::cli {
 
-// What a restore needs of a node whose server does not run: its drives, its keys, and connections
+// What a recovery needs of a stopped node: its drives, its replica, its keys, and connections
 // to the other nodes. Writes nothing. close() before destruction, even if open() has failed.
 class OfflineNode {
  public:
   OfflineNode(ProductionHost& host, const node::Config& config, const DriveRestoreOptions& options);
 
   // Unless this is a dry run, the drives stay locked, so that the server cannot start.
-  Task<Result<journal::DriveScan>> open();
+  // A dry run omits the local replica, which may be in use.
+  Task<Result<journal::Sources>> open();
   Task<void> close();
 
   journal::FragmentClient& fragments() { return *fragments_; }
@@ -28,6 +29,7 @@ class OfflineNode {
  private:
   Task<Result<void>> add_drive(std::string directory, bool is_configured);
   Task<Result<void>> connect();
+  Task<Result<void>> inspect_replica(journal::Sources* sources);
 
   ProductionHost& host_;
   Environment env_;
@@ -42,5 +44,9 @@ class OfflineNode {
   std::unique_ptr<rpc::Client> rpc_;
   std::unique_ptr<journal::FragmentClient> fragments_;
 };
+
+// The result of OfflineNode::open(). The drives are unlocked again when it returns.
+Result<journal::Sources> inspect_sources(ProductionHost& host, const node::Config& config,
+                                         const DriveRestoreOptions& options);
 
 }  // namespace predastore::cli

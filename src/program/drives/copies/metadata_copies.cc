@@ -129,6 +129,44 @@ Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, node::C
   co_return report;
 }
 
+Task<Result<std::vector<std::string>>> find_metadata_directories(Environment env,
+                                                                 node::Config config) {
+  const auto home = std::make_shared<raft::CopyDrive>(env, config.data_dir, nullptr);
+  raft::CopyRecords records{env, config.cluster_id, config.node_id, open_drives(env, config, {})};
+  const Result<void> loaded = co_await records.load();
+  const raft::InspectedCopies found = co_await raft::find_copies(home, &records);
+  const std::vector<raft::CopyName> in_sync = records.agreed().whole;
+  const bool has_other_nodes = records.agreed().has_other_nodes();
+  co_await home->close();
+  co_await records.detach_all();
+  PREDA_CO_CHECK(loaded);
+  std::vector<std::string> directories;
+  if (in_sync.empty()) directories.push_back(config.data_dir);
+  for (const raft::CopyName& name : in_sync) {
+    if (const auto copy = raft::copy_named(found, name)) directories.push_back(copy->directory);
+  }
+  if (!directories.empty() || has_other_nodes) co_return directories;
+  for (const auto& copy : found) directories.push_back(copy->directory);
+  co_return directories;
+}
+
+Task<Result<std::vector<std::string>>> set_metadata_aside(Environment env, node::Config config) {
+  std::vector<std::string> directories{config.data_dir};
+  for (const auto& drive : open_drives(env, config, {}))
+    directories.push_back(drive->copy_directory());
+  std::vector<std::string> moved;
+  for (const std::string& directory : directories) {
+    const auto names = co_await env.files.list(directory + "/meta");
+    if (!names || names->empty()) continue;
+    const std::string aside =
+        fmt::format("{}/meta.old-{}", directory, env.clock.wall_now().time_since_epoch().count());
+    PREDA_CO_CHECK(co_await env.files.rename(directory + "/meta", aside));
+    PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
+    moved.push_back(aside);
+  }
+  co_return moved;
+}
+
 Task<Result<std::unique_ptr<ReplacedCopies>>> ReplacedCopies::open(Environment env,
                                                                    node::Config config) {
   std::unique_ptr<ReplacedCopies> copies{new ReplacedCopies{env}};

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "config/config.h"
 #include "env/drive_access.h"
@@ -38,6 +39,14 @@ Task<Result<MetadataPlace>> find_what_is_left(Environment env, node::Config conf
 // Verifies the copies of a node that is not running, and writes nothing. A configuration without a
 // node id accepts the drives of any node.
 Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, node::Config config);
+
+// The data directories from which a recovery can take the metadata: those of the in-sync copies, or
+// else of all remaining copies. Writes nothing.
+Task<Result<std::vector<std::string>>> find_metadata_directories(Environment env,
+                                                                 node::Config config);
+
+// Renames `meta` in the data directory and in every passive copy, and returns the new paths.
+Task<Result<std::vector<std::string>>> set_metadata_aside(Environment env, node::Config config);
 
 // For a command that makes the metadata of a node that does not run anew. Of a node without copies
 // nothing is written.

@@ -1,0 +1,177 @@
+#include "journal/compare/replica_position.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/identity/group_memory.h"
+#include "cluster/members/member_replica.h"
+#include "journal/format/segment.h"
+#include "meta/queries/own_nodes.h"
+#include "meta/settings.h"
+#include "meta/state/entry_summary.h"
+#include "raft/copies/copy_inspection.h"
+
+namespace predastore::journal {
+namespace {
+
+constexpr std::size_t kLogReadBytes = 1U << 20;
+
+void advance(ReplicaPosition& position, const raft::Entry& entry) {
+  if (entry.command.empty() || entry.is_configuration) return;
+  const std::optional<meta::StoredCutoff> stored = meta::find_cutoff(entry.command);
+  if (stored) position.cutoff = stored->cutoff;
+  const bool is_recovery = stored && stored->is_recovery;
+  position.term = entry.term;
+  position.index = is_recovery ? stored->cutoff.index : entry.index;
+  position.time_ms =
+      is_recovery ? stored->cutoff.time_ms : meta::summarize_entry(entry.command).time_ms;
+}
+
+// `position` describes the state, and is extended by the entries that follow it.
+Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition position,
+                                       JournalEnd end) {
+  const raft::TermLog& terms = log->terms();
+  const std::optional<std::uint64_t> applied_term = terms.term_at(position.applied_index);
+  if (!applied_term)
+    co_return make_error(ErrorCode::Corruption, "the log does not match the state");
+  position.index = position.applied_index;
+  position.term = *applied_term;
+  ReplicaPosition applied = position;
+  bool has_conflict = false;
+  for (auto index = std::max(position.index, terms.base_index() + 1);
+       index <= terms.last_index();) {
+    PREDA_CO_TRY(const auto entries, co_await log->read(index, terms.last_index(), kLogReadBytes));
+    for (const raft::Entry& entry : entries) {
+      advance(position, entry);
+      if (entry.index == position.applied_index) applied = position;
+      if (entry.index == end.index && entry.index > position.applied_index)
+        has_conflict = link_of({entry.index, entry.term, entry.command}) != end.link;
+    }
+    index += entries.size();
+  }
+  // A deposed leader has entries that were never committed, and that only make it look newer.
+  const bool is_cut_off = position.cutoff && position.cutoff->history >= end.history;
+  if (has_conflict && !is_cut_off && position.index >= end.index) {
+    position.index = applied.index;
+    position.term = applied.term;
+  }
+  co_return position;
+}
+
+class ReplicaFiles {
+ public:
+  ReplicaFiles(Environment env, const std::string& data_dir) : env_(env) {
+    copy_->drive = std::make_shared<raft::CopyDrive>(env, data_dir, nullptr);
+    copy_->directory = data_dir;
+  }
+
+  Task<Result<ReplicaPosition>> load(meta::StateMachine* state, JournalEnd end) {
+    PREDA_CO_CHECK(co_await open_log());
+    co_return co_await position_of(state, end);
+  }
+
+  Task<Result<ReplicaPosition>> verify(cluster::OpenKv open_kv, JournalEnd end) {
+    PREDA_CO_CHECK(co_await open_log());
+    kv::RocksOptions options;
+    options.path = co_await find_state();
+    options.families = meta::family_names();
+    options.large_values = meta::kInline;
+    options.is_read_only = true;
+    auto open = [&open_kv, &options] { return open_kv(options); };
+    auto store = co_await run_blocking(env_.blocking, open);
+    if (!store) {
+      const ErrorCode code = store.error().code;
+      if (code != ErrorCode::NotFound && code != ErrorCode::Corruption) co_return store.error();
+      // A server rebuilds the state from a log that was never trimmed.
+      if (copy_->log->terms().base_index() == 0) co_return co_await position_of(nullptr, end);
+      co_return make_error(ErrorCode::Corruption, store.error().detail);
+    }
+    auto read_all = [&store] { return meta::content_hash(**store); };
+    PREDA_CO_CHECK(co_await run_blocking(env_.blocking, read_all));
+    PREDA_CO_TRY(const auto state, meta::StateMachine::open(env_, *std::move(store)));
+    co_return co_await position_of(state.get(), end);
+  }
+
+  Task<void> close() { return copy_->drive->close(); }
+
+ private:
+  Task<Result<void>> open_log() {
+    const std::string path = copy_->directory + raft::kReplicaFile;
+    PREDA_CO_TRY(const auto identity, co_await raft::load_identity(env_.files, path));
+    if (!identity) co_return make_error(ErrorCode::NotFound, "found no replica");
+    identity_ = *identity;
+    const raft::LogLocator locate_log = cluster::raft_directory_of;
+    co_return co_await raft::inspect_copy(copy_, locate_log);
+  }
+
+  Task<std::string> find_state() {
+    const std::string ready = copy_->directory + raft::kReadyStateDirectory;
+    const auto names = co_await env_.files.list(ready);
+    if (names && !names->empty()) co_return ready;
+    if (!copy_->checkpoint) co_return copy_->directory + "/meta/state";
+    co_return raft::checkpoint_directory_in(copy_->directory, *copy_->checkpoint);
+  }
+
+  Task<Result<ReplicaPosition>> position_of(meta::StateMachine* state, JournalEnd end) {
+    ReplicaPosition position{.group = identity_.group, .id = identity_.id.value()};
+    const raft::Configuration configuration = copy_->log->configurations().back().configuration;
+    for (const raft::Member& member : configuration.members) {
+      if (member.is_voter) position.voters.push_back(member.id.value());
+    }
+    if (configuration.members.empty()) {
+      for (const NodeId node : identity_.first)
+        position.voters.push_back(raft::first_id_of(node).value());
+    }
+    if (state != nullptr) {
+      position.applied_index = state->applied_index();
+      PREDA_CO_TRY(position.cutoff, co_await load_cutoff(state));
+    }
+    co_return co_await scan_log(copy_->log.get(), std::move(position), end);
+  }
+
+  Environment env_;
+  std::shared_ptr<raft::InspectedCopy> copy_ = std::make_shared<raft::InspectedCopy>();
+  raft::ReplicaIdentity identity_;
+};
+
+}  // namespace
+
+Task<Result<Cutoff>> load_cutoff(meta::StateMachine* state) {
+  PREDA_CO_TRY(const auto text,
+               co_await meta::setting_known_to(*state, meta::settings::kJournalCutoffName));
+  Cutoff cutoff = meta::JournalCutoff::decode(text);
+  if (!cutoff || cutoff->is_loss_accepted) co_return cutoff;
+  // An operator who turns the sweep on has accepted the result of the recovery.
+  PREDA_CO_TRY(const auto unconfirmed,
+               co_await meta::setting_known_to(*state, meta::settings::kIsRecovered.name));
+  cutoff->is_loss_accepted = unconfirmed.empty();
+  co_return cutoff;
+}
+
+Task<Result<ReplicaPosition>> load_position(Environment env, std::string data_dir,
+                                            meta::StateMachine* state, JournalEnd end) {
+  ReplicaFiles files{env, data_dir};
+  auto position = co_await files.load(state, end);
+  co_await files.close();
+  co_return position;
+}
+
+Task<Result<ReplicaPosition>> verify_replica(Environment env, std::string data_dir,
+                                             cluster::OpenKv open_kv, JournalEnd end) {
+  ReplicaFiles files{env, data_dir};
+  auto position = co_await files.verify(std::move(open_kv), end);
+  co_await files.close();
+  co_return position;
+}
+
+Task<void> load_replaced_groups(FileSystem* files, std::string data_dir, ClusterId cluster,
+                                MetadataReport* report) {
+  const std::string path = cluster::group_memory_file(data_dir);
+  auto memory = co_await cluster::load_group_memory(*files, path, cluster);
+  if (!memory) co_return;
+  if (report->replica) cluster::settle(*memory, report->replica->group);
+  report->replaced_groups = memory->replaced;
+}
+
+}  // namespace predastore::journal

@@ -1,0 +1,291 @@
+#include "journal/restore/recovery_plan.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "journal/restore/restore_plan.h"
+
+namespace predastore::journal {
+namespace {
+
+using NodeList = std::vector<const NodeMetadata*>;
+
+constexpr const char* kNoLoss = "nothing";
+constexpr const char* kUnrecordedLoss =
+    "changes that only lost or rolled-back replicas had, normally at most the last 15 seconds";
+
+NodeList all_nodes(const Sources& sources) {
+  NodeList nodes{&sources.local};
+  for (const NodeMetadata& peer : sources.scan.peers) nodes.push_back(&peer);
+  return nodes;
+}
+
+bool is_replaced(const Sources& sources, const ReplicaPosition& replica) {
+  return std::ranges::any_of(all_nodes(sources), [&replica](const NodeMetadata* node) {
+    return std::ranges::count(node->replaced_groups, replica.group) > 0;
+  });
+}
+
+// The nodes with a replica that is not empty or replaced. The local node comes first.
+NodeList replica_nodes(const Sources& sources) {
+  NodeList nodes = all_nodes(sources);
+  std::erase_if(nodes, [&sources](const NodeMetadata* node) {
+    return !node->replica || node->replica->index == 0 || is_replaced(sources, *node->replica);
+  });
+  return nodes;
+}
+
+std::string describe_replica(const NodeMetadata& node) {
+  return fmt::format("the replica of node {}, up to {}", node.name,
+                     describe_entry(node.replica->index, node.replica->time_ms));
+}
+
+std::string describe_journal(const PieceName& end) {
+  return "the journal on the drives, up to " + describe_entry(end);
+}
+
+std::optional<PieceName> missing_from(const Sources& sources, const ReplicaPosition& replica) {
+  return find_missing(sources.scan.catalog, replica.cutoff, replica.index);
+}
+
+// Whether it lacks an entry that is known to be committed.
+bool is_behind(const Sources& sources, const ReplicaPosition& replica) {
+  return missing_from(sources, replica) ||
+         std::ranges::any_of(replica_nodes(sources), [&replica](const NodeMetadata* other) {
+           return std::min(other->replica->applied_index, other->replica->index) > replica.index;
+         });
+}
+
+// Raft's order of logs, except that a rollback can give an outdated log the highest term.
+auto rank_of(const Sources& sources, const ReplicaPosition& replica) {
+  const bool is_current = !is_behind(sources, replica);
+  return std::tuple{is_current, is_current ? replica.term : 0, replica.index};
+}
+
+const NodeMetadata* find_newest(const Sources& sources) {
+  const NodeList nodes = replica_nodes(sources);
+  if (nodes.empty()) return nullptr;
+  return std::ranges::max(
+      nodes, {}, [&sources](const NodeMetadata* node) { return rank_of(sources, *node->replica); });
+}
+
+const NodeMetadata* find_serving(const Sources& sources) {
+  const NodeMetadata* found = nullptr;
+  for (const NodeMetadata& peer : sources.scan.peers) {
+    if (peer.is_serving && (found == nullptr || !found->replica)) found = &peer;
+  }
+  return found;
+}
+
+// Whether the voters would elect a leader that has every committed entry.
+bool can_start(const Sources& sources, const ReplicaPosition& newest) {
+  std::size_t present = 0;
+  std::size_t behind = 0;
+  for (const NodeMetadata* node : replica_nodes(sources)) {
+    if (std::ranges::count(newest.voters, node->replica->id) == 0) continue;
+    ++present;
+    if (is_behind(sources, *node->replica)) ++behind;
+  }
+  const std::size_t majority = newest.voters.size() / 2 + 1;
+  return present >= majority && behind < majority && sources.start_obstacle.empty() &&
+         std::ranges::none_of(replica_nodes(sources), &NodeMetadata::is_blocked);
+}
+
+// Such a node may have a newer replica, or caches of the metadata that is to be replaced.
+Result<void> check_peers_are_known(const Sources& sources) {
+  std::vector<std::string> names;
+  for (const NodeMetadata& peer : sources.scan.peers) {
+    if (peer.has_metadata && !peer.replica) names.push_back(peer.name);
+  }
+  if (names.empty()) return {};
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("these nodes have not been restarted since they used the metadata, or run an "
+                  "older release: {}. Restart them with this release, and repeat the command",
+                  fmt::join(names, ", ")));
+}
+
+std::string describe_local(const Sources& sources) {
+  if (!sources.local_damage.empty()) return "the metadata of this node is damaged";
+  if (!sources.local.replica) return "this node has no metadata";
+  if (is_replaced(sources, *sources.local.replica))
+    return "a recovery has replaced the metadata of this node";
+  if (is_behind(sources, *sources.local.replica))
+    return "the metadata of this node was rolled back, or has missed changes";
+  return "the metadata of this node is intact";
+}
+
+Result<RecoveryPlan> plan_return(const Sources& sources, const NodeMetadata& serving,
+                                 bool accepts_loss) {
+  RecoveryPlan plan{RecoveryStep::start, "the other nodes serve requests", "the running cluster",
+                    kNoLoss};
+  const std::optional<ReplicaPosition>& own = sources.local.replica;
+  const bool has_diverged =
+      own && serving.replica &&
+      (own->group != serving.replica->group || own->applied_index > serving.replica->index);
+  if (has_diverged && !accepts_loss)
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format(
+            "node {} serves requests with metadata that lacks changes of this node. To keep "
+            "the running cluster's metadata, pass --accept-loss. To keep this node's, stop "
+            "all other nodes and run `predastore meta recover --accept-loss` here",
+            serving.name));
+  if (accepts_loss) plan.loss = "any changes that only the replica of this node has";
+  if (accepts_loss || !sources.local_damage.empty() || !sources.start_obstacle.empty())
+    plan.step = RecoveryStep::rejoin;
+  return plan;
+}
+
+Result<RecoveryPlan> plan_accepted_loss(const Sources& sources) {
+  const NodeList nodes = replica_nodes(sources);
+  if (nodes.empty() || nodes.front() != &sources.local)
+    return make_error(
+        ErrorCode::InvalidArgument,
+        "--accept-loss continues with the replica of this node, but " + describe_local(sources));
+  PREDA_CHECK(check_peers_are_known(sources));
+  const std::string newer = find_newer(sources, *sources.local.replica);
+  const ReplicaPosition& own = *sources.local.replica;
+  return RecoveryPlan{RecoveryStep::recover, describe_local(sources),
+                      newer.empty() ? describe_replica(sources.local) : newer,
+                      "all changes after " + describe_entry(own.index, own.time_ms)};
+}
+
+RecoveryPlan plan_from_replica(const Sources& sources, const NodeMetadata& newest) {
+  RecoveryPlan plan{&newest == &sources.local ? RecoveryStep::recover : RecoveryStep::elsewhere,
+                    describe_local(sources), describe_replica(newest), kUnrecordedLoss,
+                    newest.name};
+  plan.finding += sources.start_obstacle.empty()
+                      ? ", and too few voters have the newest changes"
+                      : ", and the node cannot start: " + sources.start_obstacle;
+  for (const NodeMetadata* node : replica_nodes(sources)) {
+    if (node->replica->time_ms > newest.replica->time_ms)
+      plan.loss += "; and the changes that have diverged in " + describe_replica(*node);
+  }
+  return plan;
+}
+
+Result<RecoveryPlan> plan_from_journal(const Sources& sources, const NodeMetadata* newest) {
+  Result<RestorePlan> restore = plan_restore(sources.scan.catalog, {});
+  const auto missing = newest ? missing_from(sources, *newest->replica) : std::nullopt;
+  if (missing) restore = plan_restore(sources.scan.catalog, {.history = missing->history});
+  const auto kept_index = [&] {
+    const Cutoff& cutoff = newest->replica->cutoff;
+    return cutoff && cutoff->history >= missing->history.value() ? cutoff->index
+                                                                 : newest->replica->index;
+  };
+  if (missing && (!restore || restore->last_index <= kept_index()))
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("the drives prove changes up to {}, but cannot restore them: {}. To continue "
+                    "with {}, run `predastore recover --accept-loss` on that node",
+                    describe_entry(*missing),
+                    restore ? "too few drives have them. If drives or nodes are missing, bring "
+                              "them back"
+                            : "`meta restore --from-drives` reports: " + restore.error().detail,
+                    describe_replica(*newest)));
+  if (!restore)
+    return make_error(restore.error().code,
+                      "no replica is left, and `predastore meta restore --from-drives` reports: " +
+                          restore.error().detail);
+  PREDA_CHECK(check_replaceable(sources, restore->last_index, false));
+  RecoveryPlan plan{RecoveryStep::restore, describe_local(sources),
+                    describe_journal(restore->chain.end()), kUnrecordedLoss};
+  const auto unreadable = find_missing(sources.scan.catalog, {}, restore->last_index);
+  if (unreadable) plan.loss = "the later changes, at least up to " + describe_entry(*unreadable);
+  return plan;
+}
+
+Error diverged_error(const NodeMetadata& node, const PieceName& missing) {
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("the metadata has diverged, and only one side can be kept. For {}, run "
+                  "`predastore meta restore --from-drives --history {}`. For {}, run `predastore "
+                  "recover --accept-loss` on that node",
+                  describe_journal(missing), missing.history.value(), describe_replica(node)));
+}
+
+}  // namespace
+
+Result<RecoveryPlan> plan_recovery(const Sources& sources, bool accepts_loss) {
+  const std::optional<ReplicaPosition>& own = sources.local.replica;
+  const bool has_peers = !sources.scan.peers.empty() || sources.scan.unreached;
+  if (own && has_peers && is_replaced(sources, *own))
+    return RecoveryPlan{RecoveryStep::rejoin, describe_local(sources), "the recovered metadata",
+                        "nothing that the recovery has kept"};
+  if (const NodeMetadata* serving = find_serving(sources))
+    return plan_return(sources, *serving, accepts_loss);
+
+  const NodeMetadata* newest = find_newest(sources);
+  const bool is_current = newest != nullptr && !is_behind(sources, *newest->replica);
+  if (is_current && can_start(sources, *newest->replica))
+    return RecoveryPlan{RecoveryStep::start, "a quorum of the voters is intact",
+                        describe_replica(*newest), kNoLoss};
+  if (sources.scan.unreached) return *sources.scan.unreached;
+  if (accepts_loss) return plan_accepted_loss(sources);
+  PREDA_CHECK(check_peers_are_known(sources));
+  if (is_current) return plan_from_replica(sources, *newest);
+  return plan_from_journal(sources, newest);
+}
+
+std::string find_newer(const Sources& sources, const ReplicaPosition& replica) {
+  std::vector<std::string> newer;
+  if (const auto missing = missing_from(sources, replica))
+    newer.push_back(describe_journal(*missing));
+  const NodeMetadata* newest = find_newest(sources);
+  if (newest != nullptr && rank_of(sources, *newest->replica) > rank_of(sources, replica))
+    newer.push_back(describe_replica(*newest));
+  return fmt::to_string(fmt::join(newer, ", and "));
+}
+
+Result<void> check_replaceable(const Sources& sources, std::uint64_t last_index,
+                               bool is_history_chosen) {
+  if (const NodeMetadata* serving = find_serving(sources))
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("node {} has a metadata replica or reaches one, and serves "
+                                  "requests. Just start this node: it fetches the metadata",
+                                  serving->name));
+  PREDA_CHECK(check_peers_are_known(sources));
+  if (is_history_chosen) return {};
+  for (const NodeMetadata* node : replica_nodes(sources)) {
+    const ReplicaPosition& replica = *node->replica;
+    const std::optional<PieceName> missing = missing_from(sources, replica);
+    const bool has_run_since = missing && missing->time_ms != 0 &&
+                               (std::cmp_greater(replica.time_ms, missing->time_ms) ||
+                                missing->history != sources.scan.catalog.newest_history());
+    if (has_run_since) return diverged_error(*node, *missing);
+    if (missing && replica.index < last_index) continue;
+    const std::string subject = node == &sources.local
+                                    ? "a replica already exists"
+                                    : fmt::format("node {} has a metadata replica", node->name);
+    return make_error(
+        ErrorCode::Conflict,
+        subject +
+            " that is not older than the result of this restore. `predastore recover` "
+            "shows how to use it. To replace it anyway, pass --history ID");
+  }
+  return {};
+}
+
+std::vector<std::uint64_t> groups_of(const Sources& sources) {
+  std::vector<std::uint64_t> groups;
+  for (const NodeMetadata* node : all_nodes(sources)) {
+    if (node->replica) groups.push_back(node->replica->group);
+  }
+  return groups;
+}
+
+meta::JournalCutoff cutoff_for_recovery(const Sources& sources, WallTime now, bool accepts_loss) {
+  const ReplicaPosition own = sources.local.replica.value_or(ReplicaPosition{});
+  meta::JournalCutoff cutoff{last_history(sources.scan.catalog, now), own.index, own.time_ms,
+                             accepts_loss};
+  // `cluster set --sweep on` must still find what the previous recovery has left behind.
+  if (accepts_loss && own.cutoff && !own.cutoff->is_loss_accepted) cutoff.index = 0;
+  return cutoff;
+}
+
+}  // namespace predastore::journal

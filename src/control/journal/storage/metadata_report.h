@@ -1,0 +1,43 @@
+#pragma once
+
+#include <boost/describe/class.hpp>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "meta/state/recovery.h"
+
+namespace predastore::journal {
+
+// The last entry of the journal. A replica that has another entry there reports a shorter log.
+struct JournalEnd {
+  std::uint64_t history = 0;
+  std::uint64_t index = 0;
+  std::uint32_t link = 0;
+};
+BOOST_DESCRIBE_STRUCT(JournalEnd, (), (history, index, link))
+
+struct ReplicaPosition {
+  std::uint64_t group = 0;
+  std::uint64_t applied_index = 0;  // entries up to here are known to be committed
+  std::uint64_t id = 0;
+  std::vector<std::uint64_t> voters{};  // their ids, by this replica's log
+  // The last entry with a command. The entry of a recovery does not count.
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  std::int64_t time_ms = 0;  // 0: the entry was trimmed
+  std::optional<meta::JournalCutoff> cutoff{};
+};
+BOOST_DESCRIBE_STRUCT(ReplicaPosition, (),
+                      (group, applied_index, id, voters, index, term, time_ms, cutoff))
+
+// What a node tells a recovery about its metadata.
+struct MetadataReport {
+  bool is_serving = false;  // it can read the metadata through a leader
+  bool is_blocked = false;  // its leader has found a rollback
+  std::vector<std::uint64_t> replaced_groups{};
+  std::optional<ReplicaPosition> replica{};  // none: it has no usable replica
+};
+BOOST_DESCRIBE_STRUCT(MetadataReport, (), (is_serving, is_blocked, replaced_groups, replica))
+
+}  // namespace predastore::journal
