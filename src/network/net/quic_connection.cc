@@ -114,7 +114,8 @@ Result<std::shared_ptr<QuicConnection>> QuicConnection::dial(
   result->peer_ = peer;
   result->lane_ = lane;
   auto is_dialled = [peer, &options = host.options()](const crypto::Holder& holder) {
-    return holder.node == peer && (!options.admits || options.admits(holder));
+    const bool is_expected = peer == kAnyPeer ? holder.node != options.self : holder.node == peer;
+    return is_expected && (!options.admits || options.admits(holder));
   };
   PREDA_TRY(auto tls, TlsSession::client(std::move(credentials), lane, std::move(is_dialled)));
   PREDA_CHECK(result->start(std::move(tls), nullptr));

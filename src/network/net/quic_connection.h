@@ -23,6 +23,8 @@
 
 namespace predastore::net {
 
+inline constexpr NodeId kAnyPeer{};  // the peer of a probe
+
 // What a connection needs of the endpoint that holds it. Outlives every open connection.
 class QuicHost {
  public:
@@ -74,6 +76,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   bool is_open() const { return connection_ != nullptr; }
   bool is_ready() const { return is_ready_ && is_open(); }  // both sides have proved who they are
   NodeId peer() const { return peer_; }
+  NodeId certified_peer() const { return tls_->peer().value_or(crypto::Holder{}).node; }
   bool is_peer_admitted() const;  // still: it may have departed since
   Lane lane() const { return lane_; }
   const SocketAddress& remote() const { return remote_; }

@@ -281,6 +281,7 @@ void QuicEndpoint::reset_token(const ngtcp2_cid& id, std::uint8_t* token) {
 void QuicEndpoint::on_ready(QuicConnection& connection) {
   const LinkKey key{connection.peer(), connection.lane()};
   if (!connection.is_server()) {
+    if (key.first == kAnyPeer) connection.streams_changed().notify_all();
     const auto found = links_.find(key);
     if (found == links_.end()) return;
     found->second->has_failed = false;

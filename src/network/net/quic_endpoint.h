@@ -32,6 +32,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   std::optional<SocketAddress> connected_address(NodeId peer) const;
   Task<Result<std::unique_ptr<Stream>>> open(NodeId peer, Lane lane, Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> accept();
+  Task<Result<Listener>> identify(std::string address, Instant deadline);
   Task<void> stop();
   void close();  // everything, at once
   QuicCounts counts() const;
@@ -75,6 +76,11 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
     std::string why;
     Signal changed;
   };
+  struct Probe {
+    explicit Probe(Clock& clock) : ended(clock) {}
+    std::optional<Result<Listener>> result;
+    Signal ended;
+  };
   struct PendingSend {
     SocketAddress to;
     std::vector<std::byte> bytes;
@@ -94,7 +100,9 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   std::shared_ptr<QuicConnection> shard_connection(const QuicConnection& data);
   static Task<void> dial(std::shared_ptr<QuicEndpoint> self, std::shared_ptr<Link> link,
                          LinkKey key);
-  Task<Result<std::vector<SocketAddress>>> find_addresses(NodeId peer);
+  Task<Result<std::vector<SocketAddress>>> find_addresses(std::string address);
+  static Task<void> run_probe(std::shared_ptr<QuicEndpoint> self, std::string address);
+  Task<Result<Listener>> find_listener(std::string address);
   // Begins a connection to the next address that was not tried; an error when there is none.
   Result<void> dial_next(Link& link, LinkKey key);
   void fail_link(Link& link, LinkKey key, const Error& why);
@@ -124,6 +132,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   std::map<LinkKey, std::deque<std::shared_ptr<QuicConnection>>> accepted_;
   std::map<LinkKey, std::shared_ptr<Link>> links_;
   std::map<NodeId, std::string> addresses_;
+  std::map<std::string, std::shared_ptr<Probe>> probes_;  // in flight, by address
   std::map<NodeId, Instant> lost_since_;  // peers to which some connection could not be had
   std::vector<std::shared_ptr<QuicConnection>> dirty_;
   bool is_flush_posted_ = false;
@@ -131,7 +140,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
   std::deque<std::unique_ptr<Stream>> incoming_;
   Signal incoming_changed_;
-  NameResolver resolver_;  // at most one lookup for each link
+  NameResolver resolver_;  // at most one lookup for each link and probe
   TaskGroup dials_;
   bool is_stopped_ = false;
   bool is_closed_ = false;

@@ -23,7 +23,12 @@ void QuicEndpoint::set_address(NodeId node, std::string address) {
   if (known == address) return;
   known = std::move(address);
   for (auto& [key, link] : links_) {
-    if (key.first == node) link->refuse_until = {};
+    if (key.first != node) continue;
+    // A handshake with the previous address would only time out.
+    link->untried.clear();
+    if (const auto connection = link->connection; connection && !connection->is_ready())
+      connection->close(gone("the peer's address has changed"), true);
+    link->refuse_until = {};
   }
 }
 
@@ -105,7 +110,7 @@ std::shared_ptr<QuicConnection> QuicEndpoint::shard_connection(const QuicConnect
 
 Task<void> QuicEndpoint::dial(std::shared_ptr<QuicEndpoint> self, std::shared_ptr<Link> link,
                               LinkKey key) {
-  auto addresses = co_await self->find_addresses(key.first);
+  auto addresses = co_await self->find_addresses(self->addresses_[key.first]);
   link->is_dialling = false;
   if (self->is_stopped_) {
     link->changed.notify_all();
@@ -139,8 +144,8 @@ Result<void> QuicEndpoint::dial_next(Link& link, LinkKey key) {
   return why;
 }
 
-Task<Result<std::vector<SocketAddress>>> QuicEndpoint::find_addresses(NodeId peer) {
-  PREDA_CO_TRY(HostPort target, parse_host_port(addresses_[peer]));
+Task<Result<std::vector<SocketAddress>>> QuicEndpoint::find_addresses(std::string address) {
+  PREDA_CO_TRY(HostPort target, parse_host_port(address));
   const int family = local().storage.ss_family;
   auto numeric = resolve_all(target, family, true);
   if (numeric) co_return std::move(numeric);

@@ -25,6 +25,10 @@ class EndpointTransport final : public QuicTransport {
   std::optional<SocketAddress> connected_address(NodeId peer) const override {
     return endpoint_->connected_address(peer);
   }
+  Task<Result<Listener>> identify(std::string address, Instant deadline) override {
+    return endpoint_->identify(std::move(address), deadline);
+  }
+  bool is_connected(NodeId peer) const override { return connected_address(peer).has_value(); }
   void deliver(std::unique_ptr<Stream> stream) override { endpoint_->on_stream(std::move(stream)); }
   QuicCounts counts() const override { return endpoint_->counts(); }
   Result<void> use_certificate(const crypto::CertificatePair& pair) override {

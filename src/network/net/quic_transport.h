@@ -11,6 +11,7 @@
 #include "env/buffer_pool.h"
 #include "env/environment.h"
 #include "net/loss_meter.h"
+#include "net/prober.h"
 #include "net/quic_socket.h"
 #include "net/transport.h"
 
@@ -65,7 +66,7 @@ struct QuicCounts {
 // For QuicOptions::memory.
 std::shared_ptr<BufferPool> make_quic_memory();
 
-class QuicTransport : public Transport {
+class QuicTransport : public Transport, public Prober {
  public:
   virtual std::uint16_t local_port() const = 0;
   virtual const SocketAddress& local_address() const = 0;

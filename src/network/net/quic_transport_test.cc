@@ -77,6 +77,34 @@ TEST_F(QuicTransportTest, a_node_at_the_address_of_another_is_not_talked_to) {
   EXPECT_EQ(cluster().quic(kCleo).counts().streams_to_accept, 0U);
 }
 
+TEST_F(QuicTransportTest, a_probe_names_the_listener_and_leaves_its_connection_open) {
+  QuicTransport& anna = cluster().quic(kAnna);
+  const auto identify = [&](NodeId node) {
+    return run_until_done(cluster().loop(),
+                          anna.identify(cluster().address_of(node), case_.in(60s)));
+  };
+  case_.serve_echo(kBert);
+  expect_echo(kAnna, kBert, 1000);
+  for (const NodeId node : {kBert, kBert, kBert, kCleo}) {
+    const auto found = identify(node);
+    ASSERT_TRUE(found) << found.error().to_string();
+    EXPECT_EQ(found->node, node);
+    EXPECT_EQ(found->socket, cluster().address_of(node));
+  }
+  EXPECT_TRUE(anna.is_connected(kBert));
+  EXPECT_FALSE(anna.is_connected(kCleo));
+  EXPECT_FALSE(identify(kAnna));
+
+  const crypto::CertificateAuthority foreign = make_authority();
+  const auto pair = foreign.issue(kCleo, {"127.0.0.1"});
+  ASSERT_TRUE(pair);
+  QuicOptions options = cluster().options_of(kCleo);
+  options.cert_pem = pair->cert_pem;
+  options.key_pem = pair->key_pem;
+  cluster().place(kCleo, options);
+  EXPECT_FALSE(identify(kCleo));
+}
+
 // One that has lost the metadata knows nobody, and has to answer those that lead all the same.
 TEST_F(QuicTransportTest, a_voter_that_has_called_can_be_called_back) {
   constexpr NodeId kDora{77};
