@@ -47,6 +47,7 @@ enum class MessageType : std::uint16_t {
   journal_health = 65,  // to the leader
   health_report = 66,   // kHealthReports
   node_settings = 67,   // kGatewaySettings
+  addresses = 81,       // kAddressCandidates; sent at any level, which is unknown without a quorum
 };
 
 }  // namespace predastore::rpc
