@@ -116,7 +116,7 @@ struct MinioStartup {
 struct StartupOptions {
   std::optional<RootKey> root_key{};
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
-  std::size_t peer_count = 0;                              // of PREDASTORE_PEERS
+  std::vector<std::string> peer_hosts{};                   // of PREDASTORE_PEERS
   std::string metrics_address{};  // empty: only the admin port serves metrics
   // Unless empty, these override the file.
   std::string website_address{};

@@ -45,9 +45,6 @@ Task<Result<std::unique_ptr<Node>>> Node::open(Environment env, net::Transport& 
                                                NodeOptions options) {
   cluster::limit_founders(options.config.nodes);
   std::unique_ptr<Node> node{new Node{env, transport, std::move(options)}};
-  for (const NodeEntry& entry : node->config().nodes) {
-    if (entry.id != node->config().node_id) transport.set_address(entry.id, entry.cluster_address);
-  }
   const Result<void> opened = co_await node->open_parts();
   if (!opened) {
     // A drive is closed before it goes, even if the rest could not be opened.
@@ -85,6 +82,8 @@ Task<void> Node::run() {
   Parts& parts = *parts_;
   parts.server.serve_only(rpc::MessageType::presence);
   parts.serving.spawn(parts.server.run());
+  // Clone detection needs the peers, which may have left their configured addresses.
+  co_await parts.addresses->locate(env_.clock.now() + 1s);
   parts.tasks.start(parts.groups);
   parts.tasks.start(*parts.identity, options_.presence.has_value());
   co_await parts.identity->wait_until_clear();
@@ -120,6 +119,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.automatic_growth);
   parts.duties.spawn(find_leader());
   parts.tasks.start(*parts.address_flush);
+  parts.tasks.start(*parts.address_exchange, options_.prober != nullptr);
   parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
   parts.tasks.start(*parts.registry);
   parts.tasks.start(*parts.upgrades);
@@ -221,7 +221,6 @@ bool Node::is_voter() const {
 
 Task<Result<void>> Node::open_metadata() {
   PREDA_CO_CHECK(co_await open_state());
-  is_named_alone_ = config().nodes.size() == 1;
   co_await remember_nodes();
   PREDA_CO_CHECK(co_await open_replica());
   if (is_voter()) explain_missing_metadata();
@@ -254,12 +253,10 @@ Task<void> Node::find_leader() {
   Instant explain_at = is_voter() ? kNever : env_.clock.now() + kAttemptTimeout;
   while (!parts_->stopping.is_stopping()) {
     const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
-    for (const NodeRecord& node : nodes) {
-      const auto configured = std::ranges::find(config().nodes, node.node, &NodeEntry::id);
-      const bool is_new = is_named_alone_ || configured == config().nodes.end();
-      if (is_new && node.node != config().node_id)
-        transport_.set_address(node.node, node.cluster_address);
-    }
+    if (registry().was_read()) co_return;
+    for (const NodeRecord& node : nodes)
+      parts_->addresses->add(cluster::AddressSource::stored,
+                             {node.node, node.name, node.cluster_address});
     const auto state = co_await parts_->meta->cluster_state(env_.clock.now() + kLeaderTimeout);
     if (state) co_return;
     if (env_.clock.now() >= explain_at) {

@@ -22,6 +22,7 @@
 #include "meta/bootstrap.h"
 #include "meta/meta_service.h"
 #include "meta/state/state_machine.h"
+#include "net/prober.h"
 #include "net/transport.h"
 #include "object/object_store.h"
 #include "object/options.h"
@@ -79,6 +80,7 @@ struct NodeOptions : features::Options {
   std::shared_ptr<raft::Copies> copies;
   // Stored as the first access key when the cluster has none of that id. Empty: not done.
   std::optional<access::AccessKey> root_key;
+  net::Prober* prober = nullptr;  // of the transport; null if it ignores addresses
   bool direct_io = true;
   bool run_repair = true;
   // Told who is not to be let in any more; may be empty.
@@ -219,8 +221,7 @@ class Node {
   NodeOptions options_;
   std::unique_ptr<Parts> parts_;
   Instant serving_since_{};
-  bool is_named_alone_ = false;  // in its configuration, as the first node of a cluster
-  bool is_running_ = false;      // all of it
+  bool is_running_ = false;  // all of it
   bool is_starting_ = false;
 };
 

@@ -30,17 +30,24 @@ Task<void> Node::remember_nodes() {
   parts_->members_file =
       std::make_unique<cluster::MembersFile>(env_.files, config().cluster_id, config().path);
   std::vector<NodeEntry> known = co_await parts_->members_file->load();
+  parts_->addresses =
+      std::make_unique<cluster::AddressBook>(env_, config().node_id, transport_, options_.prober);
+  cluster::AddressBook& book = *parts_->addresses;
+  book.add_seeds(config().startup.peer_hosts, config().cluster_address);
+  for (const NodeEntry& node : config().nodes)
+    book.add(cluster::AddressSource::configured, {node.id, node.name, node.cluster_address});
+  for (const NodeEntry& node : known)
+    book.add(cluster::AddressSource::stored, {node.id, node.name, node.cluster_address});
   if (parts_->state_machine->is_initialised()) known.clear();
-  if (is_named_alone_) {
-    const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
-    for (const NodeRecord& node : nodes) {
-      known.push_back(
-          {node.node, node.name, node.cluster_address, node.s3_address, node.admin_address, false});
-    }
+  const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
+  for (const NodeRecord& node : nodes) {
+    book.add(cluster::AddressSource::stored, {node.node, node.name, node.cluster_address});
+    if (config().nodes.size() > 1) continue;
+    known.push_back(
+        {node.node, node.name, node.cluster_address, node.s3_address, node.admin_address, false});
   }
   for (NodeEntry& node : known) {
     if (std::ranges::count(config().nodes, node.id, &NodeEntry::id) > 0) continue;
-    transport_.set_address(node.id, node.cluster_address);
     options_.config.nodes.push_back(std::move(node));
   }
 }
@@ -157,7 +164,7 @@ meta::Bootstrap Node::bootstrap() const {
 
 void Node::open_control_plane() {
   parts_->registry = std::make_unique<cluster::Registry>(
-      env_, local_node(config()), transport_, *parts_->meta, options_.refuse_peers,
+      env_, local_node(config()), *parts_->addresses, *parts_->meta, options_.refuse_peers,
       [this] { return parts_->server.was_reached(); });
   parts_->registry->when_removed([this] {
     telemetry::log_error(
@@ -171,8 +178,12 @@ void Node::open_control_plane() {
   parts.promotions = std::make_unique<cluster::Promotions>(env_, meta(), members());
   parts.votes = std::make_unique<cluster::Votes>(env_, meta(), members(), parts.peers);
   parts.address_flush = std::make_unique<cluster::AddressFlush>(env_.clock, registry(), state());
+  parts.address_exchange = std::make_unique<cluster::AddressExchange>(
+      env_, parts.open_client, *parts.addresses, *parts.registry);
+  // A restore reads the members from the copies on the drives.
+  const auto save_on_drives = [this] { parts_->saver->wake(); };
   const cluster::MembersFileWriter::Parts writer{*parts.members_file, registry(), replica(),
-                                                 parts.groups};
+                                                 parts.groups, save_on_drives};
   parts.members_writer = std::make_unique<cluster::MembersFileWriter>(env_.clock, writer);
 
   const cluster::Identity::Access identity{
@@ -189,7 +200,7 @@ void Node::open_control_plane() {
 
   const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,
                                                  config().near_full_percent / 100.0,
-                                                 config().startup.peer_count > 0};
+                                                 !config().startup.peer_hosts.empty()};
   parts.automatic_growth =
       std::make_unique<cluster::AutomaticGrowth>(env_, growth, meta(), parts.peers);
 }
@@ -259,11 +270,12 @@ void Node::attach_handlers() {
   attached.messages({Type::clock}, parts_->clocks);
   attached.messages({Type::repair_chunk, Type::move_chunk, Type::copy_chunk}, *parts_->heal_peers);
   attached.messages({Type::presence}, *parts_->identity);
+  attached.messages({Type::addresses}, *parts_->address_exchange);
   attached.messages({Type::drive_call}, *parts_->drive_router);
   attached.messages({Type::locate_shards}, *parts_->locator);
   attached.messages({Type::fetch_activity, Type::read_trace}, *parts_->collector);
   parts_->server.admit_by([this](NodeId peer, rpc::MessageType type) -> Result<void> {
-    if (journal::is_restore_request(type)) return {};
+    if (journal::is_restore_request(type) || type == Type::addresses) return {};
     if (type != rpc::MessageType::presence) {
       PREDA_CHECK(parts_->groups.admit(peer, type));
     }

@@ -8,6 +8,7 @@
 
 #include "activity/collector.h"
 #include "chunk/chunk_service.h"
+#include "cluster/addresses/address_exchange.h"
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/growing.h"
 #include "cluster/health/clocks.h"
@@ -88,6 +89,7 @@ struct Node::Parts {
   std::unique_ptr<shard::ShardServer> shard_server;
   std::unique_ptr<shard::RoutedShardService> shards;
   std::unique_ptr<meta::StateMachine> state_machine;
+  std::unique_ptr<cluster::AddressBook> addresses;
   std::unique_ptr<cluster::MembersFile> members_file;
   std::unique_ptr<cluster::MemberReplica> replica;
   std::unique_ptr<meta::ReplicatedMetaService> meta;
@@ -119,6 +121,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::Votes> votes;
   std::unique_ptr<cluster::AutomaticGrowth> automatic_growth;
   std::unique_ptr<cluster::Registry> registry;
+  std::unique_ptr<cluster::AddressExchange> address_exchange;
   std::unique_ptr<cluster::Identity> identity;
   std::unique_ptr<cluster::Upgrades> upgrades;
   std::unique_ptr<cluster::AddressFlush> address_flush;

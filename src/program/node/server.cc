@@ -182,6 +182,7 @@ class Process {
       admission_.set_departed(std::move(departed));
     };
     options.refuse = refuse_to_run;
+    options.prober = &transport_->quic();
     options.lane_status = [this] { return member_lane_status(); };
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
     auto opening = Node::open(env_, *transport_, std::move(options));

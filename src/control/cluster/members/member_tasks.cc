@@ -24,9 +24,12 @@ Task<Result<void>> MembersFileWriter::run_once() {
   const std::size_t voters = count_voters(group);
   if (std::exchange(marked_voters_, voters) != voters && voters > 1)
     parts_.file.set_growth({group.group, parts_.replica.status().commit_index});
+  const std::uint64_t digest = node_digest(parts_.registry.nodes());
   co_await parts_.file.store(parts_.registry.nodes());
-  if (parts_.file.write_error().empty()) co_return Result<void>{};
-  co_return make_error(ErrorCode::Io, parts_.file.write_error());
+  if (!parts_.file.write_error().empty())
+    co_return make_error(ErrorCode::Io, parts_.file.write_error());
+  if (std::exchange(written_digest_, digest) != digest) parts_.on_new_nodes();
+  co_return Result<void>{};
 }
 
 Instant MembersFileWriter::next_run(Instant now) {

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "cluster/identity/group_guard.h"
@@ -38,10 +39,11 @@ class MembersFileWriter final : public PeriodicTask {
     const Registry& registry;
     const raft::Replica& replica;
     const GroupGuard& groups;
+    std::function<void()> on_new_nodes;  // the file now has other nodes or addresses
   };
   MembersFileWriter(Clock& clock, Parts parts)
       : PeriodicTask(clock, {.name = "members-file", .interval = 500ms, .runs_at_start = true}),
-        parts_(parts) {}
+        parts_(std::move(parts)) {}
 
   bool is_enabled() const override {
     return parts_.registry.was_read() && !parts_.groups.is_refused();
@@ -53,6 +55,7 @@ class MembersFileWriter final : public PeriodicTask {
 
   Parts parts_;
   std::size_t marked_voters_ = 0;
+  std::optional<std::uint64_t> written_digest_;
 };
 
 }  // namespace predastore::cluster

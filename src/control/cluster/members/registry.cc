@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "cluster/addresses/address_book.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -16,14 +17,14 @@ constexpr Duration kUnreachedPatience = 5s;  // others look for a node that is b
 
 }  // namespace
 
-Registry::Registry(Environment env, const LocalNode& local, net::Transport& transport,
+Registry::Registry(Environment env, const LocalNode& local, AddressBook& addresses,
                    meta::TopologyService& topology, Refuse refuse,
                    std::function<bool()> was_reached)
     : PeriodicTask(env.clock,
                    {.name = "node-registry", .interval = kLookInterval, .runs_at_start = true}),
       env_(env),
       self_(local.node_id),
-      transport_(transport),
+      addresses_(addresses),
       topology_(topology),
       refuse_(std::move(refuse)),
       was_reached_(std::move(was_reached)),
@@ -57,11 +58,11 @@ Task<Result<void>> Registry::run_once() {
       departed.insert(node.node);
       continue;
     }
-    if (node.node != self_) transport_.set_address(node.node, node.cluster_address);
     telemetry::remember_node_name(node.node, node.name);
     nodes.push_back(node);
   }
   nodes_ = std::move(nodes);
+  addresses_.set_members(nodes_);
   draining_ = topology->draining;
   if (departed.erase(self_) > 0 && removed_) std::exchange(removed_, {})();
   // Others are refused with the second look, so that they have learned why.
@@ -71,18 +72,28 @@ Task<Result<void>> Registry::run_once() {
   if (refuse_) refuse_(std::move(refused));
   departed_ = std::move(departed);
   was_read_ = true;
-  co_await tell_own_address(&*topology);
+  co_await tell_own_address();
   co_await look_at_rings(&*topology);
   co_return Result<void>{};
 }
 
-// The configuration's word counts only where the cluster's has failed: as long as others reach this
-// node, what its own file says of it may as well be wrong.
-Task<void> Registry::tell_own_address(const meta::Topology* topology) {
-  if (was_reached_() || env_.clock.now() - began_at_ < kUnreachedPatience) co_return;
-  const auto known = std::ranges::find(topology->nodes, self_, &NodeRecord::node);
-  if (known == topology->nodes.end() || known->is_departed) co_return;
-  if (own_.cluster_address.empty() || own_.cluster_address == known->cluster_address) co_return;
+std::optional<NodeRecord> Registry::outdated_record() const {
+  const auto known = std::ranges::find(nodes_, self_, &NodeRecord::node);
+  if (known == nodes_.end() || own_.cluster_address.empty()) return std::nullopt;
+  if (known->cluster_address == own_.cluster_address && known->s3_address == own_.s3_address &&
+      known->admin_address == own_.admin_address)
+    return std::nullopt;
+  return *known;
+}
+
+// The configuration may be wrong, or belong to a clone, so a peer confirms the move. A node that no
+// peer reaches needs no confirmation: it may have no peers, or only those of an older release.
+Task<void> Registry::tell_own_address() {
+  const std::optional<NodeRecord> known = outdated_record();
+  if (!known) co_return;
+  const bool is_confirmed = std::exchange(confirmed_from_, {}) == known->cluster_address;
+  const bool is_unreached = !was_reached_() && env_.clock.now() - began_at_ >= kUnreachedPatience;
+  if (!is_confirmed && !is_unreached) co_return;
   NodeRecord changed = *known;
   changed.cluster_address = own_.cluster_address;
   changed.s3_address = own_.s3_address;

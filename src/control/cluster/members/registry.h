@@ -10,20 +10,20 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "meta/topology_service.h"
-#include "net/transport.h"
 
 namespace predastore::cluster {
 
+class AddressBook;
+
 // The nodes of the cluster as the metadata name them, kept up to date: the configuration's list is
-// what a node begins with. Tells the transport where nodes listen, and who is not let in any more.
-// A node that nobody reaches, because its host came back with another address, tells the cluster
-// the address of its own configuration. Used on one loop.
+// what a node begins with. Passes the stored addresses to the address book, and reports removed
+// nodes. After this node has moved, it stores the addresses of its configuration. Used on one loop.
 class Registry final : public PeriodicTask {
  public:
   using Refuse = std::function<void(std::set<NodeId>)>;
 
   // All outlive this. `refuse` may be empty. `was_reached`: another node has called this one.
-  Registry(Environment env, const LocalNode& local, net::Transport& transport,
+  Registry(Environment env, const LocalNode& local, AddressBook& addresses,
            meta::TopologyService& topology, Refuse refuse, std::function<bool()> was_reached);
 
   // Called once, when this node has been removed from the cluster. Before run().
@@ -39,15 +39,21 @@ class Registry final : public PeriodicTask {
   // spare one.
   bool may_hold_data(NodeId node) const { return !named_ || named_->contains(node); }
 
+  const NodeRecord& own() const { return own_; }  // as configured
+  // The stored record of this node, if the configuration has other addresses.
+  std::optional<NodeRecord> outdated_record() const;
+  // A peer has verified that the configured cluster address can replace `stored`.
+  void confirm_move_from(std::string stored) { confirmed_from_ = std::move(stored); }
+
  private:
   Task<Result<void>> run_once() override;
+  Task<void> tell_own_address();
   // `topology` is the caller's, which waits for this.
-  Task<void> tell_own_address(const meta::Topology* topology);
   Task<void> look_at_rings(const meta::Topology* topology);
 
   Environment env_;
   NodeId self_;
-  net::Transport& transport_;
+  AddressBook& addresses_;
   meta::TopologyService& topology_;
   Refuse refuse_;
   std::function<bool()> was_reached_;
@@ -56,6 +62,7 @@ class Registry final : public PeriodicTask {
   bool was_read_ = false;
   Instant began_at_;
   NodeRecord own_;  // as the configuration has it
+  std::string confirmed_from_;
   std::vector<NodeRecord> nodes_;
   std::set<NodeId> draining_;
   std::map<RingEpoch, std::set<NodeId>> rings_;  // that are kept; a ring of an epoch never changes

@@ -83,6 +83,24 @@ void set_listen(std::string& text, const node::Config& config, const HostPort& l
   update(advertised, "admin", own.admin_address, {host, 0});
 }
 
+// Two nodes cannot be configured with one address. A node whose address this one has taken gets the
+// vacated address, which is right after a swap, and otherwise only a candidate that fails.
+void resolve_taken_address(std::string& text, const node::Config& before) {
+  const auto after = node::check_config(text, before.path).config;
+  if (!after) return;
+  const std::size_t own = own_index(before);
+  const node::NodeEntry& vacated = before.nodes[own];
+  const std::string& taken = after->nodes[own].cluster_address;
+  if (taken == vacated.cluster_address) return;
+  for (std::size_t i = 0; i < before.nodes.size(); ++i) {
+    if (before.nodes[i].cluster_address != taken) continue;
+    const ConfigSection other{"[[nodes]]", i};
+    set_key(text, other, "cluster", fmt::format("\"{}\"", vacated.cluster_address));
+    set_key(text, other, "s3", fmt::format("\"{}\"", vacated.s3_address));
+    set_key(text, other, "admin", fmt::format("\"{}\"", vacated.admin_address));
+  }
+}
+
 }  // namespace
 
 Result<std::string> with_settings(std::string text, const node::Config& config,
@@ -95,6 +113,7 @@ Result<std::string> with_settings(std::string text, const node::Config& config,
   } else {
     text = with_address(std::move(text), config, settings.host, settings.s3_port);
   }
+  resolve_taken_address(text, config);
   set_console(text, config, settings.console);
   if (!settings.region.empty() && settings.region != config.region)
     set_key(text, {"[s3]"}, "region", fmt::format("\"{}\"", settings.region));

@@ -248,7 +248,7 @@ Result<void> load_peers(Variables& variables, const std::string& hostname,
                     settings.host.empty() ? hostname : settings.host));
   settings.host = *own;
   settings.cluster_secret = crypto::Secret{secret.text};
-  settings.startup.peer_count = settings.peers.size();
+  settings.startup.peer_hosts = settings.peers;
   return {};
 }
 
@@ -319,6 +319,11 @@ Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Var
   // The container image sets PREDASTORE_LISTEN, so the user's MINIO_ADDRESS takes precedence.
   PREDA_TRY(const NamedValue value, variables.load({"MINIO_ADDRESS", "PREDASTORE_LISTEN"}));
   return parse_listen(value);
+}
+
+Result<std::vector<std::string>> load_peer_hosts(Variables& variables) {
+  PREDA_TRY(const NamedValue list, variables.load({"PREDASTORE_PEERS"}));
+  return parse_peers(list);
 }
 
 std::string peer_name(const std::string& host, const std::vector<std::string>& peers) {

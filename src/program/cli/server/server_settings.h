@@ -55,6 +55,9 @@ Result<std::optional<HostPort>> parse_listen(const NamedValue& value);
 // The S3 listen address from `flag` or the environment.
 Result<std::optional<HostPort>> load_listen_address(const std::string& flag, Variables& variables);
 
+// PREDASTORE_PEERS, for commands other than `server`.
+Result<std::vector<std::string>> load_peer_hosts(Variables& variables);
+
 // The node name of a peer: the first label of its host name if that is unique, or else the host.
 std::string peer_name(const std::string& host, const std::vector<std::string>& peers);
 

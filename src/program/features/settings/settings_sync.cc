@@ -56,7 +56,7 @@ Task<Result<void>> SettingsSync::update(const std::function<void(SettingsRecord&
     if (!member.is_departed) first.founders.push_back(meta::settings::id_of(member.node));
   }
   // Peers may register before the founder has written the record.
-  if (is_sole_founder_ && host_.options.config.startup.peer_count > 0) first.founders = {id_};
+  if (is_sole_founder_ && !host_.options.config.startup.peer_hosts.empty()) first.founders = {id_};
   const auto edit = [&](std::optional<SettingsRecord> record) {
     if (!record) record = first;
     change(*record);

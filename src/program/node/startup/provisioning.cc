@@ -76,7 +76,7 @@ class Provisioner {
     const auto& declared_id = meta::settings::kDeclaredRootKey;
     const std::string& id = root->access_key_id;
     PREDA_CO_TRY(const auto previous, co_await declared_id.get(node_.meta(), deadline()));
-    if (!previous && wanted_.peer_count > 1) {
+    if (!previous && wanted_.peer_hosts.size() > 1) {
       PREDA_CO_CHECK(co_await check_cluster_formed());
     }
     PREDA_CO_CHECK(co_await minio_.initialize_new_cluster());
@@ -108,7 +108,7 @@ class Provisioner {
   // A cluster starts as one node without redundancy. It gets its first key, and so its first write,
   // only after it has grown.
   Task<Result<void>> check_cluster_formed() {
-    const std::size_t nodes = std::min(wanted_.peer_count, cluster::kAutomaticNodes);
+    const std::size_t nodes = std::min(wanted_.peer_hosts.size(), cluster::kAutomaticNodes);
     const std::size_t voters = nodes == cluster::kAutomaticNodes ? nodes : 1;
     PREDA_CO_TRY(const meta::Topology topology, co_await node_.meta().topology(deadline()));
     if (cluster::holder_count(topology.ring) < nodes || node_.rs().parity_shards == 0 ||
@@ -187,7 +187,7 @@ Task<Result<void>> provision(Environment env, Node* node,
   Provisioner provisioner{env, *node};
   SideServer probes{env, answer_starting};
   // A peer always answers probes, because its liveness must not depend on the other peers.
-  const bool is_peer = node->config().startup.peer_count > 1;
+  const bool is_peer = node->config().startup.peer_hosts.size() > 1;
   Instant log_at = env.clock.now() + kAnswerProbesAfter;
   Result<void> applied;
   for (bool is_slow = false;;) {
