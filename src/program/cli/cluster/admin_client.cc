@@ -72,7 +72,10 @@ class Questions {
     }
     for (http::Client* client : clients_) client->close();
     (void)co_await tasks_.join();
-    StatusAnswer answer{{}, "unavailable", std::move(problems_), client_warnings()};
+    StatusAnswer answer{{}, "unavailable", {}, client_warnings()};
+    for (auto& [node, problem] : problems_) {
+      if (!responded_.contains(node)) answer.problems.push_back(std::move(problem));
+    }
     if (const NodeView* shown = best_informed(views_)) {
       answer.json = shown->json;
       const auto status = decode_response<api::Status>(shown->json);
@@ -102,7 +105,8 @@ class Questions {
 
   void ask_more(const std::vector<node::NodeEntry>& nodes) {
     for (const node::NodeEntry& node : nodes) {
-      if (!asked_.insert(node.id).second) continue;
+      if (responded_.contains(node.id) || !asked_.emplace(node.id, node.admin_address).second)
+        continue;
       ++pending_;
       tasks_.spawn(ask_one(node));
     }
@@ -113,15 +117,15 @@ class Questions {
     --pending_;
     if (answer) {
       options_.connect_timeout = kConnectTimeout;
-      // Some nodes may have joined since the configuration was written.
+      // Some nodes may have joined or moved since the configuration was written.
       for (node::NodeEntry& named : nodes_in(*answer)) {
-        if (!asked_.contains(named.id)) known_.push_back(std::move(named));
+        if (!asked_.contains({named.id, named.admin_address})) known_.push_back(std::move(named));
       }
-      views_.push_back({node.id, *std::move(answer)});
+      if (responded_.insert(node.id).second) views_.push_back({node.id, *std::move(answer)});
       is_concluded_ = is_concluded_ || is_conclusive(views_.back());
     } else {
       if (answer.error().code == ErrorCode::Unauthorized) ++untrusted_;
-      problems_.push_back(problem_at(node, answer.error()));
+      problems_.emplace_back(node.id, problem_at(node, answer.error()));
     }
     answered_.notify_all();
   }
@@ -151,9 +155,10 @@ class Questions {
   std::size_t untrusted_ = 0;  // nodes with which TLS failed
   bool is_client_rejected_ = false;
   std::list<http::Client*> clients_;
-  std::set<NodeId> asked_;
+  std::set<std::pair<NodeId, std::string>> asked_;  // with the admin address
+  std::set<NodeId> responded_;
   std::vector<NodeView> views_;
-  std::vector<std::string> problems_;
+  std::vector<std::pair<NodeId, std::string>> problems_;
   std::vector<node::NodeEntry> known_;
   bool is_concluded_ = false;
   TaskGroup tasks_;
@@ -277,7 +282,10 @@ std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::
   std::vector<node::NodeEntry> nodes = config.nodes;
   cluster::MembersFile file{host.files, config.cluster_id, config.path};
   for (node::NodeEntry& member : run_until_done(host.loop, file.load())) {
-    if (std::ranges::count(nodes, member.id, &node::NodeEntry::id) == 0)
+    // After a move, either file can have the outdated address of another node.
+    const auto known = std::ranges::find(nodes, member.id, &node::NodeEntry::id);
+    if (known == nodes.end() ||
+        (member.id != config.node_id && member.admin_address != known->admin_address))
       nodes.push_back(std::move(member));
   }
   return nodes;

@@ -30,6 +30,7 @@ Result<StatusAnswer> ask_status(ProductionHost& host, const node::Config& config
                                 StatusScope scope = StatusScope::cluster);
 
 // The configured nodes and, if the members file is readable, those that joined later.
+// Another node appears twice if the two files have different addresses for it.
 std::vector<node::NodeEntry> load_known_nodes(ProductionHost& host, const node::Config& config);
 
 // The output of `status --output json`.
