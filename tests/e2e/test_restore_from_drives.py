@@ -108,7 +108,7 @@ class ThreeNodes(JoinedClusterTest):
         lose_metadata(cluster)
         load.join()
         shutil.rmtree(cluster.dir / "n1/data/drives/0")
-        self.assert_rejected("failed to reach n3", "--without-node", "n2")
+        self.assert_rejected("failed to reach n3 at 127", "--without-node", "n2")
         drive = cluster.dir / "n2/data/drives/0"
         self.assert_rejected("too few drives", "--drive", drive, "--without-node", "n3")
 

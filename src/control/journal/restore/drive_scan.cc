@@ -17,8 +17,10 @@ constexpr Duration kScanTimeout = 1min;
 std::vector<std::string> silent_nodes(const Responses& responses, const ScanOptions& options) {
   std::vector<std::string> names;
   for (const auto& [node, response] : responses) {
-    if (!response && !options.optional_nodes.contains(node))
-      names.push_back(fmt::format("{} ({})", options.nodes.at(node), response.error().detail));
+    if (response || options.optional_nodes.contains(node)) continue;
+    const auto address = options.addresses.find(node);
+    const std::string at = address == options.addresses.end() ? "" : " at " + address->second;
+    names.push_back(fmt::format("{}{} ({})", options.nodes.at(node), at, response.error().detail));
   }
   std::ranges::sort(names);
   return names;

@@ -10,9 +10,10 @@
 namespace predastore::journal {
 
 struct ScanOptions {
-  std::map<NodeId, std::string> nodes{};  // names, including this node's
-  std::set<NodeId> optional_nodes{};      // lost, or with their drives attached to this node
-  bool is_dry_run = false;                // other nodes may have metadata
+  std::map<NodeId, std::string> nodes{};      // names, including this node's
+  std::map<NodeId, std::string> addresses{};  // for messages
+  std::set<NodeId> optional_nodes{};          // lost, or with their drives attached to this node
+  bool is_dry_run = false;                    // other nodes may have metadata
 };
 
 struct DriveScan {

@@ -7,14 +7,12 @@
 
 #include "base/text.h"
 #include "cli/kms/backup_keys.h"
-#include "cluster/identity/node_certificate.h"
-#include "cluster/members/members_file.h"
+#include "cli/recovery/member_search.h"
 #include "crypto/key_wrap.h"
 #include "drives/saved_files.h"
 #include "env/text_file.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
-#include "node/listen_address.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -96,34 +94,10 @@ Task<Result<void>> OfflineNode::add_drive(std::string directory, bool is_configu
   co_return Result<void>{};
 }
 
-// The configuration lacks the nodes that joined later, and may name removed ones.
 Task<Result<void>> OfflineNode::connect() {
-  cluster::MembersFile members{env_.files, config_.cluster_id, config_.path};
-  std::vector<node::NodeEntry> nodes = co_await members.load();
-  if (nodes.empty()) nodes = config_.nodes;
-  scan_.nodes[config_.node_id] = config_.node_name;
-  std::erase_if(nodes, [this](const node::NodeEntry& each) { return each.id == config_.node_id; });
-  if (nodes.empty()) co_return Result<void>{};
-
-  net::QuicOptions quic;
-  // A container that only mounts the node's volume does not have its address.
-  const auto at = co_await node::try_listen_address(env_, config_.cluster_address);
-  const char* any_host = config_.cluster_address.starts_with('[') ? "::" : "0.0.0.0";
-  quic.listen_host = at ? at->host : any_host;
-  quic.self = config_.node_id;
-  PREDA_CO_TRY(quic.ca_pem, load_text(config_.ca_file));
-  cluster::NodeCertificate certificate{
-      env_, {config_.ca_file, config_.certificate_file, config_.key_file}};
-  PREDA_CO_TRY(const crypto::CertificatePair pair, co_await certificate.load(quic.ca_pem));
-  quic.cert_pem = pair.cert_pem;
-  quic.key_pem = pair.key_pem;
   PREDA_CO_TRY(transport_,
-               co_await net::open_quic_transport(env_, host_.loop.io(), std::move(quic)));
-  rpc_ = std::make_unique<rpc::Client>(env_, *transport_);
-  for (const node::NodeEntry& each : nodes) {
-    scan_.nodes[each.id] = each.name;
-    transport_->set_address(each.id, each.cluster_address);
-  }
+               co_await connect_to_members(&host_, &config_, drives_, options_.lost_nodes, &scan_));
+  if (transport_) rpc_ = std::make_unique<rpc::Client>(env_, *transport_);
   co_return Result<void>{};
 }
 
