@@ -204,6 +204,7 @@ void Node::attach_features() {
       [this] { return members().group_id() != 0 || registry().was_read(); },
       [this] { return rs(); });
   features::attach_all(attached, host, parts.shared);
+  parts.members_file->on_change = [&parts] { parts.saver->wake(); };
   parts.saver->on_drive_change = [&attached] { attached.notify(features::Event::drives_changed); };
 }
 

@@ -83,6 +83,7 @@ Task<void> MembersFile::store(std::vector<NodeRecord> nodes) {
     exists_ = true;
     stored_ = std::move(encoded);
     write_error_.clear();
+    if (on_change) on_change();
   } else if (std::exchange(write_error_, written.error().to_string()).empty()) {
     telemetry::log_warn("failed to write the members file",
                         {{"file", path_}, {"error", write_error_}});

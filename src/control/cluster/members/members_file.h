@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,8 @@ class MembersFile {
   bool exists() const { return exists_; }
   const std::string& path() const { return path_; }
   const std::string& write_error() const { return write_error_; }  // of the last write, or empty
+
+  std::function<void()> on_change;  // called after each write; may be empty
 
  private:
   FileSystem& files_;
