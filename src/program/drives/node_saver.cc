@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "cluster/members/members_file.h"
 #include "digest/crc.h"
 #include "drives/mount_points.h"
 #include "telemetry/log.h"
@@ -31,6 +32,18 @@ std::uint64_t startup_checksum(const StartupFiles& files) {
   std::string all = files.home;
   for (const auto& [name, text] : files.contents) all.append(name).append(text);
   return digest::crc32(as_bytes(all));
+}
+
+// A stolen drive must not admit a machine to a cluster. With `server DIR`, the keys are on a data
+// disk anyway, and the node must start without that disk.
+SavedKeys keys_to_save(const node::Config& config, const StartupFiles& files,
+                       std::size_t drive_count) {
+  bool has_peers = config.nodes.size() > 1;
+  if (const auto file = files.contents.find(kMembersFile); file != files.contents.end()) {
+    const auto members = cluster::decode_known_members(as_bytes(file->second));
+    has_peers = !members || members->nodes.size() > 1;
+  }
+  return {drive_count > 1, !has_peers || is_home_on_data_disk(config)};
 }
 
 // `locations` are those that could be read. The others keep their last known id and mount point.
@@ -140,18 +153,19 @@ Task<void> NodeSaver::save() {
   }
   const std::optional<StartupFiles> files = co_await load_files();
   const shard::DriveMap map = next_drive_map(config_, drives, locations, files);
+  const SavedKeys keys = files ? keys_to_save(config_, *files, drives.size()) : SavedKeys{};
   for (const Target& target : all) {
-    const bool gets_keys = files && drives.size() > 1 && target.id != DriveId{} &&
-                           !is_beneath(target.directory, files->home);
+    const bool gets_files =
+        files && target.id != DriveId{} && !is_beneath(target.directory, files->home);
     // A drive that gets no keys here may still hold a copy of the keyring.
     if (drives.size() > 1 && !is_saved_config(config_.path)) key_holders_.push_back(target);
     // Secrets are deleted only at the start. Later, a missing file may be part of a home directory
     // that is being erased.
-    auto store = [id = target.id, directory = target.directory, map, files, gets_keys,
+    auto store = [id = target.id, directory = target.directory, map, files, gets_files, keys,
                   is_start = completed_ == 0]() -> Result<void> {
       PREDA_CHECK(check_still_at(id, directory));
-      if (files && gets_keys) {
-        PREDA_CHECK(save_files(*files, directory));
+      if (files && gets_files) {
+        PREDA_CHECK(save_files(*files, directory, keys));
       }
       if (files && is_start) {
         PREDA_CHECK(delete_withdrawn_secrets(*files, directory));

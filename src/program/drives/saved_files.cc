@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <filesystem>
@@ -13,15 +14,16 @@
 #include <system_error>
 #include <utility>
 
+#include "drives/mount_points.h"
 #include "env/open_path.h"
 
 namespace predastore::drives {
 namespace {
 
-constexpr const char* kHomePathFile = "home";
-constexpr std::array kKeyFiles = {
-    "ca.pem",   "ca.key",   "operator.pem", "operator.key", "root_key.toml",
-    "node.pem", "node.key", "s3.pem",       "s3.key",       "predastore.toml.members"};
+constexpr std::array kKeyFiles = {"ca.pem",        "ca.key",    "operator.pem", "operator.key",
+                                  "root_key.toml", "node.pem",  "node.key",     "s3.pem",
+                                  "s3.key",        kMembersFile};
+constexpr std::array kClusterAccessKeys = {"ca.key", "operator.key", "node.key"};
 constexpr std::array kAdministratorSecrets = {"ca.key", "operator.key", "root_key.toml"};
 
 Error errno_failure(const char* action, const std::string& path) {
@@ -123,6 +125,15 @@ bool is_saved_config(const std::string& path) {
   return path.ends_with(fmt::format("{}/{}", kSavedDirectory, kHomeConfigFile));
 }
 
+bool is_home_on_data_disk(const node::Config& config) {
+  const std::string home = std::filesystem::path{absolute_path(config.path)}.parent_path();
+  return is_beneath(absolute_path(config.configured_data_dir), home) ||
+         std::ranges::any_of(config.drives, [&home](const node::DriveEntry& drive) {
+           const std::string directory = absolute_path(drive.directory);
+           return is_beneath(directory, home) || is_beneath(home, directory);
+         });
+}
+
 Result<StartupFiles> load_home_files(const std::string& home) {
   StartupFiles files;
   files.home = home;
@@ -141,8 +152,19 @@ Result<StartupFiles> load_saved_files(const std::string& drive) {
   return files;
 }
 
-Result<void> save_files(const StartupFiles& files, const std::string& drive) {
+Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys) {
   const std::string directory = drive + kSavedDirectory;
+  if (!keys.has_cluster_access) {
+    for (const char* const name : kClusterAccessKeys) {
+      const std::string path = directory + "/" + name;
+      if (files.contents.erase(name) > 0 && ::unlink(path.c_str()) != 0 && errno != ENOENT)
+        return errno_failure("delete", path);
+    }
+  }
+  if (!keys.has_any)
+    std::erase_if(files.contents, [](const auto& file) {
+      return file.first.ends_with(".key") || file.first == "root_key.toml";
+    });
   PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
   PREDA_CHECK(store_startup_files(files, directory));
   return store_private_file(directory, kHomePathFile, files.home);

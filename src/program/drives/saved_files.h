@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "config/config.h"
 #include "shard/drives/drive_identity.h"
 
 // The files that a node needs to start, and their copies on its drives. The home directory of a
@@ -13,6 +14,8 @@
 namespace predastore::drives {
 
 inline constexpr const char* kHomeConfigFile = "predastore.toml";
+inline constexpr const char* kMembersFile = "predastore.toml.members";
+inline constexpr const char* kHomePathFile = "home";              // only among the saved files
 inline constexpr const char* kSavedDirectory = "/metadata/node";  // beneath a drive
 
 struct StartupFiles {
@@ -23,6 +26,15 @@ struct StartupFiles {
 // Whether the path names the copy on a drive: the node runs without its home directory.
 bool is_saved_config(const std::string& path);
 
+// True with `server DIR`, where the node must start without the disk of its home directory.
+bool is_home_on_data_disk(const node::Config& config);
+
+// The private keys that a node's drives get.
+struct SavedKeys {
+  bool has_any = true;
+  bool has_cluster_access = true;  // false also deletes earlier copies of these keys
+};
+
 // NotFound if the directory has no configuration, Io if it cannot be read. Keys that this user has
 // no permission to read are left out.
 Result<StartupFiles> load_home_files(const std::string& home);
@@ -30,7 +42,7 @@ Result<StartupFiles> load_saved_files(const std::string& drive);
 
 // Both write only the files that differ, and can be repeated after a crash. A restore never
 // overwrites a file.
-Result<void> save_files(const StartupFiles& files, const std::string& drive);
+Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys = {});
 Result<void> restore_files(const StartupFiles& files);
 // Deletes the administrator's secrets from the drive if `files` no longer includes them.
 Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive);
