@@ -113,7 +113,8 @@ class StartPlanner {
         named_, [this](const std::string& directory) { return is_own_drive(directory); });
     return make_error(ErrorCode::Conflict,
                       fmt::format("{} is a drive of a node whose configuration was not found. Also "
-                                  "specify the directory that contains predastore.toml",
+                                  "specify the directory that contains predastore.toml. If it is "
+                                  "lost, run `predastore recover`",
                                   *drive));
   }
 

@@ -14,6 +14,7 @@
 #include "cli/joining/console_notice.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/new_cluster.h"
+#include "cli/recovery/adopt_drives.h"
 #include "config/console_config.h"
 #include "drives/new_drive.h"
 #include "env/host.h"
@@ -114,9 +115,7 @@ namespace {
 
 int cluster_init(FirstNode wanted, bool is_started) {
   const std::string& host = wanted.address.host;
-  // An IPv6 address has at least two colons.
-  if (std::ranges::count(host, ':') == 1 || host.find('/') != std::string::npos ||
-      host.find("]:") != std::string::npos)
+  if (!is_bare_host(host))
     return fail(
         kExitUsage,
         fmt::format(
@@ -136,6 +135,7 @@ int cluster_init(FirstNode wanted, bool is_started) {
   const auto reachable = check_new_node_address(
       entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
+  PREDA_CHECK_EXIT(kExitFailed, check_no_orphaned_drive(wanted.directory));
   const auto key = make_first_node(wanted);
   if (!key) {
     const bool is_usage = key.error().code == ErrorCode::InvalidArgument;

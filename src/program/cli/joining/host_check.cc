@@ -2,6 +2,7 @@
 
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <boost/asio/ip/udp.hpp>
 #include <cerrno>
 #include <optional>
@@ -21,6 +22,12 @@ std::optional<boost::asio::ip::address> parse_ip_address(const std::string& host
 }
 
 }  // namespace
+
+// An IPv6 address has at least two colons.
+bool is_bare_host(const std::string& host) {
+  return std::ranges::count(host, ':') != 1 && host.find('/') == std::string::npos &&
+         host.find("]:") == std::string::npos;
+}
 
 bool is_wildcard_host(const std::string& host) {
   const auto parsed = parse_ip_address(host);

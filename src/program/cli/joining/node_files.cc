@@ -41,6 +41,13 @@ std::string escaped(const std::string& path) {
   return text;
 }
 
+Result<void> write_pair(const std::string& path, const crypto::CertificatePair& pair) {
+  PREDA_CHECK(write_new_file(path + ".pem", pair.cert_pem, false));
+  return write_new_file(path + ".key", pair.key_pem, true);
+}
+
+}  // namespace
+
 std::string config_text(const NodeFiles& files) {
   const node::NodeEntry& entry = files.node;
   std::string transport;
@@ -76,13 +83,6 @@ std::string config_text(const NodeFiles& files) {
     text += entry_text(entry);
   return text;
 }
-
-Result<void> write_pair(const std::string& path, const crypto::CertificatePair& pair) {
-  PREDA_CHECK(write_new_file(path + ".pem", pair.cert_pem, false));
-  return write_new_file(path + ".key", pair.key_pem, true);
-}
-
-}  // namespace
 
 // Ids of nodes are random but never zero, which means "none".
 NodeId random_node_id() {

@@ -44,6 +44,7 @@ struct NodeAddress {
 };
 node::NodeEntry entry_at(const NodeAddress& address, const std::string& name);
 
+std::string config_text(const NodeFiles& files);
 // Writes all of them into a directory that is there and has none of them; the configuration comes
 // last, and is checked. Keys are for their owner alone.
 Result<void> write_node_files(const std::string& directory, const NodeFiles& files);

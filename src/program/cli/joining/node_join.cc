@@ -20,6 +20,8 @@
 #include "cli/joining/host_check.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
+#include "cli/recovery/adopt_drives.h"
+#include "cli/recovery/adoption.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
@@ -324,6 +326,9 @@ Result<void> take_identity(const std::string& directory, const JoinToken& token,
 // comes last, when everything else is on the disk: only a change of a name is left to fail.
 Result<void> join(const JoinToken& token, const std::string& directory,
                   const std::optional<OldDrives>& old) {
+  if (!old) {
+    PREDA_CHECK(check_no_orphaned_drive(directory));
+  }
   PREDA_CHECK(check_directory(directory));
   PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
   std::error_code error;
@@ -499,6 +504,7 @@ void add_joining_commands(Command& node) {
   add_start_option(joining, options.is_started);
   joining.option("--drives-of", options.drives_of,
                  "Reuse the drives of the removed node with this configuration file");
+  add_adopt_command(node);
 }
 
 }  // namespace predastore::cli

@@ -29,7 +29,7 @@ std::size_t own_index(const node::Config& config) {
 // Writes the key directly below the section's header, and drops the key's previous line.
 void set_key(std::string& text, ConfigSection section, const std::string& key,
              std::string_view value) {
-  const std::string assignment = fmt::format("{} = {}\n", key, value);
+  const std::string assignment = value.empty() ? "" : fmt::format("{} = {}\n", key, value);
   std::istringstream lines{std::exchange(text, {})};
   std::size_t seen = 0;
   bool is_inside = false;
@@ -84,6 +84,11 @@ void set_listen(std::string& text, const node::Config& config, const HostPort& l
 }
 
 }  // namespace
+
+void set_config_string(std::string& text, const char* section, const char* key,
+                       const std::string& value) {
+  set_key(text, {section}, key, value.empty() ? "" : fmt::format("{:?}", value));
+}
 
 Result<std::string> with_settings(std::string text, const node::Config& config,
                                   const ServerSettings& settings) {

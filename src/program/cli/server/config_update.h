@@ -16,4 +16,8 @@ Result<std::string> with_settings(std::string text, const node::Config& config,
 std::string with_address(std::string text, const node::Config& config, const std::string& host,
                          std::uint16_t s3_port);
 
+// `section` includes its brackets. An empty value removes the key.
+void set_config_string(std::string& text, const char* section, const char* key,
+                       const std::string& value);
+
 }  // namespace predastore::cli

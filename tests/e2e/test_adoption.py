@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Reinstalled machines get their objects and their operator back from the data drives."""
+
+import re
+import shutil
+import unittest
+
+import harness
+from harness import KIB, Ledger, Pattern, wait_for
+from package_machines import SERVICE_USER, PackageMachines
+
+
+class Adoption(unittest.TestCase):
+    def install(self, count, drives=""):
+        machines = self.machines = PackageMachines()
+        self.addCleanup(machines.close)
+        machines.install(count, drives)
+        if count == 3:
+            machines.wait_for_status(state="healthy", failures_left=1)
+        machines.wait_for_jobs()
+        self.ledger = Ledger()
+        s3 = machines.boto3(1)
+        s3.create_bucket(Bucket="data")
+        self.ledger.put(s3, "data", "plain", Pattern(1, 200 * KIB))
+        self.ledger.put(s3, "data", "secret", Pattern(2, 200 * KIB), ServerSideEncryption="AES256")
+        machines.run(1, "kms", "export", "keyring")
+        return machines
+
+    def verify(self, number):
+        self.machines.wait_healthy()
+        self.ledger.verify(self.machines.boto3(number))
+        self.machines.report("key ls")  # requires an operator
+
+    def rejection(self, number, *words):
+        before = harness.sha256_of_tree(self.machines.path(number, "etc"))
+        done = self.machines.run(number, *words, check=False)
+        self.assertNotEqual(done.returncode, 0, done)
+        self.assertEqual(harness.sha256_of_tree(self.machines.path(number, "etc")), before)
+        return done.stderr
+
+    def certify(self, number, advice):
+        """Runs the `cert issue` that an adoption has printed, and adopts with its files."""
+        machines, name = self.machines, f"n{number}"
+        machines.run(1, *re.search(rf"cert issue [^`\n]* --out {name}", advice)[0].split())
+        for file in (f"{name}.pem", f"{name}.key"):
+            machines.path(1, file).replace(machines.path(number, file))
+        shutil.copy(machines.path(1, "etc/ca.pem"), machines.path(number))
+        machines.run(number, "node", "adopt", "--certificate", f"{name}.pem")
+
+    def test_one_disk_is_enough_also_with_another_user_id(self):
+        machines = self.install(1)
+        saved = machines.path(1, "lib/drives/0/metadata/node")
+        wait_for("the members are saved", (saved / "predastore.toml.members").exists)
+        self.assertEqual(list(saved.glob("*key*")), [])
+        self.assertIn("Stop that server", self.rejection(1, "node", "adopt", "--new-ca"))
+        machines.stop(1)
+        machines.erase(1, "etc", user=SERVICE_USER + 1)
+        error = self.rejection(1, "cluster", "init", "--host", "127.0.0.1", "--no-start")
+        self.assertIn("predastore recover", error)
+        machines.run(1, "node", "adopt", "--keyring", "keyring")
+        self.assertEqual(machines.path(1, "etc/ca.key").stat().st_uid, 0)
+        machines.start(1)
+        self.verify(1)
+
+    def test_a_node_needs_a_certificate_and_all_nodes_can_change_their_ca(self):
+        machines = self.install(3, drives="ab")
+        wait_for("no drive has a node key",
+                 lambda: not list(machines.base.glob("m?/mnt/?/metadata/node/node.key")))
+        machines.stop(2)
+        machines.erase(2, "etc")
+        self.certify(2, self.rejection(2, "node", "adopt", "/mnt/a", "/mnt/b"))
+        machines.start(2)
+        self.verify(2)
+
+        # n2 keeps its configuration. For n3, only the replica names the nodes.
+        machines.stop(1, 2, 3)
+        machines.erase(1, "etc")
+        machines.erase(3, "etc", "mnt/a/metadata/node", "mnt/b/metadata/node")
+        before = harness.sha256_of_tree(machines.path(3, "lib/meta/state"))
+        self.assertIn("node n3", self.rejection(3, "node", "adopt"))
+        self.assertEqual(harness.sha256_of_tree(machines.path(3, "lib/meta/state")), before)
+        advice = machines.run(1, "node", "adopt", "--new-ca").stdout
+        self.certify(2, advice)
+        self.certify(3, advice)
+        machines.start(1, 2, 3)
+        self.verify(3)
+        machines.run(1, "node", "token", "n4", "--host", "127.0.0.4")
+
+
+if __name__ == "__main__":
+    harness.main()
