@@ -62,11 +62,14 @@ Task<Result<Response>> Journal::execute(rpc::MessageType type, Buffer body, Inst
   PREDA_CO_TRY(Request request, decode_message<Request>(body));
   if (request.retained_after && !is_leader()) appender_.set_retained_after(*request.retained_after);
   Response response;
-  if (type == rpc::MessageType::journal_health) {
+  if (request.flush.has_value() || request.leaving_node) {
+    PREDA_CO_CHECK(co_await departure_.serve(std::move(request), deadline));
+  } else if (type == rpc::MessageType::journal_health) {
     PREDA_CO_TRY(response.health, health());
   } else {
     PREDA_CO_TRY(response, co_await client_.call(parts_.self, type, std::move(request), deadline));
   }
+  if (departure_.needs_flush()) response.needs_flush = true;
   response.has_metadata = parts_.has_metadata();
   co_return response;
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "env/task_list.h"
+#include "journal/departure.h"
 #include "journal/writer/checkpointer.h"
 
 namespace predastore::journal {
@@ -37,6 +38,7 @@ class Journal {
   Task<void> close();                // after the tasks have ended
 
   FragmentStore& store() { return parts_.store; }
+  Departure& departure() { return departure_; }
   // For raft::ReplicaOptions.
   std::uint64_t retained_after() const;
   // For repair::RepairOptions. Also succeeds if only garbage collection can make space.
@@ -61,6 +63,9 @@ class Journal {
   PieceWriter writer_;
   Appender appender_;
   Checkpointer checkpointer_;
+  Departure departure_{
+      env_.clock,
+      {parts_.self, parts_.meta, parts_.state, parts_.replica, client_, appender_, checkpointer_}};
 };
 
 }  // namespace predastore::journal

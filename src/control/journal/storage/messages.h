@@ -29,8 +29,11 @@ struct Request {
   // From the leader: the journal still needs the Raft log after this index.
   std::optional<std::uint64_t> retained_after{};
   BufferChain file{};
+  // With journal_health, from feature::kJournalGuard on. The response is then empty or an error.
+  std::optional<bool> flush{};                  // write all committed entries first
+  std::optional<std::uint64_t> leaving_node{};  // may `drive` of this node leave? 0: all its drives
 };
-BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after))
+BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after, flush, leaving_node))
 
 struct DriveReport {
   std::uint64_t id = 0;  // a ShortDriveId
@@ -53,8 +56,10 @@ struct Response {
   std::vector<std::string> damaged{};  // those of `names` that the scrub has reported
   std::optional<cluster::JournalHealth> health{};
   BufferChain file{};
+  std::optional<bool> needs_flush{};  // the node is stopping, and its flush has not ended
 };
-BOOST_DESCRIBE_STRUCT(Response, (), (drives, failed_drives, has_metadata, names, damaged, health))
+BOOST_DESCRIBE_STRUCT(Response, (),
+                      (drives, failed_drives, has_metadata, names, damaged, health, needs_flush))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

@@ -20,6 +20,7 @@ constexpr std::uint64_t kJournalLimitMaxBytes = std::uint64_t{4} << 30;
 constexpr std::size_t kSegmentsGoal = 5000;  // keeps listings short
 constexpr std::string_view kUnprotected = "no complete checkpoint";
 constexpr std::string_view kEncryptionChanged = "encryption changed";
+constexpr std::string_view kDriveLeaves = "a drive is leaving";
 
 // The interval at which repeated work takes at most 1 % of the time.
 Duration spacing_for(Duration work) { return std::max(kAuditInterval, 100 * work); }
@@ -51,6 +52,25 @@ Task<Result<void>> Checkpointer::run_once() {
   co_return Result<void>{};
 }
 
+Result<void> Checkpointer::check_released(DriveAddress leaving) {
+  const DriveSurvey::View& view = parts_.survey.view();
+  const auto is_released = [&](const DriveAddress& drive) {
+    return drive.node != leaving.node ||
+           (audit_.released.contains(drive) &&
+            std::ranges::count(view.holders, drive, &Holder::address) == 0);
+  };
+  const bool is_current = tenure_ && tenure_ == parts_.appender.tenure();
+  // The view lacks the drives of a node that is down, whose files are unavailable anyway.
+  if (is_current &&
+      (leaving.drive == 0 ? std::ranges::all_of(view.drives, is_released) : is_released(leaving)))
+    return {};
+  parts_.survey.wake();  // it may not know yet that the drive leaves
+  std::string text = "a metadata checkpoint must first replace its journal files";
+  const auto& error = is_current ? tenure_->checkpoint_error : parts_.appender.failure();
+  if (error) text += ". The last attempt failed: " + error->detail;
+  return make_error(ErrorCode::Conflict, text);
+}
+
 Task<Result<void>> Checkpointer::audit() {
   const Instant started = env_.clock.now();
   const Tenure before = *tenure_;  // later segments may be listed while they are written
@@ -73,6 +93,7 @@ Task<Result<void>> Checkpointer::audit() {
   audit_.appended_bytes = before.appended_bytes;
   audit_.is_complete = listing.failures.empty() && !view.has_absent_nodes;
   judge(listing.catalog, view, before.index);
+  for (const auto& failure : listing.failures) audit_.released.erase(failure.first);
 
   const std::optional<Error>& error = tenure_->checkpoint_error;
   const bool needs_space = error && error->code == ErrorCode::NoSpace;
@@ -98,6 +119,8 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
                          std::uint64_t index) {
   tenure_->is_audited = true;
   tenure_->is_restorable = false;
+  audit_.released.clear();
+  audit_.uses_leaving_drive = false;
   std::vector<Checkpoint> checkpoints = catalog.checkpoints();
   std::erase_if(checkpoints, [](const Checkpoint& each) { return each.pieces.empty(); });
   if (checkpoints.empty()) return;
@@ -113,6 +136,13 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
     audit_.journal_bytes += piece.name.size_bytes;
     tenure_->key_versions.insert(piece.name.key_version);
   }
+  for (const DriveAddress& drive : view.drives) {
+    if (std::ranges::count(view.holders, drive, &Holder::address) > 0) continue;
+    if (has_fragment_on(chain, drive))
+      audit_.uses_leaving_drive = true;
+    else if (tenure_->is_restorable)
+      audit_.released.insert(drive);
+  }
   if (!is_weakened(chain, view.holders, view.objects))
     audit_.weakened_since.reset();
   else if (!audit_.weakened_since)
@@ -124,6 +154,7 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
   if (!tenure_->is_restorable) return kUnprotected;
   if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return kEncryptionChanged;
   if (tenure_->has_damage) return "damaged files";
+  if (audit_.uses_leaving_drive) return kDriveLeaves;
   if (audit_.weakened_since &&
       (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
     return "redundancy changed";
@@ -149,7 +180,8 @@ Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
   finished_at_ = env_.clock.now();
   duration_ = finished_at_ - started;
   recent_attempts_ = reason == std::exchange(last_reason_, reason) ? recent_attempts_ + 1 : 0;
-  wants_fallback_ = end && (reason == kUnprotected || reason == kEncryptionChanged);
+  wants_fallback_ = end && (reason == kUnprotected || reason == kEncryptionChanged ||
+                            (reason == kDriveLeaves && audit_.is_complete));
   audit_.repeat_at = {};
   wake();
   if (end) {

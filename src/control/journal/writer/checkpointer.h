@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -27,6 +28,8 @@ class Checkpointer final : public PeriodicTask {
   Checkpointer(Environment env, Parts parts);
 
   bool is_enabled() const override { return parts_.appender.tenure() != nullptr; }
+  // See Departure::check_released(). Conflict: not yet.
+  Result<void> check_released(DriveAddress leaving);
 
  private:
   struct Audit {
@@ -38,6 +41,8 @@ class Checkpointer final : public PeriodicTask {
     std::size_t segment_count = 0;    // likewise
     bool is_complete = false;         // every drive was listed
     std::optional<Instant> weakened_since{};
+    std::set<DriveAddress> released{};  // leaving drives that a restore does not read
+    bool uses_leaving_drive = false;
   };
 
   Task<Result<void>> run_once() override;

@@ -108,4 +108,13 @@ bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfi
          std::ranges::any_of(chain.segments, is_weak);
 }
 
+bool has_fragment_on(const Chain& chain, DriveAddress drive) {
+  const auto uses_drive = [drive](const Piece& piece) {
+    return std::ranges::any_of(piece.fragments,
+                               [drive](const auto& each) { return each.second == drive; });
+  };
+  return std::ranges::any_of(chain.checkpoint.pieces, uses_drive) ||
+         std::ranges::any_of(chain.segments, uses_drive);
+}
+
 }  // namespace predastore::journal

@@ -31,4 +31,6 @@ std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfi
 // and a new checkpoint would survive more. Only fragments on `holders` count.
 bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfig objects);
 
+bool has_fragment_on(const Chain& chain, DriveAddress drive);
+
 }  // namespace predastore::journal
