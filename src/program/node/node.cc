@@ -138,6 +138,11 @@ void Node::give_up() { parts_->meta->give_up(); }
 void Node::drain() {
   parts_->survey->set_stopping();
   parts_->attached->notify(features::Event::draining);
+  features().journal->departure().announce_stop();
+}
+
+Task<Result<void>> Node::complete_journal(Instant deadline) {
+  co_return co_await features().journal->departure().complete(others(), deadline);
 }
 
 // First nobody asks any more, then what would have answered goes; the stores last.

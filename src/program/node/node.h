@@ -135,7 +135,9 @@ class Node {
   // What waits for a leader of the metadata gets an error from now on: clients that are to be
   // answered before the end.
   void give_up();
-  void drain();       // interrupts the admin requests that wait for other services
+  void drain();  // interrupts the admin requests that wait for other services
+  // Between drain() and stop(), after the last response to a client.
+  Task<Result<void>> complete_journal(Instant deadline);
   Task<void> stop();  // once, while run() is under way
 
   const Config& config() const { return options_.config; }

@@ -64,9 +64,10 @@ namespace predastore::node {
 
 namespace {
 
-// After SIGTERM, and after a start that failed: well below the 10 s that containers are given.
+// After SIGTERM, and after a start that failed: below the 10 s that containers are given.
 constexpr Duration kRequestsMayFinish = 1s;
-constexpr Duration kEndsWithin = 1800ms;
+constexpr Duration kJournalMayFinish = 5s;  // outlasts the timeout of a fragment
+constexpr Duration kEndsWithin = 9s;
 // So long a service manager waits for S3. A new cluster begins when all of its machines run, and
 // the command that starts the first one must not wait for the others.
 constexpr Duration kReadyWithin = 10s;
@@ -429,6 +430,10 @@ class Process {
     if (admin_server_) co_await admin_server_->stop(deadline);
     if (metrics_server_) co_await metrics_server_->stop();
     if (node_) {
+      const Result<void> completed = co_await node_->complete_journal(deadline + kJournalMayFinish);
+      if (!completed)
+        telemetry::log_warn("failed to confirm that the metadata journal has the last changes",
+                            {{"error", completed.error().to_string()}});
       co_await node_->stop();
     } else if (transport_) {
       co_await transport_->stop();

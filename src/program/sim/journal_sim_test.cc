@@ -270,6 +270,44 @@ TEST_F(SimulatedJournal, starts_a_new_history_if_the_log_was_trimmed_during_a_st
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
+TEST_F(SimulatedJournal, nodes_that_stop_one_after_another_complete_it) {
+  start_with_bucket(3);
+  gateway_ = (leader() + 1) % 3;
+  for (const std::size_t stopped : {leader(), gateway_}) {
+    put_each_form("data", "key" + std::to_string(stopped));
+    node(stopped).drain();
+    ASSERT_TRUE(run(node(stopped).complete_journal(scheduler_.now() + 6s)));
+    cluster_->kill(stopped, Cluster::Death::process);
+    pass(5s);
+  }
+  const Instant started = scheduler_.now();
+  const std::size_t last = (gateway_ + 1) % 3;
+  gateway_ = last;
+  EXPECT_FALSE(run(node(last).complete_journal(started + 6s)));  // no quorum
+  EXPECT_LT(scheduler_.now(), started + 2s);
+  lose_metadata();
+  restore();
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(SimulatedJournal, a_stopping_node_waits_for_others_that_still_serve_requests) {
+  start_with_bucket(3);
+  const std::size_t first = leader();
+  gateway_ = (first + 1) % 3;
+  node(first).drain();
+  node(gateway_).drain();
+  const Instant deadline = scheduler_.now() + 3s;
+  ASSERT_TRUE(run(node(first).complete_journal(deadline)));
+  EXPECT_GE(scheduler_.now(), deadline);
+  ASSERT_TRUE(put("data", "late"));
+  const Instant started = scheduler_.now();
+  ASSERT_TRUE(run(node(gateway_).complete_journal(started + 6s)));
+  EXPECT_LT(scheduler_.now(), started + 2s);
+  lose_metadata();
+  restore();
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
 TEST_F(SimulatedJournal, an_idle_cluster_writes_nothing) {
   start_with_bucket(3);
   pass(90s);

@@ -156,8 +156,9 @@ Task<void> MemberReplica::stop() {
   stopping_.stop();
   co_await remote_.stop();
   while (is_becoming_) co_await became_.wait();
-  // Else the others would notice only after an election timeout that nobody leads.
-  co_await hand_over(env_.clock.now() + 2 * options_.replica.election_timeout);
+  // Else the others would notice only after an election timeout that nobody leads. The wait is
+  // short, because the successor may be stopping too.
+  co_await hand_over(env_.clock.now() + options_.replica.election_timeout / 2);
   const auto inner = inner_;
   if (inner != nullptr) co_await inner->stop();
 }
