@@ -52,6 +52,8 @@ struct Services {
   std::function<void()> invalidate_buckets = [] {};
   // Runs a drive command on any node.
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
+  // See repair::JournalCheck.
+  std::function<Task<Result<void>>(NodeId, Instant deadline)> check_journal{};
 };
 
 }  // namespace predastore::admin

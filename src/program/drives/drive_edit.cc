@@ -116,7 +116,8 @@ Result<DriveEdit> plan_drive_edit(const ConfigFile& file, const admin::DriveCall
 
 bool has_drain_ended(const admin::api::Drive& drive) {
   if (drive.state == "rebuilding") return false;  // its usage is not known yet
-  return drive.state == "failed" || drive.live_bytes == 0 || !drive.obstacle.empty();
+  if (drive.state == "failed") return true;
+  return drive.live_bytes == 0 ? !drive.journal_wait : !drive.obstacle.empty();
 }
 
 }  // namespace predastore::drives

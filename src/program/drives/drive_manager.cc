@@ -21,6 +21,7 @@ using admin::DriveVerb;
 
 constexpr Duration kRemovalInterval = 1s;
 constexpr Duration kDriveStepTimeout = 15s;
+constexpr Duration kJournalCheckTimeout = 2s;
 
 // The active metadata copy cannot move while the node runs.
 Result<void> check_metadata_stays(const node::Config& running, const node::Config& wanted) {
@@ -113,6 +114,12 @@ admin::api::DriveList DriveManager::list() const {
     one.reclaimable_bytes = drive.status.reclaimable_bytes;
     one.capacity_bytes = drive.status.capacity_bytes;
     if (removal_errors_.contains(drive.place)) one.removal_error = removal_errors_.at(drive.place);
+    if (!drive.is_leaving || drive.state == shard::DriveState::failed) continue;
+    const auto checked = journal_checks_.find(drive.id);
+    if (checked == journal_checks_.end())
+      one.journal_wait = "a metadata checkpoint must first replace its journal files";
+    else if (!checked->second)
+      one.journal_wait = checked->second.error().detail;
   }
   return all;
 }
@@ -124,6 +131,7 @@ bool DriveManager::is_enabled() const {
 Task<Result<void>> DriveManager::run_once() {
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold hold{changes_, 1};
+  co_await query_journal();
   Result<void> result;
   const admin::api::DriveList running = list();
   for (const admin::api::Drive& drive : running.drives) {
@@ -139,6 +147,16 @@ Task<Result<void>> DriveManager::run_once() {
       telemetry::log_warn("failed to remove a drive", {{"place", drive.place}, {"error", reason}});
   }
   co_return result;
+}
+
+Task<void> DriveManager::query_journal() {
+  const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
+  const Instant deadline = env_.clock.now() + kJournalCheckTimeout;
+  for (const shard::DriveInfo& drive : drives) {
+    if (!drive.is_leaving || drive.state == shard::DriveState::failed) continue;
+    Result<void> checked = co_await parts_.check_journal(drive.id, deadline);
+    journal_checks_.insert_or_assign(drive.id, std::move(checked));
+  }
 }
 
 Task<Result<void>> DriveManager::finish_removal(admin::api::Drive drive) {
@@ -183,6 +201,9 @@ Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::str
   shard::DriveSet& drives = parts_.drives;
   const std::size_t count = drives.drives().size();
   auto changed = co_await drives.change_to(drive_parts_of(edit.after.config), std::move(replaced));
+  for (const shard::DriveInfo& drive : drives.drives()) {
+    if (!drive.is_leaving) journal_checks_.erase(drive.id);
+  }
   // A new drive that joined the set and then failed stays configured, so that it can be removed.
   if (!changed && (changed.error().code != ErrorCode::Io || drives.drives().size() == count)) {
     PREDA_CO_CHECK(co_await store_file(edit.after, edit.before));

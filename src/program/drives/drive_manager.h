@@ -29,6 +29,8 @@ class DriveManager final : public PeriodicTask {
     NodeSaver& saver;
     raft::Copies* copies;     // may be null
     DriveFactory make_drive;  // may be empty
+    // Succeeds once the metadata journal does not need the drive.
+    std::function<Task<Result<void>>(DriveId, Instant deadline)> check_journal;
   };
   DriveManager(Environment env, Parts parts);
 
@@ -39,6 +41,7 @@ class DriveManager final : public PeriodicTask {
  private:
   Task<Result<void>> run_once() override;
   admin::api::DriveList list() const;
+  Task<void> query_journal();
   Task<Result<void>> finish_removal(admin::api::Drive drive);
   Task<Result<std::string>> change(ConfigFile file, admin::DriveCall call);
   Task<Result<void>> commit(admin::DriveVerb verb, DriveEdit edit, std::string replaced);
@@ -55,6 +58,7 @@ class DriveManager final : public PeriodicTask {
   // The paths of the drives that this process has drained or removed.
   std::set<std::string> drained_;
   std::map<std::string, std::string> removal_errors_;  // by place
+  std::map<DriveId, Result<void>> journal_checks_;     // of leaving drives
 };
 
 }  // namespace predastore::drives

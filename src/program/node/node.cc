@@ -313,7 +313,8 @@ Task<Result<void>> Node::open_services() {
                                       *parts_->heal_peers,
                                       [this](const ShardKey& key) { note_damage(key); },
                                       [this] { return parts_->heal_peers->load(); },
-                                      config().is_rs_automatic};
+                                      config().is_rs_automatic,
+                                      std::bind_front(&Node::check_journal_left, this)};
   parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
   attach_features();
   open_drive_tasks();
@@ -326,6 +327,10 @@ Task<Result<void>> Node::open_services() {
   for (const ShardKey& key : parts_->early_damage) parts_->repairer->report_damage(key);
   parts_->early_damage.clear();
   co_return Result<void>{};
+}
+
+Task<Result<void>> Node::check_journal_left(NodeId node, Instant deadline) const {
+  return features().journal->departure().check_released({node}, deadline);
 }
 
 void Node::open_repair() {

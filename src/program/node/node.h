@@ -208,6 +208,7 @@ class Node {
   object::ObjectOptions object_options() const;
   void tell_loops(const NodeRecord& node);
   Task<void> stop_stores();
+  Task<Result<void>> check_journal_left(NodeId node, Instant deadline) const;
   void open_repair();
   void attach_handlers();
   Task<void> store_root_key();

@@ -223,7 +223,8 @@ admin::Services Node::admin_services() {
           .node_name = config().node_name,
           .region = config().region,
           .bucket_rs = [this] { return rs(); },
-          .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get())};
+          .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get()),
+          .check_journal = std::bind_front(&Node::check_journal_left, this)};
 }
 
 void Node::open_view() {

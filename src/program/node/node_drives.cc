@@ -124,6 +124,10 @@ void Node::open_drive_tasks() {
   balance.load = [this] { return parts_->meter.load(); };
   parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
                                                            *parts_->drives);
+  const auto check_journal = [this](DriveId drive, Instant deadline) {
+    return features().journal->departure().check_released(
+        {config().node_id, shard::short_id(drive).value()}, deadline);
+  };
   const drives::DriveManager::Parts parts{config(),
                                           drives(),
                                           meta(),
@@ -131,7 +135,8 @@ void Node::open_drive_tasks() {
                                           *parts_->balance,
                                           *parts_->saver,
                                           options_.copies.get(),
-                                          options_.make_drive};
+                                          options_.make_drive,
+                                          check_journal};
   parts_->drive_manager = std::make_unique<drives::DriveManager>(env_, parts);
   const drives::DriveRouter::Parts router{
       config().node_name,     state(),       registry(), parts_->peers,

@@ -19,10 +19,12 @@ struct Drive {
   std::uint64_t capacity_bytes = 0;
   std::optional<std::string> removal_error{};  // Why its removal has not finished.
   std::optional<Scrub> scrub{};                // Absent while the drive is offline.
+  std::optional<std::string> journal_wait{};   // Why the metadata journal still needs it.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
-                       used_bytes, reclaimable_bytes, capacity_bytes, removal_error, scrub))
+                       used_bytes, reclaimable_bytes, capacity_bytes, removal_error, scrub,
+                       journal_wait))
 
 struct DriveList {
   std::vector<Drive> drives{};

@@ -202,7 +202,8 @@ Task<Result<api::TopologyChange>> change_node(const Call& call, api::ChangeNode 
   change.replacement = request.with;
   change.wish.verb = node_verb(call.parameters[1]);
   change.wish.is_dead = request.dead;
-  cluster::TopologyChanges changes{call.env, call.view, call.meta, call.membership};
+  cluster::TopologyChanges changes{call.env, call.view, call.meta, call.membership,
+                                   call.check_journal};
   PREDA_CO_TRY(const auto outcome, co_await changes.change_node(change));
   if (outcome.job) co_await record_job_starter(call, *outcome.job);
   api::TopologyChange body = outcome_body(outcome);
@@ -215,7 +216,8 @@ Task<Result<api::TopologyChange>> change_node(const Call& call, api::ChangeNode 
 
 Task<Result<api::TopologyChange>> apply_ring(const Call& call, api::ApplyRing request) {
   const cluster::TopologyRequest change = with_consent(request);
-  cluster::TopologyChanges changes{call.env, call.view, call.meta, call.membership};
+  cluster::TopologyChanges changes{call.env, call.view, call.meta, call.membership,
+                                   call.check_journal};
   PREDA_CO_TRY(const auto outcome,
                co_await changes.apply_staged(change, request.sum, request.version));
   if (outcome.job) co_await record_job_starter(call, *outcome.job);

@@ -73,6 +73,7 @@ class Growing {
     std::function<void(const ShardKey&)> on_damage;
     jobs::Throttle::Load load;     // what clients want of the cluster; may be empty
     bool is_rs_automatic = false;  // see automatic_growth.h: a migration goes before a rebalance
+    repair::JournalCheck check_journal{};
   };
   // All outlive this.
   Growing(Environment env, const Peers& peers, Services services);

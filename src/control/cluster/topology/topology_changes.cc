@@ -256,12 +256,28 @@ Task<Result<void>> TopologyChanges::weigh(const TopologyRequest* order, const Lo
   }
   if (wish.verb == ShapeVerb::remove && !wish.is_dead) {
     PREDA_CO_CHECK(co_await repair::check_node_is_empty(env_.clock, meta_, wish.node));
+    if (check_journal_) co_await weigh_journal(order, plan);
   }
   if (!plan->change.ring && !order->is_dry_run) co_return Result<void>{};
   const RingRecord& ring = plan->change.ring ? *plan->change.ring : now->facts.topology.ring;
   PREDA_CO_TRY(*moves, co_await repair::count_moves(env_.clock, meta_, ring, now->used_bytes));
   repair::weigh_moves(now->facts, *moves, plan);
   co_return Result<void>{};
+}
+
+// The drain's job has usually waited already, but a new leader must list the journal first.
+Task<void> TopologyChanges::weigh_journal(const TopologyRequest* order, repair::ShapePlan* plan) {
+  const Instant until = deadline();
+  Result<void> released = co_await check_journal_(order->wish.node, until);
+  while (!released && env_.clock.now() + kLookTimeout < until) {
+    co_await sleep_for(env_.clock, kAskAgainAfter);
+    released = co_await check_journal_(order->wish.node, until);
+  }
+  if (released) co_return;
+  plan->objections.push_back(
+      {Consent::force,
+       fmt::format("cannot remove node {} yet: {}. Wait for its job (`predastore job ls`)",
+                   order->node, released.error().detail)});
 }
 
 // What a rebalance that runs does, else what it may do. 0: there is no limit.

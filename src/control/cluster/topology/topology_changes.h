@@ -9,6 +9,7 @@
 #include "cluster/members/membership.h"
 #include "env/environment.h"
 #include "meta/meta_service.h"
+#include "repair/jobs/empty_node.h"
 #include "repair/shape/shape_plan.h"
 
 namespace predastore::cluster {
@@ -49,8 +50,12 @@ struct TopologyOutcome {
 class TopologyChanges {
  public:
   TopologyChanges(Environment env, ClusterView& view, meta::MetaService& meta,
-                  Membership& membership)
-      : env_(std::move(env)), view_(view), meta_(meta), membership_(membership) {}
+                  Membership& membership, repair::JournalCheck check_journal)
+      : env_(std::move(env)),
+        view_(view),
+        meta_(meta),
+        membership_(membership),
+        check_journal_(std::move(check_journal)) {}
 
   // Drains, activates, replaces or removes a node.
   Task<Result<TopologyOutcome>> change_node(TopologyRequest request);
@@ -73,6 +78,7 @@ class TopologyChanges {
   Task<Result<std::vector<RingRecord>>> old_rings(meta::Topology topology);
   Task<Result<void>> weigh(const TopologyRequest* order, const Look* now, repair::ShapePlan* plan,
                            repair::ShapeMoves* moves);
+  Task<void> weigh_journal(const TopologyRequest* order, repair::ShapePlan* plan);
   Task<Result<double>> present_rate();
   Task<Result<void>> wait_until_known();
   Task<Result<void>> leave_group(NodeId node);
@@ -83,6 +89,7 @@ class TopologyChanges {
   ClusterView& view_;
   meta::MetaService& meta_;
   Membership& membership_;
+  repair::JournalCheck check_journal_;
 };
 
 }  // namespace predastore::cluster

@@ -34,6 +34,7 @@ int fail_with(const Error& error) {
 std::string note_on(const admin::api::Drive& drive) {
   if (drive.removal_error) return *drive.removal_error;
   if (!drive.obstacle.empty()) return drive.obstacle;
+  if (drive.journal_wait && drive.live_bytes == 0) return *drive.journal_wait;
   if (drive.leaving) return "draining to the other drives";
   return drive.problem.empty() && drive.scrub ? scrub_note(*drive.scrub) : drive.problem;
 }
@@ -81,6 +82,7 @@ Result<std::string> prepare_local_path(const drives::ConfigFile& file,
 // Reports the progress. When the drain has ended, a repeated request returns the outcome.
 Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::string& place) {
   std::uint64_t least_bytes = UINT64_MAX;
+  std::string journal_wait;
   for (int attempts = 0;; client.wait(kLookInterval)) {
     PREDA_TRY(const admin::api::DriveList all, client.execute({DriveVerb::list}));
     const admin::api::Drive* const drive = admin::drive_at(all, place);
@@ -96,6 +98,10 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
     } else if (drive->live_bytes > 0 && drive->live_bytes < least_bytes) {
       least_bytes = drive->live_bytes;
       fmt::print(stderr, "{} left on {}\n", size_text(least_bytes), printable(place));
+    } else if (drive->live_bytes == 0 &&
+               drive->journal_wait.value_or(journal_wait) != journal_wait) {
+      journal_wait = *drive->journal_wait;
+      fmt::print(stderr, "waiting to release {}: {}\n", printable(place), printable(journal_wait));
     }
   }
 }

@@ -1,9 +1,14 @@
 #pragma once
 
+#include <functional>
+
 #include "env/clock.h"
 #include "meta/meta_service.h"
 
 namespace predastore::repair {
+
+// Succeeds if the metadata journal needs no drive of a drained node. Empty: there is no journal.
+using JournalCheck = std::function<Task<Result<void>>(NodeId, Instant deadline)>;
 
 struct EmptyNodeOptions {
   std::uint32_t page_layouts = 4096;  // looked at in one read of the metadata

@@ -16,6 +16,7 @@ namespace {
 constexpr std::uint32_t kRingEpochsKeptMax = 32;
 constexpr std::uint64_t kRateStepBytes = 1U << 20;
 constexpr Duration kSlotPollInterval = 500ms;
+constexpr Duration kJournalWaitPerPass = 15s;
 constexpr std::size_t kNamedDamageMax = 100;
 
 std::uint64_t shard_bytes_of(const ChunkLayout& layout) {
@@ -45,7 +46,7 @@ Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaServ
                        chunk::ChunkService& chunks, shard::ShardService& shards, HealNodes& nodes,
                        std::function<void(const ShardKey&)> on_damage, jobs::Throttle::Load load)
     : env_(env),
-      options_(options),
+      options_(std::move(options)),
       meta_(meta),
       chunks_(chunks),
       nodes_(nodes),
@@ -90,7 +91,29 @@ Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
   (void)co_await tasks.join();
   PREDA_CO_CHECK(scanned);
   co_await report_damage(&pass);
+  if (options_.check_journal && pass.changed + pass.waiting + pass.failed + pass.damaged == 0) {
+    PREDA_CO_CHECK(co_await wait_for_journal(&pass));
+  }
   co_return static_cast<const jobs::JobPass&>(pass);
+}
+
+// Operators switch a drained node off when the job is done. Passes continue during a long wait,
+// because the ring may change again.
+Task<Result<void>> Rebalancer::wait_for_journal(Pass* pass) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(call_deadline()));
+  const Instant until = env_.clock.now() + kJournalWaitPerPass;
+  for (const NodeRecord& node : topology.nodes) {
+    if (node.is_departed || !topology.draining.contains(node.node)) continue;
+    while (pass->waiting == 0) {
+      const Result<void> released = co_await options_.check_journal(node.node, call_deadline());
+      if (released) break;
+      pass->control->progress().detail =
+          jobs::waiting_text("node " + node.name + ": " + released.error().detail);
+      PREDA_CO_CHECK(co_await pass->control->wait(kSlotPollInterval));
+      if (env_.clock.now() >= until) ++pass->waiting;
+    }
+  }
+  co_return Result<void>{};
 }
 
 // A layout does not name its object, so the names are searched for.

@@ -12,6 +12,7 @@
 #include "repair/healing/healer.h"
 #include "repair/healing/object_names.h"
 #include "repair/jobs/chunk_mover.h"
+#include "repair/jobs/empty_node.h"
 
 namespace predastore::repair {
 
@@ -23,6 +24,7 @@ struct RebalanceOptions {
   Duration call_timeout = 10s;
   Duration order_timeout = 650s;  // longer than MoveOptions allow a node
   jobs::JobPassOptions passes{.failure = "chunks could not be moved"};
+  JournalCheck check_journal{};
 };
 
 // Brings every chunk to where the current ring wants it, whichever epoch its layout names: after
@@ -73,6 +75,7 @@ class Rebalancer {
                                        std::optional<meta::RingSettlement>* seen);
   Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
   Task<Result<void>> refresh(Pass* pass);
+  Task<Result<void>> wait_for_journal(Pass* pass);
   Task<void> report_damage(Pass* pass);
   void note_full_nodes(const ChunkLayout& layout, Pass& pass) const;
   std::optional<Plan> plan(ChunkLayout layout, const Pass& pass) const;
