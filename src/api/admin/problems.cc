@@ -140,6 +140,16 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   return general;
 }
 
+// Then no leader can appear, however long the operator waits.
+bool have_all_voters_failed(const cluster::ClusterReport& report) {
+  bool has_failure = false;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (node.is_voter && node.voter_failure.empty()) return false;
+    has_failure |= !node.voter_failure.empty();
+  }
+  return has_failure && !report.state;
+}
+
 std::string resource_of(const cluster::ProblemCause& cause) {
   if (!cause.resource.empty()) return cause.resource;
   if (cause.node.empty()) return "cluster";
@@ -154,6 +164,14 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
   Advice advice = row == kAdvice.end() ? kAdvice.front() : *row;
   if (cause.advice != nullptr) advice = *cause.advice;
   if (cause.kind == ProblemKind::node_rebuild) advice = rebuild_advice(report, cause.node, advice);
+  const bool is_about_votes =
+      cause.kind == ProblemKind::voter_failed || cause.kind == ProblemKind::no_quorum;
+  if (is_about_votes && have_all_voters_failed(report)) {
+    advice.next_step =
+        "No metadata replica works. If the metadata is damaged, stop the node and run `predastore "
+        "recover`. If its file system is full, free space. If it is read-only, restart the node.";
+    advice.command = "recover";
+  }
   const char* severity = advice.is_critical ? "critical" : "error";
   if (cause.kind == ProblemKind::unknown) severity = "unknown";
   api::Problem problem{advice.code, is_warning ? "warning" : severity, text, advice.next_step};

@@ -47,6 +47,8 @@ Task<void> Node::remember_nodes() {
 
 void Node::explain_missing_metadata() const {
   if (parts_->replica->group_id() != 0) return;
+  // The replica has logged its damage, and no leader can appear.
+  if (config().nodes.size() == 1 && !parts_->replica->status().failure.empty()) return;
   if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory, or run `predastore meta "

@@ -264,6 +264,10 @@ void ClusterView::complete(ClusterReport& report, MetadataAnswers& answers) cons
     note_time_agreement(node_.agreement, report);
   } else {
     report.unverified.clear();  // the missing leader explains all of them
+    // An automatic scheme starts as 1+0, until the node has read the ring.
+    const auto holders = std::ranges::count_if(report.nodes, &NodeReport::may_hold_data);
+    if (node_.growth.is_automatic() && report.rs.parity_shards == 0 && holders > 1)
+      report.rs = automatic_rs(static_cast<std::size_t>(holders));
   }
   report.write_quorum = chunk::write_quorum(report.rs);
 }

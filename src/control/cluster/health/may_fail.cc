@@ -298,7 +298,7 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   const auto nodes = static_cast<int>(verdict.failures_left);
   const auto drives = static_cast<int>(verdict.drive_failures_left);
   if (drives == 0) {
-    if (report.rs.parity_shards == 0)
+    if (report.state && report.rs.parity_shards == 0)
       return fmt::format("nothing: {}+0 has no redundancy", report.rs.data_shards);
     if (has_unprotected_chunks(report)) return unprotected_text(report);
     if (verdict.reasons.empty()) return "nothing more";

@@ -260,9 +260,9 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
     verdict.add_reason({ProblemKind::metadata_copies, self == report.nodes.end() ? "" : self->name},
                        *std::move(shortage));
   }
+  if (!report.state) return;
   if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
     verdict.add_warning({ProblemKind::no_redundancy}, "nothing may fail: 1+0 has no redundancy");
-  if (!report.state) return;
   for (const NodeRecord& node : report.state->nodes) {
     if (!report.state->unsettled_nodes.contains(node.node)) continue;
     verdict.add_reason(

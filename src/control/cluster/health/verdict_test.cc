@@ -400,6 +400,16 @@ TEST(MayFail, without_parity_nothing_may) {
   EXPECT_EQ(judge(report).may_fail, "nothing: 1+0 has no redundancy");
 }
 
+TEST(MayFail, names_no_scheme_without_a_quorum) {
+  ClusterReport report = small_cluster(1, 1);
+  report.rs = {1, 0};
+  report.state.reset();
+  const Verdict verdict = judge(report);
+  EXPECT_EQ(verdict.may_fail.find("1+0"), std::string::npos);
+  for (const auto& [text, cause] : verdict.causes)
+    EXPECT_NE(cause.kind, ProblemKind::no_redundancy) << text;
+}
+
 TEST(Status, damage_that_is_not_in_the_repair_queue_yet_is_no_health) {
   ClusterReport report = three_nodes();
   report.nodes[1].heal.reports_waiting = 2;

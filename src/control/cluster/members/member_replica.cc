@@ -20,6 +20,16 @@ constexpr int kLostTimeouts = 5;  // election timeouts
 constexpr const char* kIdentityFile = "/replica";
 constexpr const char* kRaftDirectory = "raft";
 
+// A damaged replica cannot tell reliably which other voters exist.
+void log_damaged_replica(NodeId self, const std::string& problem) {
+  telemetry::log_error("found the local metadata replica damaged",
+                       {{"node", telemetry::node_name(self)},
+                        {"error", problem},
+                        {"advice",
+                         "Stop the node and run `predastore recover`, unless other voters have a "
+                         "quorum: they replace the replica automatically"}});
+}
+
 // Whether the group has committed a configuration without `node`. The leader also lists an
 // uncommitted configuration, which another leader can undo. So a second response must show that a
 // majority has stored the log of the first.
@@ -112,8 +122,7 @@ Task<Result<void>> MemberReplica::open_what_is_there() {
   problem_ = opened.error().to_string();
   raft::Copies* const copies = options_.replica.copies;
   if (copies != nullptr) (void)co_await copies->leave(problem_);
-  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
-                       {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
+  log_damaged_replica(options_.self, problem_);
   co_return Result<void>{};
 }
 
@@ -259,8 +268,7 @@ Task<void> MemberReplica::give_up() {
   co_await lost->stop();
   if (stopping_.is_stopping()) co_return;
   problem_ = lost->status().failure;
-  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
-                       {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
+  log_damaged_replica(options_.self, problem_);
   inner_.reset();
   identity_.reset();
   lost_at_.reset();
