@@ -25,6 +25,7 @@
 #include "kv/file_count.h"
 #include "kv/flush_guard.h"
 #include "kv/kv.h"
+#include "kv/overlay_store.h"
 #include "kv/rocks_env.h"
 #include "kv/scan_compaction.h"
 #include "telemetry/log.h"
@@ -480,6 +481,28 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
     space->waits = true;
     PREDA_CHECK(store->adjust_write_stalls(/*is_opening=*/true));
   }
+  return std::unique_ptr<KeyValueStore>{std::move(store)};
+}
+
+Result<std::unique_ptr<KeyValueStore>> open_rocks_read_only(RocksOptions options) {
+  if (options.monitor == nullptr) options.monitor = std::make_shared<IoMonitor>();
+  const auto space = std::make_shared<SpacePolicy>();
+  PREDA_TRY(auto env, make_rocks_env(options.monitor, space));
+  if (options.path.empty() || env->FileExists(options.path + "/CURRENT").IsNotFound())
+    return make_error(ErrorCode::NotFound, "found no database in " + options.path);
+  const auto descriptors = family_descriptors(options);
+  options.use_wal = true;  // such a store neither compacts after scans nor flushes when it closes
+  rocksdb::DBOptions database = database_options(options, env.get());
+  database.create_if_missing = database.create_missing_column_families = false;
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  rocksdb::DB* opened = nullptr;
+  const rocksdb::Status status =
+      rocksdb::DB::OpenForReadOnly(database, options.path, descriptors, &handles, &opened);
+  if (!status.ok()) return error_of(status, "open " + options.path);
+  auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
+                                            std::move(handles), options, space,
+                                            std::make_shared<FlushGuard>());
+  PREDA_CHECK(store->remove_range_deletions());  // only detects them here
   return std::unique_ptr<KeyValueStore>{std::move(store)};
 }
 
