@@ -393,6 +393,9 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
     co_return S3Error{S3Code::NotImplemented}.with("Header", std::string(operation.name));
   if (operation.feature > permit.state().feature_level()) co_return needs_upgrade(operation.name);
   PREDA_CO_CHECK(reject_minio_extensions(request));
+  if (options_.is_read_only && !operation.is_read())
+    co_return S3Error{S3Code::ServiceUnavailable,
+                      "The server rejects all changes, because its file system is read-only."};
   if (operation.reads_feed()) {
     PREDA_CO_TRY(trace.feed_slot, options_.feed_readers->admit(permit.identity().account.id));
     turns_.end(request.exchange, false);

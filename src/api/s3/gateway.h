@@ -58,6 +58,7 @@ struct GatewayOptions {
   std::string host_id = "predastore";                        // x-amz-id-2: which gateway answered
   Duration metadata_timeout = 30s;
   Duration auth_timeout = 10s;
+  bool is_read_only = false;  // the node's file system is
   bool takes_signature_v2 = true;
   Duration settings_kept_for = 500ms;  // of buckets, at this gateway: a change is known by then
   Duration answer_patience = 5s;       // of copies and completions before their answer begins

@@ -41,6 +41,7 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
     fmt::print(stderr, "{} was older than its saved copy: updated the drives\n", config.path);
   }
   config.absent_mounts = survey.absent_mounts(config);
+  config.read_only_reason = find_read_only_reason(survey, config);
   return config;
 }
 

@@ -141,6 +141,7 @@ Result<node::Config> prepare_node(const ServerSettings& settings) {
   if (!plan) return create_node(settings, survey, directories);
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
+  config.read_only_reason = find_read_only_reason(survey, config);
   config.startup = settings.startup;
   config.startup.minio.directory_buckets = find_bucket_directories(settings, config);
   return config;

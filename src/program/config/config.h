@@ -189,6 +189,7 @@ struct Config {
   std::vector<std::string>
       absent_mounts;                // nothing is written beneath these until they are mounted
   bool is_saved_on_drives = false;  // see NodeSaver
+  std::string read_only_reason{};   // not empty: the node serves only reads; see ReadOnlyStorage
   StartupOptions startup{};
 };
 

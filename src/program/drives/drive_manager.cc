@@ -76,6 +76,8 @@ DriveManager::DriveManager(Environment env, Parts parts)
 
 Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call) {
   if (call.verb == DriveVerb::list) co_return list();
+  if (!parts_.config.read_only_reason.empty())
+    co_return make_error(ErrorCode::Conflict, parts_.config.read_only_reason);
   if (call.verb == DriveVerb::scrub) {
     PREDA_CO_CHECK(parts_.drives.start_scrub(call.path));
     co_return list();

@@ -35,6 +35,7 @@ struct Shared {
   SettingsSync* settings = nullptr;
 };
 
+void attach_read_only(Registry& registry, const Host& host, Shared& shared);
 void attach_backups(Registry& registry, const Host& host, Shared& shared);
 void attach_keys(Registry& registry, const Host& host, Shared& shared);
 void attach_settings(Registry& registry, const Host& host, Shared& shared);
@@ -47,8 +48,8 @@ void attach_replication(Registry& registry, const Host& host, Shared& shared);
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
   for (const auto attach :
-       {attach_backups, attach_keys, attach_journal, attach_import, attach_notifications,
-        attach_standby, attach_replication, attach_settings})
+       {attach_read_only, attach_backups, attach_keys, attach_journal, attach_import,
+        attach_notifications, attach_standby, attach_replication, attach_settings})
     attach(registry, host, shared);
 }
 

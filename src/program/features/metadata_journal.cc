@@ -84,7 +84,8 @@ void attach_journal(Registry& registry, const Host& host, Shared& shared) {
   registry.messages({Type::survey_drives, Type::list_fragments, Type::fetch_fragment,
                      Type::store_fragment, Type::remove_fragments, Type::journal_health},
                     journal);
-  registry.health({"the journal", std::bind_front(check_journal, &journal)});
+  if (host.options.config.read_only_reason.empty())
+    registry.health({"the journal", std::bind_front(check_journal, &journal)});
   registry.on(Event::stopping, [&journal] { journal.stop(); });
   registry.on_close([&journal] { return journal.close(); });
 }

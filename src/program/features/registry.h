@@ -56,7 +56,12 @@ class Registry {
   void task(auto& worker, bool runs = true) {
     tasks([&worker, runs](TaskList& list) { list.start(worker, runs); });
   }
-  void tasks(std::function<void(TaskList&)> starter) { starters_.push_back(std::move(starter)); }
+  void tasks(std::function<void(TaskList&)> starter) { starters_.push_back({std::move(starter)}); }
+  // A task that reads depend on. Only these run on a node with a read-only file system.
+  void read_task(auto& worker, bool runs = true) {
+    task(worker, runs);
+    starters_.back().serves_reads = true;
+  }
   void job(JobKind kind, jobs::JobRunner::Work work) { runner_.handle(kind, std::move(work)); }
   void messages(std::initializer_list<rpc::MessageType> types, auto& handler) {
     for (const rpc::MessageType type : types)
@@ -82,8 +87,10 @@ class Registry {
   // For the node.
   const std::vector<admin::Route>& route_table() const { return routes_; }
   std::span<const admin::HealthCheck> health_checks() const { return checks_; }
-  void start(TaskList& list) const {
-    for (const auto& starter : starters_) starter(list);
+  void start(TaskList& list, bool is_read_only = false) const {
+    for (const Starter& starter : starters_) {
+      if (starter.serves_reads || !is_read_only) starter.start(list);
+    }
   }
   void notify(Event event) {
     for (const auto& hook : hooks_[event]) hook();
@@ -96,10 +103,15 @@ class Registry {
   }
 
  private:
+  struct Starter {
+    std::function<void(TaskList&)> start;
+    bool serves_reads = false;
+  };
+
   rpc::Server& server_;
   jobs::JobRunner& runner_;
   std::vector<std::shared_ptr<void>> parts_;
-  std::vector<std::function<void(TaskList&)>> starters_;
+  std::vector<Starter> starters_;
   std::vector<admin::Route> routes_ = admin::core_routes();
   std::vector<admin::HealthCheck> checks_;
   std::map<Event, std::vector<std::function<void()>>> hooks_;

@@ -122,8 +122,8 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.address_flush);
   parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
   parts.tasks.start(*parts.registry);
-  parts.tasks.start(*parts.upgrades);
-  parts.attached->start(parts.tasks);
+  parts.tasks.start(*parts.upgrades, !is_read_only());
+  parts.attached->start(parts.tasks, is_read_only());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   parts.duties.spawn(watch_metadata_space());
@@ -142,6 +142,7 @@ void Node::drain() {
 }
 
 Task<Result<void>> Node::complete_journal(Instant deadline) {
+  if (is_read_only()) co_return Result<void>{};
   co_return co_await features().journal->departure().complete(others(), deadline);
 }
 
@@ -224,17 +225,30 @@ bool Node::is_voter() const {
   return true;
 }
 
+// A replica that forgets its votes and entries must not take part in a larger group.
+Result<void> Node::check_sole_replica() const {
+  if (parts_->replica->group().members.size() == 1 && parts_->replica->status().is_voter) return {};
+  return make_error(ErrorCode::Io,
+                    config().read_only_reason +
+                        ", but that requires a single node with intact metadata. Repair the file "
+                        "system or copy it to another disk, and then run `predastore recover`");
+}
+
 Task<Result<void>> Node::open_metadata() {
   PREDA_CO_CHECK(co_await open_state());
   is_named_alone_ = config().nodes.size() == 1;
   co_await remember_nodes();
   PREDA_CO_CHECK(co_await open_replica());
+  if (is_read_only()) {
+    PREDA_CO_CHECK(check_sole_replica());
+  }
   if (is_voter()) explain_missing_metadata();
   meta::MetaOptions meta_options;
   meta_options.self = config().node_id;
   if (is_voter()) meta_options.bootstrap = bootstrap();
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
+  meta_options.read_only_reason = config().read_only_reason;
   meta_options.others = [this] { return others(); };
   meta_options.voters = [this] { return registry().voters(); };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
@@ -377,7 +391,7 @@ cluster::NodeStatus Node::status() const {
   status.version = build_name();
   status.feature_level = options_.known_level;
   status.is_metadata_near_full = status.replica.is_voter && parts_->metadata_space.is_near_full();
-  status.is_metadata_full = !options_.has_room();
+  status.is_metadata_full = !is_read_only() && !options_.has_room();
   status.is_starting = is_starting_;
   status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
   const Instant now = env_.clock.now();

@@ -199,6 +199,8 @@ class Node {
   void start_tasks();
   Task<Result<void>> open_services();
   Task<Result<void>> open_replica();
+  bool is_read_only() const { return !config().read_only_reason.empty(); }
+  Result<void> check_sole_replica() const;
   bool is_voter() const;
   std::vector<NodeId> others() const;  // that have not departed
   void note_damage(const ShardKey& key);

@@ -64,6 +64,7 @@ Task<Result<void>> Node::open_drives() {
   options.store.has_automatic_file_size = options_.has_automatic_shard_file_size;
   options.memory_limit_bytes = options_.memory_limit_bytes;
   options.store.direct_io = options_.direct_io;
+  options.store.run_compaction = !is_read_only();
   options.store.open_files_max = options_.shard_files_open_max;
   drives::set_upkeep(options.store, config().upkeep);
   options.give_up_after = options_.drive_give_up_after;

@@ -54,6 +54,7 @@
 #include "node/service_manager.h"
 #include "node/startup/metrics_port.h"
 #include "node/startup/provisioning.h"
+#include "node/startup/read_only_storage.h"
 #include "node/startup/side_server.h"
 #include "node/startup_progress.h"
 #include "telemetry/log.h"
@@ -120,10 +121,11 @@ void limit_stores(NodeOptions& options, const FileShares& files) {
 class Process {
  public:
   Process(ProductionHost& host, LoopThreads& other_loops, drives::MetadataPlace place,
-          FileShares files)
+          FileShares files, ReadOnlyStorage* read_only)
       : host_(host),
+        read_only_(read_only),
         other_loops_(other_loops),
-        env_(host.environment()),
+        env_(read_only != nullptr ? read_only->environment() : host.environment()),
         config_(std::move(place.config)),
         copies_(std::move(place.copies)),
         files_(files),
@@ -175,8 +177,12 @@ class Process {
         boost::asio::post(env_.executor, [this, reason] { tasks_.spawn(leave_metadata(reason)); });
       };
     }
-    metadata_care_ = std::make_unique<MetadataCare>(host_, config_.data_dir, std::move(leave));
-    metadata_care_->equip(options);
+    if (read_only_ != nullptr) {
+      read_only_->equip(options);
+    } else {
+      metadata_care_ = std::make_unique<MetadataCare>(host_, config_.data_dir, std::move(leave));
+      metadata_care_->equip(options);
+    }
     limit_stores(options, files_);
     options.shard_files_open_max = files_.shard_files;
     options.refuse_peers = [this](std::set<NodeId> departed) {
@@ -239,7 +245,9 @@ class Process {
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
     }
-    PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
+    if (read_only_ == nullptr) {
+      PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
+    }
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
     loop_transports_ = std::vector<std::atomic<net::DualTransport*>>(other_loops_.size());
@@ -480,6 +488,7 @@ class Process {
   }
 
   ProductionHost& host_;
+  ReadOnlyStorage* read_only_;  // null: the node can write
   LoopThreads& other_loops_;
   NoFiles no_files_;  // for them
   Environment env_;
@@ -513,12 +522,18 @@ class Process {
 
 Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, Config config,
                                FileShares files) {
-  drives::MakeDrive make_drive = [&host](const std::string& reserve_in) {
-    return host.make_drive(reserve_in);
+  std::unique_ptr<ReadOnlyStorage> read_only;
+  if (!config.read_only_reason.empty()) {
+    telemetry::log_error("started in read-only mode", {{"reason", config.read_only_reason}});
+    read_only = std::make_unique<ReadOnlyStorage>(host);
+  }
+  const Environment env = read_only ? read_only->environment() : host.environment();
+  drives::MakeDrive make_drive = [&host, &read_only](const std::string& reserve_in) {
+    return read_only ? read_only->make_drive() : host.make_drive(reserve_in);
   };
   make_drive = drives::guard_mounts(config, std::move(make_drive));
-  auto search = drives::find_metadata(host.environment(), std::move(config), std::move(make_drive),
-                                      leave_to_next_start);
+  auto search =
+      drives::find_metadata(env, std::move(config), std::move(make_drive), leave_to_next_start);
   auto place = co_await with_startup_progress(host.loop.clock(), std::move(search));
   if (!place) {
     telemetry::log_error("failed to start", {{"error", place.error().to_string()}});
@@ -526,7 +541,11 @@ Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, C
   }
   if (const auto mounted = drives::check_mounted(place->config, place->config.data_dir); !mounted)
     end_unserved(mounted.error());
-  Process process{host, other_loops, *std::move(place), files};
+  if (read_only && place->copies) {  // the newest copy is selected, and will not change
+    co_await place->copies->close();
+    place->copies.reset();
+  }
+  Process process{host, other_loops, *std::move(place), files, read_only.get()};
   co_return co_await process.run();
 }
 

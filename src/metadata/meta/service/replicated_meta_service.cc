@@ -40,6 +40,7 @@ class Service final : public ReplicatedMetaService {
 
   // An older replica stops at a command that it does not know, so none may enter the log.
   Task<Result<pb::Answer>> execute(pb::Command command, WriteDeadline deadline) override {
+    if (!options_.read_only_reason.empty()) return reject_as_read_only();
     if (state_.feature_level() < command_info(command).required_level)
       return propose_if_supported(std::move(command), std::move(deadline));
     return propose(std::move(command), std::move(deadline));
@@ -71,6 +72,10 @@ class Service final : public ReplicatedMetaService {
   void attach(rpc::Server& server);
 
  private:
+  // Callers would retry after Conflict or Unavailable.
+  Task<Result<pb::Answer>> reject_as_read_only() const {
+    co_return make_error(ErrorCode::Io, options_.read_only_reason);
+  }
   Task<Result<pb::Answer>> propose(pb::Command command, WriteDeadline deadline) {
     if (command_info(command).origin == CommandInfo::Origin::leader)
       return proposer_.propose_here(std::move(command), deadline.at);
@@ -100,6 +105,7 @@ class Service final : public ReplicatedMetaService {
 constexpr Duration kServeMax = 30s;  // for a request that came without a deadline
 
 void Service::attach(rpc::Server& server) {
+  if (!options_.read_only_reason.empty()) return;  // forwarded proposals bypass execute()
   proposer_.leader().serve(server,
                            [this](rpc::Call call) { return serve_propose(std::move(call)); });
   server.handle(rpc::MessageType::query,

@@ -37,6 +37,7 @@ struct MetaOptions {
   FlushPolicy flush;
   std::size_t waiting_max = 4096;          // proposals at the leader; more are refused
   std::size_t entry_bytes_max = 1u << 20;  // of commands packed into one entry
+  std::string read_only_reason{};          // not empty: every command fails with this text
 };
 
 // The metadata service of a node that has a replica. Writes are executed exactly once, through

@@ -1,21 +1,30 @@
 #include "cli/drives/drive_survey.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <future>
 #include <memory>
 #include <utility>
 
+#include "env/open_path.h"
 #include "env/thread_pool.h"
 
 namespace predastore::cli {
 namespace {
 
 constexpr std::chrono::seconds kDirectoryReadTimeout{20};  // a disk may have to spin up
+
+// Changes nothing. A file system that has failed need not show it in its mount flags.
+bool rejects_writes(const std::string& path) {
+  const Descriptor file{::open(path.c_str(), O_WRONLY | O_CLOEXEC)};
+  return file.get() < 0 && errno == EROFS;
+}
 
 DirectoryContents read_contents(const std::string& directory) {
   DirectoryContents found;
@@ -31,6 +40,7 @@ DirectoryContents read_contents(const std::string& directory) {
     return found;
   }
   found.identity = drives::load_drive_identity(directory);
+  found.is_read_only = rejects_writes(directory + (found.identity ? "/drive.id" : "/drives.list"));
   found.map = drives::load_drive_map(directory);
   if (auto saved = drives::load_saved_files(directory)) found.saved_files = *std::move(saved);
   auto home = drives::load_home_files(found.path);

@@ -18,6 +18,7 @@ struct DirectoryContents {
   std::string path;     // with links resolved
   std::string problem;  // why the directory cannot be read
   bool exists = false;
+  bool is_read_only = false;  // a drive or data directory on a read-only file system
   std::set<std::string> names;
   std::optional<shard::DriveIdentity> identity;
   std::optional<shard::DriveMap> map;

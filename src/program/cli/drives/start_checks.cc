@@ -2,12 +2,15 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
 
 #include <cerrno>
 #include <string>
 #include <utility>
 
+#include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/members/members_file.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/unmounted_drive.h"
 #include "env/host.h"
@@ -15,6 +18,18 @@
 #include "env/run_task.h"
 
 namespace predastore::cli {
+namespace {
+
+// The node checks this again with its replica.
+bool is_only_member(const node::Config& config) {
+  if (const auto text = node::load_text(config.path + ".members")) {
+    const auto members = cluster::decode_known_members(as_bytes(*text));
+    if (members && members->cluster == config.cluster_id) return members->nodes.size() == 1;
+  }
+  return config.nodes.size() == 1;
+}
+
+}  // namespace
 
 // A running server holds a lock on each of its drives.
 Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
@@ -44,6 +59,29 @@ Result<void> check_has_metadata(DriveSurvey& survey, node::Config config) {
       found.error().code,
       fmt::format("{}. {} was not updated: correct its paths before you run a `meta` command",
                   found.error().detail, config.path));
+}
+
+std::string find_read_only_reason(DriveSurvey& survey, const node::Config& config) {
+  const std::vector<node::DriveEntry> all = node::drives_of(config);
+  std::vector<std::string> read_only;
+  std::size_t writable = 0;
+  for (const node::DriveEntry& drive : all) {
+    const DirectoryContents& found = survey.at(drive.directory);
+    if (found.is_read_only)
+      read_only.push_back(found.path);
+    else if (found.identity)
+      ++writable;
+  }
+  const RsConfig rs = config.is_rs_automatic ? cluster::automatic_rs(all.size()) : config.rs;
+  const bool has_shards = read_only.size() <= rs.parity_shards && writable >= rs.data_shards;
+  const bool has_copies = config.metadata.copies != 1 && node::copies_for(rs, all.size()) > 1;
+  const DirectoryContents& data = survey.at(config.data_dir);
+  const bool has_metadata = has_copies ? writable > all.size() / 2 : !data.is_read_only;
+  if (data.is_read_only) read_only.push_back(data.path);
+  if (read_only.empty() || (has_shards && has_metadata) || !is_only_member(config)) return {};
+  return fmt::format(
+      "node {} serves only reads, because it started with a read-only file system at {}",
+      config.node_name, fmt::join(read_only, ", "));
 }
 
 }  // namespace predastore::cli

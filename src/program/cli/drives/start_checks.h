@@ -10,4 +10,7 @@ namespace predastore::cli {
 Result<void> check_not_running(DriveSurvey& survey, const node::Config& config);
 Result<void> check_has_metadata(DriveSurvey& survey, node::Config config);
 
+// For Config::read_only_reason. Empty if other drives or nodes can replace the read-only ones.
+std::string find_read_only_reason(DriveSurvey& survey, const node::Config& config);
+
 }  // namespace predastore::cli

@@ -121,10 +121,10 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   shared.keys = &manager;
   shared.key_service = &registry.create<kms::CachedKeyService>(host.env, manager);
 
-  registry.task(keyring, has_keyring);
+  registry.read_task(keyring, has_keyring);
   if (const kms::VaultOptions& vault = vault_options_of(config); !vault.address.empty()) {
     auto provider = std::make_unique<kms::VaultProvider>(host.env, vault);
-    registry.task(*provider);
+    registry.read_task(*provider);
     manager.set_external_provider(std::move(provider));
     registry.task(registry.create<kms::VersionCheck>(host.env.clock, manager));
   }

@@ -109,6 +109,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.waiting = waiting_;
   gateway.documents = documents_;
   gateway.host_id = config().node_name;
+  gateway.is_read_only = !config().read_only_reason.empty();
   gateway.on_request = count;
   gateway.on_transfer = std::bind_front(&ActivityHooks::on_transfer, activity);
   gateway.on_decided = options.audit;

@@ -1,0 +1,29 @@
+#include "features/features.h"
+
+namespace predastore::features {
+namespace {
+
+constexpr cluster::Advice kReadOnlyAdvice{
+    "read_only",
+    "Copy the objects to another server. Then repair or replace the disk, and restart the node.",
+    nullptr, true};
+
+// No failure is allowed: the node verifies neither its shards nor its metadata copies.
+Task<Result<FeatureHealth>> report_read_only(const node::Config* config, Instant /*deadline*/) {
+  FeatureHealth health;
+  health.findings.push_back(
+      {{.node = config->node_name, .advice = &kReadOnlyAdvice}, config->read_only_reason, false});
+  health.unknown.emplace_back("a read-only node verifies neither shards nor metadata copies");
+  co_return health;
+}
+
+}  // namespace
+
+void attach_read_only(Registry& registry, const Host& host, Shared& /*shared*/) {
+  if (host.options.config.read_only_reason.empty()) return;
+  registry.health({.subject = "redundancy",
+                   .run = std::bind_front(report_read_only, &host.options.config),
+                   .guards_data = true});
+}
+
+}  // namespace predastore::features
