@@ -3,6 +3,7 @@
 
 #include "cli/commands.h"
 #include "cli/json_output.h"
+#include "cli/recovery/server_user.h"
 #include "config/config.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/drive_edit.h"
@@ -130,6 +131,7 @@ Task<void> check_journal_files(Environment env, std::string directory, shard::Fs
 
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   PREDA_CO_TRY(const NodeDrives drives, co_await find_drives(env, options));
+  PREDA_CO_CHECK(become_server_user(drives.config));  // opening an index creates files
   std::vector<shard::PlacedReport> reports;
   FsckOutput output{options.is_json};
   for (const shard::DrivePlace& place : drives.places) {
