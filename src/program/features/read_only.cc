@@ -11,9 +11,9 @@ constexpr cluster::Advice kReadOnlyAdvice{
 // No failure is allowed: the node verifies neither its shards nor its metadata copies.
 Task<Result<FeatureHealth>> report_read_only(const node::Config* config, Instant /*deadline*/) {
   FeatureHealth health;
-  health.findings.push_back(
-      {{.node = config->node_name, .advice = &kReadOnlyAdvice}, config->read_only_reason, false});
-  health.unknown.emplace_back("a read-only node verifies neither shards nor metadata copies");
+  const admin::Finding finding{
+      {.node = config->node_name, .advice = &kReadOnlyAdvice}, config->read_only_reason, false};
+  health.copies = FeatureHealth::Copies{0, finding};
   co_return health;
 }
 
@@ -21,9 +21,7 @@ Task<Result<FeatureHealth>> report_read_only(const node::Config* config, Instant
 
 void attach_read_only(Registry& registry, const Host& host, Shared& /*shared*/) {
   if (host.options.config.read_only_reason.empty()) return;
-  registry.health({.subject = "redundancy",
-                   .run = std::bind_front(report_read_only, &host.options.config),
-                   .guards_data = true});
+  registry.health({"the file system", std::bind_front(report_read_only, &host.options.config)});
 }
 
 }  // namespace predastore::features
