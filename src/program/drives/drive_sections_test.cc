@@ -114,6 +114,9 @@ TEST(DriveEdits, a_removal_releases_only_an_empty_or_failed_drive) {
   EXPECT_FALSE(is_marked_for_removal(draining.text, draining.config, "/mnt/b"));
 
   drive.leaving = true;
+  drive.journal_wait = "a checkpoint";
+  EXPECT_EQ(step(draining).after.text, draining.text);
+  drive.journal_wait.reset();
   EXPECT_EQ(step(draining).after.config.drives.size(), 1U);
   drive.state = "rebuilding";
   EXPECT_EQ(step(draining).after.text, draining.text);

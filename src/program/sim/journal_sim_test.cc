@@ -1,6 +1,7 @@
 // Whole nodes that lose all their metadata, and restore it from the drives.
 #include <gmock/gmock.h>
 
+#include "cluster/topology/topology_changes.h"
 #include "features/features.h"
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/drive_scan.h"
@@ -276,7 +277,7 @@ TEST_F(SimulatedJournal, nodes_that_stop_one_after_another_complete_it) {
   for (const std::size_t stopped : {leader(), gateway_}) {
     put_each_form("data", "key" + std::to_string(stopped));
     node(stopped).drain();
-    ASSERT_TRUE(run(node(stopped).complete_journal(scheduler_.now() + 6s)));
+    ASSERT_TRUE(run_on(stopped, node(stopped).complete_journal(scheduler_.now() + 6s)));
     cluster_->kill(stopped, Cluster::Death::process);
     pass(5s);
   }
@@ -297,7 +298,7 @@ TEST_F(SimulatedJournal, a_stopping_node_waits_for_others_that_still_serve_reque
   node(first).drain();
   node(gateway_).drain();
   const Instant deadline = scheduler_.now() + 3s;
-  ASSERT_TRUE(run(node(first).complete_journal(deadline)));
+  ASSERT_TRUE(run_on(first, node(first).complete_journal(deadline)));
   EXPECT_GE(scheduler_.now(), deadline);
   ASSERT_TRUE(put("data", "late"));
   const Instant started = scheduler_.now();
@@ -306,6 +307,30 @@ TEST_F(SimulatedJournal, a_stopping_node_waits_for_others_that_still_serve_reque
   lose_metadata();
   restore();
   EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(SimulatedJournal, a_drained_node_leaves_only_after_the_replacing_checkpoint) {
+  start_with_bucket(4);
+  put_each_form("data", "key");
+  admin::Services services = node(gateway_).admin_services();
+  cluster::TopologyChanges changes{services.env, services.view, services.meta, services.membership,
+                                   services.check_journal};
+  const auto change = [&](repair::ShapeVerb verb) {
+    cluster::TopologyRequest request{.node = "n4"};
+    request.wish.verb = verb;
+    return run(changes.change_node(request));
+  };
+  const auto job = [this] { return run(meta().jobs(soon())).value().back(); };
+  ASSERT_FALSE(journal_files(3).empty());
+  fail_journal_writes(ErrorCode::Io);
+  ASSERT_TRUE(change(repair::ShapeVerb::drain));
+  ASSERT_TRUE(holds_within(
+      2min, [&] { return job().progress.detail.find("checkpoint") != std::string::npos; }));
+  EXPECT_THAT(change(repair::ShapeVerb::remove).error().detail, ::testing::HasSubstr("checkpoint"));
+  EXPECT_EQ(job().state, JobState::running);
+  watch_journal({});
+  ASSERT_TRUE(holds_within(5min, [&] { return job().state == JobState::done; }));
+  EXPECT_TRUE(change(repair::ShapeVerb::remove));
 }
 
 TEST_F(SimulatedJournal, an_idle_cluster_writes_nothing) {
