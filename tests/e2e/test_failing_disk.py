@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """A single node whose disks are about to go: read-only file systems, a clean stop, a removed drive
 and damaged metadata."""
-import hashlib
 import shutil
 
 import disks
@@ -49,13 +48,9 @@ class FailingDisk(DirectoryTest):
         for key, body in self.objects.items():
             self.assertTrue(client.get_object(Bucket="data", Key=key)["Body"].read() == body, key)
 
-    def digests(self):
-        files = (path for path in self.disk.rglob("*") if path.is_file())
-        return {path: hashlib.sha256(path.read_bytes()).digest() for path in files}
-
     def check_read_only_start(self):
         disks.mount("-o", "remount,ro", self.disk)
-        before = self.digests()
+        before = harness.sha256_of_tree(self.disk)
         self.start()
         self.wait_for_status(
             lambda status: all(each["code"] != "drive_rebuilding" for each in status["problems"]),
@@ -73,7 +68,7 @@ class FailingDisk(DirectoryTest):
             self.assertIn("serves only reads", self.run_admin(*command).stderr)
         self.end(self.process)
         self.assertEqual(self.process.returncode, 0)
-        self.assertEqual(self.digests(), before)
+        self.assertEqual(harness.sha256_of_tree(self.disk), before)
 
         self.start()
         self.wait_healthy()

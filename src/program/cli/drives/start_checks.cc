@@ -9,13 +9,13 @@
 #include <string>
 #include <utility>
 
-#include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/members/members_file.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/open_path.h"
 #include "env/run_task.h"
+#include "model/rs_scheme.h"
 
 namespace predastore::cli {
 namespace {
@@ -72,7 +72,7 @@ std::string find_read_only_reason(DriveSurvey& survey, const node::Config& confi
     else if (found.identity)
       ++writable;
   }
-  const RsConfig rs = config.is_rs_automatic ? cluster::automatic_rs(all.size()) : config.rs;
+  const RsConfig rs = config.is_rs_automatic ? automatic_rs(all.size()) : config.rs;
   const bool has_shards = read_only.size() <= rs.parity_shards && writable >= rs.data_shards;
   const bool has_copies = config.metadata.copies != 1 && node::copies_for(rs, all.size()) > 1;
   const DirectoryContents& data = survey.at(config.data_dir);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/dispatcher.h"
 #include "cluster/health/catch_up.h"
 #include "cluster/members/registry.h"
 #include "config/console_config.h"
