@@ -54,6 +54,8 @@ struct Services {
   std::function<Task<Result<api::DriveList>>(std::string node, DriveCall call)> drives{};
   // Conflict if turning the sweep on needs a confirmation.
   std::function<Task<Result<void>>(Instant deadline)> check_sweep{};
+  // See repair::JournalCheck.
+  std::function<Task<Result<void>>(NodeId, Instant deadline)> check_journal{};
 };
 
 }  // namespace predastore::admin

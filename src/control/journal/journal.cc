@@ -33,7 +33,6 @@ Journal::Journal(Environment env, Parts parts)
                          appender_}) {}
 
 void Journal::start(TaskList& tasks) {
-  tasks.start(guard_);
   tasks.start(survey_);
   tasks.start(appender_);
   tasks.start(checkpointer_);
@@ -77,7 +76,9 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
   }
   const std::optional<JournalEnd> end = request.journal_end;
   Response response;
-  if (type == rpc::MessageType::journal_health) {
+  if (request.flush.has_value() || request.leaving_node) {
+    PREDA_CO_CHECK(co_await departure_.serve(std::move(request), deadline));
+  } else if (type == rpc::MessageType::journal_health) {
     PREDA_CO_TRY(response.health, health());
   } else {
     PREDA_CO_TRY(response, co_await client_.call(parts_.self, type, std::move(request), deadline));
@@ -87,6 +88,7 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
     response.group = parts_.replica.group_id();
     response.applied_index = parts_.state.applied_index();
   }
+  if (departure_.needs_flush()) response.needs_flush = true;
   response.has_metadata = parts_.has_metadata();
   co_return response;
 }

@@ -5,6 +5,7 @@
 
 #include "env/task_list.h"
 #include "journal/compare/rollback_guard.h"
+#include "journal/departure.h"
 #include "journal/writer/checkpointer.h"
 
 namespace predastore::journal {
@@ -40,6 +41,7 @@ class Journal {
 
   RollbackGuard& guard() { return guard_; }
   FragmentStore& store() { return parts_.store; }
+  Departure& departure() { return departure_; }
   // For raft::ReplicaOptions.
   std::uint64_t retained_after() const;
   // For repair::RepairOptions. Also succeeds if only garbage collection can make space.
@@ -66,6 +68,9 @@ class Journal {
   Appender appender_;
   Checkpointer checkpointer_;
   RollbackGuard guard_;
+  Departure departure_{
+      env_.clock,
+      {parts_.self, parts_.meta, parts_.state, parts_.replica, client_, appender_, checkpointer_}};
 };
 
 }  // namespace predastore::journal

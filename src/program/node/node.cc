@@ -122,8 +122,8 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.address_exchange, options_.prober != nullptr);
   parts.tasks.start(*parts.members_writer, !parts.members_file->path().empty());
   parts.tasks.start(*parts.registry);
-  parts.tasks.start(*parts.upgrades);
-  parts.attached->start(parts.tasks);
+  parts.tasks.start(*parts.upgrades, !is_read_only());
+  parts.attached->start(parts.tasks, is_read_only());
   parts.duties.spawn(store_root_key());
   parts.duties.spawn(watch_room());
   parts.duties.spawn(watch_metadata_space());
@@ -138,6 +138,12 @@ void Node::give_up() { parts_->meta->give_up(); }
 void Node::drain() {
   parts_->survey->set_stopping();
   parts_->attached->notify(features::Event::draining);
+  features().journal->departure().announce_stop();
+}
+
+Task<Result<void>> Node::complete_journal(Instant deadline) {
+  if (is_read_only()) co_return Result<void>{};
+  co_return co_await features().journal->departure().complete(others(), deadline);
 }
 
 // First nobody asks any more, then what would have answered goes; the stores last.
@@ -219,16 +225,29 @@ bool Node::is_voter() const {
   return true;
 }
 
+// A replica that forgets its votes and entries must not take part in a larger group.
+Result<void> Node::check_sole_replica() const {
+  if (parts_->replica->group().members.size() == 1 && parts_->replica->status().is_voter) return {};
+  return make_error(ErrorCode::Io,
+                    config().read_only_reason +
+                        ", but that requires a single node with intact metadata. Repair the file "
+                        "system or copy it to another disk, and then run `predastore recover`");
+}
+
 Task<Result<void>> Node::open_metadata() {
   PREDA_CO_CHECK(co_await open_state());
   co_await remember_nodes();
   PREDA_CO_CHECK(co_await open_replica());
+  if (is_read_only()) {
+    PREDA_CO_CHECK(check_sole_replica());
+  }
   if (is_voter()) explain_missing_metadata();
   meta::MetaOptions meta_options;
   meta_options.self = config().node_id;
   if (is_voter()) meta_options.bootstrap = bootstrap();
   meta_options.write_epoch_interval = options_.write_epoch_interval;
   meta_options.flush = options_.flush;
+  meta_options.read_only_reason = config().read_only_reason;
   meta_options.others = [this] { return others(); };
   meta_options.voters = [this] { return registry().voters(); };
   meta_options.stamp_time = [this] { return parts_->clocks.time().now(); };
@@ -305,7 +324,8 @@ Task<Result<void>> Node::open_services() {
                                       *parts_->heal_peers,
                                       [this](const ShardKey& key) { note_damage(key); },
                                       [this] { return parts_->heal_peers->load(); },
-                                      config().is_rs_automatic};
+                                      config().is_rs_automatic,
+                                      std::bind_front(&Node::check_journal_left, this)};
   parts_->growing = std::make_unique<cluster::Growing>(env_, parts_->peers, services);
   attach_features();
   open_drive_tasks();
@@ -318,6 +338,10 @@ Task<Result<void>> Node::open_services() {
   for (const ShardKey& key : parts_->early_damage) parts_->repairer->report_damage(key);
   parts_->early_damage.clear();
   co_return Result<void>{};
+}
+
+Task<Result<void>> Node::check_journal_left(NodeId node, Instant deadline) const {
+  return features().journal->departure().check_released({node}, deadline);
 }
 
 void Node::open_repair() {
@@ -364,7 +388,7 @@ cluster::NodeStatus Node::status() const {
   status.version = build_name();
   status.feature_level = options_.known_level;
   status.is_metadata_near_full = status.replica.is_voter && parts_->metadata_space.is_near_full();
-  status.is_metadata_full = !options_.has_room();
+  status.is_metadata_full = !is_read_only() && !options_.has_room();
   status.is_starting = is_starting_;
   status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
   const Instant now = env_.clock.now();

@@ -137,7 +137,9 @@ class Node {
   // What waits for a leader of the metadata gets an error from now on: clients that are to be
   // answered before the end.
   void give_up();
-  void drain();       // interrupts the admin requests that wait for other services
+  void drain();  // interrupts the admin requests that wait for other services
+  // Between drain() and stop(), after the last response to a client.
+  Task<Result<void>> complete_journal(Instant deadline);
   Task<void> stop();  // once, while run() is under way
 
   const Config& config() const { return options_.config; }
@@ -199,6 +201,8 @@ class Node {
   void start_tasks();
   Task<Result<void>> open_services();
   Task<Result<void>> open_replica();
+  bool is_read_only() const { return !config().read_only_reason.empty(); }
+  Result<void> check_sole_replica() const;
   bool is_voter() const;
   std::vector<NodeId> others() const;  // that have not departed
   void note_damage(const ShardKey& key);
@@ -208,6 +212,7 @@ class Node {
   object::ObjectOptions object_options() const;
   void tell_loops(const NodeRecord& node);
   Task<void> stop_stores();
+  Task<Result<void>> check_journal_left(NodeId node, Instant deadline) const;
   void open_repair();
   void attach_handlers();
   Task<void> store_root_key();

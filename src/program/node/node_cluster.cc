@@ -54,6 +54,8 @@ Task<void> Node::remember_nodes() {
 
 void Node::explain_missing_metadata() const {
   if (parts_->replica->group_id() != 0) return;
+  // The replica has logged its damage, and no leader can appear.
+  if (config().nodes.size() == 1 && !parts_->replica->status().failure.empty()) return;
   if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory. If the metadata is lost, "
@@ -236,7 +238,8 @@ admin::Services Node::admin_services() {
           .region = config().region,
           .bucket_rs = [this] { return rs(); },
           .drives = std::bind_front(&drives::DriveRouter::execute, parts_->drive_router.get()),
-          .check_sweep = std::bind_front(features::check_sweep, features().journal, &meta())};
+          .check_sweep = std::bind_front(features::check_sweep, features().journal, &meta()),
+          .check_journal = std::bind_front(&Node::check_journal_left, this)};
 }
 
 void Node::open_view() {

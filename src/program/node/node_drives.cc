@@ -64,6 +64,7 @@ Task<Result<void>> Node::open_drives() {
   options.store.has_automatic_file_size = options_.has_automatic_shard_file_size;
   options.memory_limit_bytes = options_.memory_limit_bytes;
   options.store.direct_io = options_.direct_io;
+  options.store.run_compaction = !is_read_only();
   options.store.open_files_max = options_.shard_files_open_max;
   drives::set_upkeep(options.store, config().upkeep);
   options.give_up_after = options_.drive_give_up_after;
@@ -124,6 +125,10 @@ void Node::open_drive_tasks() {
   balance.load = [this] { return parts_->meter.load(); };
   parts_->balance = std::make_unique<repair::DriveBalance>(env_, std::move(balance), *parts_->meta,
                                                            *parts_->drives);
+  const auto check_journal = [this](DriveId drive, Instant deadline) {
+    return features().journal->departure().check_released(
+        {config().node_id, shard::short_id(drive).value()}, deadline);
+  };
   const drives::DriveManager::Parts parts{config(),
                                           drives(),
                                           meta(),
@@ -131,7 +136,8 @@ void Node::open_drive_tasks() {
                                           *parts_->balance,
                                           *parts_->saver,
                                           options_.copies.get(),
-                                          options_.make_drive};
+                                          options_.make_drive,
+                                          check_journal};
   parts_->drive_manager = std::make_unique<drives::DriveManager>(env_, parts);
   const drives::DriveRouter::Parts router{
       config().node_name,     state(),       registry(), parts_->peers,

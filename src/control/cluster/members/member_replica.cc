@@ -20,6 +20,16 @@ constexpr int kLostTimeouts = 5;  // election timeouts
 constexpr const char* kIdentityFile = "/replica";
 constexpr const char* kRaftDirectory = "raft";
 
+// A damaged replica cannot tell reliably which other voters exist.
+void log_damaged_replica(NodeId self, const std::string& problem) {
+  telemetry::log_error("found the local metadata replica damaged",
+                       {{"node", telemetry::node_name(self)},
+                        {"error", problem},
+                        {"advice",
+                         "Stop the node and run `predastore recover`, unless other voters have a "
+                         "quorum: they replace the replica automatically"}});
+}
+
 // Whether the group has committed a configuration without `node`. The leader also lists an
 // uncommitted configuration, which another leader can undo. So a second response must show that a
 // majority has stored the log of the first.
@@ -112,8 +122,7 @@ Task<Result<void>> MemberReplica::open_what_is_there() {
   problem_ = opened.error().to_string();
   raft::Copies* const copies = options_.replica.copies;
   if (copies != nullptr) (void)co_await copies->leave(problem_);
-  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
-                       {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
+  log_damaged_replica(options_.self, problem_);
   co_return Result<void>{};
 }
 
@@ -157,8 +166,9 @@ Task<void> MemberReplica::stop() {
   gate_.stop();
   co_await remote_.stop();
   while (is_becoming_) co_await became_.wait();
-  // Else the others would notice only after an election timeout that nobody leads.
-  co_await hand_over(env_.clock.now() + 2 * options_.replica.election_timeout);
+  // Else the others would notice only after an election timeout that nobody leads. The wait is
+  // short, because the successor may be stopping too.
+  co_await hand_over(env_.clock.now() + options_.replica.election_timeout / 2);
   const auto inner = inner_;
   if (inner != nullptr) co_await inner->stop();
 }
@@ -284,8 +294,7 @@ Task<void> MemberReplica::give_up() {
   co_await lost->stop();
   if (stopping_.is_stopping()) co_return;
   problem_ = lost->status().failure;
-  telemetry::log_error("found the local metadata replica damaged; waiting for its replacement",
-                       {{"node", telemetry::node_name(options_.self)}, {"error", problem_}});
+  log_damaged_replica(options_.self, problem_);
   inner_.reset();
   identity_.reset();
   lost_at_.reset();

@@ -77,7 +77,6 @@ class ReplicaFiles {
     options.path = co_await find_state();
     options.families = meta::family_names();
     options.large_values = meta::kInline;
-    options.is_read_only = true;
     auto open = [&open_kv, &options] { return open_kv(options); };
     auto store = co_await run_blocking(env_.blocking, open);
     if (!store) {

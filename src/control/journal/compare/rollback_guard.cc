@@ -86,6 +86,7 @@ Task<Result<void>> RollbackGuard::compare() {
   }
   gate_.open();
 
+  repeat_at_ = node_clock_.now() + kGuardTimeout;  // if a write fails
   if (const Cutoff unstored = parts_.appender.unstored_cutoff()) {
     PREDA_CO_CHECK(co_await store(*unstored));
     parts_.appender.set_unstored_cutoff(std::nullopt);
@@ -96,8 +97,7 @@ Task<Result<void>> RollbackGuard::compare() {
     PREDA_CO_CHECK(co_await store(first));
   }
   PREDA_CO_CHECK(co_await check_branches(&evidence.catalog, cutoff));
-  repeat_at_ =
-      node_clock_.now() + (evidence.has_failed_listing ? kGuardTimeout : kComparisonInterval);
+  if (!evidence.has_failed_listing) repeat_at_ = node_clock_.now() + kComparisonInterval;
   co_return Result<void>{};
 }
 
@@ -123,7 +123,10 @@ Task<RollbackGuard::Evidence> RollbackGuard::collect(std::vector<NodeId> nodes) 
     }
     evidence.has_absent_drives |= !response->failed_drives.empty();
     for (const DriveReport& drive : response->drives) drives.push_back({node, drive.id});
-    if (response->group != parts_.replica.group_id()) continue;
+    if (response->group != parts_.replica.group_id()) {
+      evidence.has_absent_nodes |= response->group.has_value();
+      continue;
+    }
     if (response->applied_index.value_or(0) <= evidence.newest_index) continue;
     evidence.newest_node = node;
     evidence.newest_index = *response->applied_index;

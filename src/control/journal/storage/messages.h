@@ -32,8 +32,13 @@ struct Request {
   std::optional<std::string> objection{};   // from the leader: see cluster::LeaderGate
   std::optional<JournalEnd> journal_end{};  // from a recovery, which requests a MetadataReport
   BufferChain file{};
+  // With journal_health, from feature::kJournalGuard on. The response is then empty or an error.
+  std::optional<bool> flush{};                  // write all committed entries first
+  std::optional<std::uint64_t> leaving_node{};  // may `drive` of this node leave? 0: all its drives
 };
-BOOST_DESCRIBE_STRUCT(Request, (), (drive, name, names, retained_after, objection, journal_end))
+BOOST_DESCRIBE_STRUCT(Request, (),
+                      (drive, name, names, retained_after, objection, journal_end, flush,
+                       leaving_node))
 
 struct DriveReport {
   std::uint64_t id = 0;  // a ShortDriveId
@@ -59,10 +64,11 @@ struct Response {
   std::optional<std::uint64_t> applied_index{};
   std::optional<MetadataReport> metadata{};
   BufferChain file{};
+  std::optional<bool> needs_flush{};  // the node is stopping, and its flush has not ended
 };
 BOOST_DESCRIBE_STRUCT(Response, (),
                       (drives, failed_drives, has_metadata, names, damaged, health, group,
-                       applied_index, metadata))
+                       applied_index, metadata, needs_flush))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

@@ -16,6 +16,7 @@
 #include "journal/compare/replica_position.h"
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
+#include "kv/overlay_store.h"
 #include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
 
@@ -77,7 +78,7 @@ Task<Result<journal::Sources>> OfflineNode::open() {
 Task<Result<void>> OfflineNode::inspect_replica(journal::Sources* sources) {
   PREDA_CO_TRY(const auto directories, co_await drives::find_metadata_directories(env_, config_));
   const journal::JournalEnd end = journal::end_of(sources->scan.catalog);
-  const cluster::OpenKv open_kv = kv::open_rocks;
+  const cluster::OpenKv open_kv = kv::open_rocks_read_only;
   std::optional<journal::ReplicaPosition>& newest = sources->local.replica;
   std::string newest_directory = config_.data_dir;
   for (const std::string& directory : directories) {

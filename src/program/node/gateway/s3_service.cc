@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/dispatcher.h"
 #include "cluster/health/catch_up.h"
 #include "cluster/members/registry.h"
 #include "config/console_config.h"
@@ -109,6 +110,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.waiting = waiting_;
   gateway.documents = documents_;
   gateway.host_id = config().node_name;
+  gateway.is_read_only = !config().read_only_reason.empty();
   gateway.on_request = count;
   gateway.on_transfer = std::bind_front(&ActivityHooks::on_transfer, activity);
   gateway.on_decided = options.audit;
