@@ -221,7 +221,7 @@ class Restore(KeyTest):
         for text in (output, self.problems()):
             for protection in ("default encryption", "versioning", "Object Lock", "rotations"):
                 self.assertIn(protection, text)
-        self.cli("cluster", "set", "--sweep", "on")
+        self.cli("cluster", "set", "--sweep", "on", "--yes")
         self.assertNotIn("may have reverted", self.problems())
 
     def test_a_restore_names_the_protections_that_it_may_have_reverted(self) -> None:

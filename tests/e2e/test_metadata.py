@@ -169,9 +169,9 @@ class Recovered(Members):
         self.assertNotEqual(running.returncode, 0, "a node that runs")
         self.cluster.stop()
         shutil.rmtree(self.data(2) / "meta")  # nobody reaches the third host
-        unsure = self.cluster.run("meta", "recover", "--config", config, check=False)
+        unsure = self.cluster.run("meta", "recover", "--config", config, "--accept-loss", check=False)
         self.assertEqual(unsure.returncode, 2, unsure.stderr)
-        harness.log(self.cluster.run("meta", "recover", "--config", config, "--yes").stdout)
+        harness.log(self.cluster.run("meta", "recover", "--config", config, "--accept-loss", "--yes").stdout)
         self.cluster.demo("start", 1, timeout=180, check=False)
         self.cluster.demo("start", 2, timeout=180, check=False)
         harness.wait_for("the new group is there", lambda: self.names_of_voters() == ["n1"], 120)

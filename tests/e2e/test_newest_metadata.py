@@ -94,6 +94,7 @@ class GrownNode(test_server_directory.DirectoryTest):
         self.diverge()
         for drive in self.directories[1:]:
             (drive / "metadata").rename(drive / "discarded")
+        self.command("meta", "recover", "--accept-loss", "--yes")
         self.assertEqual(self.start(), ["alone", "early"])
 
 

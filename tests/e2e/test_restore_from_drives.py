@@ -101,7 +101,7 @@ class ThreeNodes(JoinedClusterTest):
         load.wait_until_protected(cluster.expect_status)
 
         cluster.kill(1)
-        self.assert_rejected("a replica already exists")
+        self.assert_rejected("a replica already exists|node n. has a metadata replica")
         shutil.rmtree(cluster.dir / "n1/data/meta")
         (cluster.dir / "n1/data/meta").mkdir()
         self.assert_rejected("node n. has a metadata replica")

@@ -28,6 +28,7 @@ Journal::Journal(Environment env, Parts parts)
       appender_(env, {parts_.replica, parts_.state, client_, survey_, writer_,
                       [this] { checkpointer_.wake(); }}),
       checkpointer_(env, {parts_.meta, parts_.backups, client_, survey_, writer_, appender_,
+                          std::bind_front(&RollbackGuard::check_branches, &guard_),
                           parts_.has_clients, parts_.checkpoint_interval}),
       guard_(env.clock, {parts_.self, parts_.meta, parts_.state, parts_.replica, client_, survey_,
                          appender_}) {}

@@ -22,7 +22,7 @@ constexpr std::array kHelpSections = {
     std::pair{"Data commands",
               "bucket class lifecycle target watch kms import replication standby"},
     std::pair{"Cluster commands", "cluster cert node ring meta drive"},
-    std::pair{"Maintenance commands", "job rs heal scrub fsck inspect"}};
+    std::pair{"Maintenance commands", "job rs heal scrub recover fsck inspect"}};
 
 void group_by_task(const Command& root) {
   for (Command command : root.subcommands()) {
@@ -81,6 +81,7 @@ CommandLine program_commands() {
   add_standby_commands(root);
   add_topology_commands(root);
   add_meta_commands(root);
+  add_recover_command(root);
   add_drive_commands(root);
   Command version = root.command("version", "Print the version");
   version.runs(print_version, version.flag("--json", "Print JSON"));

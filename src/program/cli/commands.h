@@ -25,6 +25,7 @@ void add_import_commands(Command& root);
 void add_kms_commands(Command& root);
 void add_lifecycle_commands(Command& root);
 void add_meta_commands(Command& root);
+void add_recover_command(Command& root);
 void add_replication_commands(Command& root);
 void add_server_commands(Command& root);
 void add_standby_commands(Command& root);

@@ -17,6 +17,8 @@ namespace {
 constexpr Duration kRetryAfter = 200ms;
 constexpr Duration kAttemptTimeout = 5s;
 constexpr Duration kLeaderTimeout = 1s;
+// The leader first compares the journal files of a returning node with its log.
+constexpr Duration kFirstSweepDelay = 15s;
 constexpr std::size_t kEarlyDamageMax = 100'000;
 
 Environment metadata_env_of(Environment env, const NodeOptions& options) {
@@ -334,7 +336,9 @@ Task<Result<void>> Node::open_services() {
   adopt.configured_nodes = parts_->registry->nodes();
   parts_->adopter = std::make_unique<repair::Adopter>(env_, adopt, *parts_->meta,
                                                       parts_->care->own_shards(), *parts_->shards);
-  parts_->care->may_sweep = [this] { return parts_->adopter->is_done(); };
+  parts_->care->may_sweep = [this] {
+    return parts_->adopter->is_done() && env_.clock.now() >= serving_since_ + kFirstSweepDelay;
+  };
   for (const ShardKey& key : parts_->early_damage) parts_->repairer->report_damage(key);
   parts_->early_damage.clear();
   co_return Result<void>{};

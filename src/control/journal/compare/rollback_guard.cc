@@ -96,7 +96,7 @@ Task<Result<void>> RollbackGuard::compare() {
     const meta::JournalCutoff first{newest == 0 ? 0 : newest - 1, kEverything, kEverything, true};
     PREDA_CO_CHECK(co_await store(first));
   }
-  PREDA_CO_CHECK(co_await check_branches(&evidence.catalog, cutoff));
+  PREDA_CO_CHECK(co_await check_branches(&evidence.catalog));
   if (!evidence.has_failed_listing) repeat_at_ = node_clock_.now() + kComparisonInterval;
   co_return Result<void>{};
 }
@@ -153,9 +153,8 @@ std::string RollbackGuard::find_objection(const Evidence& evidence, const Cutoff
       proof, telemetry::node_name(parts_.self));
 }
 
-// A node that was rolled back and ran in isolation leaves a second branch. This log is the longer
-// one, so the cluster continues, but keeps the files and the shards of the other.
-Task<Result<void>> RollbackGuard::check_branches(const Catalog* catalog, Cutoff cutoff) {
+Task<Result<void>> RollbackGuard::check_branches(const Catalog* catalog) {
+  PREDA_CO_TRY(const Cutoff cutoff, co_await parts_.appender.current_cutoff());
   const std::vector<PieceName> ends = find_branch_ends(*catalog, cutoff);
   for (const PieceName& end : ends) {
     const auto link = co_await parts_.appender.load_link(end.last);
@@ -172,7 +171,7 @@ Task<Result<void>> RollbackGuard::check_branches(const Catalog* catalog, Cutoff 
     const meta::JournalCutoff ended{catalog->newest_history().value(), 0, 0, true};
     PREDA_CO_CHECK(co_await store(ended));
     if (const auto tenure = parts_.appender.tenure()) tenure->is_over = true;
-    break;
+    co_return make_error(ErrorCode::Conflict, "the journal has diverged");
   }
   co_return Result<void>{};
 }

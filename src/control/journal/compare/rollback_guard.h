@@ -29,6 +29,9 @@ class RollbackGuard final : public PeriodicTask {
 
   // Closes the gate. The leader passes its objection on, so that every node reports it.
   void object(const std::string& objection);
+  // A node that was rolled back and ran in isolation leaves a second branch. If this log is the
+  // longer one, the cluster continues in a new history, with the sweep off. The call then fails.
+  Task<Result<void>> check_branches(const Catalog* catalog);
   // On any node: the last segment on the drives that a recovery or restore has left behind.
   Task<Result<std::optional<PieceName>>> fetch_abandoned(Instant deadline);
 
@@ -49,7 +52,6 @@ class RollbackGuard final : public PeriodicTask {
   Task<void> find_recovery();
   Task<Evidence> collect(std::vector<NodeId> nodes);
   std::string find_objection(const Evidence& evidence, const Cutoff& cutoff) const;
-  Task<Result<void>> check_branches(const Catalog* catalog, Cutoff cutoff);
   Task<Result<void>> store(meta::JournalCutoff cutoff);
 
   Clock& node_clock_;

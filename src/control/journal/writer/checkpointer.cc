@@ -82,6 +82,7 @@ Task<Result<void>> Checkpointer::audit() {
                co_await parts_.meta.cluster_state(listed + kAuditTimeout));
   // A successor's checkpoint in progress would look like the remains of an interrupted one.
   PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, listed + kAuditTimeout));
+  PREDA_CO_CHECK(co_await parts_.check_branches(&listing.catalog));  // before any is deleted
   const std::vector<HistoryId> histories = listing.catalog.histories();
   if (!histories.empty() && histories.back() > tenure_->history) {
     tenure_->is_over = true;  // a restore would prefer that history

@@ -22,6 +22,7 @@ class Checkpointer final : public PeriodicTask {
     DriveSurvey& survey;
     PieceWriter& writer;
     Appender& appender;
+    std::function<Task<Result<void>>(const Catalog*)> check_branches;  // see RollbackGuard
     std::function<bool()> has_clients;
     Duration interval;  // between checkpoints, at most
   };

@@ -145,7 +145,7 @@ int restore_from_drives(const node::Config& config, const DriveRestoreOptions& o
   const Result<void> result = run_until_done(host.loop, command.run());
   if (!result) return fail(exit_code_for(result.error().code), result.error().detail);
   if (options.is_dry_run) {
-    fmt::print("dry run: nothing was changed\n");
+    if (!options.are_sources_shown) fmt::print("dry run: nothing was changed\n");
     return kExitOk;
   }
   if (!options.is_confirmed)

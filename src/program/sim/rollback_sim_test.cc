@@ -1,0 +1,254 @@
+// Disks return to a snapshot, and an operator follows the plan of `predastore recover`.
+#include <gmock/gmock.h>
+
+#include <bit>
+
+#include "cluster/members/recovery.h"
+#include "features/features.h"
+#include "journal/compare/replica_position.h"
+#include "journal/restore/drive_restore.h"
+#include "journal/restore/recovery_plan.h"
+#include "sim/key_value.h"
+#include "sim/testing/object_cluster.h"
+
+namespace predastore::sim {
+namespace {
+
+using journal::RecoveryPlan;
+using journal::RecoveryStep;
+using ::testing::HasSubstr;
+
+// `predastore recover --yes` on a machine whose server is stopped.
+class RecoverCommand {
+ public:
+  RecoverCommand(Scheduler& scheduler, Cluster& machines, std::size_t machine, std::uint32_t drives)
+      : disk_(machines.disk(machine)),
+        life_(scheduler, disk_, machines.network(), machines.node_of(machine), "recover",
+              disk_.incarnation()) {
+    for (std::uint32_t i = 0; i < drives; ++i)
+      drives_.push_back({{i + 1}, "/data/drives/" + std::to_string(i)});
+    for (std::size_t i = 0; i < machines.size(); ++i) {
+      const NodeId id = local_.nodes.emplace_back().id = machines.node_of(i);
+      options_.nodes[id] = "n" + std::to_string(i + 1);
+      life_.transport->set_address(id, options_.nodes[id] + ":7700");
+    }
+  }
+  Result<RecoveryPlan> run(bool accepts_loss, Instant deadline) {
+    return try_run(life_.host.process, run_and_close(accepts_loss), deadline).value();
+  }
+
+ private:
+  Task<Result<RecoveryPlan>> run_and_close(bool accepts_loss) {
+    auto plan = co_await plan_and_act(accepts_loss);
+    co_await client_.close();
+    co_await life_.transport->stop();
+    co_return plan;
+  }
+  Task<Result<RecoveryPlan>> plan_and_act(bool accepts_loss) {
+    journal::Sources sources;
+    PREDA_CO_TRY(sources.scan, co_await journal::scan_drives(&env_.clock, &client_, options_));
+    const journal::JournalEnd end = journal::end_of(sources.scan.catalog);
+    const auto own = co_await journal::verify_replica(env_, local_.data_dir, open_kv_, end);
+    if (own) sources.local.replica = *own;
+    PREDA_CO_TRY(const RecoveryPlan plan, journal::plan_recovery(sources, accepts_loss));
+    if (plan.step == RecoveryStep::rejoin || plan.step == RecoveryStep::restore)
+      disk_.wipe("/data/meta");
+    if (plan.step == RecoveryStep::recover) {
+      const auto cutoff =
+          journal::cutoff_for_recovery(sources, env_.clock.wall_now(), accepts_loss);
+      PREDA_CO_CHECK(co_await cluster::recover_metadata(env_, local_, open_kv_, cutoff));
+    } else if (plan.step == RecoveryStep::restore) {
+      journal::PieceReader reader{env_.clock, local_.cluster_id, client_, {}};
+      journal::DriveRestore restore{env_, reader, [](std::uint64_t, std::uint64_t) {}};
+      const journal::RestoreTarget newest;
+      PREDA_CO_TRY(const auto verified, co_await restore.verify(sources.scan.catalog, newest));
+      PREDA_CO_CHECK(co_await restore.restore(verified, local_, open_kv_));
+    }
+    co_return plan;
+  }
+
+  SimDisk& disk_;
+  Life life_;
+  Environment env_ = life_.host.environment();
+  cluster::LocalNode local_{NodeProgram::cluster_id(), life_.node, "", "/data", {}};
+  cluster::OpenKv open_kv_ = std::bind_front(&open_sim_store, std::ref(disk_));
+  journal::ScanOptions options_;
+  std::vector<journal::LocalDrive> drives_;
+  journal::FragmentStore store_{env_, [this] { return drives_; }};
+  rpc::Client remote_{env_, *life_.transport};
+  journal::FragmentClient client_{env_, life_.node, store_, &remote_};
+};
+
+// A bit for each disk that is rolled back. A single node has two data disks, and others have one.
+struct Rollback {
+  std::size_t nodes = 0;
+  unsigned system_disks = 0;
+  unsigned data_disks = 0;
+};
+
+std::vector<Rollback> all_rollbacks() {
+  std::vector<Rollback> all;
+  for (std::size_t nodes = 1; nodes <= 3; ++nodes) {
+    for (unsigned system = 0; system < 1U << nodes; ++system) {
+      for (unsigned data = 0; data < (nodes == 3 ? 8U : 4U); ++data)
+        all.push_back({nodes, system, data});
+    }
+  }
+  return all;
+}
+
+class SimulatedRollback : public ObjectCluster {
+ protected:
+  // Writes "old", takes the snapshots, writes "new", and leaves all machines off.
+  void prepare(Rollback rollback) {
+    tunables_.rs = {static_cast<std::uint8_t>(rollback.nodes == 3 ? 2 : 1), 1};
+    tunables_.drive_count = rollback.nodes == 1 ? 2 : 1;
+    tunables_.flush_interval = tunables_.sweep_interval = 1s;
+    tunables_.limits.write_epochs = 4;
+    start(rollback.nodes);
+    create_bucket("data", tunables_.rs);
+    ASSERT_TRUE(put("data", "old"));
+    pass(6s);
+    kill_all();
+    std::vector<std::shared_ptr<SimDisk::Inode>> snapshots;
+    for (std::size_t i = 0; i < rollback.nodes; ++i)
+      snapshots.push_back(cluster_->disk(i).snapshot());
+    ASSERT_TRUE(start_all());
+    pass(2s);
+    ASSERT_TRUE(put("data", "new"));
+    pass(6s);
+    kill_all();
+    for (std::size_t i = 0; i < rollback.nodes; ++i) {
+      if ((rollback.system_disks >> i & 1U) != 0)
+        cluster_->disk(i).roll_back(snapshots[i], "/data/meta");
+      for (std::size_t drive = 0; drive < tunables_.drive_count; ++drive) {
+        if ((rollback.data_disks >> (i + drive) & 1U) != 0)
+          cluster_->disk(i).roll_back(snapshots[i], "/data/drives/" + std::to_string(drive));
+      }
+    }
+  }
+  void kill_all() {
+    for (std::size_t i = 0; i < cluster_->size(); ++i) cluster_->kill(i, Cluster::Death::power);
+  }
+  bool serves(Duration within = 8s) {
+    return holds_within(within, [this] {
+      return cluster_->is_up(gateway_) && run(meta().cluster_state(scheduler_.now() + 500ms));
+    });
+  }
+  bool start_all() {
+    for (std::size_t i = 0; i < cluster_->size(); ++i) cluster_->start(i);
+    return serves();
+  }
+  bool has_name(const std::string& key) {
+    return run(node(gateway_).objects().open({"data", key}, {})).has_value();
+  }
+  int count_shards() {
+    std::size_t count = 0;
+    for (std::size_t i = 0; i < cluster_->size(); ++i)
+      count += run_on(i, node(i).drives().inventory(std::nullopt, 1000)).value().size();
+    return static_cast<int>(count);
+  }
+  Result<void> check_sweep() { return run(node(gateway_).admin_services().check_sweep(soon())); }
+
+  Result<RecoveryPlan> recover_on(std::size_t machine, bool accepts_loss = false) {
+    cluster_->kill(machine, Cluster::Death::process);
+    commands_.push_back(
+        std::make_unique<RecoverCommand>(scheduler_, *cluster_, machine, tunables_.drive_count));
+    Result<RecoveryPlan> plan = commands_.back()->run(accepts_loss, soon() + 300s);
+    cluster_->start(machine);
+    pass(3s);
+    return plan;
+  }
+  // Returns whether the command has reported a loss, which the operator has then accepted.
+  bool follow_runbook() {
+    std::size_t machine = 0;
+    Result<RecoveryPlan> plan = recover_on(machine);
+    if (plan && plan->step == RecoveryStep::elsewhere) {
+      machine = std::stoul(plan->node.substr(1)) - 1;
+      plan = recover_on(machine);
+    }
+    if (!plan) {
+      EXPECT_THAT(plan.error().detail, HasSubstr("cannot restore them"));
+      EXPECT_TRUE(recover_on(machine, true));
+    }
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      if (i == machine) continue;
+      EXPECT_EQ(recover_on(i).value().step, RecoveryStep::rejoin);
+    }
+    return !plan;
+  }
+
+ private:
+  std::vector<std::unique_ptr<RecoverCommand>> commands_;
+};
+
+class SimulatedRollbacks : public SimulatedRollback,
+                           public ::testing::WithParamInterface<Rollback> {};
+
+TEST_P(SimulatedRollbacks, a_proven_write_returns_or_is_reported_and_keeps_its_shards) {
+  const Rollback rollback = GetParam();
+  ASSERT_NO_FATAL_FAILURE(prepare(rollback));
+  const int data_disks = static_cast<int>(tunables_.rs.width());
+  const int intact_data_disks = data_disks - std::popcount(rollback.data_disks);
+  const bool has_replica = std::cmp_less(std::popcount(rollback.system_disks), rollback.nodes);
+  const bool has_data = intact_data_disks >= tunables_.rs.data_shards;
+
+  bool is_loss_reported = false;
+  if (!start_all()) {
+    pass(10s);  // the sweep would be due
+    is_loss_reported = follow_runbook();
+    ASSERT_TRUE(serves());
+  }
+  pass(25s);
+  EXPECT_EQ(has_name("new"), has_replica || has_data);
+  EXPECT_EQ(is_loss_reported, !has_replica && !has_data && intact_data_disks > 0);
+  EXPECT_EQ(check_sweep().has_value(), !is_loss_reported);
+  EXPECT_GE(count_shards(), 3 * (data_disks + intact_data_disks));
+  if (has_replica && !has_data) {
+    EXPECT_NE(verdict().state, cluster::State::healthy);
+  }
+  EXPECT_EQ(count_unreadable(), has_data ? 0U : 1U);
+}
+INSTANTIATE_TEST_SUITE_P(Of, SimulatedRollbacks, ::testing::ValuesIn(all_rollbacks()),
+                         [](const auto& each) {
+                           return fmt::format("nodes_{}_system_{:03b}_data_{:03b}",
+                                              each.param.nodes, each.param.system_disks,
+                                              each.param.data_disks);
+                         });
+
+TEST_F(SimulatedRollback, every_node_reports_it_also_after_the_leader_fails) {
+  prepare({3, 0b111, 0});
+  ASSERT_FALSE(start_all());
+  const std::size_t leader = node(0).replica().status().leader.value().value() - 1;
+  cluster_->kill(leader, Cluster::Death::power);
+  for (const std::size_t offset : {1U, 2U}) {
+    gateway_ = (leader + offset) % 3;
+    EXPECT_FALSE(serves());
+    EXPECT_FALSE(put("data", "more"));
+    EXPECT_THAT(verdict().reasons, ::testing::Contains(HasSubstr("was rolled back")));
+  }
+}
+
+TEST_F(SimulatedRollback, a_node_that_is_down_delays_the_start_by_seconds) {
+  prepare({3, 0, 0});
+  cluster_->start(0);
+  cluster_->start(1);
+  EXPECT_TRUE(serves(5s));
+}
+
+TEST_F(SimulatedRollback, a_shorter_branch_that_returns_late_turns_the_sweep_off) {
+  prepare({3, 0b111, 0b011});
+  cluster_->start(0);
+  cluster_->start(1);
+  ASSERT_TRUE(serves());
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(run(meta().put_setting("filler", "x", soon())));
+  pass(30s);
+  cluster_->start(2);
+  pass(30s);
+  EXPECT_TRUE(state().is_sweep_off);
+  EXPECT_FALSE(check_sweep());
+  EXPECT_EQ(count_shards(), 3 * (3 + 1));
+}
+
+}  // namespace
+}  // namespace predastore::sim
