@@ -106,6 +106,14 @@ struct ObjectPart {
   friend bool operator==(const ObjectPart&, const ObjectPart&) = default;
 };
 
+// The tags and the lock that a version had at the source of a standby.
+struct AttributeState {
+  std::int64_t from_ms = 0;
+  std::string tagging{};
+  ObjectLock lock{};
+  friend bool operator==(const AttributeState&, const AttributeState&) = default;
+};
+
 // What a user sees of an object. ETag without quotes: 32 hex digits, or those of the md5 of md5s,
 // "-N".
 struct ObjectRecord {
@@ -136,6 +144,12 @@ struct ObjectRecord {
   bool is_retained() const { return retained_id != RetainedId{}; }
   std::vector<ReplicaMark> replicas{};
   ReplicationStatus replication_status = ReplicationStatus::none;  // set by a lookup, not stored
+  std::vector<AttributeState> attribute_history{};  // oldest first; empty until they change
+
+  // The last change of the version at the source of a standby, apart from its removal.
+  std::int64_t changed_ms() const {
+    return attribute_history.empty() ? appeared_ms : attribute_history.back().from_ms;
+  }
 
   bool is_null_version() const { return version_id.empty() || version_id == kNullVersionId; }
   // Selects this version in any later state of the bucket.

@@ -65,6 +65,11 @@
   ROW(EndStandby, end_standby, apply_end_standby, void, kStandby, internal)                        \
   ROW(SetRewind, set_rewind, apply_set_rewind, void, kStandby, internal)                           \
   ROW(MoveRetained, move_retained, apply_move_retained, pb::DeleteResults, kStandby, internal)     \
+  ROW(FollowAttributes, follow_attributes, apply_follow_attributes, void, kConsistentPromotion,    \
+      internal)                                                                                    \
+  ROW(RewindAttributes, rewind_attributes, apply_rewind_attributes, pb::DeleteResults,             \
+      kConsistentPromotion, internal)                                                              \
+  ROW(TrimChanges, trim_changes, apply_trim_changes, void, kConsistentPromotion, internal)         \
   ROW(ExpireRetained, expire_retained, apply_expire_retained, pb::DeleteResults, kStandby,         \
       internal)                                                                                    \
   /* Lifecycle */                                                                                  \

@@ -46,8 +46,10 @@ struct RetainedSummary {
   std::int64_t horizon_ms = 0;     // versions that an earlier time needs have expired
   std::int64_t rewound_to_ms = 0;  // not 0: the bucket accepts no changes from its source
   bool is_rewinding = false;
-  std::int64_t expires_ms = 0;   // of all versions, once the standby has ended; else 0
-  bool had_other_owner = false;  // some versions may belong to another account
+  std::int64_t expires_ms = 0;          // of all versions, once the standby has ended; else 0
+  bool had_other_owner = false;         // some versions may belong to another account
+  std::int64_t indexed_after_ms = 0;    // the index of changes has all later ones; 0: no index
+  std::int64_t attributes_from_ms = 0;  // tags and locks can be rewound to this time; 0: to none
 };
 
 Task<Result<void>> put_standby_documents(Client* meta, StandbyDocuments documents,

@@ -64,7 +64,8 @@ Task<Result<std::vector<RetainedSummary>>> fetch_retained_summaries(Client* meta
   for (const pb::RetainedState& state : found.states()) {
     summaries.push_back({state.bucket(), state.versions(), state.bytes(), state.horizon_ms(),
                          state.rewound_to_ms(), state.is_rewinding(),
-                         state.ended_ms() + state.keep_ms(), state.had_other_owner()});
+                         state.ended_ms() + state.keep_ms(), state.had_other_owner(),
+                         state.indexed_after_ms(), state.attributes_from_ms()});
   }
   std::ranges::sort(summaries, {}, &RetainedSummary::bucket);
   co_return summaries;

@@ -56,6 +56,11 @@ class RetainedListing {
         return RetainedRange{kCompleted, markers,
                              markers + keys::latest_first(query_.markers_after_ms())};
       }
+      case pb::ListRetained::kChangedAfterMs:
+        return RetainedRange{
+            kCompleted,
+            keys::after_prefix(keys::changes_at(bucket_.incarnation, query_.changed_after_ms())),
+            keys::changes_at(bucket_.incarnation, kLatestMs)};
       case pb::ListRetained::kExpired: {
         const auto cutoff_ms = expiry_cutoff_ms(retained_, query_.expired(), safe_time_ms_);
         if (!cutoff_ms) return std::nullopt;

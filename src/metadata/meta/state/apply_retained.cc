@@ -2,9 +2,13 @@
 #include <cstddef>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "base/codec.h"
 #include "base/reason.h"
 #include "meta/standby.h"
+#include "meta/state/attribute_history.h"
+#include "meta/state/locks.h"
 #include "meta/state/retained_rows.h"
 #include "meta/state/versions.h"
 #include "model/limits.h"
@@ -14,6 +18,9 @@ namespace {
 
 // Other writes wait for a command, so one command handles a bounded number of parts.
 constexpr std::size_t kRetainedPartsMax = 20'000;
+constexpr std::size_t kTrimmedChangesMax = 1000;
+// Other nodes have dated the versions that precede the index, and their clocks can be ahead.
+constexpr std::int64_t kIndexStartDelayMs = 60'000;
 
 Result<StoredVersion> find_named_version(Versions& versions, const pb::VersionName& name) {
   if (name.retained_id() != 0)
@@ -50,6 +57,7 @@ Result<pb::DeleteResults> change_named_versions(Transaction& txn, const BucketRe
 Result<void> hide_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                           StoredVersion version) {
   if (version.record.removed_ms == 0) version.record.removed_ms = kLatestMs;
+  set_attributes(version.record, attributes_at(version.record, kLatestMs));
   return Versions{txn, bucket}.remove(key, version);
 }
 
@@ -82,6 +90,8 @@ Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::s
   PREDA_TRY(const auto occupant, rows.find(key, retained.version_selector()));
   if (occupant) return name_in_use();
   ObjectRecord record = as_live_version(retained);
+  // A version from before the bucket became a standby must not be dated now.
+  if (record.appeared_ms == 0) record.appeared_ms = 1;
   if (bucket.was_versioned()) {
     move_to_free_position(rows, key, record.position);
     pb::Object identity;
@@ -128,6 +138,46 @@ Result<void> expire_retained_version(Transaction& txn, const BucketRecord& bucke
   return {};
 }
 
+void store_attributes(Versions& versions, const std::string& key, const StoredVersion& version,
+                      const AttributeState& before) {
+  const AttributeState after = attributes_of(version.record);
+  if (after.tagging != before.tagging)
+    versions.update(key, version,
+                    after.tagging.empty() ? ChangeKind::tagging_removal : ChangeKind::tagging_put);
+  if (after.lock.retention != before.lock.retention)
+    versions.update(key, version, ChangeKind::retention);
+  if (after.lock.legal_hold != before.lock.legal_hold)
+    versions.update(key, version, ChangeKind::legal_hold);
+}
+
+ObjectLock stricter_lock(ObjectLock lock, const ObjectLock& later) {
+  if (later.legal_hold == LegalHold::on) lock.legal_hold = LegalHold::on;
+  if (later.retention.until_ms >= lock.retention.until_ms ||
+      later.retention.mode == RetentionMode::compliance)
+    lock.retention = later.retention;
+  return lock;
+}
+
+// Returns the time of the last row if further ones remain, and otherwise `until_ms`.
+std::int64_t erase_indexed_changes(StateView& view, const BucketRecord& bucket,
+                                   const pb::RetainedState& retained, std::int64_t until_ms) {
+  const std::string end = keys::after_prefix(keys::changes_at(bucket.incarnation, until_ms));
+  const std::string first = keys::changes_at(bucket.incarnation, retained.indexed_after_ms());
+  std::vector<std::string> rows;
+  {
+    Cursor cursor{view, kCompleted, end};
+    for (cursor.seek(first);
+         cursor.valid() && cursor.key() < end && rows.size() < kTrimmedChangesMax; cursor.next())
+      rows.emplace_back(cursor.key());
+  }
+  if (rows.size() == kTrimmedChangesMax) {
+    Decoder time{as_bytes(rows.back()).subspan(first.size() - sizeof(until_ms))};
+    until_ms = static_cast<std::int64_t>(time.be<std::uint64_t>());
+  }
+  for (std::string& row : rows) view.erase(kCompleted, std::move(row));
+  return until_ms;
+}
+
 }  // namespace
 
 Result<pb::DeleteResults> apply_move_retained(Transaction& txn, pb::MoveRetained& command) {
@@ -150,6 +200,64 @@ Result<pb::DeleteResults> apply_expire_retained(Transaction& txn, pb::ExpireReta
       txn, bucket, command, [&](const std::string& key, const StoredVersion& version) {
         return expire_retained_version(txn, bucket, key, version.record, command.terms());
       });
+}
+
+Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& command) {
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
+  if (!bucket.is_standby) return make_error(Reason::import_fenced);
+  PREDA_CHECK(check_not_rewound(txn, bucket));
+  Versions versions{txn, bucket};
+  PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
+  const AttributeState before = attributes_of(version.record);
+  AttributeState state{.tagging = command.state().tagging()};
+  PREDA_TRY(state.lock, from_message(command.state().lock()));
+  PREDA_CHECK(check_new_lock(bucket, state.lock));
+  PREDA_TRY(state.lock.retention, change_retention(before.lock.retention, state.lock.retention,
+                                                   txn.safe_time_ms(), true));
+  if (state == before) return {};
+  state.from_ms = command.state().from_ms();
+  index_version(txn, bucket, command.key(), version.record, false);
+  append_attributes(version.record, std::move(state),
+                    load_retained_state(txn.state, bucket).attributes_from_ms());
+  index_version(txn, bucket, command.key(), version.record, true);
+  store_attributes(versions, command.key(), version, before);
+  return {};
+}
+
+Result<pb::DeleteResults> apply_rewind_attributes(Transaction& txn, pb::RewindAttributes& command) {
+  PREDA_TRY(const BucketRecord bucket,
+            find_writable_bucket(txn, command.bucket(), txn.incarnation));
+  const pb::RetainedState retained = load_retained_state(txn.state, bucket);
+  if (!retained.is_rewinding()) return make_error(Reason::import_fenced);
+  Versions versions{txn, bucket};
+  return change_named_versions(
+      txn, bucket, command, [&](const std::string& key, StoredVersion version) -> Result<void> {
+        if (version.record.is_retained()) return make_error(Reason::no_version);
+        const AttributeState before = attributes_of(version.record);
+        AttributeState state = attributes_at(version.record, retained.rewound_to_ms());
+        if (command.keeps_later_locks()) state.lock = stricter_lock(state.lock, before.lock);
+        set_attributes(version.record, state);
+        store_attributes(versions, key, version, before);
+        return {};
+      });
+}
+
+Result<void> apply_trim_changes(Transaction& txn, pb::TrimChanges& command) {
+  PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  if (!bucket.is_standby) return {};
+  pb::RetainedState retained = load_retained_state(txn.state, bucket);
+  if (retained.indexed_after_ms() == 0)
+    retained.set_indexed_after_ms(txn.time_ms + kIndexStartDelayMs);
+  else if (command.until_ms() >= retained.indexed_after_ms())
+    retained.set_indexed_after_ms(
+        erase_indexed_changes(txn.state.view(), bucket, retained, command.until_ms()));
+  if (retained.attributes_from_ms() == 0)
+    retained.set_attributes_from_ms(retained.indexed_after_ms());
+  retained.set_attributes_from_ms(
+      std::max(retained.attributes_from_ms(), command.attributes_from_ms()));
+  put_retained_state(txn.state, bucket, std::move(retained));
+  return {};
 }
 
 }  // namespace predastore::meta

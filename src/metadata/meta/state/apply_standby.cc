@@ -59,7 +59,9 @@ Result<void> check_standby_fences(Transaction& txn, const pb::PutStandbyDocument
 void make_standby(Transaction& txn, BucketRecord& bucket) {
   bucket.is_standby = true;
   advance_import_epoch(txn, bucket);
-  put_retained_state(txn.state, bucket, {});
+  pb::RetainedState retained;
+  if (txn.has_reached(feature::kConsistentPromotion)) retained.set_attributes_from_ms(1);
+  put_retained_state(txn.state, bucket, std::move(retained));
 }
 
 Result<void> check_not_rewound(Transaction& txn, const BucketRecord& bucket) {
@@ -130,6 +132,7 @@ Result<void> apply_end_standby(Transaction& txn, pb::EndStandby& command) {
   retained.set_keep_ms(std::min(command.keep_ms(), kLatestMs / 2));
   retained.clear_rewound_to_ms();
   retained.clear_is_rewinding();
+  retained.clear_indexed_after_ms();
   put_retained_state(txn.state, bucket, std::move(retained));
   return {};
 }

@@ -179,6 +179,12 @@ pb::Object to_message(const ObjectRecord& record) {
   message.set_appeared_ms(record.appeared_ms);
   message.set_removed_ms(record.removed_ms);
   message.set_retained_ms(record.retained_ms);
+  for (const AttributeState& state : record.attribute_history) {
+    pb::AttributeState& added = *message.add_attribute_history();
+    added.set_from_ms(state.from_ms);
+    added.set_tagging(state.tagging);
+    *added.mutable_lock() = to_message(state.lock);
+  }
   for (const ReplicaMark& mark : record.replicas) *message.add_replicas() = to_message(mark);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   if (record.encryption.is_encrypted())
@@ -210,6 +216,10 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
   record.removed_ms = message.removed_ms();
   record.retained_ms = message.retained_ms();
   record.retained_id = RetainedId{message.retained_id()};
+  for (const pb::AttributeState& state : message.attribute_history()) {
+    PREDA_TRY(const ObjectLock lock, from_message(state.lock()));
+    record.attribute_history.push_back({state.from_ms(), state.tagging(), lock});
+  }
   PREDA_TRY(record.lock, from_message(message.lock()));
   if (message.has_encryption()) {
     PREDA_TRY(record.encryption, from_message(message.encryption()));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "meta/state/locks.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
 namespace {
@@ -17,6 +18,19 @@ std::string removal_row_key(const BucketRecord& bucket, const ObjectRecord& reco
          keys::be64(~record.retained_id.value());
 }
 
+std::string encode_live_name(const std::string& key, const ObjectRecord& record) {
+  pb::VersionName name;
+  name.set_key(key);
+  name.set_version_id(record.version_selector());
+  return encode_record(std::move(name));
+}
+
+std::string marker_row_key(const BucketRecord& bucket, const std::string& key,
+                           const ObjectRecord& record) {
+  return keys::marker_index(bucket.incarnation) + keys::latest_first(record.appeared_ms) +
+         keys::terminated(key) + record.position;
+}
+
 }  // namespace
 
 namespace keys {
@@ -28,6 +42,10 @@ std::string removal_index(Incarnation incarnation) { return "k" + be64(incarnati
 std::string marker_index(Incarnation incarnation) { return "l" + be64(incarnation.value()); }
 std::string latest_first(std::int64_t time_ms) {
   return be64(~static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 0)));
+}
+std::string changes_at(Incarnation incarnation, std::int64_t time_ms) {
+  return "n" + be64(incarnation.value()) +
+         be64(static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 0)));
 }
 
 }  // namespace keys
@@ -78,17 +96,25 @@ void erase_retained(State& state, const BucketRecord& bucket, const std::string&
   VersionRows{state, bucket}.erase(key, {record, false});
 }
 
-void index_marker(State& state, const BucketRecord& bucket, const std::string& key,
-                  const ObjectRecord& record, bool is_live) {
-  if (!record.is_delete_marker || record.appeared_ms == 0) return;
-  std::string row_key = keys::marker_index(bucket.incarnation) +
-                        keys::latest_first(record.appeared_ms) + keys::terminated(key) +
-                        record.position;
-  if (!is_live) return state.view().erase(kCompleted, std::move(row_key));
-  pb::VersionName name;
-  name.set_key(key);
-  name.set_version_id(record.version_selector());
-  state.view().put(kCompleted, std::move(row_key), encode_record(std::move(name)));
+// The index of changes replaces that of delete markers, which only older builds read.
+void index_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                   const ObjectRecord& record, bool is_live) {
+  const std::int64_t changed_ms = record.changed_ms();
+  if (changed_ms == 0) return;
+  StateView& view = txn.state.view();
+  if (record.is_delete_marker && !is_live)
+    view.erase(kCompleted, marker_row_key(bucket, key, record));
+  if (!txn.has_reached(feature::kConsistentPromotion)) {
+    if (record.is_delete_marker && is_live)
+      view.put(kCompleted, marker_row_key(bucket, key, record), encode_live_name(key, record));
+    return;
+  }
+  std::string row_key = keys::changes_at(bucket.incarnation, changed_ms) + keys::terminated(key) +
+                        record.version_selector();
+  if (!is_live) return view.erase(kCompleted, std::move(row_key));
+  const std::int64_t after_ms = load_retained_state(txn.state, bucket).indexed_after_ms();
+  if (after_ms != 0 && changed_ms > after_ms)
+    view.put(kCompleted, std::move(row_key), encode_live_name(key, record));
 }
 
 std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,

@@ -7,9 +7,12 @@
 
 #include "meta/state/version_rows.h"
 
-// The retained versions of a bucket, and its indexes of deletions by time
+// The retained versions of a bucket, and its indexes by time
 // (docs/internals/retained_versions.md).
 namespace predastore::meta {
+
+struct Transaction;
+
 namespace keys {
 
 // The third key range of a bucket in `objects` and `object_parts`.
@@ -23,6 +26,8 @@ inline constexpr const char* kRetainedStates = "k";  // topology
 std::string removal_index(Incarnation incarnation);
 std::string marker_index(Incarnation incarnation);
 std::string latest_first(std::int64_t time_ms);
+// completed. The prefix of the rows with this time in the index of changes.
+std::string changes_at(Incarnation incarnation, std::int64_t time_ms);
 
 }  // namespace keys
 
@@ -37,9 +42,9 @@ void add_retained(State& state, const BucketRecord& bucket, const std::string& k
 void erase_retained(State& state, const BucketRecord& bucket, const std::string& key,
                     const ObjectRecord& record);
 
-// For every version that becomes or ceases to be live. Only a standby's markers are indexed.
-void index_marker(State& state, const BucketRecord& bucket, const std::string& key,
-                  const ObjectRecord& record, bool is_live);
+// For every version that becomes or ceases to be live, and around a change of its changed_ms().
+void index_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                   const ObjectRecord& record, bool is_live);
 
 // No version with a later removal can expire now. None: no version can.
 std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/reason.h"
 #include "digest/hash.h"
+#include "meta/state/attribute_history.h"
 #include "meta/state/locks.h"
 #include "meta/state/position.h"
 #include "meta/state/replication_changes.h"
@@ -248,6 +249,7 @@ Result<void> Versions::rename(const std::string& source, const std::string& targ
     finish(target);
   }
   rows_.erase(source, version);
+  index_version(txn_, bucket_, source, version.record, false);
   count(false, true, version.record.size_bytes, -1);
   finish(source);
   StoredVersion moved = version;
@@ -273,7 +275,7 @@ Result<void> Versions::destroy(const std::string& key, const StoredVersion& vers
     release(txn_, record.parts);
   }
   rows_.erase(key, version);
-  index_marker(txn_.state, bucket_, key, record, false);
+  index_version(txn_, bucket_, key, record, false);
   released_part_count_ += record.parts.size();
   forget_replicas(txn_, bucket_, key, record);
   count(record.is_delete_marker, version.is_current, record.size_bytes, -1);
@@ -284,6 +286,7 @@ void Versions::retain(const std::string& key, ObjectRecord record) {
   if (record.removed_ms == 0) record.removed_ms = txn_.time_ms;
   record.removed_ms = std::max(record.removed_ms, record.appeared_ms);
   record.retained_ms = txn_.time_ms;
+  drop_outdated_attributes(record);
   add_retained(txn_.state, bucket_, key, std::move(record));
   rename_conversion(txn_, bucket_, key, key);  // a running conversion may miss the moved version
 }
@@ -305,7 +308,7 @@ Result<void> Versions::replace_null_version(const std::string& key,
 
 void Versions::store(const std::string& key, const StoredVersion& version) {
   rows_.put(key, version);
-  index_marker(txn_.state, bucket_, key, version.record, true);
+  index_version(txn_, bucket_, key, version.record, true);
   count(version.record.is_delete_marker, version.is_current, version.record.size_bytes, 1);
 }
 
