@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -76,9 +77,10 @@ struct Difference {
   std::string key{};
   std::string version_id{};
   std::string detail{};
+  std::optional<std::int64_t> since_ms{};  // standby: an earlier state lacks this difference
   friend bool operator==(const Difference&, const Difference&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Difference, (), (kind, key, version_id, detail))
+BOOST_DESCRIBE_STRUCT(Difference, (), (kind, key, version_id, detail, since_ms))
 
 // The differences of the last comparison are stored in pages, numbered from 0.
 struct DifferencePage {

@@ -21,8 +21,9 @@ std::string scope_of(const Spec& spec) {
   return to_hex(as_bytes(digest::sha256(selection)));
 }
 
-void note_delay(State& state, std::int64_t now_ms) {
-  constexpr std::size_t kDelaysMax = 32;
+void note_delay(State& state, std::int64_t now_ms, std::int64_t horizon_ms) {
+  std::erase_if(state.delays,
+                [horizon_ms](const Delay& each) { return each.until_ms < horizon_ms; });
   const Delay added{state.complete_until_ms, now_ms, now_ms - state.complete_until_ms};
   if (added.from_ms == 0 || added.lag_ms < kDelayMinMs) return;
   const auto extend = [](Delay& delay, const Delay& later) {
@@ -34,8 +35,14 @@ void note_delay(State& state, std::int64_t now_ms) {
     return extend(delays.back(), added);
   delays.push_back(added);
   if (delays.size() <= kDelaysMax) return;
-  extend(delays[0], delays[1]);
-  delays.erase(delays.begin() + 1);
+  // A merge also covers the time between two delays, so it takes the shortest such time.
+  const auto gap_before = [](auto delay) { return delay->from_ms - (delay - 1)->until_ms; };
+  auto closest = delays.begin() + 1;
+  for (auto each = closest; each != delays.end(); ++each) {
+    if (gap_before(each) < gap_before(closest)) closest = each;
+  }
+  extend(*(closest - 1), *closest);
+  delays.erase(closest);
 }
 
 // A rewind includes all that had arrived at that time.

@@ -37,7 +37,7 @@ struct Operation {
   OperationKind kind = OperationKind::rewind;
   std::int64_t to_ms = 0;  // 0 once a promotion has rewound
   std::string error{};     // of the last attempt
-  bool undeletes = true;   // a promotion undoes the deletions after the complete time
+  bool undeletes = true;   // a promotion returns each bucket to its complete time
   friend bool operator==(const Operation&, const Operation&) = default;
 };
 BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error, undeletes))
@@ -76,6 +76,7 @@ struct Delay {
 };
 BOOST_DESCRIBE_STRUCT(Delay, (), (from_ms, until_ms, lag_ms))
 inline constexpr std::int64_t kDelayMinMs = 10'000;
+inline constexpr std::size_t kDelaysMax = 128;  // the state is stored up to five times a second
 
 // The progress of the whole standby.
 struct State {
@@ -120,11 +121,22 @@ BOOST_DESCRIBE_STRUCT(PassProgress, (),
 struct ProblemList {
   std::vector<Difference> listed{};
   std::uint64_t unlisted = 0;  // did not fit; an upper bound until the next pass
+  std::optional<std::int64_t> unlisted_since_ms{};  // the earliest Difference::since_ms of those
 
   std::uint64_t count() const { return listed.size() + unlisted; }
   friend bool operator==(const ProblemList&, const ProblemList&) = default;
 };
-BOOST_DESCRIBE_STRUCT(ProblemList, (), (listed, unlisted))
+BOOST_DESCRIBE_STRUCT(ProblemList, (), (listed, unlisted, unlisted_since_ms))
+
+// The source changed these keys again before their state of the complete time was copied.
+struct InexactKeys {
+  std::vector<std::string> listed{};
+  bool has_more = false;
+
+  bool empty() const { return listed.empty() && !has_more; }
+  friend bool operator==(const InexactKeys&, const InexactKeys&) = default;
+};
+BOOST_DESCRIBE_STRUCT(InexactKeys, (), (listed, has_more))
 
 struct BucketProgress {
   std::uint64_t verify_id = 0;  // of the last request before the bucket was added
@@ -138,6 +150,7 @@ struct BucketProgress {
   bool is_idle = false;
   // An object may have moved to another bucket until this time.
   std::int64_t settled_ms = 0;
+  InexactKeys inexact{};
 
   // All rows of the source's feed before this position are applied, or are in `failed`.
   std::uint64_t era = 0;
@@ -158,7 +171,7 @@ BOOST_DESCRIBE_STRUCT(BucketProgress, (),
                       (verify_id, generation, source_cluster, source_incarnation, is_deleted,
                        complete_until_ms, first_complete_ms, is_idle, settled_ms, era, sequence,
                        round_ms, pass, checked_ms, failed, skipped, versions_copied, bytes_copied,
-                       error, has_ever_skipped))
+                       error, has_ever_skipped, inexact))
 
 // The last comparison of a bucket for `standby verify`.
 struct Verification {
@@ -180,7 +193,8 @@ std::int64_t complete_until(const Spec& spec, const State& state);
 std::string scope_of(const Spec& spec);
 
 // Before the complete time advances. Records the delay that has lasted until `now_ms`, if any.
-void note_delay(State& state, std::int64_t now_ms);
+// Drops those that ended before `horizon_ms`.
+void note_delay(State& state, std::int64_t now_ms, std::int64_t horizon_ms);
 // The time up to which a rewind to `to_ms` is complete, apart from a lag below kDelayMinMs.
 std::int64_t complete_after_rewind(const State& state, std::int64_t to_ms);
 

@@ -48,8 +48,10 @@ struct RestoreRetained {
   std::optional<std::uint64_t> id{};  // This version of the selected key, instead of the newest.
   std::string into{};                 // A prefix for the keys of the restored objects.
   bool force = false;                 // Restore even if the bucket has had another owner.
+  // Copy the versions to this local bucket. They stay retained, and the standby keeps running.
+  std::optional<std::string> to_bucket{};
 };
-BOOST_DESCRIBE_STRUCT(RestoreRetained, (), (select, id, into, force))
+BOOST_DESCRIBE_STRUCT(RestoreRetained, (), (select, id, into, force, to_bucket))
 
 struct UnrestoredKey {
   std::string key{};

@@ -13,7 +13,7 @@ namespace predastore::admin::api {
 // Something that is not here as it is at the source.
 struct StandbyProblem {
   std::string bucket{};  // Empty for an identity.
-  // One of: skipped, failed, changed, content, setting, identity, bucket.
+  // One of: skipped, failed, changed, content, setting, identity, bucket, inexact.
   std::string kind{};
   std::string key{};  // The object key, or the name of the setting or identity.
   std::string version_id{};
@@ -37,6 +37,19 @@ struct StandbyVerification {
 };
 BOOST_DESCRIBE_STRUCT(StandbyVerification, (), (id, ended, versions, differences, error))
 
+// How a promotion would return a bucket to its complete time. Versions include delete markers.
+struct StandbyPromotion {
+  std::int64_t to_ms = 0;
+  std::uint64_t hidden_versions = 0;  // Written later. They become retained versions.
+  std::uint64_t hidden_bytes = 0;
+  std::uint64_t returning_versions = 0;  // Deleted or replaced later.
+  std::uint64_t changed_attributes = 0;  // Versions whose tags or lock changed later.
+  bool truncated = false;                // Counting timed out, so these are lower bounds.
+};
+BOOST_DESCRIBE_STRUCT(StandbyPromotion, (),
+                      (to_ms, hidden_versions, hidden_bytes, returning_versions, changed_attributes,
+                       truncated))
+
 struct StandbyBucket {
   std::string bucket{};
   // One of: copying, following, listing, deleted. A bucket is `listing` while it compares listings,
@@ -52,10 +65,14 @@ struct StandbyBucket {
   std::uint64_t retained_bytes = 0;
   std::string error{};  // Why the bucket cannot continue. It is retried.
   std::optional<StandbyVerification> verification{};
+  // After a promotion, and in its dry run: the listed keys that may lack their state of that time.
+  std::uint64_t inexact = 0;
+  std::optional<StandbyPromotion> promotion{};  // Only in the dry run of a promotion.
 };
 BOOST_DESCRIBE_STRUCT(StandbyBucket, (),
                       (bucket, phase, complete_until_ms, percent, versions_copied, bytes_copied,
-                       failed, skipped, retained_versions, retained_bytes, error, verification))
+                       failed, skipped, retained_versions, retained_bytes, error, verification,
+                       inexact, promotion))
 
 // A request changes only the fields that it contains.
 struct StandbyLimits {
@@ -82,7 +99,7 @@ struct StandbyStatus {
   std::optional<std::int64_t> complete_until_ms{};
   std::optional<std::int64_t> earliest_rewind_ms{};
   std::optional<std::int64_t> rewound_to_ms{};
-  // A promotion undoes, or has undone, the deletions after this time. Absent if it undoes none.
+  // The earliest complete time to which a promotion returns, or has returned, a bucket.
   std::optional<std::int64_t> undelete_after_ms{};
   std::string pause_reason{};
   std::string error{};                 // Why it cannot continue. It is retried.
@@ -138,7 +155,7 @@ struct PromoteStandby {
   std::optional<std::string> to{};  // Rewind to this time first. ISO 8601 with a time zone.
   bool force = false;               // Accept an incomplete copy, or grants newer than its objects.
   bool dry_run = false;             // Only check the request.
-  bool no_undelete = false;         // Do not undo the deletions after the complete time.
+  bool no_undelete = false;         // Keep the changes after the complete time, as `--latest` does.
 };
 BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run, no_undelete))
 

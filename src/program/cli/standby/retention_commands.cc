@@ -130,24 +130,28 @@ void add_retention_commands(Command& standby) {
   deleted.runs(list_deleted_versions, deleted.argument("BUCKET", "Bucket name"), request.select);
   add_retained_selection(deleted, request.select);
   deleted.footer(
-      "The source has deleted or replaced these versions, or a rewind has hidden them.\n\n"
+      "The source has deleted or replaced these versions, or a rewind or promotion hid them.\n\n"
       "EXAMPLES\n"
       "    predastore standby deleted photos --prefix 2026/");
 
-  ClusterCommand restore{standby, "restore", "Restore retained versions after a promotion or stop"};
+  ClusterCommand restore{standby, "restore", "Restore retained versions"};
   restore.runs(restore_deleted_versions, restore.argument("BUCKET", "Bucket name"), request);
   add_retained_selection(restore, request.select);
   restore.option("--id", request.id, "Restore the version with this ID")
       .needs("--key")
       .excludes("--at");
   restore.option("--into", request.into, "Prepend this prefix to the restored keys");
+  restore.option_as<std::string>(
+      "--to-bucket", request.to_bucket,
+      "Copy the versions to this local bucket. Required while BUCKET is a standby");
   restore.flag("--force", request.force,
-               "Restore even if the bucket has belonged to another account");
+               "Restore even if another account could then read the objects");
   restore.footer(
       "The newest selected version of each key becomes a new object. Keys that have an object\n"
       "are skipped. Exits with 1 if a key failed, or if nothing was restored.\n\n"
       "EXAMPLES\n"
       "    predastore standby restore photos --key 2026/cat.jpg\n"
+      "    predastore standby restore photos --key 2026/cat.jpg --to-bucket recovered\n"
       "    predastore standby restore photos --at 2026-01-31T12:00:00Z --into recovered/");
 
   ClusterCommand purge{standby, "purge", "Permanently delete the retained versions of a bucket"};

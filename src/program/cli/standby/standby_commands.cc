@@ -272,24 +272,23 @@ void add_standby_controls(Command& group) {
   rewind.runs(standby_rewind, request);
   add_time_options(rewind, request).required();
   rewind.footer(
-      "Needs no source, and deletes nothing: you can repeat it with an earlier or a later time.\n"
-      "Tags and locks of objects are not rewound.");
+      "Needs no source, and deletes nothing: you can repeat it with an earlier or a later time.");
 }
 
 void add_standby_endings(Command& group) {
   ImportCommand promote{group, "promote", "Take over from the source, and accept writes"};
   auto& request = promote.state<api::PromoteStandby>();
   add_time_options(promote, request);
-  promote.flag("--no-undelete", request.no_undelete,
-               "Do not undo the deletions after the complete time. A moved object may then "
-               "exist only as a retained version");
+  promote.flag("--latest", request.no_undelete,
+               "Keep the changes that have arrived after the complete time. The source may never "
+               "have had that state");
+  promote.flag("--no-undelete", request.no_undelete, "Do the same as --latest");
   promote.runs(standby_promote, request,
                promote.flag("--yes", "Confirm the promotion, which cannot be undone"));
   promote.footer(
       "Needs no source. Applies the source's lifecycle rules, default retention and quota, and\n"
       "erases its credentials. The cluster continues if the command is interrupted.\n"
-      "Objects that the source deleted after the complete time return, except in buckets whose\n"
-      "grants or identities have changed since.");
+      "Each bucket returns to its complete time. Later arrivals become retained versions.");
 
   ImportCommand stop{group, "stop",
                      "End the standby without taking over, and keep the copied objects"};

@@ -16,6 +16,9 @@ namespace predastore::cli {
 namespace {
 
 constexpr std::size_t kShownStandbyProblemsMax = 20;
+constexpr const char* kDifferentTimes =
+    "The buckets have different complete times. An object that was moved between two of them\n"
+    "may exist only as a retained version.\n";
 
 std::string standby_age_text(const api::StandbyStatus& status, std::int64_t time_ms) {
   const std::int64_t age_ms = std::max<std::int64_t>(0, status.time_ms - time_ms);
@@ -132,16 +135,54 @@ std::string time_holder_text(const api::StandbyStatus& status) {
                      other.empty() || is_same ? "" : ", and by " + other);
 }
 
-std::string undelete_preview(const api::StandbyStatus& status, const api::PromoteStandby& request) {
-  if (request.to || !status.undelete_after_ms) return {};
-  if (request.no_undelete)
-    return "Deleted objects stay deleted. An object that the source moved after the complete time\n"
-           "may exist only as a retained version.\n";
+std::string promotion_table_text(const api::StandbyStatus& status) {
+  Table table{"BUCKET", "RETURNS TO", "HIDES", numeric("BRINGS BACK"), numeric("TAGS OR LOCKS")};
+  bool has_rows = false;
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    const api::StandbyPromotion plan = bucket.promotion.value_or(api::StandbyPromotion{});
+    if (!plan.truncated &&
+        plan.hidden_versions + plan.returning_versions + plan.changed_attributes == 0)
+      continue;
+    has_rows = true;
+    table.add(bucket.bucket, standby_age_text(status, plan.to_ms),
+              (plan.truncated ? "at least " : "") +
+                  versions_text(plan.hidden_versions, plan.hidden_bytes),
+              plan.returning_versions, plan.changed_attributes);
+  }
+  if (!has_rows) return {};
   return fmt::format(
-      "The promotion undoes all deletions after {} ({}), so that\n"
-      "moved objects keep a name. It omits buckets whose grants or identities have changed since.\n"
-      "To leave all those objects deleted, pass --no-undelete.\n",
-      s3::iso8601(*status.undelete_after_ms), standby_age_text(status, *status.undelete_after_ms));
+      "These buckets return to their complete times:\n{}"
+      "Hidden versions can be restored for {}. To keep them in place, pass --latest.\n",
+      table.text(), keep_deleted_text(status.keep_deleted_seconds));
+}
+
+bool has_different_times(const api::StandbyStatus& status) {
+  return status.undelete_after_ms &&
+         std::ranges::any_of(status.buckets, [&status](const auto& bucket) {
+           return bucket.complete_until_ms > status.undelete_after_ms;
+         });
+}
+
+std::string promoted_state_preview(const api::StandbyStatus& status,
+                                   const api::PromoteStandby& request) {
+  if (request.to || status.rewound_to_ms) return {};
+  if (request.no_undelete)
+    return "Changes after the complete time stay. If they have arrived only in part, the result "
+           "is\n"
+           "a state that the source never had.\n";
+  std::string text = promotion_table_text(status);
+  std::size_t shown = 0;
+  for (const api::StandbyProblem& problem : status.problems) {
+    const bool is_of_state =
+        problem.kind == "inexact" || (problem.kind == "setting" && problem.key == "objects");
+    if (is_of_state && ++shown <= kShownStandbyProblemsMax) text += standby_problem_line(problem);
+  }
+  if (shown > kShownStandbyProblemsMax)
+    text += "After the promotion, `predastore standby problems` lists further keys.\n";
+  if (has_different_times(status) && status.complete_until_ms)
+    text += fmt::format("{}For one time in all buckets, pass --to {}.\n", kDifferentTimes,
+                        s3::iso8601(*status.complete_until_ms));
+  return text;
 }
 
 std::string standby_contacts_text(const api::StandbyStatus& status) {
@@ -207,7 +248,7 @@ std::string promotion_preview(const api::StandbyStatus& status,
     text += fmt::format("  rewinds to      {}\n", printable(*request.to));
   else if (status.rewound_to_ms)
     text += fmt::format("  rewound to      {}\n", s3::iso8601(*status.rewound_to_ms));
-  return text + undelete_preview(status, request) +
+  return text + promoted_state_preview(status, request) +
          "The source is not notified. Make sure that no client can write to it, and confirm with "
          "--yes";
 }
@@ -217,11 +258,15 @@ std::string promotion_advice(const api::StandbyStatus& status) {
   if (const std::string holder = time_holder_text(status); !holder.empty() && !status.rewound_to_ms)
     text += fmt::format("The complete time was held by {}.\n", holder);
   if (status.undelete_after_ms)
+    text +=
+        "Each bucket has the state of its complete time, except as `predastore standby problems`\n"
+        "reports. Remove lock files of that time, for example with `restic unlock`.\n";
+  if (status.undelete_after_ms && status.retained_versions > 0)
     text += fmt::format(
-        "Any deletions after {} were undone, except where `predastore standby problems`\n"
-        "says otherwise. Repeat them, and remove lock files that have returned, for example with\n"
-        "`restic unlock`.\n",
-        s3::iso8601(*status.undelete_after_ms));
+        "Any later arrivals are deleted in {}. To keep them, run\n"
+        "`predastore standby restore BUCKET --at {} --into later/`.\n",
+        keep_deleted_text(status.keep_deleted_seconds), s3::iso8601(status.time_ms));
+  if (has_different_times(status)) text += kDifferentTimes;
   return text +
          "Copied standby keys are disabled. For a new standby, run `predastore key create "
          "--standby`.\n"

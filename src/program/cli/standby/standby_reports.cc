@@ -70,7 +70,7 @@ CommandResult<void> standby_problems(ImportClient& client, std::vector<std::stri
   if (buckets.empty()) {
     PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
     for (const api::StandbyBucket& bucket : status.buckets) {
-      if (bucket.failed + bucket.skipped > 0) buckets.push_back(bucket.bucket);
+      if (bucket.failed + bucket.skipped + bucket.inexact > 0) buckets.push_back(bucket.bucket);
     }
   } else {
     std::erase_if(notes.problems, [&buckets](const api::StandbyProblem& note) {

@@ -10,12 +10,12 @@
 #include "features/standby/routes.h"
 #include "meta/standby.h"
 #include "standby/retain/expiry.h"
-#include "standby/retain/restore.h"
+#include "standby/retain/restore_copy.h"
 
 namespace predastore::features {
 namespace {
 
-using RetainedCall = admin::FeatureCall<standby::RetainedExpiry>;
+using RetainedCall = admin::FeatureCall<standby::RestoreContext>;
 
 Result<std::string> decode_retained_token(const std::string& text) {
   if (auto token = from_base64(text)) return *std::move(token);
@@ -95,8 +95,10 @@ Task<Result<api::RestoredObjects>> restore_retained_versions(const RetainedCall&
                                   .into = request.into,
                                   .accepts_other_owner = request.force};
   PREDA_CO_TRY(restore.selection, retained_selection(call, request.select));
-  PREDA_CO_TRY(const auto page,
-               co_await standby::restore_retained(&call.env.clock, &call.meta, std::move(restore)));
+  auto restoring = request.to_bucket
+                       ? standby::copy_retained(&call.feature, restore, *request.to_bucket)
+                       : standby::restore_retained(&call.env.clock, &call.meta, restore);
+  PREDA_CO_TRY(const auto page, co_await std::move(restoring));
   api::RestoredObjects body{.restored = page.objects,
                             .next_token = encode_retained_token(page.token)};
   for (const auto& [key, error] : page.skipped) {
@@ -121,7 +123,7 @@ Task<Result<api::PurgedVersions>> purge_retained_versions(const RetainedCall& ca
 
 }  // namespace
 
-void attach_standby_retention(Registry& registry, const Host& host) {
+void attach_standby_retention(Registry& registry, const Host& host, Shared& shared) {
   // These routes reveal and change the objects of every account.
   constexpr RouteOptions kChanging{.feature = feature::kStandby, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
@@ -131,7 +133,8 @@ void attach_standby_retention(Registry& registry, const Host& host) {
           {.feature = feature::kStandby, .sessions = Sessions::never, .is_read_only = true}),
       route<restore_retained_versions>(
           api::kRestoreRetained, Audience::operators, "predastore:PromoteStandby",
-          "Restore a page of retained versions after the standby has ended. The newest selected "
+          "Restore a page of retained versions to another bucket or, after the standby has ended, "
+          "in place. The newest selected "
           "version of each key becomes a new object, unless the key has one.",
           kChanging),
       route<purge_retained_versions>(
@@ -139,10 +142,11 @@ void attach_standby_retention(Registry& registry, const Host& host) {
           "Permanently delete a page of retained versions. Versions with a compliance retention "
           "stay, and so do those that a running standby still keeps.",
           kChanging)};
-  auto& expiry =
-      registry.create<standby::RetainedExpiry>(host.env.clock, host.meta, host.is_leader);
-  registry.task(expiry);
-  registry.routes<standby::RetainedExpiry>(kRoutes, expiry);
+  registry.task(
+      registry.create<standby::RetainedExpiry>(host.env.clock, host.meta, host.is_leader));
+  auto& context = registry.create<standby::RestoreContext>(
+      standby::RestoreContext{host.env, host.meta, host.objects, shared.key_service});
+  registry.routes<standby::RestoreContext>(kRoutes, context);
 }
 
 }  // namespace predastore::features

@@ -14,6 +14,7 @@
 #include "admin/http_messages.h"
 #include "base/parse.h"
 #include "features/import/routes.h"
+#include "features/standby/promotion_preview.h"
 #include "features/standby/status.h"
 
 namespace predastore::features {
@@ -76,16 +77,12 @@ StandbyResponse forget_standby(const StandbyCall& call) {
 
 ProblemsResponse list_standby_problems(const StandbyCall& call) {
   const std::string& bucket = call.parameters[0];
-  standby::Store store{call.meta};
-  PREDA_CO_TRY(const auto progress, co_await store.bucket(bucket, call.deadline()));
-  if (!progress)
+  PREDA_CO_TRY(const standby::Snapshot snapshot,
+               co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
+  if (!snapshot.buckets.contains(bucket))
     co_return make_error(ErrorCode::NotFound,
                          fmt::format("the standby has no bucket {:.255}", bucket));
-  api::StandbyProblemPage page;
-  append_standby_problems(page.problems, bucket, progress->failed.listed);
-  append_standby_problems(page.problems, bucket, progress->skipped.listed);
-  page.truncated = progress->failed.unlisted + progress->skipped.unlisted > 0;
-  co_return page;
+  co_return list_bucket_problems(snapshot, bucket);
 }
 
 ProblemsResponse list_standby_differences(const StandbyCall& call) {
@@ -177,15 +174,20 @@ StandbyResponse rewind_standby(const StandbyCall& call, api::RewindStandby body)
 
 StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
   standby::request::Promote promote{.accepts_incomplete = body.force,
-                                    .undeletes = !body.no_undelete};
+                                    .keeps_latest = body.no_undelete};
   if (body.to) {
     PREDA_CO_TRY(promote.to_ms, parse_rewind_time(*body.to));
   }
   if (!body.dry_run) co_return co_await change_standby(call, promote);
   PREDA_CO_TRY(const standby::Snapshot snapshot,
                co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
-  PREDA_CO_CHECK(standby::decide_request(snapshot, promote));
-  co_return co_await get_standby(call);
+  standby::Snapshot decided = snapshot;
+  PREDA_CO_TRY(decided.spec, standby::decide_request(snapshot, promote));
+  PREDA_CO_TRY(api::StandbyStatus status, co_await get_standby(call));
+  if (!snapshot.spec->operation) {
+    PREDA_CO_CHECK(co_await add_promotion_preview(&call.feature.mirror, &decided, &status));
+  }
+  co_return status;
 }
 
 StandbyResponse stop_standby(const StandbyCall& call) {

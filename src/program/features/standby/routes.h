@@ -11,6 +11,6 @@ namespace predastore::features {
 std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes();
 
 // The expiry of retained versions, and their routes.
-void attach_standby_retention(Registry& registry, const Host& host);
+void attach_standby_retention(Registry& registry, const Host& host, Shared& shared);
 
 }  // namespace predastore::features

@@ -96,14 +96,19 @@ api::StandbyStatus describe_ended_standby(const standby::Outcome& outcome) {
 // A rewind or a promotion can bring a deleted bucket back.
 const char* standby_phase_name(const standby::Snapshot& snapshot,
                                const standby::BucketProgress& bucket) {
-  std::int64_t rewound_ms = snapshot.outcome ? snapshot.outcome->rewound_to_ms : 0;
-  if (snapshot.spec) rewound_ms = snapshot.spec->rewound_to_ms;
-  const std::int64_t shown_ms =
-      rewound_ms == 0 && snapshot.outcome ? snapshot.outcome->undelete_after_ms : rewound_ms;
+  const std::int64_t shown_ms = snapshot.shown_ms(bucket);
   if (bucket.is_deleted)
     return shown_ms != 0 && shown_ms < bucket.settled_ms ? "following" : "deleted";
   if (standby::complete_until(snapshot.state, bucket) == 0) return "copying";
   return bucket.pass ? "listing" : "following";
+}
+
+// While the standby follows, these keys have a later state, which is no problem.
+standby::InexactKeys inexact_keys(const standby::Snapshot& snapshot,
+                                  const standby::BucketProgress& progress) {
+  const bool is_ending = !snapshot.spec || snapshot.spec->operation;
+  if (!is_ending || !snapshot.promotes_complete_times() || progress.is_deleted) return {};
+  return progress.inexact;
 }
 
 api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
@@ -115,7 +120,8 @@ api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
                             .versions_copied = progress.versions_copied,
                             .bytes_copied = progress.bytes_copied,
                             .failed = progress.failed.count(),
-                            .skipped = progress.skipped.count()};
+                            .skipped = snapshot.skipped(progress).count(),
+                            .inexact = inexact_keys(snapshot, progress).listed.size()};
   if (is_standby_following(snapshot)) bucket.error = progress.error;
   if (const auto& pass = progress.pass; pass && pass->source_versions.value_or(0) > 0)
     bucket.percent = std::min(100.0, 100.0 * static_cast<double>(pass->versions) /
@@ -162,7 +168,7 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
   status.time_ms = snapshot.now_ms;
   status.degraded = is_stopped(snapshot.condition());
   status.complete_until_ms = time_if_set(snapshot.complete_until_ms());
-  status.undelete_after_ms = time_if_set(snapshot.undelete_after_ms());
+  status.undelete_after_ms = time_if_set(snapshot.earliest_promotion_ms());
   for (const auto& [name, progress] : snapshot.buckets) {
     api::StandbyBucket bucket = describe_standby_bucket(snapshot, name, progress);
     if (snapshot.spec && standby::is_selected(snapshot.spec->verify, name, progress))
@@ -177,11 +183,30 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
     status.retained_bytes += bucket.retained_bytes;
     status.buckets.push_back(std::move(bucket));
     if (status.problems.size() >= kStatusProblemsMax) continue;
-    append_standby_problems(status.problems, name, progress.failed.listed);
-    append_standby_problems(status.problems, name, progress.skipped.listed);
+    const auto problems = list_bucket_problems(snapshot, name).problems;
+    status.problems.insert(status.problems.end(), problems.begin(), problems.end());
   }
   status.problems.resize(std::min(status.problems.size(), kStatusProblemsMax));
   return status;
+}
+
+api::StandbyProblemPage list_bucket_problems(const standby::Snapshot& snapshot,
+                                             const std::string& bucket) {
+  const standby::BucketProgress& progress = snapshot.buckets.at(bucket);
+  const standby::ProblemList skipped = snapshot.skipped(progress);
+  const standby::InexactKeys inexact = inexact_keys(snapshot, progress);
+  api::StandbyProblemPage page{.truncated = progress.failed.unlisted + skipped.unlisted > 0};
+  if (inexact.has_more)
+    page.problems.push_back(
+        {bucket, "inexact", "", "",
+         "more keys than those listed may lack their state of the complete time"});
+  for (const std::string& key : inexact.listed)
+    page.problems.push_back({bucket, "inexact", key, "",
+                             "may be missing or of another time, because it changed again before "
+                             "its copy. `predastore standby deleted` lists what arrived later"});
+  append_standby_problems(page.problems, bucket, progress.failed.listed);
+  append_standby_problems(page.problems, bucket, skipped.listed);
+  return page;
 }
 
 void append_standby_problems(std::vector<api::StandbyProblem>& problems, const std::string& bucket,

@@ -13,6 +13,9 @@ namespace predastore::features {
 
 admin::api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
                                            const standby::Store::Verifications& verifications);
+// The failed and skipped versions of a bucket and, with a promotion, its inexact keys.
+admin::api::StandbyProblemPage list_bucket_problems(const standby::Snapshot& snapshot,
+                                                    const std::string& bucket);
 void append_standby_problems(std::vector<admin::api::StandbyProblem>& problems,
                              const std::string& bucket,
                              const std::vector<standby::Difference>& differences);

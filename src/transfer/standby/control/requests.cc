@@ -194,8 +194,9 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Rewi
 
 // Rewinding to the same time again would undo the operator's changes to identities.
 Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Promote& promote) {
-  if (!promote.undeletes && (promote.to_ms || is_rewound(spec)))
-    return request_conflict("--no-undelete cannot be combined with a rewind. Omit the flag");
+  if (promote.keeps_latest && (promote.to_ms || is_rewound(spec)))
+    return request_conflict(
+        "--latest and --no-undelete cannot be combined with a rewind. Omit the flag");
   const bool keeps_time =
       !promote.to_ms || (spec.rewound_to_ms != 0 && promote.to_ms == spec.rewound_to_ms &&
                          (!spec.operation || is_ending(spec)));
@@ -205,14 +206,15 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Prom
     spec.operation->kind = OperationKind::promote;
     return {};
   }
-  // A running promotion may already have undone deletions.
-  if (is_pending(spec, OperationKind::promote) && (promote.undeletes || !spec.operation->undeletes))
+  // A running promotion may already have rewound buckets.
+  if (is_pending(spec, OperationKind::promote) &&
+      (!promote.keeps_latest || !spec.operation->undeletes))
     return {};
   PREDA_CHECK(require_no_operation(spec));
   if (!promote.accepts_incomplete) {
     PREDA_CHECK(check_unforced_promotion(snapshot));
   }
-  spec.operation = Operation{.kind = OperationKind::promote, .undeletes = promote.undeletes};
+  spec.operation = Operation{.kind = OperationKind::promote, .undeletes = !promote.keeps_latest};
   return {};
 }
 
@@ -235,7 +237,7 @@ bool repeats_ending(const Snapshot& snapshot, const ControlRequest& wanted) {
   if (!snapshot.outcome) return false;
   if (!snapshot.outcome->is_promoted) return std::holds_alternative<request::Stop>(wanted);
   const auto* promote = std::get_if<request::Promote>(&wanted);
-  return promote != nullptr && (promote->undeletes || snapshot.outcome->undelete_after_ms == 0) &&
+  return promote != nullptr && (!promote->keeps_latest || !snapshot.promotes_complete_times()) &&
          (!promote->to_ms || promote->to_ms == snapshot.outcome->rewound_to_ms);
 }
 

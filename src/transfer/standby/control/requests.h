@@ -35,7 +35,7 @@ struct Rewind {
 struct Promote {
   std::optional<std::int64_t> to_ms{};
   bool accepts_incomplete = false;
-  bool undeletes = true;
+  bool keeps_latest = false;  // also what has arrived after the complete time
 };
 struct Stop {};
 

@@ -149,13 +149,25 @@ TEST_F(StandbyRequests, a_console_session_cannot_accept_a_restored_source) {
   EXPECT_EQ(spec().generation, 2U);
 }
 
-TEST_F(StandbyRequests, a_forced_promotion_keeps_the_deletions_that_all_buckets_have_passed) {
-  snapshot_.state = {};
-  snapshot_.buckets["copying"];
-  EXPECT_EQ(snapshot_.undo_after_ms(), 1000);
-  snapshot_.buckets["a"].complete_until_ms = 7000;
-  snapshot_.buckets["b"].complete_until_ms = 6000;
-  EXPECT_EQ(snapshot_.undo_after_ms(), 6000);
+TEST_F(StandbyRequests, a_promotion_uses_the_time_of_each_bucket) {
+  const BucketProgress copying;
+  const BucketProgress ahead{.complete_until_ms = 8500};
+  EXPECT_EQ(snapshot_.promotion_ms(ahead), 8500);
+  EXPECT_EQ(snapshot_.promotion_ms(copying), 8000);
+  spec().buckets = {"added"};  // which may be older than the standby's time
+  EXPECT_EQ(snapshot_.promotion_ms(copying), 0);
+  ASSERT_EQ(submit(request::Promote{.accepts_incomplete = true, .keeps_latest = true}), "");
+  EXPECT_EQ(snapshot_.promotion_ms(ahead), 0);
+}
+
+TEST_F(StandbyRequests, a_rewind_omits_the_versions_that_were_skipped_later) {
+  BucketProgress bucket;
+  bucket.skipped = {{{.key = "undated"}, {.key = "late", .since_ms = 5000}}, 7, 6000};
+  EXPECT_EQ(snapshot_.skipped(bucket).count(), 9U);
+  spec().rewound_to_ms = 5000;
+  EXPECT_EQ(snapshot_.skipped(bucket).count(), 2U);
+  spec().rewound_to_ms = 4999;
+  EXPECT_EQ(snapshot_.skipped(bucket).count(), 1U);
 }
 
 }  // namespace

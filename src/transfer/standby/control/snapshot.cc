@@ -47,22 +47,50 @@ std::int64_t Snapshot::earliest_rewind_ms() const {
       {horizon_ms(), state.first_complete_ms, spec->horizon_ms, state.complete_until_ms - keep_ms});
 }
 
-// All buckets share one time, because an object can move between them.
-std::int64_t Snapshot::undo_after_ms() const {
-  std::int64_t earliest = state.complete_until_ms;
-  if (earliest != 0) return earliest;
-  for (const auto& [name, progress] : buckets) {
-    const std::int64_t time_ms = complete_until(state, progress);
-    if (time_ms != 0 && (earliest == 0 || time_ms < earliest)) earliest = time_ms;
-  }
-  return std::max(earliest, spec->started_ms);
+bool Snapshot::promotes_complete_times() const {
+  if (!spec) return outcome && outcome->undelete_after_ms != 0;
+  const Operation next = spec->operation.value_or(Operation{OperationKind::promote});
+  return next.kind == OperationKind::promote && next.undeletes && next.to_ms == 0 &&
+         spec->rewound_to_ms == 0;
 }
 
-std::int64_t Snapshot::undelete_after_ms() const {
+// A bucket without a time did not exist at the time of the whole standby.
+std::int64_t Snapshot::promotion_ms(const BucketProgress& bucket) const {
+  if (!promotes_complete_times()) return 0;
+  return std::max(complete_until(state, bucket), complete_until_ms());
+}
+
+std::int64_t Snapshot::earliest_promotion_ms() const {
   if (!spec) return outcome ? outcome->undelete_after_ms : 0;
-  const Operation next = spec->operation.value_or(Operation{OperationKind::promote});
-  const bool rewinds = spec->rewound_to_ms != 0 || next.to_ms != 0;
-  return next.kind == OperationKind::promote && next.undeletes && !rewinds ? undo_after_ms() : 0;
+  std::int64_t earliest = 0;
+  for (const auto& [name, progress] : buckets) {
+    const std::int64_t time_ms = promotion_ms(progress);
+    if (time_ms != 0 && (earliest == 0 || time_ms < earliest)) earliest = time_ms;
+  }
+  return earliest;
+}
+
+std::int64_t Snapshot::shown_ms(const BucketProgress& bucket) const {
+  if (spec) return spec->rewound_to_ms;
+  return outcome && outcome->rewound_to_ms != 0 ? outcome->rewound_to_ms : promotion_ms(bucket);
+}
+
+ProblemList Snapshot::skipped(const BucketProgress& bucket) const {
+  ProblemList list = bucket.skipped;
+  const std::int64_t time_ms = shown_ms(bucket);
+  if (time_ms == 0) return list;
+  std::erase_if(list.listed, [time_ms](const Difference& each) { return each.since_ms > time_ms; });
+  if (list.unlisted_since_ms > time_ms) list.unlisted = 0;
+  return list;
+}
+
+// Without a feed, a change of tags is found up to a day later.
+bool Snapshot::has_unknown_tags(const std::string& bucket) const {
+  if (!spec || spec->rewound_to_ms == 0) return false;
+  const auto found = retained.find(bucket);
+  const std::int64_t from_ms = found == retained.end() ? 0 : found->second.attributes_from_ms;
+  return !state.has_feed || from_ms == 0 || from_ms > spec->rewound_to_ms ||
+         complete_after_rewind(state, spec->rewound_to_ms) < spec->rewound_to_ms;
 }
 
 // A deleted bucket has settled at the time at which the standby saw its deletion.
@@ -70,7 +98,7 @@ bool Snapshot::stays_deleted(const std::string& bucket) const {
   const auto found = buckets.find(bucket);
   if (found == buckets.end() || !found->second.is_deleted) return false;
   const std::int64_t state_ms =
-      spec->rewound_to_ms != 0 ? spec->rewound_to_ms : undelete_after_ms();
+      spec->rewound_to_ms != 0 ? spec->rewound_to_ms : promotion_ms(found->second);
   return state_ms == 0 || found->second.settled_ms <= state_ms;
 }
 

@@ -20,7 +20,7 @@ struct Outcome {
   std::int64_t complete_until_ms = 0;
   std::int64_t rewound_to_ms = 0;
   std::uint64_t keep_deleted_ms = 0;
-  std::int64_t undelete_after_ms = 0;
+  std::int64_t undelete_after_ms = 0;  // see Snapshot::earliest_promotion_ms()
 };
 BOOST_DESCRIBE_STRUCT(Outcome, (),
                       (is_promoted, endpoint, started_ms, ended_ms, complete_until_ms,
@@ -47,10 +47,18 @@ struct Snapshot {
   std::int64_t horizon_ms() const;
   // Also requires a complete copy, and the history of settings and identities. Needs a spec.
   std::int64_t earliest_rewind_ms() const;
-  // A promotion undoes later deletions. Needs a spec.
-  std::int64_t undo_after_ms() const;
-  // The same time for reports, also after the promotion. 0 with a rewind, a stop or --no-undelete.
-  std::int64_t undelete_after_ms() const;
+  // Whether a promotion returns, or has returned, each bucket to its own complete time. False with
+  // a rewind, a stop or --latest.
+  bool promotes_complete_times() const;
+  // That time. 0 if the above is false, or the first copy is incomplete.
+  std::int64_t promotion_ms(const BucketProgress& bucket) const;
+  std::int64_t earliest_promotion_ms() const;
+  // The time to which a rewind or a promotion has returned the bucket, or 0.
+  std::int64_t shown_ms(const BucketProgress& bucket) const;
+  // Without the versions that appeared after that time.
+  ProblemList skipped(const BucketProgress& bucket) const;
+  // Whether the standby is rewound to a time for which the bucket's tags are not known.
+  bool has_unknown_tags(const std::string& bucket) const;
   // Whether the source had deleted the bucket in the state that the pending promotion opens.
   bool stays_deleted(const std::string& bucket) const;
   // Empty unless the standby waits for `standby resume`.

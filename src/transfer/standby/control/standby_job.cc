@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,6 +15,7 @@
 #include "copy/control.h"
 #include "copy/orders/order_sender.h"
 #include "jobs/job_runner.h"
+#include "standby/control/promotion_plan.h"
 #include "standby/control/reporter.h"
 #include "standby/control/snapshot.h"
 #include "standby/follow/follower.h"
@@ -137,63 +137,6 @@ class Supervisor {
   TaskGroup tasks_;
 };
 
-// For one attempt at a promotion: undoes the deletions after the complete time, except where the
-// objects could get readers that they never had. The arguments outlive this. Used on one loop.
-class Undeleter {
- public:
-  Undeleter(const MirrorContext& context, const RewindContext& rewinder, const Snapshot& snapshot)
-      : context_(context), rewinder_(rewinder), snapshot_(snapshot) {}
-
-  // Stores a note if it leaves deletions in place. It can be repeated.
-  Task<Result<void>> undelete(BucketRecord bucket) {
-    const std::int64_t complete_ms = snapshot_.undo_after_ms();
-    PREDA_CO_TRY(const std::string change, co_await describe_access_change(&bucket));
-    if (change.empty()) {
-      PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, bucket));
-      co_return co_await undo_deletions(&rewinder_, bucket, std::max(complete_ms, owned_ms));
-    }
-    MirrorNotes notes;
-    notes.push_back(
-        {bucket.name, "deletions",
-         fmt::format("not undone, because {} changed around or after the complete time. "
-                     "If a moved object is missing, and the bucket's present readers may "
-                     "see it, remove its delete marker, or run `predastore standby "
-                     "restore BUCKET --key KEY` before it expires. Also look for objects "
-                     "whose deletion has not arrived",
-                     change)});
-    MirrorStore store{context_};
-    co_return co_await store.put_notes(kDeletionsNotes + bucket.name, std::move(notes));
-  }
-
- private:
-  // Empty unless the bucket must keep its deletions.
-  // A removal can be dated by its discovery, so its time does not show whether it preceded a
-  // change.
-  Task<Result<std::string>> describe_access_change(const BucketRecord* bucket) {
-    if (snapshot_.spec->rewound_to_ms != 0) co_return std::string{};
-    const std::int64_t complete_ms = snapshot_.undo_after_ms();
-    const std::int64_t ordered_ms = snapshot_.withheld.ordered_until(complete_ms);
-    PREDA_CO_TRY(const bool is_regranted,
-                 co_await has_changed_grants(context_, *bucket, ordered_ms));
-    if (is_regranted) co_return std::string{"the bucket's grants"};
-
-    if (!changed_accounts_) {
-      PREDA_CO_TRY(changed_accounts_, co_await fetch_changed_accounts(context_, ordered_ms));
-    }
-    PREDA_CO_TRY(const bool is_exposed,
-                 co_await may_admit_any(context_, *bucket, &*changed_accounts_));
-    if (!is_exposed) co_return std::string{};
-    // One new key must not cause a note about every bucket.
-    PREDA_CO_TRY(const bool is_affected, co_await has_deletions(&rewinder_, *bucket, complete_ms));
-    co_return std::string{is_affected ? "identities" : ""};
-  }
-
-  const MirrorContext& context_;
-  const RewindContext& rewinder_;
-  const Snapshot& snapshot_;
-  std::optional<std::set<std::string>> changed_accounts_;
-};
-
 // One attempt at the pending operation. Every step can be repeated, and the spec changes last, so a
 // new leader simply starts again. A request that replaces the operation ends this job's claim.
 class OperationRun {
@@ -204,8 +147,9 @@ class OperationRun {
         snapshot_(snapshot),
         store_(context.meta, control.job()),
         rewinder_{context.env.clock, context.meta,
-                  [&control](std::uint64_t /*moved*/) { return control.step(0); }},
-        undeleter_(context, rewinder_, snapshot) {}
+                  [&control](std::uint64_t /*count*/) { return control.step(0); },
+                  snapshot.spec ? snapshot.spec->started_ms : 0},
+        planner_(context, rewinder_, snapshot) {}
 
   Task<Result<void>> run() {
     PREDA_CO_CHECK(co_await fence_buckets());
@@ -317,15 +261,14 @@ class OperationRun {
   }
 
   Task<Result<void>> promote(BucketRecord* bucket) {
-    if (operation().undeletes) {
-      PREDA_CO_CHECK(co_await undeleter_.undelete(*bucket));
-    }
+    PREDA_CO_CHECK(co_await planner_.execute(bucket));
     if (!snapshot_.stays_deleted(bucket->name)) {
       const auto followed = snapshot_.buckets.find(bucket->name);
       const bool has_skipped =
           followed != snapshot_.buckets.end() && followed->second.has_ever_skipped;
-      PREDA_CO_CHECK(
-          co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms, has_skipped));
+      PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms,
+                                               has_skipped,
+                                               snapshot_.has_unknown_tags(bucket->name)));
     }
     co_return co_await open(bucket);
   }
@@ -369,7 +312,7 @@ class OperationRun {
                           .complete_until_ms = snapshot_.complete_until_ms(),
                           .rewound_to_ms = spec.rewound_to_ms,
                           .keep_deleted_ms = spec.keep_deleted_ms,
-                          .undelete_after_ms = snapshot_.undelete_after_ms()};
+                          .undelete_after_ms = snapshot_.earliest_promotion_ms()};
     meta::StandbyDocuments documents{.job = context_.job, .claim = context_.claim};
     documents.erased_prefixes.emplace_back(kMirrorPrefix);
     documents.values.emplace_back(kSpecDocument.key(), "");
@@ -388,7 +331,7 @@ class OperationRun {
   const Snapshot& snapshot_;
   Store store_;
   RewindContext rewinder_;
-  Undeleter undeleter_;
+  PromotionPlanner planner_;
   std::vector<BucketRecord> buckets_;
 };
 

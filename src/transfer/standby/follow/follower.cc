@@ -267,7 +267,7 @@ Task<Result<void>> Follower::save() {
     if (auto taken = bucket->take_changed()) changed.emplace(name, *std::move(taken));
   }
   if (const std::int64_t complete_ms = hold_.apply(times); complete_ms > state.complete_until_ms) {
-    note_delay(state, overview_.time_ms);
+    note_delay(state, overview_.time_ms, context_.horizon_ms());
     state.complete_until_ms = complete_ms;
     const std::string scope = scope_of(context_.spec);
     if (std::exchange(state.scope, scope) != scope) state.first_complete_ms = complete_ms;

@@ -122,8 +122,8 @@ Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
   PREDA_CO_TRY(lifecycle::Configuration configuration, lifecycle::decode(*stored));
   for (lifecycle::Rule& rule : configuration.rules) {
     const char* reason = nullptr;
-    if (promotion.was_rewound && !rule.filter.tags.empty())
-      reason = "it selects by tags and tags are not rewound. Check the tags";
+    if (promotion.has_unknown_tags && !rule.filter.tags.empty())
+      reason = "it selects by tags, which may be of another time. Check the tags";
     if (promotion.has_skipped && bucket_.was_versioned() && rule.noncurrent_expiration)
       reason =
           "it could delete the last data of a key whose newest version was skipped. Check the "

@@ -13,7 +13,7 @@ namespace predastore::standby {
 class BucketInstaller {
  public:
   struct Promotion {
-    bool was_rewound = false;
+    bool has_unknown_tags = false;
     bool has_skipped = false;  // versions of this bucket, at any time
   };
 

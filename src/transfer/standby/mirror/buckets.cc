@@ -255,11 +255,12 @@ Task<Result<void>> rewind_settings(MirrorContext context, BucketRecord bucket, s
 }
 
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
-                                    std::int64_t rewound_to_ms, bool has_skipped) {
+                                    std::int64_t rewound_to_ms, bool has_skipped,
+                                    bool has_unknown_tags) {
   PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, rewound_to_ms));
   if (!state) co_return Result<void>{};
   BucketInstaller installer{context, std::move(bucket), *std::move(state)};
-  const BucketInstaller::Promotion promotion{rewound_to_ms != 0, has_skipped};
+  const BucketInstaller::Promotion promotion{has_unknown_tags, has_skipped};
   co_return co_await installer.install_for_promotion(promotion);
 }
 

@@ -288,8 +288,8 @@ Task<Result<bool>> IdentityMirror::record_history(const NamedValues& records,
   co_return revokes;
 }
 
-Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
-                                                           std::int64_t time_ms) {
+Task<Result<std::set<std::string>>> fetch_granting_accounts(MirrorContext context,
+                                                            std::int64_t time_ms) {
   MirrorStore store{context};
   PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
   std::set<std::string> accounts;
@@ -297,8 +297,14 @@ Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context
     const Result<History> history = co_await store.fetch_history(name);
     if (!history && history.error().code != ErrorCode::Corruption) co_return history.error();
     // A damaged history must not prevent a promotion. The first accounts have the time 0.
-    if (!history || (!history->entries.empty() && history->entries.back().to_ms > time_ms))
-      accounts.insert(account_of_history(name));
+    if (history && (history->entries.empty() || history->entries.back().to_ms <= time_ms)) continue;
+    const auto may_grant = [&] {
+      if (!history) return true;
+      const History::State before = history->state_at(time_ms);
+      return !before.is_exact || classify_change(before.values, history->state_at(0).values).grants;
+    };
+    const bool grants = co_await run_blocking(context.env.blocking, may_grant);
+    if (grants) accounts.insert(account_of_history(name));
   }
   co_return accounts;
 }

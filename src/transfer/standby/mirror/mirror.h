@@ -123,9 +123,9 @@ Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord
 // Whether the bucket's owner or grants have changed after `time_ms`.
 Task<Result<bool>> has_changed_grants(MirrorContext context, BucketRecord bucket,
                                       std::int64_t time_ms);
-// The ids of the accounts that were added, or whose identities may have changed, after `time_ms`.
-Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
-                                                           std::int64_t time_ms);
+// The ids of the accounts whose identities may have gained permissions after `time_ms`.
+Task<Result<std::set<std::string>>> fetch_granting_accounts(MirrorContext context,
+                                                            std::int64_t time_ms);
 // Whether one of these accounts owns the bucket, or may have access through its policy or ACLs.
 Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
                                  const std::set<std::string>* accounts);
@@ -143,7 +143,8 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
 Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms);
 // After promote_identities(), and before the bucket opens: installs the deferred settings.
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
-                                    std::int64_t rewound_to_ms, bool has_skipped = false);
+                                    std::int64_t rewound_to_ms, bool has_skipped = false,
+                                    bool has_unknown_tags = false);
 // For a stop: removes the mirrored identities. Accounts that own something become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 

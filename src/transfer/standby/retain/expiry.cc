@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "meta/client/requests.h"
 #include "meta/standby.h"
 #include "standby/retain/retained_bucket.h"
 #include "standby/store.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr Duration kExpiryTimeout = 10s;
 constexpr int kLockedPagesPerRun = 16;
+constexpr int kTrimsPerRun = 1000;
 
 // The default terms let nothing in a standby bucket expire.
 Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, std::string bucket,
@@ -36,7 +38,52 @@ Task<Result<meta::pb::ExpiryTerms>> fetch_expiry_terms(meta::MetaService* meta, 
   co_return terms;
 }
 
+// An idle bucket needs no log entry.
+Task<Result<void>> trim_bucket(Clock* clock, meta::MetaService* meta, meta::pb::TrimChanges command,
+                               std::int64_t first_ms) {
+  BucketRecord bucket;
+  bucket.name = command.bucket();
+  RetainedBucket retained{*clock, *meta, std::move(bucket)};
+  if (first_ms == 0) co_return co_await meta->submit(command, retained.deadline());
+  for (int count = 0; count < kTrimsPerRun; ++count) {
+    meta::pb::ListRetained query;
+    query.set_changed_after_ms(first_ms - 1);
+    query.set_max_entries(1);
+    PREDA_CO_TRY(const auto oldest, co_await retained.next_page(&query));
+    if (oldest.empty()) break;
+    first_ms = oldest.front().record.changed_ms();
+    if (first_ms > command.until_ms()) break;
+    PREDA_CO_CHECK(co_await meta->submit(command, retained.deadline()));
+  }
+  co_return Result<void>{};
+}
+
 }  // namespace
+
+Task<Result<void>> trim_changes(Clock* clock, meta::MetaService* meta,
+                                const std::vector<meta::RetainedSummary>* summaries) {
+  if (summaries->empty()) co_return Result<void>{};
+  const Instant deadline = clock->now() + kExpiryTimeout;
+  Store store{*meta};
+  PREDA_CO_TRY(const bool has_index,
+               co_await meta->has_reached(feature::kConsistentPromotion, deadline));
+  PREDA_CO_TRY(const auto spec, co_await store.spec(deadline));
+  if (!has_index || !spec) co_return Result<void>{};
+  PREDA_CO_TRY(const State state, co_await store.state(deadline));
+  PREDA_CO_TRY(const Store::Buckets buckets, co_await store.buckets(deadline));
+  for (const meta::RetainedSummary& summary : *summaries) {
+    const auto progress = buckets.find(summary.bucket);
+    if (progress == buckets.end() || summary.expires_ms != 0) continue;
+    meta::pb::TrimChanges command;
+    command.set_bucket(summary.bucket);
+    command.set_until_ms(complete_until(state, progress->second));
+    command.set_attributes_from_ms(state.complete_until_ms -
+                                   static_cast<std::int64_t>(spec->keep_deleted_ms));
+    if (command.until_ms() == 0) continue;
+    PREDA_CO_CHECK(co_await trim_bucket(clock, meta, command, summary.indexed_after_ms));
+  }
+  co_return Result<void>{};
+}
 
 Task<Result<ExpiredPage>> expire_page(Clock* clock, meta::MetaService* meta, std::string bucket,
                                       bool is_purge, std::string cursor) {
@@ -71,7 +118,7 @@ Task<Result<void>> RetainedExpiry::run_once() {
   PREDA_CO_TRY(const auto summaries,
                co_await meta::fetch_retained_summaries(&meta_, "", clock_.now() + kExpiryTimeout));
   std::map<std::string, std::string> previous = std::exchange(cursors_, {});
-  Result<void> outcome;
+  Result<void> outcome = co_await trim_changes(&clock_, &meta_, &summaries);
   for (const meta::RetainedSummary& summary : summaries) {
     if (summary.versions == 0) continue;
     auto cursor = co_await expire_bucket(summary.bucket, previous[summary.bucket]);

@@ -4,9 +4,11 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
+#include "meta/standby.h"
 
 namespace predastore::standby {
 
@@ -21,7 +23,13 @@ struct ExpiredPage {
 Task<Result<ExpiredPage>> expire_page(Clock* clock, meta::MetaService* meta, std::string bucket,
                                       bool is_purge, std::string cursor);
 
-// Destroys expired versions. It runs on the leader, also after the standby has ended.
+// Starts the index of changes of each standby bucket that has a complete time, and erases its rows
+// up to that time.
+Task<Result<void>> trim_changes(Clock* clock, meta::MetaService* meta,
+                                const std::vector<meta::RetainedSummary>* summaries);
+
+// Destroys expired versions, and trims the indexes. It runs on the leader, also after the standby
+// has ended.
 class RetainedExpiry final : public PeriodicTask {
  public:
   RetainedExpiry(Clock& clock, meta::MetaService& meta, std::function<bool()> is_leader);

@@ -15,7 +15,7 @@ bool existed_at(const ObjectRecord& version, std::int64_t time_ms) {
 
 Task<Result<RetainedBucket::Versions>> RetainedBucket::next_page(meta::pb::ListRetained* query) {
   query->set_bucket(bucket_.name);
-  query->set_max_entries(kRetainedPageVersions);
+  if (query->max_entries() == 0) query->set_max_entries(kRetainedPageVersions);
   PREDA_CO_TRY(const meta::pb::RetainedPage page, co_await meta_.fetch(*query, deadline()));
   Versions versions;
   for (const meta::pb::RetainedVersion& version : page.versions()) {
@@ -61,6 +61,13 @@ Task<Result<RetainedBucket::Outcomes>> RetainedBucket::expire(Versions versions,
                                                               meta::pb::ExpiryTerms terms) {
   meta::pb::ExpireRetained command;
   *command.mutable_terms() = std::move(terms);
+  return submit_all(std::move(command), std::move(versions));
+}
+
+Task<Result<RetainedBucket::Outcomes>> RetainedBucket::rewind_attributes(Versions versions,
+                                                                         bool keeps_later_locks) {
+  meta::pb::RewindAttributes command;
+  command.set_keeps_later_locks(keeps_later_locks);
   return submit_all(std::move(command), std::move(versions));
 }
 

@@ -1,6 +1,5 @@
 #include "standby/retain/rewind.h"
 
-#include <array>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,86 +11,128 @@
 namespace predastore::standby {
 namespace {
 
-using VersionFilter = bool (*)(const ObjectRecord& version, std::int64_t time_ms);
+struct RewindOptions {
+  std::int64_t to_ms = 0;
+  bool uses_index = false;
+  bool keeps_later_locks = false;
+};
 
-bool was_absent_at(const ObjectRecord& version, std::int64_t time_ms) {
-  return !existed_at(version, time_ms);
+bool is_indexed(const meta::RetainedSummary& state, std::int64_t time_ms) {
+  return state.indexed_after_ms != 0 && state.indexed_after_ms <= time_ms;
 }
 
-// The first copy of an added bucket makes old markers appear late. A source's clock can be behind
-// by as much as a signature tolerates.
-bool is_later_marker(const ObjectRecord& version, std::int64_t time_ms) {
-  constexpr std::int64_t kSourceSkewMaxMs = 900'000;
-  return version.is_delete_marker && version.appeared_ms > time_ms &&
-         version.last_modified_ms > time_ms - kSourceSkewMaxMs;
-}
-
-// An earlier marker returns with the versions that it hid, or their key would be undeleted.
-bool is_object_or_earlier_marker(const ObjectRecord& version, std::int64_t time_ms) {
-  return !is_later_marker(version, time_ms);
-}
-
-// Versions are retained before others return, because they may have the same id.
 class BucketRewind {
  public:
-  BucketRewind(const RewindContext& context, const BucketRecord& bucket, std::int64_t time_ms)
+  BucketRewind(const RewindContext& context, const BucketRecord& bucket, RewindOptions options)
       : context_(context),
         name_(bucket.name),
         retained_(context.clock, context.meta, bucket),
-        time_ms_(time_ms) {}
+        options_(options) {}
 
   Task<Result<void>> rewind() {
-    PREDA_CO_CHECK(co_await retained_.set_rewind(time_ms_, false));
+    PREDA_CO_CHECK(co_await retained_.set_rewind(options_.to_ms, false));
+    PREDA_CO_CHECK(co_await visit_all());
+    co_return co_await retained_.set_rewind(options_.to_ms, true);
+  }
+
+  Task<Result<void>> preview(RewindEffect* effect) {
+    preview_ = effect;
+    return visit_all();
+  }
+
+ private:
+  using Versions = RetainedBucket::Versions;
+
+  // Versions are retained before others return, because they may have the same id.
+  Task<Result<void>> visit_all() {
+    meta::pb::ListRetained query;
+    if (options_.uses_index) {
+      query.set_changed_after_ms(options_.to_ms);
+      PREDA_CO_CHECK(co_await visit_listed(query));
+    } else {
+      PREDA_CO_CHECK(co_await visit_live());
+    }
+    query.set_removed_after_ms(options_.to_ms - 1);  // also lists a removal at kLatestMs
+    co_return co_await visit_listed(query);
+  }
+
+  Task<Result<void>> visit_live() {
     meta::VersionQuery live{.bucket = name_, .max_entries = kRetainedPageVersions};
     for (bool has_more = true; has_more;) {
       PREDA_CO_TRY(auto page, co_await context_.meta.list_versions(live, retained_.deadline()));
-      PREDA_CO_CHECK(co_await move(std::move(page.versions), was_absent_at));
+      PREDA_CO_CHECK(co_await visit(std::move(page.versions)));
       has_more = page.is_truncated;
       live.key_marker = std::move(page.next_key_marker);
       live.version_id_marker = std::move(page.next_version_id_marker);
     }
-    meta::pb::ListRetained removed;
-    removed.set_removed_after_ms(time_ms_ - 1);  // also lists a removal at kLatestMs
-    PREDA_CO_CHECK(co_await move_listed(std::move(removed), existed_at));
-    co_return co_await retained_.set_rewind(time_ms_, true);
+    co_return Result<void>{};
   }
 
-  Task<Result<void>> undo_deletions() {
-    meta::pb::ListRetained query;
-    query.set_markers_after_ms(time_ms_);
-    PREDA_CO_CHECK(co_await move_listed(query, is_later_marker));
-    query.set_removed_after_ms(time_ms_);
-    co_return co_await move_listed(query, is_object_or_earlier_marker);
-  }
-
- private:
-  Task<Result<void>> move_listed(meta::pb::ListRetained query, VersionFilter is_moved) {
+  Task<Result<void>> visit_listed(meta::pb::ListRetained query) {
     do {
       PREDA_CO_TRY(auto versions, co_await retained_.next_page(&query));
-      PREDA_CO_CHECK(co_await move(std::move(versions), is_moved));
+      PREDA_CO_CHECK(co_await visit(std::move(versions)));
     } while (!query.cursor().empty());
     co_return Result<void>{};
   }
 
-  Task<Result<void>> move(RetainedBucket::Versions versions, VersionFilter is_moved) {
-    std::erase_if(versions, [&](const meta::ListedVersion& each) {
-      return !is_moved(each.record, time_ms_);
-    });
-    PREDA_CO_TRY(const auto outcomes, co_await retained_.move(std::move(versions), ""));
-    std::uint64_t moved = 0;
-    for (const Result<void>& outcome : outcomes) {
-      // AlreadyExists: a later version with that id is live.
-      if (!outcome && outcome.error().code != ErrorCode::AlreadyExists) co_return outcome;
-      if (outcome) ++moved;
+  Task<Result<void>> visit(Versions versions) {
+    if (preview_ != nullptr) {
+      for (const meta::ListedVersion& each : versions) count(each.record);
+    } else {
+      PREDA_CO_CHECK(co_await change(&versions));
     }
     if (!context_.step) co_return Result<void>{};
-    co_return co_await context_.step(moved);
+    co_return co_await context_.step(versions.size());
+  }
+
+  bool must_be_live(const ObjectRecord& version) const {
+    if (version.is_retained())
+      return version.retained_ms >= context_.started_ms && existed_at(version, options_.to_ms);
+    if (version.removed_ms < context_.started_ms) return version.appeared_ms <= options_.to_ms;
+    return existed_at(version, options_.to_ms);
+  }
+
+  void count(const ObjectRecord& version) {
+    if (version.is_retained()) {
+      if (must_be_live(version)) ++preview_->returning_versions;
+    } else if (!must_be_live(version)) {
+      ++preview_->hidden_versions;
+      preview_->hidden_bytes += version.size_bytes;
+    } else if (version.changed_ms() > options_.to_ms) {
+      ++preview_->changed_attributes;
+    }
+  }
+
+  Task<Result<void>> change(const Versions* versions) {
+    Versions moving;
+    Versions with_history;
+    for (const meta::ListedVersion& each : *versions) {
+      const ObjectRecord& version = each.record;
+      const bool is_wanted = must_be_live(version);
+      if (is_wanted == version.is_retained()) moving.push_back(each);
+      if (is_wanted && !version.attribute_history.empty() &&
+          version.changed_ms() >= context_.started_ms)
+        with_history.emplace_back(each).record.retained_id = {};
+    }
+    PREDA_CO_TRY(const auto moved, co_await retained_.move(std::move(moving), ""));
+    for (const Result<void>& outcome : moved) {
+      // AlreadyExists: a later version with that id is live.
+      if (!outcome && outcome.error().code != ErrorCode::AlreadyExists) co_return outcome;
+    }
+    PREDA_CO_TRY(const auto updated, co_await retained_.rewind_attributes(
+                                         std::move(with_history), options_.keeps_later_locks));
+    for (const Result<void>& outcome : updated) {
+      if (!outcome) co_return outcome;
+    }
+    co_return Result<void>{};
   }
 
   const RewindContext& context_;
   const std::string name_;
   RetainedBucket retained_;
-  const std::int64_t time_ms_;
+  const RewindOptions options_;
+  RewindEffect* preview_ = nullptr;
 };
 
 Task<Result<meta::RetainedSummary>> fetch_rewind_state(const RewindContext* context,
@@ -109,7 +150,7 @@ Task<Result<void>> rewind_bucket(const RewindContext* context, BucketRecord buck
   PREDA_CO_TRY(const auto state, co_await fetch_rewind_state(context, bucket.name));
   const std::int64_t present_ms = state.rewound_to_ms == 0 ? kLatestMs : state.rewound_to_ms;
   if (present_ms == to_ms && !state.is_rewinding) co_return Result<void>{};
-  BucketRewind rewind{*context, bucket, to_ms};
+  BucketRewind rewind{*context, bucket, {to_ms}};
   co_return co_await rewind.rewind();
 }
 
@@ -117,30 +158,21 @@ Task<Result<void>> end_rewind(const RewindContext* context, BucketRecord bucket)
   return rewind_bucket(context, std::move(bucket), kLatestMs);
 }
 
-Task<Result<void>> undo_deletions(const RewindContext* context, BucketRecord bucket,
-                                  std::int64_t after_ms) {
+Task<Result<void>> rewind_for_promotion(const RewindContext* context, BucketRecord bucket,
+                                        std::int64_t to_ms) {
   PREDA_CO_TRY(const auto state, co_await fetch_rewind_state(context, bucket.name));
-  if (state.rewound_to_ms != 0) {
-    PREDA_CO_CHECK(co_await rewind_bucket(context, bucket, state.rewound_to_ms));
-    if (state.rewound_to_ms != kLatestMs) co_return Result<void>{};
-  }
-  BucketRewind rewind{*context, bucket, after_ms};
-  co_return co_await rewind.undo_deletions();
+  BucketRewind rewind{
+      *context,
+      bucket,
+      {.to_ms = to_ms, .uses_index = is_indexed(state, to_ms), .keeps_later_locks = true}};
+  co_return co_await rewind.rewind();
 }
 
-Task<Result<bool>> has_deletions(const RewindContext* context, BucketRecord bucket,
-                                 std::int64_t after_ms) {
-  RetainedBucket retained{context->clock, context->meta, std::move(bucket)};
-  std::array<meta::pb::ListRetained, 2> queries;
-  queries[0].set_removed_after_ms(after_ms);
-  queries[1].set_markers_after_ms(after_ms);
-  for (meta::pb::ListRetained& query : queries) {
-    do {
-      PREDA_CO_TRY(const auto versions, co_await retained.next_page(&query));
-      if (!versions.empty()) co_return true;
-    } while (!query.cursor().empty());
-  }
-  co_return false;
+Task<Result<void>> preview_rewind(const RewindContext* context, BucketRecord bucket,
+                                  std::int64_t to_ms, RewindEffect* effect) {
+  PREDA_CO_TRY(const auto state, co_await fetch_rewind_state(context, bucket.name));
+  BucketRewind rewind{*context, bucket, {.to_ms = to_ms, .uses_index = is_indexed(state, to_ms)}};
+  co_return co_await rewind.preview(effect);
 }
 
 }  // namespace predastore::standby
