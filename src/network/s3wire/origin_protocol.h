@@ -22,6 +22,9 @@ inline constexpr const char* kModifiedHeader = "x-predastore-modified-ms";
 inline constexpr const char* kPositionHeader = "x-predastore-position";  // in hexadecimal
 inline constexpr const char* kOwnerHeader = "x-predastore-owner";
 inline constexpr const char* kAclHeader = "x-predastore-acl";
+// In the form of x-amz-tagging. Longer tags are omitted, because proxies limit response headers.
+inline constexpr const char* kTagsHeader = "x-predastore-tagging";
+inline constexpr std::size_t kTagsHeaderMaxBytes = 1024;
 
 struct FeedPosition {
   std::uint64_t era = 0;       // 0: the feed is not recording

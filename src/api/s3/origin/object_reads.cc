@@ -49,6 +49,11 @@ S3Result<void> add_version_state(const Call& call, const ObjectRecord& record,
     return S3Error{S3Code::AccessDenied,
                    "A standby receives encrypted objects only over TLS. Use an https:// URL."};
   add_state_headers(record, headers);
+  // The response has the count only if the key may read the tags.
+  const auto tags = record.headers.find(kTaggingHeader);
+  if (tags != record.headers.end() && tags->second.size() <= kTagsHeaderMaxBytes &&
+      headers.find("x-amz-tagging-count") != nullptr)
+    headers.add(kTagsHeader, tags->second);
   return {};
 }
 

@@ -19,6 +19,7 @@
 #include "s3wire/dates.h"
 #include "s3wire/origin_protocol.h"
 #include "s3wire/range.h"
+#include "s3wire/tagging.h"
 
 namespace predastore::copy::s3source {
 namespace {
@@ -151,6 +152,13 @@ Request tagging_request(const SourceBucket& bucket, const std::string& key,
   return request;
 }
 
+// Whether a later write can still get the same Last-Modified, which has whole seconds.
+bool is_in_current_second(const http::Headers& headers) {
+  const auto modified = s3::parse_http_date(headers.get("last-modified"));
+  return modified && modified == s3::parse_http_date(headers.get("date")) &&
+         headers.find(s3::origin::kModifiedHeader) == nullptr;
+}
+
 constexpr Duration kProbeValidity = 60s;
 
 std::vector<Request> probe_requests(const SourceBucket& bucket, const SourceVersion& version) {
@@ -223,7 +231,7 @@ class PermissionProbe {
 class S3Source final : public Source {
  public:
   S3Source(Clock& clock, std::unique_ptr<Requester> requester)
-      : requester_(std::move(requester)), permissions_(clock, *requester_) {}
+      : clock_(clock), requester_(std::move(requester)), permissions_(clock, *requester_) {}
 
   Task<Result<std::vector<std::string>>> list_buckets() override {
     Request request;
@@ -329,6 +337,8 @@ class S3Source final : public Source {
     if (!present) co_return requester_->failure(request, present.error());
     if (!is_marker) {
       OpenedVersion& opened = present->opened;
+      PREDA_CO_TRY(present->version.last_modified_ms,
+                   co_await fetch_write_time(bucket, present->version, response));
       PREDA_CO_TRY(opened.details,
                    co_await read_details(bucket, present->version, request, response));
       const SourcePart whole{PartNumber{}, 0, present->version.size_bytes};
@@ -343,7 +353,7 @@ class S3Source final : public Source {
     Request request = whole_version_request(bucket, version);
     request.method = "HEAD";
     PREDA_CO_TRY(const Response response, co_await requester_->send_head(request));
-    co_return co_await read_details(bucket, version, request, response);
+    co_return co_await read_listed_details(bucket, version, request, response);
   }
 
   Task<Result<OpenedVersion>> open(SourceBucket bucket, SourceVersion version) override {
@@ -352,7 +362,7 @@ class S3Source final : public Source {
     request.is_streamed = true;
     PREDA_CO_TRY(Response response, co_await requester_->send(request));
     OpenedVersion opened;
-    PREDA_CO_TRY(opened.details, co_await read_details(bucket, version, request, response));
+    PREDA_CO_TRY(opened.details, co_await read_listed_details(bucket, version, request, response));
     const SourcePart whole{PartNumber{}, 0, version.size_bytes};
     opened.body = std::make_unique<ResumingBody>(*requester_, bucket, std::move(version), whole,
                                                  std::move(response.connection));
@@ -383,6 +393,46 @@ class S3Source final : public Source {
   void stop() override { requester_->stop(); }
 
  private:
+  // An overwrite with the same content keeps the ETag, but has its own time and metadata.
+  Task<Result<VersionDetails>> read_listed_details(const SourceBucket& bucket,
+                                                   const SourceVersion& version,
+                                                   const Request& request,
+                                                   const Response& response) {
+    PREDA_CO_TRY(VersionDetails details, co_await read_details(bucket, version, request, response));
+    PREDA_CO_TRY(const std::int64_t time_ms, co_await fetch_write_time(bucket, version, response));
+    if (time_ms == version.last_modified_ms) co_return details;
+    co_return requester_->failure(request, replaced_version());
+  }
+
+  // The LastModified of the write that `response` shows. Some services always list another time
+  // than their headers have, so only a new listing proves an overwrite.
+  Task<Result<std::int64_t>> fetch_write_time(const SourceBucket& bucket,
+                                              const SourceVersion& version,
+                                              const Response& response) {
+    const http::Headers& headers = response.headers;
+    if (version.version_id != kNullVersionId) co_return version.last_modified_ms;
+    const auto exact_ms = parse_integer<std::int64_t>(headers.get(s3::origin::kModifiedHeader));
+    if (bucket.is_origin && exact_ms) co_return *exact_ms;
+    const auto seconds = s3::parse_http_date(headers.get("last-modified"));
+    if (!seconds || *seconds == version.last_modified_ms / 1000) co_return version.last_modified_ms;
+
+    const ListMarker start{.prefix = version.key};
+    Request request = listing_request(bucket, start);
+    request.holds_connection = response.connection != nullptr;
+    const auto parse = [&](std::string_view xml) {
+      return (bucket.was_versioned ? parse_version_listing : parse_object_listing)(xml, start);
+    };
+    PREDA_CO_TRY(const SourcePage page,
+                 co_await requester_->fetch_document<SourcePage>(request, parse));
+    for (const SourceVersion& listed : page.versions) {
+      if (listed.key != version.key || listed.version_id != kNullVersionId) continue;
+      if (listed.last_modified_ms == version.last_modified_ms ||
+          listed.last_modified_ms / 1000 == *seconds)
+        co_return listed.last_modified_ms;
+    }
+    co_return *seconds * 1000;
+  }
+
   Task<Result<VersionDetails>> read_details(const SourceBucket& bucket,
                                             const SourceVersion& version, const Request& request,
                                             const Response& response) {
@@ -390,13 +440,45 @@ class S3Source final : public Source {
     const Result<void> checked = check_content(version, response, 0, version.size_bytes);
     if (!checked) co_return requester_->failure(request, checked.error());
     SourceTags tags;
-    if (may_have_tags(request, response)) {
+    const auto sent = s3::parse_tagging_header(response.headers.get(s3::origin::kTagsHeader));
+    if (bucket.is_origin && sent && !sent->empty()) {
+      tags = SourceTags(sent->begin(), sent->end());
+    } else if (may_have_tags(request, response)) {
+      const bool is_replaceable = version.version_id == kNullVersionId;
+      // Afterwards, every overwrite changes the time, even one that restores the content.
+      if (is_replaceable && is_in_current_second(response.headers)) co_await sleep_for(clock_, 1s);
       Request tagging = tagging_request(bucket, version.key, version.version_id);
       tagging.holds_connection = request.is_streamed;
       const bool is_counted = response.headers.find("x-amz-tagging-count") != nullptr;
       PREDA_CO_TRY(tags, co_await fetch_tags(tagging, is_counted));
+      if (is_replaceable) {
+        PREDA_CO_CHECK(co_await confirm_same_write(bucket, version, request, response.headers));
+      }
     }
     co_return details_of(bucket, version, response.headers, tags);
+  }
+
+  // GetObjectTagging has no condition, and its response does not identify the write.
+  Task<Result<void>> confirm_same_write(const SourceBucket& bucket, const SourceVersion& version,
+                                        Request request, const http::Headers& first) {
+    request.method = "HEAD";
+    request.holds_connection = std::exchange(request.is_streamed, false);
+    PREDA_CO_TRY(const Response response, co_await requester_->send_head(request));
+    if (!response.is_success()) co_return requester_->failure(request, response);
+    const Result<void> checked = check_identity(version, response);
+    if (!checked) co_return requester_->failure(request, checked.error());
+    const auto is_kept = [&](const char* name) {
+      return first.get(name) == response.headers.get(name);
+    };
+    bool is_same = is_kept("last-modified") && is_kept(s3::origin::kModifiedHeader);
+    // Otherwise the time suffices, and a service whose HEAD differs from its GET can be copied.
+    if (is_same && (bucket.is_origin || is_in_current_second(first))) {
+      PREDA_CO_TRY(const VersionDetails before, details_of(bucket, version, first, {}));
+      PREDA_CO_TRY(const VersionDetails after, details_of(bucket, version, response.headers, {}));
+      is_same = before == after;
+    }
+    if (is_same) co_return Result<void>{};
+    co_return requester_->failure(request, replaced_version());
   }
 
   // Many services send the tag count with GET, but not with HEAD.
@@ -436,6 +518,7 @@ class S3Source final : public Source {
     co_return Result<void>{};
   }
 
+  Clock& clock_;
   std::unique_ptr<Requester> requester_;
   PermissionProbe permissions_;
 };

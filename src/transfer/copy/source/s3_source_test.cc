@@ -85,10 +85,50 @@ TEST_F(ScriptedSource, reads_tags_while_the_body_holds_the_only_connection) {
   EXPECT_EQ(run(opened->body->read(100))->text(), content);
   EXPECT_EQ(opened->details.headers.at("x-amz-tagging"), "a=b");
   EXPECT_EQ(targets, (std::vector<std::string>{"/b/../a%20b?tagging=", "/b/../a%20b",
-                                               "/b/../a%20b?tagging="}));
+                                               "/b/../a%20b?tagging=", "/b/../a%20b"}));
   // HEAD has no tag count here.
   EXPECT_EQ(run(source->describe(bucket, version))->headers, opened->details.headers);
   EXPECT_LE(server->stats().accepted, 2U);
+}
+
+TEST_F(ScriptedSource, rejects_the_tags_of_a_later_write) {
+  const SourceBucket origin{.name = "b", .is_origin = true};
+  for (const http::Header& changed :
+       {http::Header{"etag", "other"}, http::Header{"x-predastore-modified-ms", "2"},
+        http::Header{"x-amz-meta-writer", "second"}}) {
+    http::Headers headers{{"etag", "e"},
+                          {"last-modified", "Thu, 01 Jan 1970 00:00:00 GMT"},
+                          {"x-predastore-modified-ms", "1"},
+                          {"x-amz-tagging-count", "1"}};
+    script = [&](const http::RequestHead& request) {
+      if (request.query() != "tagging=") return ScriptedReply{200, headers, content};
+      headers.set(changed.name, changed.value);
+      return ScriptedReply{200, {}, kOneTag};
+    };
+    EXPECT_EQ(run(source->fetch_present(origin, version, true)).error().code, ErrorCode::Conflict);
+    EXPECT_TRUE(run(source->fetch_present(origin, version, true))) << changed.name;
+  }
+}
+
+TEST_F(ScriptedSource, a_listing_decides_whether_another_time_is_an_overwrite) {
+  int listed_second = 0;
+  script = [&](const http::RequestHead& request) {
+    if (request.path() != "/b")
+      return ScriptedReply{
+          200, {{"etag", "e"}, {"last-modified", "Thu, 01 Jan 1970 00:00:05 GMT"}}, content};
+    return ScriptedReply{
+        200,
+        {},
+        fmt::format("<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>../a b</Key>"
+                    "<LastModified>1970-01-01T00:00:0{}.000Z</LastModified><ETag>e</ETag>"
+                    "<Size>15</Size></Contents></ListBucketResult>",
+                    listed_second)};
+  };
+  EXPECT_TRUE(run(source->open(bucket, version)));
+  listed_second = 5;
+  EXPECT_EQ(run(source->open(bucket, version)).error().code, ErrorCode::Conflict);
+  const auto present = run(source->fetch_present(bucket, version, true));
+  EXPECT_EQ(present.value().value().version.last_modified_ms, 5000);
 }
 
 TEST_F(ScriptedSource, rejects_a_response_for_other_bytes) {

@@ -59,6 +59,7 @@ struct VersionDetails {
   std::string kms_key_id{};  // for s3::master_key_name
   // What will differ after the import, such as a storage class that does not exist here.
   std::vector<std::string> losses{};
+  friend bool operator==(const VersionDetails&, const VersionDetails&) = default;
 };
 
 struct SourcePart {
@@ -126,9 +127,10 @@ class Source {
                                                                     SourceVersion expected,
                                                                     bool needs_body) = 0;
 
-  // The next four are not for delete markers. They check ETag and size against `version`.
+  // The next four are not for delete markers. They check ETag and size against `version`, and
+  // the first two also its time. All details belong to one write.
   virtual Task<Result<VersionDetails>> describe(SourceBucket bucket, SourceVersion version) = 0;
-  // Needs one request, and a second one if the version has tags.
+  // Needs one request, and up to two more if the version has tags.
   virtual Task<Result<OpenedVersion>> open(SourceBucket bucket, SourceVersion version) = 0;
   virtual Task<Result<std::unique_ptr<SourceBody>>> open_range(SourceBucket bucket,
                                                                SourceVersion version,

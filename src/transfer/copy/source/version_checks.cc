@@ -16,11 +16,11 @@ Error mismatch_of(const Response& response, std::string_view what, std::string_v
                             s3client::printable(actual), s3client::printable(expected)));
 }
 
+}  // namespace
+
 Error replaced_version() {
   return make_error(ErrorCode::Conflict, "the version was replaced at the source");
 }
-
-}  // namespace
 
 std::optional<ContentRange> parse_content_range(std::string_view text) {
   constexpr std::string_view kUnit = "bytes ";

@@ -16,6 +16,8 @@ struct ContentRange {
 };
 std::optional<ContentRange> parse_content_range(std::string_view text);
 
+Error replaced_version();
+
 Result<void> check_etag(const SourceVersion& version, const Response& response,
                         std::string_view etag);
 // The ETag and the version id.

@@ -71,12 +71,13 @@ class StagedCopy {
     PREDA_CO_TRY(const SemaphoreHold slot, co_await scope_.admit(0));
     Source& source = scope_.source();
     const SourceVersion& version = task_.version;
-    PREDA_CO_TRY(details_, from_source(co_await source.describe(context_.source_bucket, version)));
     const std::uint32_t count = part_count_of(version.etag);
     if (count > 0) {
       PREDA_CO_TRY(
           parts_, from_source(co_await source.fetch_parts(context_.source_bucket, version, count)));
     }
+    // Last, because it also proves that no other write has supplied the layout.
+    PREDA_CO_TRY(details_, from_source(co_await source.describe(context_.source_bucket, version)));
     has_own_parts_ = !parts_.empty() && std::ranges::all_of(parts_, [](const SourcePart& part) {
       return part.size_bytes <= kPutSizeMaxBytes;
     });

@@ -184,7 +184,12 @@ Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName na
   PREDA_CO_TRY(ObjectRecord local,
                co_await scope.local().objects.find(name, object::PartList::omitted));
   const std::string tagging = take_tagging(details.headers);
-  if (take_tagging(local.headers) != tagging) {
+  const bool has_other_tags = take_tagging(local.headers) != tagging;
+  const bool is_equal =
+      local.headers == details.headers && local.user_metadata == details.user_metadata;
+  // The tags may be those of another write. A standby has already compared the metadata.
+  if (!is_equal && local.is_null_version() && !scope.context().is_standby) co_return false;
+  if (has_other_tags) {
     PREDA_CO_CHECK(co_await meta.set_tagging(name.bucket, name.key, tagging, scope.write_deadline(),
                                              name.version_id));
   }
@@ -194,7 +199,7 @@ Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName na
         true};
     PREDA_CO_CHECK(co_await meta.set_object_lock(std::move(change), scope.write_deadline()));
   }
-  co_return local.headers == details.headers&& local.user_metadata == details.user_metadata;
+  co_return is_equal;
 }
 
 }  // namespace predastore::copy
