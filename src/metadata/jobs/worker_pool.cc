@@ -55,6 +55,7 @@ std::optional<NodeId> WorkerPool::choose(const Request& request) const {
   std::optional<NodeId> best;
   std::tuple<bool, std::size_t, bool> best_rank;
   for (const NodeId node : request.required ? std::set{*request.required} : usable_nodes()) {
+    if (request.avoids && request.avoids(node)) continue;
     const std::size_t busy = busy_.contains(node) ? busy_.at(node) : 0;
     const std::tuple rank{std::ranges::count(request.preferred, node) == 0, busy,
                           node <= last_reserved_};

@@ -27,6 +27,7 @@ class WorkerPool {
     const bool* is_cancelled = nullptr;
     std::function<Task<Result<void>>()> prepare{};  // once, for example to wait for a rate limit
     std::function<Task<Result<void>>()> poll{};     // before each search for a slot
+    std::function<bool(NodeId)> avoids{};
   };
 
   WorkerPool(Clock& clock, Options options)

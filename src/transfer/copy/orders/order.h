@@ -21,9 +21,10 @@ enum class Action : std::uint8_t {
   verify,   // standby: compares, and changes nothing
   send,     // replication
   recheck,  // replication: after a request may have arrived late
+  forward,  // Source::forward(), from feature::kResumedCopies on
 };
-constexpr std::array<std::string_view, 9> json_names(Action /*tag*/) {
-  return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck"};
+constexpr std::array<std::string_view, 10> json_names(Action /*tag*/) {
+  return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck", "forward"};
 }
 inline constexpr const char* kUnknownTask =
     "a node does not know the task or its result. Run the same release on all nodes";
@@ -47,6 +48,21 @@ struct VersionTask {
 };
 BOOST_DESCRIBE_STRUCT(VersionTask, (), (action, version, position, argument, sync))
 
+// Of the transfers in an urgent order.
+enum class TransferSize : std::uint8_t { small, medium, large };
+constexpr std::array<std::string_view, 3> json_names(TransferSize /*tag*/) {
+  return {"small", "medium", "large"};
+}
+inline constexpr std::array kTransferSizes{TransferSize::small, TransferSize::medium,
+                                           TransferSize::large};
+constexpr TransferSize transfer_size_of(std::uint64_t size_bytes) {
+  if (size_bytes <= 64U << 10) return TransferSize::small;
+  return size_bytes < 4U << 20 ? TransferSize::medium : TransferSize::large;
+}
+
+// Each lane has separate slots and connections, so no order waits for those of another lane.
+inline constexpr std::size_t kOrderLanes = 1 + kTransferSizes.size();
+
 struct OrderContext {
   std::string bucket{};
   std::uint64_t incarnation = 0;
@@ -58,11 +74,14 @@ struct OrderContext {
   std::string argument{};  // for a TaskRunner
   // Two workers must never synchronize one version, so a lost order of a standby is not sent again.
   bool is_standby = false;
-  bool is_urgent = false;  // has separate slots and connections, so that no pass delays it
+  bool is_urgent = false;  // no pass delays it
+  TransferSize size{};
+
+  std::size_t lane() const { return is_urgent ? 1 + static_cast<std::size_t>(size) : 0; }
 };
 BOOST_DESCRIBE_STRUCT(OrderContext, (),
                       (bucket, incarnation, import_epoch, source, source_bucket, checks_etags,
-                       verifies_bytes, argument, is_standby, is_urgent))
+                       verifies_bytes, argument, is_standby, is_urgent, size))
 
 // The tasks of a key are adjacent, and start in order. Any task can be repeated.
 struct Order {
@@ -78,8 +97,12 @@ struct OrderRequest {
   bool cancels = false;
   std::uint64_t bytes_per_second = 0;  // of all orders of the worker; 0: no limit
   std::uint32_t requests_max = 0;
+  std::optional<std::int64_t> held_after_ms{};  // see OrderScope::wait_while_held()
+  bool is_forwarding = false;  // the order is exempt from the limits, and does not change them
 };
-BOOST_DESCRIBE_STRUCT(OrderRequest, (), (id, order, cancels, bytes_per_second, requests_max))
+BOOST_DESCRIBE_STRUCT(OrderRequest, (),
+                      (id, order, cancels, bytes_per_second, requests_max, held_after_ms,
+                       is_forwarding))
 
 struct TaskResult {
   Outcome outcome{};

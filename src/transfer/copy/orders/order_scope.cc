@@ -9,8 +9,7 @@ namespace predastore::copy {
 namespace {
 
 constexpr Duration kOrderCallTimeout = 30s;
-constexpr std::uint64_t kSmallTransferBytes = 64U << 10;
-constexpr std::uint64_t kLargeTransferBytes = 4U << 20;
+constexpr Duration kHeldOrderPollInterval = 100ms;
 constexpr std::uint64_t kLargeTransferWeight = 2;
 constexpr std::uint64_t kPacedReadMinBytes = 1024;
 
@@ -35,12 +34,12 @@ meta::WriteDeadline OrderScope::write_deadline() const {
 
 Task<Result<SemaphoreHold>> OrderScope::admit(std::uint64_t size_bytes) {
   PREDA_CO_CHECK(check_wanted());
-  const std::uint64_t weight = size_bytes >= kLargeTransferBytes ? kLargeTransferWeight : 1;
+  const TransferSize size = transfer_size_of(size_bytes);
+  const std::uint64_t weight = size == TransferSize::large ? kLargeTransferWeight : 1;
   std::uint64_t count =
       std::min(WorkerLimits::kShares, weight * (WorkerLimits::kShares / limits_.requests_max));
-  if (context_.is_urgent && size_bytes <= kSmallTransferBytes)
-    count /= WorkerLimits::kSmallPerRequest;
-  Semaphore& shares = context_.is_urgent ? limits_.urgent_shares : limits_.shares;
+  if (context_.is_urgent && size == TransferSize::small) count /= WorkerLimits::kSmallPerRequest;
+  Semaphore& shares = limits_.shares[context_.lane()];
   PREDA_CO_CHECK(co_await shares.acquire(count, kNever));
   SemaphoreHold hold{shares, count};
   PREDA_CO_CHECK(check_wanted());
@@ -66,6 +65,12 @@ void OrderScope::renew_lease() {
 Result<void> OrderScope::check_wanted() const {
   if (local_.env.clock.now() < lease_end_) return {};
   return make_error(ErrorCode::Cancelled, "the order was cancelled");
+}
+
+Task<Result<void>> OrderScope::wait_while_held() const {
+  while (held_from_ <= local_.env.clock.now() && check_wanted())
+    co_await sleep_for(local_.env.clock, kHeldOrderPollInterval);
+  co_return check_wanted();
 }
 
 Task<Result<void>> OrderScope::probe_source() {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,19 +38,18 @@ struct WorkerLimits {
   // The small transfers of urgent orders that count as one request. Latency limits their rate,
   // which must match that of all the source's writers.
   static constexpr std::uint32_t kSmallPerRequest = 4;
-  struct NodeShares {
-    std::shared_ptr<SharedCount> normal = std::make_shared<SharedCount>(kShares);
-    std::shared_ptr<SharedCount> urgent = std::make_shared<SharedCount>(kShares);
+  struct LaneShares {
+    std::shared_ptr<SharedCount> count = std::make_shared<SharedCount>(kShares);
   };
+  using NodeShares = std::array<LaneShares, kOrderLanes>;
 
   WorkerLimits(const Environment& env, StopSignal& stop, const NodeShares& of_node)
-      : rate(env, stop, 0),
-        shares(env.executor, env.clock, of_node.normal),
-        urgent_shares(env.executor, env.clock, of_node.urgent) {}
+      : rate(env, stop, 0) {
+    for (const LaneShares& lane : of_node) shares.emplace_back(env.executor, env.clock, lane.count);
+  }
 
   jobs::Throttle rate;
-  Semaphore shares;  // of the node; a request takes kShares / requests_max of them
-  Semaphore urgent_shares;
+  std::deque<Semaphore> shares;  // of the node, by lane; a request takes kShares / requests_max
   std::uint32_t requests_max = 1;
 };
 
@@ -75,6 +76,11 @@ class OrderScope {
   void cancel() { lease_end_ = Instant{}; }
   // Cancelled once the leader no longer waits for the order.
   Result<void> check_wanted() const;
+  // A standby holds its orders while the source does not respond, because it could return with
+  // restored metadata. Call this before acting on a response. Data that is tied to an earlier
+  // response by its ETag needs no call. Fails like check_wanted().
+  Task<Result<void>> wait_while_held() const;
+  void hold_from(Instant time) { held_from_ = time; }
   // Fails if the source's bucket is unavailable. Succeeds while another task is checking.
   Task<Result<void>> probe_source();
 
@@ -86,6 +92,7 @@ class OrderScope {
   Instant lease_end_;
   std::uint64_t bytes_read_ = 0;
   bool is_probing_ = false;
+  Instant held_from_ = kNever;
 };
 
 // Executes the tasks of one feature for a Worker. Used on one loop.

@@ -1,6 +1,7 @@
 #include "copy/orders/order_sender.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/reason.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr std::uint32_t kOrdersPerNodeMin = 4;
 constexpr Duration kPoolCallTimeout = 10s;
 constexpr Duration kFailedNodePause = 5s;
+constexpr Duration kOrderStallTime = 3s;
 
 Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was cancelled"); }
 
@@ -24,8 +26,9 @@ Error caller_cancelled() { return make_error(ErrorCode::Cancelled, "the pass was
 OrderSender::OrderSender(Environment env, Parts parts)
     : env_(env),
       parts_(parts),
-      pool_(env.clock, pool_options()),
-      urgent_pool_(env.clock, pool_options()) {}
+      routes_(env, parts.self, std::bind_front(&OrderSender::send, this)) {
+  while (pools_.size() < kOrderLanes) pools_.emplace_back(env.clock, pool_options());
+}
 
 jobs::WorkerPool::Options OrderSender::pool_options() const {
   return {.slots_of = [this](NodeId) { return slots_per_node(); },
@@ -48,9 +51,13 @@ Task<Result<void>> OrderSender::refresh(std::uint64_t bytes_per_second,
   requests_max_ = requests_max;
   PREDA_CO_TRY(can_all_nodes_mark_,
                co_await parts_.meta.has_reached(feature::kImportMarks, deadline));
-  std::set<NodeId> up = co_await parts_.nodes.up(deadline);
-  urgent_pool_.set_nodes(up);
-  pool_.set_nodes(std::move(up));
+  PREDA_CO_TRY(can_all_nodes_hold_,
+               co_await parts_.meta.has_reached(feature::kResumedCopies, deadline));
+  const std::set<NodeId> up = co_await parts_.nodes.up(deadline);
+  for (jobs::WorkerPool& pool : pools_) pool.set_nodes(up);
+  // Replication retries its items separately, and must not abandon a write in flight.
+  if (can_all_nodes_hold_ && parts_.message != rpc::MessageType::push_order) routes_.set_nodes(up);
+  co_await routes_.recheck();
   co_return Result<void>{};
 }
 
@@ -59,7 +66,7 @@ std::size_t OrderSender::slots_per_node() const {
 }
 
 std::size_t OrderSender::slot_count() const {
-  return pool_.usable_nodes().size() * slots_per_node();
+  return pools_.front().usable_nodes().size() * slots_per_node();
 }
 
 Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
@@ -67,6 +74,9 @@ Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   const auto marks = [](const VersionTask& task) { return task.action == Action::mark; };
   if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
     request.required = parts_.self;
+  request.avoids = [this, order](NodeId node) {
+    return routes_.avoids(order->context.source, node);
+  };
   co_return co_await pool_of(*order).reserve(request);
 }
 
@@ -91,19 +101,29 @@ Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Or
 }
 
 Task<Result<OrderStatus>> OrderSender::follow(Caller* caller, NodeId node, const Order* order) {
+  if (order->tasks.empty()) co_return OrderStatus{.has_ended = true};
   const std::uint64_t id = env_.random.next_u64();
+  const SourceSpec& source = order->context.source;
+  const Instant stalled_from = env_.clock.now() + kOrderStallTime;
   Transfer counted;
   for (bool is_first = true;; is_first = false) {
-    OrderRequest request{.id = id, .cancels = caller->is_cancelled, .requests_max = requests_max_};
+    const bool cancels = caller->is_cancelled || routes_.avoids(source, node);
+    OrderRequest request{.id = id, .cancels = cancels, .requests_max = requests_max_};
+    if (order->context.import_epoch != 0 && held_from_ != kNever)
+      request.held_after_ms = std::max<std::int64_t>(0, (held_from_ - env_.clock.now()) / 1ms);
     if (is_first) request.order = *order;
     if (bytes_per_second_ > 0)
       request.bytes_per_second = std::max<std::uint64_t>(1, bytes_per_second_ / running_.size());
-    const bool cancels = request.cancels;
     PREDA_CO_TRY(OrderStatus status, co_await send(node, std::move(request)));
-    if (cancels) co_return caller_cancelled();
+    if (cancels && caller->is_cancelled) co_return caller_cancelled();
+    if (cancels) co_return make_error(ErrorCode::Unavailable, "the node cannot reach the source");
+    if (status.bytes_read > counted.bytes) routes_.note_progress(source, node);
     caller->transfer.bytes += status.bytes_read - counted.bytes;
     caller->transfer.versions += status.versions_copied - counted.versions;
     counted = {status.bytes_read, status.versions_copied};
+    const bool is_stalled = !status.has_ended && env_.clock.now() >= stalled_from;
+    if (is_stalled || !status.abort_reason.empty())
+      co_await routes_.check(source, node, &caller->is_cancelled);
     if (!status.has_ended) continue;
     if (status.abort_reason.empty() && status.results.size() != order->tasks.size())
       co_return make_error(ErrorCode::Unavailable, "the worker gave up the order");

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 
+#include "copy/orders/source_routes.h"
 #include "copy/orders/worker.h"
 #include "jobs/worker_pool.h"
 #include "meta/settings.h"
@@ -44,9 +46,17 @@ class OrderSender {
   // The same with these limits.
   Task<Result<void>> refresh(std::uint64_t bytes_per_second, std::uint32_t requests_max);
 
-  std::size_t slot_count() const;  // the orders that can run at once
+  std::size_t slot_count() const;      // the orders that can run at once
+  Relay* relay() { return &routes_; }  // for the leader's own requests
 
-  // Waits until a node can take another order, and reserves it. The only error is Cancelled.
+  // From this time on, orders that can write are held (OrderScope::wait_while_held), or kNever.
+  void hold_from(Instant time) { held_from_ = time; }
+  const Instant& held_from() const { return held_from_; }
+  // Whether orders are running, and all nodes can hold them.
+  bool has_orders_to_hold() const { return can_all_nodes_hold_ && !running_.empty(); }
+
+  // Waits until a node can take another order, and reserves it. The order must have its context.
+  // The only error is Cancelled.
   Task<Result<NodeId>> reserve(Caller* caller, const Order* order);
   // Runs the order on the reserved node, and on others if that fails. The only error is Cancelled.
   Task<Result<OrderStatus>> run(Caller* caller, NodeId node, const Order* order);
@@ -54,9 +64,7 @@ class OrderSender {
  private:
   std::size_t slots_per_node() const;
   jobs::WorkerPool::Options pool_options() const;
-  jobs::WorkerPool& pool_of(const Order& order) {
-    return order.context.is_urgent ? urgent_pool_ : pool_;
-  }
+  jobs::WorkerPool& pool_of(const Order& order) { return pools_[order.context.lane()]; }
   Task<Result<OrderStatus>> follow(Caller* caller, NodeId node, const Order* order);
   Task<Result<OrderStatus>> send(NodeId node, OrderRequest request);
 
@@ -65,9 +73,11 @@ class OrderSender {
   std::uint64_t bytes_per_second_ = 0;
   std::uint32_t requests_max_ = kDefaultRequestsPerNode;
   bool can_all_nodes_mark_ = false;
-  jobs::WorkerPool pool_;
-  jobs::WorkerPool urgent_pool_;
-  std::map<NodeId, std::size_t> running_;  // orders of both pools; none is 0
+  bool can_all_nodes_hold_ = false;
+  Instant held_from_ = kNever;
+  SourceRoutes routes_;
+  std::deque<jobs::WorkerPool> pools_;     // by lane
+  std::map<NodeId, std::size_t> running_;  // orders of all pools; none is 0
 };
 
 }  // namespace predastore::copy

@@ -18,6 +18,12 @@ Action expected_action(const VersionTask& task) {
   return task.sync ? task.sync->expected : task.action;
 }
 
+Task<Result<TaskResult>> forward_request(Source* source, const VersionTask* task) {
+  PREDA_CO_TRY(std::string response, co_await source->forward(task->argument));
+  TaskResult result{Outcome::done, std::move(response)};
+  co_return result;
+}
+
 }  // namespace
 
 // Executes the tasks of one order. A task that fails does not stop the others, unless its cause
@@ -64,7 +70,9 @@ class OrderRun {
 
   Task<void> run_task(std::size_t index) {
     const VersionTask& task = tasks_[index];
-    Result<TaskResult> result = co_await scope_.local().runner->run(&scope_, &task);
+    auto running = task.action == Action::forward ? forward_request(&scope_.source(), &task)
+                                                  : scope_.local().runner->run(&scope_, &task);
+    Result<TaskResult> result = co_await std::move(running);
     if (result) {
       PREDA_ASSERT(result->outcome != Outcome::unknown &&
                    results_[index].outcome == Outcome::unknown);
@@ -98,10 +106,12 @@ class LoopWorker {
 
   // Waits up to a second for the end of the order. NotFound if the order is unknown.
   Task<Result<OrderStatus>> serve(OrderRequest request) {
-    limits_.rate.set_rate(request.bytes_per_second);
-    limits_.requests_max = std::clamp(request.requests_max, 1U, kWorkerRequestsMax);
+    if (!request.is_forwarding) {
+      limits_.rate.set_rate(request.bytes_per_second);
+      limits_.requests_max = std::clamp(request.requests_max, 1U, kWorkerRequestsMax);
+    }
     if (request.order) {
-      PREDA_CO_CHECK(start(request.id, *std::move(request.order)));
+      PREDA_CO_CHECK(start(request.id, *std::move(request.order), request.is_forwarding));
     }
     const auto found = orders_.find(request.id);
     if (found == orders_.end()) co_return make_error(ErrorCode::NotFound, "unknown import order");
@@ -111,6 +121,8 @@ class LoopWorker {
       co_return OrderStatus{};
     }
     order->scope().renew_lease();
+    const auto& held_ms = request.held_after_ms;
+    order->scope().hold_from(held_ms ? store_.env.clock.now() + *held_ms * 1ms : kNever);
     OrderStatus status = co_await order->wait(store_.env.clock.now() + kOrderPollTime);
     if (status.has_ended) orders_.erase(request.id);
     co_return status;
@@ -138,31 +150,33 @@ class LoopWorker {
  private:
   struct OpenSource {
     SourceSpec spec;
-    std::uint32_t requests_max = 0;
-    bool is_urgent = false;
+    std::size_t connections_max = 0;
+    std::size_t lane = 0;  // kOrderLanes for forwarded requests
     std::shared_ptr<Source> source;
   };
 
-  Result<std::shared_ptr<Source>> source_for(const SourceSpec& spec, bool is_urgent) {
+  Result<std::shared_ptr<Source>> source_for(const OrderContext& context, bool is_forwarding) {
+    const std::size_t lane = is_forwarding ? kOrderLanes : context.lane();
+    SourceOptions options;
+    if (!is_forwarding) options.connections_max = limits_.requests_max;
+    if (context.is_urgent) options.connections_max *= WorkerLimits::kSmallPerRequest;
     for (const OpenSource& open : sources_) {
-      if (open.spec == spec && open.requests_max == limits_.requests_max &&
-          open.is_urgent == is_urgent)
+      if (open.spec == context.source && open.connections_max == options.connections_max &&
+          open.lane == lane)
         return open.source;
     }
-    SourceOptions options{.connections_max = limits_.requests_max};
-    if (is_urgent) options.connections_max *= WorkerLimits::kSmallPerRequest;
-    PREDA_TRY(auto source, make_source(store_.env, spec, options));
-    sources_.push_back({spec, limits_.requests_max, is_urgent, std::move(source)});
+    PREDA_TRY(auto source, make_source(store_.env, context.source, options));
+    sources_.push_back({context.source, options.connections_max, lane, std::move(source)});
     return sources_.back().source;
   }
 
   static Task<void> run_order(std::shared_ptr<OrderRun> order) { co_await order->run(); }
 
-  Result<void> start(std::uint64_t id, Order order) {
+  Result<void> start(std::uint64_t id, Order order, bool is_forwarding) {
     if (stopping_.is_stopping())
       return make_error(ErrorCode::Unavailable, "the node is shutting down");
     if (orders_.contains(id)) return {};
-    PREDA_TRY(auto source, source_for(order.context.source, order.context.is_urgent));
+    PREDA_TRY(auto source, source_for(order.context, is_forwarding));
     auto started = std::make_shared<OrderRun>(store_, limits_, std::move(source), std::move(order));
     orders_.emplace(id, started);
     tasks_.spawn(run_order(std::move(started)));

@@ -237,8 +237,8 @@ Task<Result<void>> Pass::dispatch() {
   if (batch.order.tasks.empty()) {
     ledger_.end(ledger_.begin(), std::move(batch.tally));
   } else {
-    PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_, &batch.order));
     batch.order.context = options_.context;
+    PREDA_CO_TRY(const NodeId node, co_await pool_.reserve(&caller_, &batch.order));
     batches_.spawn(run_batch(node, ledger_.begin(), std::move(batch)));
   }
   while (ends_key && ledger_.difference_count() > kPendingDifferencesMax && !caller_.is_cancelled)

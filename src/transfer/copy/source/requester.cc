@@ -5,8 +5,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "copy/source/relay.h"
+
 namespace predastore::copy::s3source {
 namespace {
+
+constexpr Duration kHeldResponsePollInterval = 100ms;
+
+// A forward proxy reports a missing route with its own response.
+bool has_reached_source(const Result<Response>& response) {
+  return response && (response->proxy_hint.empty() || !is_retryable(*response));
+}
 
 bool is_signable(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
@@ -44,7 +53,7 @@ Result<std::unique_ptr<Requester>> Requester::create(Environment env, SourceSpec
   client.http.idle_timeout = std::clamp<Duration>(2 * options.retry_timeout, 10s, 60s);
   client.http.connections_max = std::max<std::size_t>(options.connections_max, 1);
   PREDA_TRY(auto created, s3client::Client::create(env, std::move(client)));
-  return std::make_unique<Requester>(std::move(created));
+  return std::make_unique<Requester>(env.clock, std::move(spec), options, std::move(created));
 }
 
 Task<Result<Response>> Requester::send(const Request& request) {
@@ -53,7 +62,9 @@ Task<Result<Response>> Requester::send(const Request& request) {
 }
 
 Task<Result<Response>> Requester::send(const Request& request, RetryBudget& budget) {
-  Result<Response> response = co_await send_request(*client_, request, budget);
+  Result<Response> response = co_await send_by_any_route(request, budget);
+  while (options_.held_from != nullptr && *options_.held_from <= clock_.now() && !is_stopped())
+    co_await sleep_for(clock_, kHeldResponsePollInterval);
   if (is_stopped()) co_return s3client::stopped_error();
   if (!response) {
     const bool uses_tls = client_->options().endpoint.is_https;
@@ -63,6 +74,43 @@ Task<Result<Response>> Requester::send(const Request& request, RetryBudget& budg
   if (server_kind_ == ServerKind::unknown) server_kind_ = server_kind_of(*response);
   if (is_retryable(*response)) co_return failure(request, *response);
   co_return response;
+}
+
+// If no route works, the error is that of this node.
+Task<Result<Response>> Requester::send_by_any_route(const Request& request, RetryBudget& budget) {
+  const bool can_relay = options_.relay != nullptr && !request.is_streamed;
+  if (can_relay && options_.relay->is_needed(spec_)) {
+    Result<Response> relayed = co_await send_by_relay(request, budget);
+    if (relayed) co_return relayed;
+  }
+  Result<Response> direct = co_await send_request(*client_, request, budget);
+  if (!can_relay || has_reached_source(direct)) co_return direct;
+  Result<Response> relayed = co_await send_by_relay(request, budget);
+  if (relayed) co_return relayed;
+  co_return direct;
+}
+
+Task<Result<Response>> Requester::send_by_relay(const Request& request, RetryBudget& budget) {
+  while (!is_stopped()) {
+    const Relay::Call call{spec_, encode_relayed(request),
+                           clock_.now() + client_->options().http.idle_timeout, &is_stopped_};
+    PREDA_CO_TRY(const std::string encoded, co_await options_.relay->send(call));
+    PREDA_CO_TRY(Response response, decode_relayed_response(encoded));
+    if (!is_retryable(response)) co_return response;
+    const bool may_retry = co_await client_->back_off(budget, Duration::zero());
+    if (!may_retry) co_return response;
+  }
+  co_return s3client::stopped_error();
+}
+
+Task<Result<std::string>> Requester::forward(std::string encoded) {
+  PREDA_CO_TRY(const Request request, decode_relayed_request(encoded));
+  RetryBudget budget = new_budget();
+  budget.deadline = clock_.now();  // allows one retry; the other node decides about more
+  const Result<Response> response = co_await send_request(*client_, request, budget);
+  if (!response) co_return response.error();
+  if (!has_reached_source(response)) co_return failure(request, *response);
+  co_return encode_relayed(*response);
 }
 
 Task<Result<Response>> Requester::send_head(Request request) {

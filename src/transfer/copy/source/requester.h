@@ -15,13 +15,16 @@ class Requester {
  public:
   static Result<std::unique_ptr<Requester>> create(Environment env, SourceSpec spec,
                                                    SourceOptions options);
-  explicit Requester(std::unique_ptr<s3client::Client> client) : client_(std::move(client)) {}
+  Requester(Clock& clock, SourceSpec spec, SourceOptions options,
+            std::unique_ptr<s3client::Client> client)
+      : clock_(clock), spec_(std::move(spec)), options_(options), client_(std::move(client)) {}
 
   // Returns every response that a retry would not change, including errors.
   Task<Result<Response>> send(const Request& request, RetryBudget& budget);
   Task<Result<Response>> send(const Request& request);
   // For HEAD. After an error without a code, it returns the response to a GET that has one.
   Task<Result<Response>> send_head(Request request);
+  Task<Result<std::string>> forward(std::string encoded);  // Source::forward()
 
   // Sends until `parse` accepts the body. A cut document is retried like a cut connection.
   template <class T, class Parse>
@@ -36,10 +39,20 @@ class Requester {
   Error failure(const Request& request, const Response& response) const;
 
   ServerKind server_kind() const { return server_kind_; }
-  bool is_stopped() const { return client_->is_stopped(); }
-  void stop() { client_->stop(); }
+  bool is_stopped() const { return is_stopped_; }
+  void stop() {
+    is_stopped_ = true;
+    client_->stop();
+  }
 
  private:
+  Task<Result<Response>> send_by_any_route(const Request& request, RetryBudget& budget);
+  Task<Result<Response>> send_by_relay(const Request& request, RetryBudget& budget);
+
+  Clock& clock_;
+  SourceSpec spec_;
+  SourceOptions options_;
+  bool is_stopped_ = false;
   std::unique_ptr<s3client::Client> client_;
   ServerKind server_kind_ = ServerKind::unknown;
 };

@@ -388,6 +388,10 @@ class S3Source final : public Source {
     co_return co_await fetch_part_layout(*requester_, bucket, version, count);
   }
 
+  Task<Result<std::string>> forward(std::string request) override {
+    return requester_->forward(std::move(request));
+  }
+
   bool is_minio() const override { return requester_->server_kind() == ServerKind::minio; }
   bool is_seaweedfs() const override { return requester_->server_kind() == ServerKind::seaweedfs; }
   void stop() override { requester_->stop(); }

@@ -141,6 +141,11 @@ class Source {
                                                             SourceVersion version,
                                                             std::uint32_t count) = 0;
 
+  // Sends the request of another node. See relay.h.
+  virtual Task<Result<std::string>> forward(std::string /*request*/) {
+    co_return make_error(ErrorCode::Unsupported);
+  }
+
   // Whether a response so far has identified the server as MinIO.
   virtual bool is_minio() const = 0;
   // The same for SeaweedFS. It lists by directory, so a/b precedes a.txt, and it omits keys from a
@@ -151,9 +156,14 @@ class Source {
   virtual void stop() = 0;
 };
 
+class Relay;
+
+// The pointers may be null, and outlive the source.
 struct SourceOptions {
   std::size_t connections_max = 32;  // an open body holds one
   Duration retry_timeout = 30s;      // of one call
+  Relay* relay = nullptr;  // for requests without a streamed body, if this node has no route
+  const Instant* held_from = nullptr;  // no response is returned while this time is in the past
 };
 // InvalidArgument for an invalid endpoint, CA or key. Opens no connection.
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,

@@ -2,6 +2,7 @@
 
 #include "copy/source/details.h"
 #include "copy/source/documents.h"
+#include "copy/source/relay.h"
 #include "copy/source/version_checks.h"
 #include "s3wire/tagging.h"
 
@@ -39,6 +40,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   (void)s3source::parse_bucket_listing(text);
   (void)s3source::parse_part_page(text);
+  (void)s3source::decode_relayed_request(text);
+  (void)s3source::decode_relayed_response(text);
   if (const auto tags = s3source::parse_source_tags(text)) check_details({}, *tags);
 
   http::ResponseHead head;

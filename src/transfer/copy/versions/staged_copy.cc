@@ -78,6 +78,7 @@ class StagedCopy {
     }
     // Last, because it also proves that no other write has supplied the layout.
     PREDA_CO_TRY(details_, from_source(co_await source.describe(context_.source_bucket, version)));
+    PREDA_CO_CHECK(co_await scope_.wait_while_held());
     has_own_parts_ = !parts_.empty() && std::ranges::all_of(parts_, [](const SourcePart& part) {
       return part.size_bytes <= kPutSizeMaxBytes;
     });

@@ -114,7 +114,7 @@ Task<Result<void>> BucketRun::open() {
 
 Task<Result<void>> BucketRun::work() {
   PREDA_CO_CHECK(co_await open());
-  PREDA_CO_TRY(source_, copy::make_source(env_, spec_.source));
+  PREDA_CO_TRY(source_, copy::make_source(env_, spec_.source, {.relay = pool_.relay()}));
   if (is_removing()) {
     PREDA_CO_CHECK(co_await serve_removal_request());
   }

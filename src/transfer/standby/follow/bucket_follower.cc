@@ -175,7 +175,8 @@ Task<Result<void>> BucketFollower::listing_turn() {
 // A list of buckets can be filtered, so only the source's denial shows that a bucket is deleted.
 Task<Result<void>> BucketFollower::prepare_listing() {
   PREDA_CO_TRY(const SemaphoreHold admitted, co_await admit());
-  PREDA_CO_TRY(source_, copy::make_source(context_.mirror.env, context_.spec.source));
+  PREDA_CO_TRY(source_, copy::make_source(context_.mirror.env, context_.spec.source,
+                                          held_source_options(context_.sender)));
   const std::int64_t started_ms = context_.now_ms();
   const std::string subresource = "versioning";
   const auto probe = co_await source_->fetch_setting(bucket_.name, subresource);

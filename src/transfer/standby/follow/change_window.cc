@@ -25,6 +25,12 @@ std::uint64_t content_of(const s3::origin::Change& row) {
   return row.size_bytes >= kMultipartMinBytes ? row.size_bytes : copy::fingerprint_of(row.etag);
 }
 
+// Removals, tags and locks transfer no data.
+std::uint64_t transfer_bytes_of(const copy::VersionTask& task) {
+  const bool has_data = task.sync->expected != copy::Action::remove && task.sync->last_ms != 0;
+  return has_data ? task.version.size_bytes : 0;
+}
+
 }  // namespace
 
 void ChangeWindow::add(Round round, std::span<const s3::origin::Change> rows,
@@ -46,7 +52,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
     entry.round = last_round_;
     entry.task = {.action = copy::Action::sync, .sync = copy::SyncRequest{.after_ms = after_ms}};
     ++open.task_count;
-    if (!running_.contains(name)) ready_.push_back(name);
+    if (!running_.contains(name)) ready_[copy::TransferSize::small].push_back(name);
   }
   entry.task.version = {.key = name.first,
                         .version_id = name.second,
@@ -80,17 +86,26 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
 }
 
 // A large version gets its own order, because an order ends with its slowest task.
-std::vector<copy::VersionTask> ChangeWindow::take_batch() {
+// Every task starts in the queue of the small ones, because later rows can change its size.
+std::vector<copy::VersionTask> ChangeWindow::take_batch(std::optional<copy::TransferSize> size) {
   std::vector<copy::VersionTask> tasks;
-  for (std::uint64_t bytes = 0; !ready_.empty() && tasks.size() < kChangeBatchTasks;
-       ready_.pop_front()) {
-    const auto entry = waiting_.find(ready_.front());
+  const auto queue = size ? ready_.find(*size) : ready_.begin();
+  if (queue == ready_.end()) return tasks;
+  std::deque<VersionName>& names = queue->second;
+  for (std::uint64_t bytes = 0; !names.empty() && tasks.size() < kChangeBatchTasks;
+       names.pop_front()) {
+    const auto entry = waiting_.find(names.front());
     const copy::VersionTask& task = entry->second.task;
-    if (task.sync->expected != copy::Action::remove) bytes += task.version.size_bytes;
+    if (const auto own = copy::transfer_size_of(transfer_bytes_of(task)); own > queue->first) {
+      ready_[own].push_back(names.front());
+      continue;
+    }
+    bytes += transfer_bytes_of(task);
     if (bytes > kChangeBatchBytes && !tasks.empty()) break;
     tasks.push_back(task);
     running_.insert(waiting_.extract(entry));
   }
+  if (names.empty()) ready_.erase(queue);
   return tasks;
 }
 
@@ -102,7 +117,8 @@ bool ChangeWindow::claim(const copy::SourceVersion& version) {
 void ChangeWindow::finish(const copy::SourceVersion& version, bool is_gone) {
   const auto finished = running_.extract({version.key, version.version_id});
   if (!finished) return;
-  if (waiting_.contains(finished.key())) ready_.push_back(finished.key());
+  if (waiting_.contains(finished.key()))
+    ready_[copy::TransferSize::small].push_back(finished.key());
   const auto round = rounds_.find(finished.mapped().round);
   if (round == rounds_.end()) return;
   if (is_gone) note_vanished(finished.mapped());

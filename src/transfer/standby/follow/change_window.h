@@ -27,8 +27,8 @@ class ChangeWindow {
 
   // A change without a row of its own is dated after `after_ms`.
   void add(Round round, std::span<const s3::origin::Change> rows, std::int64_t after_ms);
-  // The tasks of one order.
-  std::vector<copy::VersionTask> take_batch();
+  // The tasks of one order, by default of the smallest size. None if all have grown meanwhile.
+  std::vector<copy::VersionTask> take_batch(std::optional<copy::TransferSize> size = {});
   // For a task of a pass or a retry. False if another task already synchronizes the version.
   bool claim(const copy::SourceVersion& version);
   void finish(const copy::SourceVersion& version, bool is_gone);
@@ -36,6 +36,7 @@ class ChangeWindow {
   std::optional<Round> take_applied();
 
   bool has_batch() const { return !ready_.empty(); }
+  bool has_batch(copy::TransferSize size) const { return ready_.contains(size); }
   bool has_rounds() const { return !rounds_.empty(); }
   std::size_t waiting_count() const { return waiting_.size(); }
   std::size_t running_count() const { return running_.size(); }
@@ -62,7 +63,8 @@ class ChangeWindow {
   Rounds rounds_;
   std::map<VersionName, Entry> waiting_;
   std::map<VersionName, Entry> running_;
-  std::deque<VersionName> ready_;  // waiting, and not running
+  // Waiting, and not running. No queue is empty.
+  std::map<copy::TransferSize, std::deque<VersionName>> ready_;
 };
 
 }  // namespace predastore::standby

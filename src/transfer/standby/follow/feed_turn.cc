@@ -24,7 +24,7 @@ FeedTurn::FeedTurn(FollowedBucket& bucket)
       tasks_(context_.mirror.env.executor, context_.mirror.env.clock) {}
 
 Task<Result<void>> FeedTurn::run() {
-  tasks_.spawn(dispatch());
+  for (const copy::TransferSize size : copy::kTransferSizes) tasks_.spawn(dispatch(size));
   start_due_work();
   Result<void> read = co_await read_feed();
   end(std::move(read));
@@ -142,17 +142,20 @@ Task<Result<void>> FeedTurn::read_page(Observation mirrored) {
   co_return Result<void>{};
 }
 
-Task<void> FeedTurn::dispatch() {
+Task<void> FeedTurn::dispatch(copy::TransferSize size) {
   while (!result_) {
-    if (discards_staged_ && window_.running_count() == 0 && !is_blocked()) {
+    if (discards_staged_ && !is_discarding_ && window_.running_count() == 0 && !is_blocked()) {
       Result<void> discarded = co_await discard_staged();
       if (!discarded) end(std::move(discarded));
-    } else if (window_.has_batch()) {
+    } else if (window_.has_batch(size)) {
       copy::Order order{bucket_.order_context()};
       order.context.is_urgent = true;
+      order.context.size = size;
       const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
       if (!node) co_return;
-      order.tasks = window_.take_batch();
+      while (is_discarding_) co_await changed_.wait();
+      order.tasks = window_.take_batch(size);
+      changed_.notify_all();  // for the tasks of other sizes
       tasks_.spawn(run_order(*node, std::move(order)));
     } else {
       co_await changed_.wait();
@@ -195,7 +198,8 @@ Task<void> FeedTurn::retry_failed() {
 }
 
 Task<void> FeedTurn::run_pass() {
-  const auto source = copy::make_source(context_.mirror.env, context_.spec.source);
+  const auto source = copy::make_source(context_.mirror.env, context_.spec.source,
+                                        held_source_options(context_.sender));
   if (!source) end(source.error());
   if (result_) co_return;
   BucketPass pass{bucket_, **source, window_};
@@ -209,8 +213,12 @@ Task<void> FeedTurn::run_pass() {
 
 Task<Result<void>> FeedTurn::discard_staged() {
   discards_staged_ = may_have_staged_ = false;
-  co_return co_await copy::abort_staged(context_.mirror.meta, bucket_.record,
-                                        context_.mirror.deadline());
+  is_discarding_ = true;
+  const Result<void> aborted =
+      co_await copy::abort_staged(context_.mirror.meta, bucket_.record, context_.mirror.deadline());
+  is_discarding_ = false;
+  changed_.notify_all();
+  co_return aborted;
 }
 
 bool FeedTurn::continues() const {

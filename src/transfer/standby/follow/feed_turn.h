@@ -28,7 +28,7 @@ class FeedTurn {
   Task<Result<void>> read_feed();
   Task<Result<void>> follow_settings();
   Task<Result<void>> read_page(Observation mirrored);
-  Task<void> dispatch();
+  Task<void> dispatch(copy::TransferSize size);
   Task<void> run_order(NodeId node, copy::Order order);
   Task<void> retry_failed();
   Task<void> run_pass();
@@ -52,6 +52,7 @@ class FeedTurn {
   bool was_blocked_;
   bool may_have_staged_ = true;  // uploads of versions that no task will complete
   bool discards_staged_ = false;
+  bool is_discarding_ = false;  // no order of the feed starts meanwhile
 
   Backoff retry_backoff_{1s, 30s};
   Instant retry_due_{};  // kNever while a retry runs

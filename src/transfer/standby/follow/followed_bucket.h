@@ -79,6 +79,10 @@ constexpr bool retires_versions(Lineage lineage, Owner owner) {
   return lineage == Lineage::recreated || (lineage != Lineage::same && owner == Owner::other);
 }
 
+// For the leader's requests other than the overview. Their responses are held like the orders.
+inline copy::SourceOptions held_source_options(copy::OrderSender& sender) {
+  return {.relay = sender.relay(), .held_from = &sender.held_from()};
+}
 // Requests to an origin always name the version, and accept any lock.
 copy::SourceBucket bucket_at_origin(std::string name);
 // The error's text for a stored record.

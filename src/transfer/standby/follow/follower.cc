@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration kOverviewInterval = 200ms;
 constexpr Duration kOverviewRetryTimeout = 5s;
+constexpr Duration kOverviewValidity = 5s;
+constexpr Duration kHeldOrdersTimeout = 1min;
 constexpr Duration kBucketListInterval = 5s;  // without an overview
 constexpr Duration kIdleSaveInterval = 750ms;
 constexpr Duration kIdentityRetryDelay = 5s;
@@ -29,19 +31,22 @@ MirrorContext with_gate(MirrorContext context, ReadGate* gate) {
 Result<std::unique_ptr<Follower>> Follower::create(const MirrorContext& mirror, Store store,
                                                    copy::OrderSender& sender, const Spec& spec) {
   PREDA_TRY(auto origin,
-            make_origin(mirror.env, spec.source, {.retry_timeout = kOverviewRetryTimeout}));
-  PREDA_TRY(auto source, copy::make_source(mirror.env, spec.source));
+            make_origin(mirror.env, spec.source,
+                        {.retry_timeout = kOverviewRetryTimeout, .relay = sender.relay()}));
+  PREDA_TRY(auto held_origin, make_origin(mirror.env, spec.source, held_source_options(sender)));
+  PREDA_TRY(auto source, copy::make_source(mirror.env, spec.source, {.relay = sender.relay()}));
   return std::make_unique<Follower>(mirror, store, sender, spec, std::move(origin),
-                                    std::move(source));
+                                    std::move(held_origin), std::move(source));
 }
 
 Follower::Follower(const MirrorContext& mirror, Store store, copy::OrderSender& sender,
                    const Spec& spec, std::unique_ptr<Origin> origin,
-                   std::unique_ptr<copy::Source> source)
+                   std::unique_ptr<Origin> held_origin, std::unique_ptr<copy::Source> source)
     : origin_(std::move(origin)),
+      held_origin_(std::move(held_origin)),
       source_(std::move(source)),
       gate_(mirror),
-      context_{with_gate(mirror, &gate_), sender, spec, *origin_},
+      context_{with_gate(mirror, &gate_), sender, spec, *held_origin_},
       store_(store),
       identities_(context_.mirror, spec.follows_identities),
       rated_at_(context_.now()),
@@ -59,6 +64,7 @@ Task<Result<void>> Follower::run() {
 void Follower::stop() {
   stopping_.stop();
   origin_->stop();
+  held_origin_->stop();
   source_->stop();
   for (const auto& [name, bucket] : buckets_) bucket->stop();
 }
@@ -99,7 +105,7 @@ Task<Result<void>> Follower::poll() {
   }
   for (bool is_first = true; !stopping_.is_stopping(); is_first = false) {
     const Instant begin = context_.now();
-    PREDA_CO_CHECK(co_await fetch_overview());
+    PREDA_CO_CHECK(co_await await_overview());
     // After the overview, so that no write that follows a pause starts a task.
     PREDA_CO_TRY(auto spec, co_await store_.spec(mirror.deadline()));
     if (!spec || !can_continue(*spec)) break;
@@ -112,13 +118,14 @@ Task<Result<void>> Follower::poll() {
       PREDA_CO_CHECK(co_await follow_wake_ups());
     }
     if (stopping_.is_stopping()) break;
+    context_.sender.hold_from(context_.now() + kOverviewValidity);
     if (has_feed_ && identities_due_ <= begin) {
       identities_due_ = kNever;
-      // New buckets need the accounts of their owners.
+      // New buckets need the accounts of their owners. No overview could end a hold meanwhile.
       if (is_first)
-        co_await update_identities(overview_, *requested_at_);
+        co_await update_identities(origin_.get(), overview_, *requested_at_);
       else
-        tasks_.spawn(update_identities(overview_, *requested_at_));
+        tasks_.spawn(update_identities(held_origin_.get(), overview_, *requested_at_));
     }
     for (auto& [name, progress] : std::exchange(stored, {})) add_bucket(name, std::move(progress));
     observe_buckets();
@@ -127,6 +134,29 @@ Task<Result<void>> Follower::poll() {
     (void)co_await stopping_.sleep_until(begin + kOverviewInterval);
   }
   co_return Result<void>{};
+}
+
+// Outlasts a short interruption while orders run, so that their transfers resume.
+Task<Result<void>> Follower::await_overview() {
+  const Instant deadline = context_.now() + kHeldOrdersTimeout;
+  for (;;) {
+    const Result<void> fetched = co_await fetch_overview();
+    if (fetched || fetched.error().code != ErrorCode::Unavailable || buckets_.empty() ||
+        !context_.sender.has_orders_to_hold() || context_.now() >= deadline)
+      co_return fetched;
+    context_.sender.hold_from(context_.now());
+    requested_at_.reset();
+    context_.state.error = stored_text_of(fetched.error());
+    // The follower's own state can be ahead of the stored progress of its buckets.
+    PREDA_CO_TRY(State stored, co_await store_.state(context_.mirror.deadline()));
+    if (std::exchange(stored.error, context_.state.error) != context_.state.error) {
+      stored.bytes_per_second = 0;
+      const Store::Buckets unchanged;
+      PREDA_CO_CHECK(
+          co_await store_.save(unchanged, std::move(stored), context_.mirror.deadline()));
+    }
+    (void)co_await stopping_.sleep_until(context_.now() + kOverviewInterval);
+  }
 }
 
 Task<Result<void>> Follower::fetch_overview() {
@@ -201,10 +231,10 @@ Task<Result<void>> Follower::pause(std::string reason) {
 }
 
 // A failure holds the complete time, but objects are still copied.
-Task<void> Follower::update_identities(Overview overview, Instant requested_at) {
+Task<void> Follower::update_identities(Origin* origin, Overview overview, Instant requested_at) {
   const MirrorTimes times{overview.requested_ms, context_.horizon_ms(), requested_at,
                           std::max(identities_ms_, context_.state.complete_until_ms)};
-  const Result<void> updated = co_await identities_.update(origin_.get(), &overview, times);
+  const Result<void> updated = co_await identities_.update(origin, &overview, times);
   identities_due_ = updated ? Instant{} : context_.now() + kIdentityRetryDelay;
   identities_error_ = updated ? "" : stored_text_of(updated.error());
   if (updated) identities_ms_ = overview.time_ms;

@@ -19,9 +19,10 @@ class Follower {
   static Result<std::unique_ptr<Follower>> create(const MirrorContext& mirror, Store store,
                                                   copy::OrderSender& sender, const Spec& spec);
   Follower(const MirrorContext& mirror, Store store, copy::OrderSender& sender, const Spec& spec,
-           std::unique_ptr<Origin> origin, std::unique_ptr<copy::Source> source);
+           std::unique_ptr<Origin> origin, std::unique_ptr<Origin> held_origin,
+           std::unique_ptr<copy::Source> source);
 
-  // Ends all work if an overview fails, because the source could return with restored metadata.
+  // Holds all work while overviews fail, because the source could return with restored metadata.
   // Succeeds if the spec no longer allows it to continue.
   Task<Result<void>> run();
   void stop();
@@ -33,17 +34,19 @@ class Follower {
 
  private:
   Task<Result<void>> poll();
+  Task<Result<void>> await_overview();
   Task<Result<void>> fetch_overview();
   Task<Result<void>> follow_wake_ups();
   std::string accept_source();
   Task<Result<void>> pause(std::string reason);
-  Task<void> update_identities(Overview overview, Instant requested_at);
+  Task<void> update_identities(Origin* origin, Overview overview, Instant requested_at);
   void observe_buckets();
   void add_bucket(const std::string& name, std::optional<BucketProgress> stored);
   Task<Result<void>> save();
   Task<Result<void>> save_uncopied_buckets();
 
-  std::unique_ptr<Origin> origin_;
+  std::unique_ptr<Origin> origin_;        // for overviews
+  std::unique_ptr<Origin> held_origin_;   // for all else
   std::unique_ptr<copy::Source> source_;  // for the buckets of a source without an overview
   ReadGate gate_;
   FollowContext context_;

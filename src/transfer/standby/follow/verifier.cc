@@ -42,7 +42,7 @@ Verifier::Verifier(MirrorContext mirror, Store store, copy::OrderSender& sender,
       stopping_(mirror_.env.clock) {}
 
 Task<Result<void>> Verifier::run() {
-  PREDA_CO_TRY(source_, copy::make_source(mirror_.env, spec_.source));
+  PREDA_CO_TRY(source_, copy::make_source(mirror_.env, spec_.source, {.relay = sender_.relay()}));
   PREDA_CO_TRY(const Store::Buckets buckets, co_await store_.buckets(mirror_.deadline()));
   PREDA_CO_TRY(Store::Verifications stored, co_await store_.verifications(mirror_.deadline()));
   for (const auto& entry : buckets) {

@@ -72,6 +72,7 @@ Task<Result<std::optional<SourceVersion>>> fetch_listed(OrderScope& scope, Sourc
   while (marker) {
     PREDA_CO_TRY(copy::SourcePage page, copy::from_source(co_await scope.source().list(
                                             scope.context().source_bucket, *marker)));
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     for (SourceVersion& each : page.versions) {
       if (each.key > name.key) co_return std::optional<SourceVersion>{};
       if (each.key == name.key && each.version_id == name.version_id)
@@ -338,7 +339,7 @@ class VersionPair {
       }
     }
     if (present_ && present_->position.empty()) present_->position = task_.position;
-    co_return scope_.check_wanted();
+    co_return co_await scope_.wait_while_held();
   }
 
   const copy::VersionDetails& details() const { return present_->opened.details; }
@@ -511,6 +512,7 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     const std::optional<Error> cause = copy::as_source_error(result.error());
     if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
