@@ -137,6 +137,16 @@ class WithFeed(ProxiedStandby):
             )
             self.assertEqual((status["failed"], self.keys("hot")), (0, ["key"]))
 
+    def test_a_renamed_multipart_object_is_not_downloaded_again(self):
+        self.create("renamed")
+        self.source.put_parts("renamed", "old", {1: data(1, 5 * MIB), 2: b"end"})
+        self.standby.catch_up()
+        rename = {"x-amz-rename-source": "old"}
+        self.source.call("PUT", "renamed", "new", query={"renameObject": ""}, headers=rename)
+        self.assert_follows("renamed")
+        requests = [each for each in self.proxy.requests if each.bucket == "renamed"]
+        self.assertEqual({each.key for each in requests if each.is_download}, {"old"})
+
     def test_deleting_an_old_version_keeps_the_current_one(self):
         old, current = self.create("history", "key", "key", versioning="Enabled")
         self.source.delete("history", "key", old)
@@ -297,7 +307,9 @@ class Damaged(ProxiedStandby):
         standby.run("start", "--no-identities", "--wait")
         toggle_damage(origin, body)
         rename = {"x-amz-rename-source": "old"}
+        standby.run("pause")
         source.call("PUT", "moved", "new", query={"renameObject": ""}, headers=rename)
+        standby.run("resume", "--compare")  # unlike the feed, a listing does not show a rename
         status = standby.wait("the copy ends", lambda status: status["failed"] or status["skipped"])
         self.assertEqual(status["skipped"], 0)
         standby.run("promote", "--yes")

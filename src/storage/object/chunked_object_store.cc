@@ -367,7 +367,11 @@ Task<Result<meta::ObjectAndLayouts>> ChunkedObjectStore::fetch_first_layouts(con
 
 Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::open(ObjectName name,
                                                                      ReadScope scope) {
-  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await fetch_first_layouts(name, scope));
+  auto fetching =
+      name.retained_id == RetainedId{}
+          ? fetch_first_layouts(name, scope)
+          : meta_.get_listed(name.bucket, name.key, {}, name.retained_id, 0, meta_deadline());
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await std::move(fetching));
   std::unique_ptr<ObjectReader> reader = std::make_unique<ChunkedObjectReader>(
       *this, std::move(name.bucket), std::move(name.key), std::move(found));
   co_return std::move(reader);

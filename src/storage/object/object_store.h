@@ -77,6 +77,7 @@ struct ObjectName {
   std::string bucket;
   std::string key;
   std::string version_id{};  // empty: the current version
+  RetainedId retained_id{};  // only for open(): selects a retained version of a standby
 };
 // What a reader will send: everything, a range or one part. Its record may lack the other parts.
 using ReadScope = std::variant<std::monostate, ByteRange, PartNumber>;

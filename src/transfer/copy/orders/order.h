@@ -36,8 +36,10 @@ struct SyncRequest {
   std::int64_t first_ms = 0;  // of the first and the last write or removal
   std::int64_t last_ms = 0;
   std::optional<std::int64_t> removed_ms{};  // absent: the feed has not reported a removal yet
+  std::string renamed_from{};                // a key that may have the same data here
 };
-BOOST_DESCRIBE_STRUCT(SyncRequest, (), (expected, after_ms, first_ms, last_ms, removed_ms))
+BOOST_DESCRIBE_STRUCT(SyncRequest, (),
+                      (expected, after_ms, first_ms, last_ms, removed_ms, renamed_from))
 
 struct VersionTask {
   Action action{};

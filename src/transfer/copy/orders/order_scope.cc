@@ -50,6 +50,7 @@ Task<Result<SemaphoreHold>> OrderScope::admit(std::uint64_t size_bytes) {
 // neither the source nor a shard store times out.
 Task<Result<Buffer>> OrderScope::read(SourceBody& body, std::size_t max_bytes) {
   PREDA_CO_CHECK(check_wanted());
+  if (!body.is_transferred()) co_return co_await body.read(max_bytes);
   if (const std::uint64_t rate = limits_.rate.rate(); rate > 0)
     max_bytes = std::min(max_bytes, std::max(kPacedReadMinBytes, rate / limits_.requests_max));
   PREDA_CO_TRY(Buffer piece, from_source(co_await body.read(max_bytes)));

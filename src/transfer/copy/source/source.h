@@ -76,6 +76,8 @@ class SourceBody {
   // 1..max_bytes bytes; empty after exactly the requested number of bytes. A broken response is
   // resumed with a range request for the same version, and is Unavailable if that keeps failing.
   virtual Task<Result<Buffer>> read(std::size_t max_bytes) = 0;
+  // Whether the bytes travel between the sites, and count against the rate limit.
+  virtual bool is_transferred() const { return true; }
 };
 struct OpenedVersion {
   VersionDetails details;

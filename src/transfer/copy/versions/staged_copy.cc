@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "copy/source/part_layout.h"
+#include "copy/versions/local_range.h"
 #include "copy/versions/version_tasks.h"
 #include "digest/hash.h"
 #include "meta/client/requests.h"
@@ -39,8 +40,8 @@ class PartOfBody final : public SourceBody {
 
 class StagedCopy {
  public:
-  StagedCopy(OrderScope& scope, const VersionTask& task)
-      : scope_(scope), context_(scope.context()), task_(task) {}
+  StagedCopy(OrderScope& scope, const VersionTask& task, object::ObjectReader* reused = nullptr)
+      : scope_(scope), context_(scope.context()), task_(task), reused_(reused) {}
 
   Task<Result<void>> run(bool is_streamed) {
     PREDA_CO_CHECK(co_await read_layout());
@@ -156,7 +157,9 @@ class StagedCopy {
   Task<Result<void>> copy_part(SourcePart part) {
     PREDA_CO_TRY(const SemaphoreHold slot, co_await scope_.admit(part.size_bytes));
     std::unique_ptr<SourceBody> range;
-    if (part.size_bytes > 0) {
+    if (reused_ != nullptr) {
+      range = std::make_unique<ReusedRange>(*reused_, part.first_byte, part.size_bytes);
+    } else if (part.size_bytes > 0) {
       PREDA_CO_TRY(range, from_source(co_await scope_.source().open_range(context_.source_bucket,
                                                                           task_.version, part)));
     }
@@ -232,6 +235,7 @@ class StagedCopy {
   OrderScope& scope_;
   const OrderContext& context_;
   const VersionTask& task_;
+  object::ObjectReader* reused_;
   VersionDetails details_;
   std::vector<SourcePart> parts_;
   bool has_own_parts_ = false;
@@ -245,8 +249,9 @@ class StagedCopy {
 
 }  // namespace
 
-Task<Result<void>> copy_in_parts(OrderScope& scope, const VersionTask& task) {
-  StagedCopy copy{scope, task};
+Task<Result<void>> copy_in_parts(OrderScope& scope, const VersionTask& task,
+                                 object::ObjectReader* reused) {
+  StagedCopy copy{scope, task, reused};
   co_return co_await copy.run(false);
 }
 

@@ -26,7 +26,9 @@ Task<Result<TaskResult>> copy_version(OrderScope& scope, const VersionTask& task
                                       OpenedVersion* opened = nullptr);
 // Copies a version part by part into an upload, and then commits it. The upload's id derives from
 // the version, so a later attempt on any node continues with the parts that are missing.
-Task<Result<void>> copy_in_parts(OrderScope& scope, const VersionTask& task);
+// `reused` supplies the data in place of the source.
+Task<Result<void>> copy_in_parts(OrderScope& scope, const VersionTask& task,
+                                 object::ObjectReader* reused = nullptr);
 // The same with one GET for all parts, which outlasts a replacement of the version at the source.
 Task<Result<void>> stream_in_parts(OrderScope& scope, const VersionTask& task);
 

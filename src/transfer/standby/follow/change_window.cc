@@ -37,7 +37,10 @@ void ChangeWindow::add(Round round, std::span<const s3::origin::Change> rows,
                        std::int64_t after_ms) {
   round.time_ms = std::max(round.time_ms, round_ms_);
   const auto added = rounds_.emplace(++last_round_, OpenRound{std::move(round)}).first;
-  for (const s3::origin::Change& row : rows) add_row(row, after_ms);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (i > 0) note_rename(rows[i - 1], rows[i]);
+    add_row(rows[i], after_ms);
+  }
   round_ms_ = added->second.round.time_ms;
   merge_if_applied(added);
 }
@@ -67,6 +70,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
   // The source cannot date a change back into an earlier round.
   sync.last_ms = std::max(round_ms_ + 1, std::min(row.time_ms, open.round.time_ms));
   if (kind == ChangeKind::acl) return;
+  sync.renamed_from.clear();
   if (sync.first_ms == 0) sync.first_ms = sync.last_ms;
   const bool is_removal = kind == ChangeKind::removal || kind == ChangeKind::expiration;
   if (is_removal) {
@@ -83,6 +87,26 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
     entry.is_copy = kind == ChangeKind::copy || kind == ChangeKind::multipart_upload ||
                     kind == ChangeKind::imported;
   }
+}
+
+// RenameObject writes these two rows. For a small object, a GET costs no more than a HEAD.
+void ChangeWindow::note_rename(const s3::origin::Change& created,
+                               const s3::origin::Change& removed) {
+  if (static_cast<ChangeKind>(created.kind) != ChangeKind::put ||
+      static_cast<ChangeKind>(removed.kind) != ChangeKind::removal || !created.version_id.empty() ||
+      created.etag != removed.etag || created.last_modified_ms != removed.last_modified_ms ||
+      copy::transfer_size_of(created.size_bytes) == copy::TransferSize::small)
+    return;
+  std::string old_key = removed.key;
+  // The old name may itself be the result of a rename that is not copied yet.
+  for (const auto* entries : {&running_, &waiting_}) {
+    const auto found = entries->find(VersionName{removed.key, kNullVersionId});
+    if (found == entries->end()) continue;
+    const auto& sync = found->second.task.sync;
+    if (sync && !sync->renamed_from.empty()) old_key = sync->renamed_from;
+  }
+  waiting_.at(VersionName{created.key, kNullVersionId}).task.sync->renamed_from =
+      std::move(old_key);
 }
 
 // A large version gets its own order, because an order ends with its slowest task.

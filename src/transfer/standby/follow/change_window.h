@@ -55,6 +55,7 @@ class ChangeWindow {
   };
 
   void add_row(const s3::origin::Change& row, std::int64_t after_ms);
+  void note_rename(const s3::origin::Change& created, const s3::origin::Change& removed);
   void note_vanished(const Entry& entry);
   void merge_if_applied(Rounds::iterator round);
 

@@ -18,6 +18,7 @@
 #include "meta/state/position.h"
 #include "meta/state/records.h"
 #include "model/storage_class.h"
+#include "standby/sync/renamed_data.h"
 
 namespace predastore::standby {
 namespace {
@@ -138,7 +139,9 @@ class VersionPair {
     // Only a GET tells why it has failed, but a HEAD also succeeds if the source's data is damaged.
     const bool is_here =
         local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
-    const bool needs_body = is_removal || (!is_here && !copy::is_copied_in_parts(task_.version));
+    if (!is_here && !is_contended) renamed_ = co_await open_renamed(scope_, task_);
+    const bool needs_body =
+        is_removal || (!is_here && !renamed_ && !copy::is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
     const bool is_suspect = task_.sync->expected == Action::verify;
     if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
@@ -324,7 +327,7 @@ class VersionPair {
   Task<Result<void>> fetch_present(bool needs_body) {
     const copy::SourceBucket& bucket = scope_.context().source_bucket;
     const SourceVersion& version = task_.version;
-    const std::uint64_t read_bytes = needs_body ? version.size_bytes : 0;
+    const std::uint64_t read_bytes = needs_body || renamed_ ? version.size_bytes : 0;
     PREDA_CO_TRY(slot_, co_await scope_.admit(read_bytes));
     if (bucket.is_origin || !version.is_delete_marker) {
       PREDA_CO_TRY(present_, copy::from_source(co_await scope_.source().fetch_present(
@@ -418,6 +421,10 @@ class VersionPair {
       std::exchange(opened, nullptr)->body.reset();
       slot_.release();
     }
+    if (renamed_) {
+      const Result<void> reused = co_await copy_renamed(scope_, copy, details(), *renamed_);
+      if (reused) co_return reused;
+    }
     if (is_contended && copy::is_copied_in_parts(copy.version))
       co_return co_await copy::stream_in_parts(scope_, copy);
     PREDA_CO_CHECK(co_await copy::copy_version(scope_, copy, opened));
@@ -505,6 +512,7 @@ class VersionPair {
   std::optional<ObjectRecord> local_;
   LocalData local_data_ = LocalData::trusted;
   std::optional<copy::PresentVersion> present_;
+  std::unique_ptr<object::ObjectReader> renamed_;
 };
 
 Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
