@@ -89,6 +89,8 @@ class FakeNetwork final : public Network {
   }
   // Later requests cannot connect. Call it before the handler's executor ends.
   void remove(const std::string& host) { servers_.erase(host); }
+  // The clients of the machine with this clock cannot connect. Null: all can.
+  void cut_off(const Clock* clock) { cut_off_ = clock; }
 
   std::unique_ptr<Client> make_client(Environment env, Options options) override {
     return std::make_unique<FakeClient>(*this, env.clock, std::move(options));
@@ -114,6 +116,7 @@ class FakeNetwork final : public Network {
 
     Task<Result<Response>> send(Request request) override {
       if (is_stopped_) co_return ErrorCode::Cancelled;
+      if (network_.cut_off_ == &clock_) co_return make_error(ErrorCode::Unavailable, "no route");
       if (Body* const upload = request.upload.body) {
         PREDA_CO_TRY(const auto body, co_await upload->read_all(request.upload.size_bytes));
         request.body = body.value_or(Buffer{});
@@ -166,6 +169,7 @@ class FakeNetwork final : public Network {
   }
 
   std::map<std::string, std::pair<Executor, http::Handler>> servers_;
+  const Clock* cut_off_ = nullptr;
 };
 
 }  // namespace predastore::outbound
