@@ -24,6 +24,7 @@ from typing import Any
 
 from common import copiers, machine, stores
 from common.copiers import Copier, Import, MinioReplication, Push, Standby
+from common.distant_link import distant
 from common.options import Parser
 from common.report import (
     print_header,
@@ -36,6 +37,8 @@ import sandbox  # type: ignore[import-not-found]
 
 RATIO_MIN = 0.9  # Two runs of one program differ by up to a tenth.
 LAG_MAX_SECONDS = 2
+ROUND_TRIP_SECONDS = 0.05
+LAG_COLUMNS = "Highest PUTs/s", "Load, PUTs/s", "Median lag, s", "Maximum", "Reported maximum"
 GROWTH_MAX_MIB = 24  # Two clusters with the same load differ by a write buffer or so.
 PROBE_TIMEOUT_SECONDS = 60
 IDLE_BUCKETS = 20
@@ -149,7 +152,7 @@ def probe(copier: Copier, source: Any, destination: Any, key: str) -> float:
     return time.monotonic() - start
 
 
-def measure_lag(lab: Lab, copier: Copier) -> None:
+def measure_lag(lab: Lab, copier: Copier, rate_max: float = math.inf) -> None:
     source, title, seconds = copier.source, copier.title, lab.options.seconds
     for bucket in ("plain", *copier.buckets):
         client(source).create_bucket(bucket, "Enabled")
@@ -157,7 +160,8 @@ def measure_lag(lab: Lab, copier: Copier) -> None:
     full_rate = lab.put(source, "plain", *load, f"--duration={math.ceil(seconds / 3)}s")
     copier.start()
     copier.wait()
-    load += [f"--rate={full_rate / 2}", f"--duration={seconds}s"]
+    wanted_rate = min(full_rate / 2, rate_max)
+    load += [f"--rate={wanted_rate}", f"--duration={seconds}s"]
     clients = client(source), client(copier.destination)
     probes: list[concurrent.futures.Future[float]] = []
     reported = []
@@ -177,16 +181,15 @@ def measure_lag(lab: Lab, copier: Copier) -> None:
         copier.check()
         worst = max(lags + reported)
         lab.expect(worst < LAG_MAX_SECONDS, f"{title}: the lag reached {worst:.1f} s")
-        is_sustained = rate.result() >= 0.95 * full_rate / 2
-        lab.expect(is_sustained, f"{title}: the source did not sustain half of its PUT rate")
+        is_sustained = rate.result() >= 0.95 * wanted_rate
+        lab.expect(is_sustained, f"{title}: the source did not sustain {wanted_rate:.0f} PUTs/s")
 
 
 def compare_lag(lab: Lab) -> None:
     # On shared cores, half the PUT rate on both sides would need all CPU time before any GET.
     cores = sorted(os.sched_getaffinity(0))
     half = len(cores) if lab.options.shared_cores else max(1, len(cores) // 2)
-    columns = "Highest PUTs/s", "Load, PUTs/s", "Median lag, s", "Maximum", "Reported maximum"
-    print_header(f"{half} of {len(cores)} cores per site", *columns)
+    print_header(f"{half} of {len(cores)} cores per site", *LAG_COLUMNS)
     for kind in (*MODES, MinioReplication):
         with lab.scope():
             with on_cores(cores[-half:]):
@@ -194,6 +197,14 @@ def compare_lag(lab: Lab) -> None:
             with on_cores(cores[:half]):
                 source = lab.start("the source", kind is MinioReplication)
                 measure_lag(lab, kind(source, destination, "busy"))
+
+
+def measure_distant_lag(lab: Lab) -> None:
+    print_header(f"Round-trip time {ROUND_TRIP_SECONDS * 1000:.0f} ms", *LAG_COLUMNS)
+    standby = Standby(lab.start("the source"), lab.start("the destination"), "busy")
+    with distant(standby.url, ROUND_TRIP_SECONDS) as url:
+        standby.url = url
+        measure_lag(lab, standby, lab.options.distant_rate)
 
 
 def measure_idle(lab: Lab) -> None:
@@ -272,6 +283,7 @@ def compare_memory(lab: Lab) -> None:
 PARTS = {
     "copy": compare_first_copy,
     "lag": compare_lag,
+    "distance": measure_distant_lag,
     "idle": measure_idle,
     "memory": compare_memory,
 }
@@ -289,6 +301,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_count("--small-objects", 20000, "4 KiB objects of the first copy")
     parser.add_count("--large-objects", 32, "64 MiB objects of the first copy")
     parser.add_count("--seconds", 15, "the duration of the load, and of the idle period")
+    parser.add_count("--distant-rate", 500, "PUTs per second at a round-trip time of 50 ms")
     parser.add_count("--backlog", 3000, "objects in the shorter backlog")
     return parser.parse_args()
 

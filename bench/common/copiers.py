@@ -139,6 +139,7 @@ class Standby(Copier):
 
     def prepare(self) -> None:
         self.admin, self.peer = Admin(self.destination), self.source
+        self.url = self.source.endpoints[0]
         key = predastore(self.source, "key", "create", "--standby")
         self.key = {
             "SOURCE_ACCESS_KEY": key["access_key_id"],
@@ -146,7 +147,7 @@ class Standby(Copier):
         }
 
     def start(self) -> None:
-        words = [self.source.endpoints[0], *self.buckets, "--no-identities"]
+        words = [self.url, *self.buckets, "--no-identities"]
         predastore(self.destination, "standby", "start", *words, **self.key)
 
     def complete_until(self) -> float:
