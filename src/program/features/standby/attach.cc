@@ -48,7 +48,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   workers.message = rpc::MessageType::standby_order;
 
   registry.task(worker);
-  registry.task(registry.create<standby::Reporter>(host.env, host.meta, host.is_leader));
+  registry.task(registry.create<standby::Reporter>(host.env, workers, host.is_leader));
   registry.job(JobKind::standby,
                std::bind_front(standby::run_standby_job, context.mirror, workers));
   registry.messages({workers.message}, worker);

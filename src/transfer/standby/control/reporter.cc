@@ -31,10 +31,12 @@ Task<Result<void>> send_report(Clock& clock, meta::MetaService& meta, Origin& or
 
 }  // namespace
 
-Reporter::Reporter(Environment env, meta::MetaService& meta, std::function<bool()> is_leader)
+Reporter::Reporter(Environment env, copy::OrderSender::Parts workers,
+                   std::function<bool()> is_leader)
     : PeriodicTask(env.clock, {.name = "standby-contact", .interval = SilenceDetector::kInterval}),
       env_(env),
-      meta_(meta),
+      meta_(workers.meta),
+      sender_(env, workers),
       is_leader_(std::move(is_leader)) {}
 
 void Reporter::stop() {
@@ -59,7 +61,11 @@ Task<Result<void>> Reporter::run_once() {
   const OperationKind pending = snapshot.spec->operation.value_or(Operation{}).kind;
   const bool is_ending = pending == OperationKind::promote || pending == OperationKind::stop;
   if (is_ending && condition != Condition::failing) co_return Result<void>{};
-  PREDA_CO_TRY(origin_, make_origin(env_, snapshot.spec->source, kReportOptions));
+  PREDA_CO_CHECK(co_await sender_.refresh());
+  if (is_stopping()) co_return Result<void>{};
+  copy::SourceOptions options = kReportOptions;
+  options.relay = sender_.relay();
+  PREDA_CO_TRY(origin_, make_origin(env_, snapshot.spec->source, options));
   // The follower reports an unreachable source, and an older source rejects the request.
   const Result<void> sent = co_await send_report(env_.clock, meta_, *origin_, snapshot, condition);
   origin_.reset();

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 
+#include "copy/orders/order_sender.h"
 #include "env/backoff.h"
 #include "env/periodic_task.h"
 #include "standby/control/snapshot.h"
@@ -13,8 +14,7 @@ namespace predastore::standby {
 // is not part of the standby's job, so it also reports that the job has stopped.
 class Reporter final : public PeriodicTask {
  public:
-  // `meta` outlives this.
-  Reporter(Environment env, meta::MetaService& meta, std::function<bool()> is_leader);
+  Reporter(Environment env, copy::OrderSender::Parts workers, std::function<bool()> is_leader);
 
   void stop();
   bool is_enabled() const override { return is_leader_(); }
@@ -24,6 +24,7 @@ class Reporter final : public PeriodicTask {
 
   Environment env_;
   meta::MetaService& meta_;
+  copy::OrderSender sender_;  // only as a relay
   std::function<bool()> is_leader_;
   SilenceDetector detector_;
   std::unique_ptr<Origin> origin_;  // during a report
