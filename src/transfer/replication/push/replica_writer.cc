@@ -6,11 +6,14 @@
 
 #include "base/text.h"
 #include "copy/source/part_layout.h"
+#include "copy/versions/local_range.h"
 #include "digest/hash.h"
 #include "s3wire/object_headers.h"
 
 namespace predastore::push {
 namespace {
+
+using copy::LocalRange;
 
 constexpr std::uint64_t kLocalReadBytes = std::uint64_t{2} << 20;
 constexpr std::size_t kParallelParts = 4;
@@ -21,36 +24,6 @@ constexpr Duration kPartRetryTime = 60s;  // a failed part loses the whole uploa
 bool has_unknown_outcome(const Error& error) {
   return error.code == ErrorCode::Unavailable && !copy::as_source_error(error);
 }
-
-// Reads a range of a local version on demand.
-class LocalRange final : public copy::SourceBody, private object::BodySink {
- public:
-  LocalRange(object::ObjectReader& reader, std::uint64_t first_byte, std::uint64_t size_bytes)
-      : reader_(reader), next_(first_byte), end_(first_byte + size_bytes) {}
-
-  Task<Result<Buffer>> read(std::size_t max_bytes) override {
-    if (unread_.empty() && next_ < end_) {
-      const ByteRange range{next_, std::min(end_, next_ + kLocalReadBytes) - 1};
-      PREDA_CO_CHECK(co_await reader_.send(range, *this));
-      next_ = range.last + 1;
-      unread_ = std::exchange(received_, {}).flatten();
-    }
-    const std::size_t size_bytes = std::min(max_bytes, unread_.size());
-    co_return std::exchange(unread_, unread_.slice(size_bytes)).slice(0, size_bytes);
-  }
-
- private:
-  Task<Result<void>> write(Buffer bytes) override {
-    received_.append(std::move(bytes));
-    co_return Result<void>{};
-  }
-
-  object::ObjectReader& reader_;
-  std::uint64_t next_;
-  std::uint64_t end_;
-  BufferChain received_;
-  Buffer unread_;
-};
 
 // Applies the rate limit, and aborts the request once the order is cancelled.
 class PartBody final : public outbound::Body {
