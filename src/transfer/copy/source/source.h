@@ -59,6 +59,7 @@ struct VersionDetails {
   std::string kms_key_id{};  // for s3::master_key_name
   // What will differ after the import, such as a storage class that does not exist here.
   std::vector<std::string> losses{};
+  friend bool operator==(const VersionDetails&, const VersionDetails&) = default;
 };
 
 struct SourcePart {
@@ -75,6 +76,8 @@ class SourceBody {
   // 1..max_bytes bytes; empty after exactly the requested number of bytes. A broken response is
   // resumed with a range request for the same version, and is Unavailable if that keeps failing.
   virtual Task<Result<Buffer>> read(std::size_t max_bytes) = 0;
+  // Whether the bytes travel between the sites, and count against the rate limit.
+  virtual bool is_transferred() const { return true; }
 };
 struct OpenedVersion {
   VersionDetails details;
@@ -126,9 +129,10 @@ class Source {
                                                                     SourceVersion expected,
                                                                     bool needs_body) = 0;
 
-  // The next four are not for delete markers. They check ETag and size against `version`.
+  // The next four are not for delete markers. They check ETag and size against `version`, and
+  // the first two also its time. All details belong to one write.
   virtual Task<Result<VersionDetails>> describe(SourceBucket bucket, SourceVersion version) = 0;
-  // Needs one request, and a second one if the version has tags.
+  // Needs one request, and up to two more if the version has tags.
   virtual Task<Result<OpenedVersion>> open(SourceBucket bucket, SourceVersion version) = 0;
   virtual Task<Result<std::unique_ptr<SourceBody>>> open_range(SourceBucket bucket,
                                                                SourceVersion version,
@@ -138,6 +142,11 @@ class Source {
   virtual Task<Result<std::vector<SourcePart>>> fetch_parts(SourceBucket bucket,
                                                             SourceVersion version,
                                                             std::uint32_t count) = 0;
+
+  // Sends the request of another node. See relay.h.
+  virtual Task<Result<std::string>> forward(std::string /*request*/) {
+    co_return make_error(ErrorCode::Unsupported);
+  }
 
   // Whether a response so far has identified the server as MinIO.
   virtual bool is_minio() const = 0;
@@ -149,9 +158,14 @@ class Source {
   virtual void stop() = 0;
 };
 
+class Relay;
+
+// The pointers may be null, and outlive the source.
 struct SourceOptions {
   std::size_t connections_max = 32;  // an open body holds one
   Duration retry_timeout = 30s;      // of one call
+  Relay* relay = nullptr;  // for requests without a streamed body, if this node has no route
+  const Instant* held_from = nullptr;  // no response is returned while this time is in the past
 };
 // InvalidArgument for an invalid endpoint, CA or key. Opens no connection.
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,

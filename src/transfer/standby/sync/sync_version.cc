@@ -18,6 +18,7 @@
 #include "meta/state/position.h"
 #include "meta/state/records.h"
 #include "model/storage_class.h"
+#include "standby/sync/renamed_data.h"
 
 namespace predastore::standby {
 namespace {
@@ -72,6 +73,7 @@ Task<Result<std::optional<SourceVersion>>> fetch_listed(OrderScope& scope, Sourc
   while (marker) {
     PREDA_CO_TRY(copy::SourcePage page, copy::from_source(co_await scope.source().list(
                                             scope.context().source_bucket, *marker)));
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     for (SourceVersion& each : page.versions) {
       if (each.key > name.key) co_return std::optional<SourceVersion>{};
       if (each.key == name.key && each.version_id == name.version_id)
@@ -137,7 +139,9 @@ class VersionPair {
     // Only a GET tells why it has failed, but a HEAD also succeeds if the source's data is damaged.
     const bool is_here =
         local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
-    const bool needs_body = is_removal || (!is_here && !copy::is_copied_in_parts(task_.version));
+    if (!is_here && !is_contended) renamed_ = co_await open_renamed(scope_, task_);
+    const bool needs_body =
+        is_removal || (!is_here && !renamed_ && !copy::is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
     const bool is_suspect = task_.sync->expected == Action::verify;
     if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
@@ -323,7 +327,7 @@ class VersionPair {
   Task<Result<void>> fetch_present(bool needs_body) {
     const copy::SourceBucket& bucket = scope_.context().source_bucket;
     const SourceVersion& version = task_.version;
-    const std::uint64_t read_bytes = needs_body ? version.size_bytes : 0;
+    const std::uint64_t read_bytes = needs_body || renamed_ ? version.size_bytes : 0;
     PREDA_CO_TRY(slot_, co_await scope_.admit(read_bytes));
     if (bucket.is_origin || !version.is_delete_marker) {
       PREDA_CO_TRY(present_, copy::from_source(co_await scope_.source().fetch_present(
@@ -338,7 +342,7 @@ class VersionPair {
       }
     }
     if (present_ && present_->position.empty()) present_->position = task_.position;
-    co_return scope_.check_wanted();
+    co_return co_await scope_.wait_while_held();
   }
 
   const copy::VersionDetails& details() const { return present_->opened.details; }
@@ -416,6 +420,10 @@ class VersionPair {
     if (copy.version.is_delete_marker || copy::is_copied_in_parts(copy.version)) {
       std::exchange(opened, nullptr)->body.reset();
       slot_.release();
+    }
+    if (renamed_) {
+      const Result<void> reused = co_await copy_renamed(scope_, copy, details(), *renamed_);
+      if (reused) co_return reused;
     }
     if (is_contended && copy::is_copied_in_parts(copy.version))
       co_return co_await copy::stream_in_parts(scope_, copy);
@@ -504,6 +512,7 @@ class VersionPair {
   std::optional<ObjectRecord> local_;
   LocalData local_data_ = LocalData::trusted;
   std::optional<copy::PresentVersion> present_;
+  std::unique_ptr<object::ObjectReader> renamed_;
 };
 
 Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
@@ -511,6 +520,7 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     const std::optional<Error> cause = copy::as_source_error(result.error());
     if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
