@@ -37,9 +37,12 @@ struct SyncRequest {
   std::int64_t last_ms = 0;
   std::optional<std::int64_t> removed_ms{};  // absent: the feed has not reported a removal yet
   std::string renamed_from{};                // a key that may have the same data here
+  std::int64_t first_row_ms = 0;             // of the first and the last change of any kind
+  std::int64_t last_row_ms = 0;
 };
 BOOST_DESCRIBE_STRUCT(SyncRequest, (),
-                      (expected, after_ms, first_ms, last_ms, removed_ms, renamed_from))
+                      (expected, after_ms, first_ms, last_ms, removed_ms, renamed_from,
+                       first_row_ms, last_row_ms))
 
 struct VersionTask {
   Action action{};
@@ -111,8 +114,9 @@ struct TaskResult {
   std::string detail{};
   std::uint64_t fingerprint = 0;  // of what Action::verify has found on both sides
   bool is_removal_late = false;   // the source may have removed it before the recorded time
+  bool is_ahead = false;          // the source no longer had the state of the last row
 };
-BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late))
+BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late, is_ahead))
 
 struct OrderStatus {
   bool has_ended = false;

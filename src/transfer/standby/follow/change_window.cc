@@ -65,10 +65,12 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
                         .is_delete_marker = row.is_delete_marker};
   copy::SyncRequest& sync = *entry.task.sync;
   sync.expected = copy::Action::check;
+  // The source cannot date a change back into an earlier round.
+  sync.last_row_ms = std::max(round_ms_ + 1, std::min(row.time_ms, open.round.time_ms));
+  if (sync.first_row_ms == 0) sync.first_row_ms = sync.last_row_ms;
   if (changes_only_attributes(kind)) return;
 
-  // The source cannot date a change back into an earlier round.
-  sync.last_ms = std::max(round_ms_ + 1, std::min(row.time_ms, open.round.time_ms));
+  sync.last_ms = sync.last_row_ms;
   if (kind == ChangeKind::acl) return;
   sync.renamed_from.clear();
   if (sync.first_ms == 0) sync.first_ms = sync.last_ms;

@@ -12,14 +12,16 @@ constexpr std::size_t kWaitingChangesMax = 2000;  // before another page is read
 
 }  // namespace
 
-// A stored position beyond the complete time stands for the hold of an earlier turn.
+// A stored position beyond the complete time, or an inexact key, stands for the hold of an earlier
+// turn.
 FeedTurn::FeedTurn(FollowedBucket& bucket)
     : bucket_(bucket),
       context_(bucket.context),
       progress_(bucket.progress),
       window_(std::max(progress_.round_ms, bucket.floor_ms())),
       read_sequence_(progress_.sequence),
-      was_blocked_(is_blocked() || progress_.round_ms > progress_.complete_until_ms),
+      was_blocked_(is_blocked() || progress_.round_ms > progress_.complete_until_ms ||
+                   !progress_.inexact.empty()),
       changed_(context_.mirror.env.clock),
       tasks_(context_.mirror.env.executor, context_.mirror.env.clock) {}
 
@@ -41,14 +43,18 @@ void FeedTurn::observe() {
   const bool has_read_all = has_settings() && read_sequence_ == seen.source->end.sequence;
   if (has_read_all) window_.add({read_sequence_, seen.time_ms, seen.requested_at}, {}, 0);
   apply_rounds();
-  progress_.is_idle = has_read_all && !window_.has_rounds() && !hold_.is_holding();
+  progress_.is_idle =
+      has_read_all && !window_.has_rounds() && !hold_.is_holding() && !gaps_.is_holding();
   start_due_work();
   if (!has_read_all || window_.has_batch() || discards_staged_) changed_.notify_all();
 }
 
 void FeedTurn::apply_rounds() {
   bucket_.count(std::exchange(caller_.transfer, {}));
-  if (std::exchange(was_blocked_, is_blocked()) || was_blocked_) hold_.suspend(context_.now());
+  if (std::exchange(was_blocked_, is_blocked()) || was_blocked_) {
+    hold_.suspend(context_.now());
+    gaps_.suspend(context_.now_ms());
+  }
   const std::optional<Round> round = window_.take_applied();
   if (!round) return;
   progress_.sequence = round->end_sequence;
@@ -56,8 +62,12 @@ void FeedTurn::apply_rounds() {
   if (!progress_.pass) progress_.error.clear();
   const std::int64_t complete_ms = hold_.apply(*round, context_.now());
   progress_.settled_ms = std::max(progress_.settled_ms, hold_.settled_ms());
+  if (complete_ms == 0) return;
+  std::optional<InexactKeys> inexact = gaps_.admit(complete_ms, context_.now());
+  if (!inexact) return;
+  progress_.inexact = *std::move(inexact);
   bucket_.publish(complete_ms);
-  if (complete_ms == 0 || round->read_at == Instant::min()) return;
+  if (round->read_at == Instant::min()) return;
   context_.gate().note_applied(bucket_.name, round->read_at);
   discards_staged_ = may_have_staged_;
 }
@@ -173,6 +183,7 @@ Task<void> FeedTurn::run_order(NodeId node, copy::Order order) {
   for (std::size_t i = 0; i < order.tasks.size(); ++i) {
     const copy::TaskResult& result = status->results[i];
     bucket_.note(order.tasks[i], result);
+    gaps_.note(order.tasks[i], result, context_.now_ms());
     window_.finish(order.tasks[i].version, result.outcome == copy::Outcome::gone);
     if (result.outcome == copy::Outcome::failed) was_blocked_ = may_have_staged_ = true;
     if (result.outcome == copy::Outcome::skipped) may_have_staged_ = true;

@@ -46,6 +46,7 @@ class FeedTurn {
   BucketProgress& progress_;
   ChangeWindow window_;
   TimeHold hold_;
+  GapHold gaps_;
   std::uint64_t read_sequence_;
   Observation target_;  // whose end of the feed is being read
   bool has_gap_ = false;

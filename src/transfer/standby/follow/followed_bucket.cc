@@ -25,6 +25,14 @@ bool try_to_list(ProblemList& list, Difference problem) {
   return false;
 }
 
+// The earliest time at which the source can have had the version. None if that is unknown.
+std::optional<std::int64_t> skipped_since_ms(const copy::VersionTask& task,
+                                             const ProblemList& skipped) {
+  if (!task.sync || task.sync->expected == copy::Action::verify) return std::nullopt;
+  const std::optional since_ms{std::max(task.sync->first_ms, task.sync->after_ms + 1)};
+  return skipped.unlisted == 0 ? since_ms : std::min(since_ms, skipped.unlisted_since_ms);
+}
+
 }  // namespace
 
 std::int64_t FollowContext::horizon_ms() const {
@@ -72,6 +80,10 @@ void FollowedBucket::note(const copy::VersionTask& task, const copy::TaskResult&
   unconfirmed.erase({problem.key, problem.version_id});
   // New tags or a new lock do not make the data readable.
   if (awaits_repair && !is_repair && result.outcome == copy::Outcome::done) return;
+  const auto known = std::ranges::find_if(progress.skipped.listed, is_same);
+  const std::optional<std::int64_t> since_ms = known != progress.skipped.listed.end()
+                                                   ? known->since_ms
+                                                   : skipped_since_ms(task, progress.skipped);
   std::erase_if(progress.failed.listed, is_same);
   std::erase_if(progress.skipped.listed, is_same);
   const bool has_failed = result.outcome == copy::Outcome::failed;
@@ -79,7 +91,11 @@ void FollowedBucket::note(const copy::VersionTask& task, const copy::TaskResult&
   if (!has_failed) progress.has_ever_skipped = true;
   if (is_repair || awaits_repair) problem.detail.insert(0, kFailedRepairPrefix);
   ProblemList& list = has_failed ? progress.failed : progress.skipped;
+  if (!has_failed) problem.since_ms = since_ms;
   if (try_to_list(list, std::move(problem))) return;
+  if (!has_failed)
+    list.unlisted_since_ms =
+        list.unlisted == 0 ? since_ms : std::min(since_ms, list.unlisted_since_ms);
   if (auto& pass = progress.pass) {
     std::uint64_t& of_pass = has_failed ? pass->unlisted_failed : pass->unlisted_skipped;
     list.unlisted = std::max(list.unlisted, ++of_pass);

@@ -113,14 +113,48 @@ TEST_F(StandbyRounds, the_source_cannot_date_a_change_outside_its_round) {
 
 TEST(StandbyDelays, a_rewind_into_an_outage_is_complete_only_until_its_start) {
   State state;
-  for (std::int64_t i = 1; i <= 100; ++i) {
+  for (std::int64_t i = 1; i <= std::int64_t{kDelaysMax}; ++i) {
     state.complete_until_ms = i * 100'000;
-    note_delay(state, state.complete_until_ms + 60'000);
+    note_delay(state, state.complete_until_ms + (i == 7 ? 90'000 : 60'000), 0);
   }
-  EXPECT_EQ(state.delays.size(), 32U);
-  EXPECT_EQ(complete_after_rewind(state, 9'950'000), 9'900'000);
-  EXPECT_EQ(complete_after_rewind(state, 9'970'000), 9'970'000);
-  EXPECT_EQ(complete_after_rewind(state, 550'000), 490'000);  // among the merged ones
+  state.complete_until_ms += 100'000;
+  note_delay(state, state.complete_until_ms + 60'000, 0);
+  EXPECT_EQ(state.delays.size(), kDelaysMax);
+  EXPECT_EQ(complete_after_rewind(state, 150'000), 100'000);
+  EXPECT_EQ(complete_after_rewind(state, 170'000), 170'000);
+  EXPECT_EQ(complete_after_rewind(state, 795'000), 705'000);  // between the closest two
+  note_delay(state, state.complete_until_ms, state.complete_until_ms);
+  EXPECT_EQ(state.delays.size(), 1U);
+}
+
+TEST_F(StandbyRounds, no_time_between_two_writes_that_were_copied_as_one_is_complete) {
+  read({row(Kind::put, "k", "first", 500)});
+  read({row(Kind::put, "k", "second", 1500)});
+  GapHold gaps;
+  gaps.note(window_.take_batch().at(0), {}, 2100);
+  EXPECT_TRUE(gaps.admit(499, now()).value().empty());
+  EXPECT_FALSE(gaps.admit(1000, now()));
+  EXPECT_TRUE(gaps.admit(2000, now()).value().empty());
+}
+
+TEST_F(StandbyRounds, a_copy_that_is_ahead_of_its_row_holds_the_time_briefly_and_is_then_named) {
+  read({row(Kind::put, "hot", "e", 500)});
+  copy::VersionTask task = window_.take_batch().at(0);
+  GapHold gaps;
+  gaps.note(task, {.is_ahead = true}, 5000);
+  EXPECT_FALSE(gaps.admit(1000, now()));
+  const Instant later = now() + GapHold::kWaitMax;
+  EXPECT_EQ(gaps.admit(2000, later).value().listed, std::vector<std::string>{"hot"});
+  for (std::size_t i = 0; i < GapHold::kGapsMax; ++i) {
+    task.version.key = std::to_string(i);
+    gaps.note(task, {.is_ahead = true}, 5000);
+  }
+  const InexactKeys many = gaps.admit(5000, later).value();
+  EXPECT_TRUE(many.has_more);
+  EXPECT_LT(encode_json(many).size(), 9000U);
+  EXPECT_TRUE(gaps.admit(5001, later).value().empty());
+  gaps.suspend(6000);
+  EXPECT_FALSE(gaps.admit(5999, later));
 }
 
 TEST(StandbyClusterHold, waits_until_all_buckets_have_reached_the_end_of_a_hold) {

@@ -4,8 +4,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
+#include "copy/orders/order.h"
 #include "env/clock.h"
+#include "standby/records.h"
 
 // Decides when the time of an applied round becomes the complete time. Without I/O.
 namespace predastore::standby {
@@ -64,6 +68,38 @@ class ClusterHold {
 
  private:
   Times held_;
+};
+
+// A task copies only the latest state, so a key has a gap in its history if it changes again before
+// its copy. A promotion could not return it to a time in that gap. Such a time therefore waits for
+// a later one, but only briefly, because a key that is always rewritten would stop the time.
+class GapHold {
+ public:
+  static constexpr Duration kWaitMax = 1s;
+  static constexpr std::size_t kGapsMax = 10'000;
+
+  // After a task, and before its round is applied.
+  void note(const copy::VersionTask& task, const copy::TaskResult& result, std::int64_t now_ms);
+  // A pass or a retry dates changes by this cluster's clock, which the rounds may not have reached.
+  void suspend(std::int64_t now_ms);
+  // Returns the keys with a gap at `time_ms` if that time may become complete. Times ascend.
+  std::optional<InexactKeys> admit(std::int64_t time_ms, Instant now);
+
+  bool is_holding() const { return is_holding_; }
+
+ private:
+  struct Gap {
+    std::string key{};
+    std::int64_t from_ms = 0;
+    std::int64_t until_ms = 0;
+  };
+
+  InexactKeys keys_at(std::int64_t time_ms) const;
+
+  std::vector<Gap> gaps_;
+  std::optional<Gap> overflow_;  // covers those beyond the limit, and those of unknown keys
+  Instant wait_until_ = kNever;  // kNever after a time without gaps
+  bool is_holding_ = false;
 };
 
 }  // namespace predastore::standby

@@ -160,11 +160,12 @@ class VersionPair {
     }
     if (step == SyncStep::update || step == SyncStep::repair) {
       present_->opened.body.reset();
-      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
+      PREDA_CO_CHECK(co_await follow_attributes());
     }
     const copy::Outcome outcome = copies ? copy::Outcome::copied : copy::Outcome::done;
     co_return TaskResult{.outcome = is_gone ? copy::Outcome::gone : outcome,
-                         .is_removal_late = ends_late};
+                         .is_removal_late = ends_late,
+                         .is_ahead = is_ahead()};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -255,6 +256,15 @@ class VersionPair {
     if (!present_) return AtSource::absent;
     const bool is_hidden = present_->version.is_delete_marker && !task_.version.is_delete_marker;
     return is_hidden ? AtSource::replaced_by_marker : AtSource::present;
+  }
+
+  bool is_expected() const {
+    return present_ && present_->version.etag == task_.version.etag &&
+           present_->version.last_modified_ms == task_.version.last_modified_ms;
+  }
+
+  bool is_ahead() const {
+    return task_.sync->expected == Action::remove ? present_.has_value() : !is_expected();
   }
 
   LocalCopy local_copy() const {
@@ -431,6 +441,27 @@ class VersionPair {
     co_return Result<void>{};
   }
 
+  Task<Result<void>> follow_attributes() {
+    meta::MetaService& metadata = scope_.local().meta;
+    PREDA_CO_TRY(const bool has_history,
+                 co_await metadata.has_reached(feature::kConsistentPromotion, scope_.deadline()));
+    if (!has_history) {
+      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
+      co_return Result<void>{};
+    }
+    meta::pb::FollowAttributes command;
+    command.set_bucket(name_.bucket);
+    command.set_key(name_.key);
+    command.set_version_id(name_.version_id);
+    const copy::SyncRequest& sync = *task_.sync;
+    meta::pb::AttributeState& state = *command.mutable_state();
+    state.set_from_ms(sync.last_row_ms != 0 ? sync.last_row_ms
+                                            : std::max(sync.after_ms + 1, now_ms()));
+    state.set_tagging(tagging_in(details().headers));
+    *state.mutable_lock() = meta::to_message(details().lock);
+    co_return co_await metadata.submit(std::move(command), scope_.write_deadline());
+  }
+
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
   std::int64_t appearance_ms() const {
     const copy::SyncRequest& sync = *task_.sync;
@@ -438,14 +469,12 @@ class VersionPair {
     // The old copy may be intact, so other data must not take its place in a rewind.
     if (local_data_ == LocalData::unreachable) return std::max(sync.after_ms + 1, now_ms());
     const SourceVersion& version = present_->version;
-    const bool is_expected = version.etag == task_.version.etag &&
-                             version.last_modified_ms == task_.version.last_modified_ms;
-    if (is_expected && sync.last_ms != 0) return sync.last_ms;
+    if (is_expected() && sync.last_ms != 0) return sync.last_ms;
     // A new ACL, a rename or a restore of the source does not advance LastModified.
     if (sync.last_ms == 0 && local_ && local_->last_modified_ms >= version.last_modified_ms)
       return std::max(sync.after_ms + 1, now_ms());
-    return std::max(
-        {sync.after_ms + 1, sync.last_ms, std::min(version.last_modified_ms, now_ms())});
+    return std::max({sync.after_ms + 1, sync.last_ms, sync.last_row_ms,
+                     std::min(version.last_modified_ms, now_ms())});
   }
 
   // The local version ends when the present one appears, but another may have replaced it earlier.
