@@ -54,22 +54,42 @@ Task<Result<BucketRecord>> fetch_restorable_bucket(meta::MetaService* meta, std:
                                                    bool accepts_other_owner, Instant deadline) {
   PREDA_CO_TRY(BucketRecord bucket, co_await meta->get_bucket(name, deadline));
   if (bucket.is_standby)
-    co_return make_error(ErrorCode::Conflict,
-                         "bucket " + name +
-                             " is still a standby. To read its earlier versions, run `predastore "
-                             "standby rewind --to TIME`");
+    co_return make_error(
+        ErrorCode::Conflict,
+        "bucket " + name +
+            " is still a standby. Copy the versions to a local bucket with --to-bucket, or read "
+            "them after `predastore standby rewind --to TIME`");
   if (bucket.is_importing()) co_return meta::closed_bucket_error(bucket);
-  PREDA_CO_TRY(const auto summaries, co_await meta::fetch_retained_summaries(meta, name, deadline));
-  if (!summaries.empty() && summaries.front().had_other_owner && !accepts_other_owner)
-    co_return make_error(ErrorCode::Conflict,
-                         "bucket " + name +
-                             " has belonged to another account, whose objects its present owner "
-                             "could then read. Check the selection with `predastore standby "
-                             "deleted`, and pass --force");
+  if (!accepts_other_owner) {
+    PREDA_CO_CHECK(co_await check_single_owner(meta, name, deadline));
+  }
   co_return bucket;
 }
 
 }  // namespace
+
+Task<Result<void>> check_single_owner(meta::MetaService* meta, std::string bucket,
+                                      Instant deadline) {
+  PREDA_CO_TRY(const auto summaries,
+               co_await meta::fetch_retained_summaries(meta, bucket, deadline));
+  if (summaries.empty() || !summaries.front().had_other_owner) co_return Result<void>{};
+  co_return make_error(ErrorCode::Conflict,
+                       "bucket " + bucket +
+                           " has belonged to another account, whose objects its present owner "
+                           "could then read. Check the selection with `predastore standby "
+                           "deleted`, and pass --force");
+}
+
+Task<Result<RetainedListing>> choose_restored(Clock* clock, meta::MetaService* meta,
+                                              RestoreRequest request) {
+  if (request.id == RetainedId{})
+    co_return co_await choose_newest_versions(clock, meta, request.selection);
+  RetainedListing chosen;
+  meta::ListedVersion& named = chosen.versions.emplace_back();
+  named.key = request.selection.prefix;
+  named.record.retained_id = request.id;
+  co_return chosen;
+}
 
 Task<Result<RetainedListing>> list_retained(Clock* clock, meta::MetaService* meta,
                                             RetainedSelection selection) {
@@ -94,14 +114,7 @@ Task<Result<RestoredPage>> restore_retained(Clock* clock, meta::MetaService* met
   PREDA_CO_TRY(BucketRecord bucket,
                co_await fetch_restorable_bucket(meta, request.selection.bucket,
                                                 request.accepts_other_owner, clock->now() + 10s));
-  RetainedListing chosen;
-  if (request.id == RetainedId{}) {
-    PREDA_CO_TRY(chosen, co_await choose_newest_versions(clock, meta, request.selection));
-  } else {
-    meta::ListedVersion& named = chosen.versions.emplace_back();
-    named.key = request.selection.prefix;
-    named.record.retained_id = request.id;
-  }
+  PREDA_CO_TRY(RetainedListing chosen, co_await choose_restored(clock, meta, request));
   RetainedBucket retained{*clock, *meta, std::move(bucket)};
   PREDA_CO_TRY(const auto outcomes, co_await retained.move(chosen.versions, request.into));
   RestoredPage page{.token = std::move(chosen.token)};

@@ -38,6 +38,12 @@ struct RestoredPage {
   std::vector<std::pair<std::string, Error>> skipped{};  // by key
   std::string token{};
 };
+// A page of the versions that the request restores, by key. They may have only their retained id.
+Task<Result<RetainedListing>> choose_restored(Clock* clock, meta::MetaService* meta,
+                                              RestoreRequest request);
+// Conflict if some retained versions may belong to another account than their bucket.
+Task<Result<void>> check_single_owner(meta::MetaService* meta, std::string bucket,
+                                      Instant deadline);
 // Turns the newest selected version of each key into a new object, unless the key has one.
 // Conflict while the bucket is a standby.
 Task<Result<RestoredPage>> restore_retained(Clock* clock, meta::MetaService* meta,
