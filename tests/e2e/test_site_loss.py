@@ -103,7 +103,7 @@ class Workload:
         goal = self.acknowledged + 30
         wait_for("the source accepts writes", lambda: self.acknowledged >= goal, TIMEOUT)
 
-    def verify(self, copy: Store, time_ms: int) -> int:
+    def verify(self, copy: Store, time_ms: int, inexact: set[tuple[str, str]]) -> int:
         """Returns the number of writes before `time_ms`."""
 
         def digest(bucket: str, key: str, **query: str) -> str:
@@ -117,7 +117,7 @@ class Workload:
             before = [write for write in writes if write.is_before(time_ms)]
             allowed = {write.digest for write in writes if not write.is_before(time_ms)}
             allowed.add(before[-1].digest if before else "")
-            if digest(bucket, key) not in allowed:
+            if digest(bucket, key) not in allowed and (bucket, key) not in inexact:
                 raise outcomes.DataLoss(f"{bucket}/{key} is older than {time_ms}: {writes[-5:]}")
             for write in before if bucket == "versioned" else ():
                 found = digest(bucket, key, versionId=write.version_id)
@@ -217,7 +217,9 @@ class SiteLoss(SiteTest):
         self.assertTrue(recovered_ms < reported <= promoted <= destroyed_ms, (reported, promoted))
 
         root, backups = (self.copy.with_key_of(key, survivor) for key in (root, backups))
-        self.assertGreater(workload.verify(root, promoted), 90)
+        problems = self.standby.query("problems")["problems"]
+        inexact = {(each["bucket"], each["key"]) for each in problems if each["kind"] == "inexact"}
+        self.assertGreater(workload.verify(root, promoted, inexact), 90)
         self.assertEqual(self.read_archive(root), archive)
         self.assertIn("no errors were found", self.restic(backups, "check", "--read-data"))
         self.assertIn("guides", self.restic(backups, "snapshots"))

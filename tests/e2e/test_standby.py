@@ -269,7 +269,7 @@ class Commands(SiteTest):
         self.rejects("is rewound", "stop", "--yes")
         self.rejects("differences.*is rewound", "verify")
         self.rejects("combined with a rewind", "promote", "--no-undelete", "--yes")
-        self.assertNotIn("deletions", self.standby.run("promote", code=2).stderr)
+        self.assertNotIn("--latest", self.standby.run("promote", code=2).stderr)
         self.standby.run("resume")
         self.assertEqual(contents(self.copy), {"a": b"ransom"})
         self.assertEqual(self.lifecycle_status(), 404)
@@ -382,7 +382,7 @@ class Commands(SiteTest):
 
 
 class HeldTime(SiteTest):
-    """A failed key holds the complete time, and the source deletes an object of another bucket."""
+    """A failed key holds the complete time, and the source keeps changing both buckets."""
 
     def setUp(self) -> None:
         first, second = self.site(tls=False), self.site(tls=False)
@@ -394,29 +394,40 @@ class HeldTime(SiteTest):
         source.create_bucket("data")
         source.create_bucket("stuck")
         source.put("data", "lock", b"1")
+        source.put("stuck", "old", b"1")
         self.standby = Standby(second, proxy.store)
         self.standby.run("start", "--no-identities", "--wait")
         source.put("stuck", "denied", b"2")
         self.standby.wait("the key fails", lambda s: s["failed"])
         source.delete("data", "lock")
-        self.standby.wait("the deletion arrives", lambda s: s["retained_versions"])
+        source.delete("stuck", "old")
+        source.put("stuck", "index", b"3")
+        changed_ms = now_ms()
+        self.standby.wait("the time", lambda s: s["buckets"][0]["complete_until_ms"] > changed_ms)
+        harness.wait_for(
+            "the later changes arrive",
+            lambda: [each.key for each in self.copy.versions("stuck")] == ["index"],
+            TIMEOUT,
+        )
+        first.kill(1)
 
-    def test_a_promotion_reports_the_failed_key_and_the_undone_deletions(self) -> None:
-        held = iso(self.standby.query("pause")["complete_until_ms"]).replace("+00:00", "Z")
+    def test_a_promotion_sets_back_only_the_bucket_with_the_failed_key(self) -> None:
         preview = self.standby.run("promote", code=2).stderr
-        for text in preview, self.standby.run("promote", "--yes").stdout:
+        self.assertRegex(preview, r"(?s)stuck +[^\n]+ ago +1 version.*--latest")
+        result = self.standby.run("promote", "--yes").stdout
+        for text in preview, result:
             self.assertRegex(text, "held by +1 failed key in bucket stuck")
-            self.assertIn(f"deletions after {held}", text)
-        self.assertEqual(contents(self.copy), {"lock": b"1"})
-        self.standby.run("promote", "--no-undelete", "--yes", code=1)
+            self.assertIn("different complete times", text)
+        self.assertEqual((contents(self.copy), contents(self.copy, "stuck")), ({}, {"old": b"1"}))
+        self.standby.run("promote", "--latest", "--yes", code=1)
+        self.standby.run("restore", "stuck", *re.search("restore BUCKET (.*)`", result)[1].split())
+        self.assertEqual(contents(self.copy, "stuck"), {"old": b"1", "later/index": b"3"})
 
-    def test_no_undelete_leaves_deleted_objects_retained(self) -> None:
-        self.assertIn("stay deleted", self.standby.run("promote", "--no-undelete", code=2).stderr)
-        for _ in range(2):
-            self.assertNotIn("undone", self.standby.run("promote", "--no-undelete", "--yes").stdout)
-        self.assertEqual(contents(self.copy), {})
-        self.standby.run("restore", "data", "--key", "lock")
-        self.assertEqual(contents(self.copy), {"lock": b"1"})
+    def test_latest_keeps_all_that_has_arrived(self) -> None:
+        self.assertIn("never had", self.standby.run("promote", "--latest", code=2).stderr)
+        for flag in "--no-undelete", "--latest":
+            self.assertNotIn("undelete_after_ms", self.standby.query("promote", flag, "--yes"))
+        self.assertEqual(contents(self.copy, "stuck"), {"index": b"3"})
 
 
 class BlockedBucket(SiteTest):
@@ -462,14 +473,11 @@ class BlockedBucket(SiteTest):
                          TIMEOUT)
 
         status = self.standby.query("promote", "--yes")
-        for name in *public, "lent", "acls":
+        for name in *public, "lent", "acls", "gone", "unchanged":
             self.assertEqual(self.copy.request("GET", name, "secret").status, 404, name)
         self.assertEqual(reader.request("GET", "shared", "secret").status, 404)
-        for name in "gone", "unchanged":
-            self.assertEqual(contents(self.copy, name), {"secret": b"private"})
-        listed = [each["bucket"] for each in status["problems"] if each["key"] == "deletions"]
-        self.assertEqual(listed, sorted([*public, "lent", "acls", "shared"]))
-        self.assertNotIn("deleted", [each["phase"] for each in status["buckets"]])
+        deleted = [each["bucket"] for each in status["buckets"] if each["phase"] == "deleted"]
+        self.assertEqual(deleted, ["gone"])
         self.assertEqual(self.standby.query("restore", "emptied", "--key", "secret")["restored"], 1)
 
     def test_the_bucket_is_reported_after_the_loss_of_the_source(self) -> None:

@@ -284,8 +284,7 @@ class StandbyAccess(SiteTest):
         listed = site.run("key", "ls", "--dir", site.dir).stdout
         self.assertRegex(listed, rf"{self.key.access_key} .*\(standby\) \(copied\)")
         self.assertNotRegex(listed, rf"{site.store().access_key} .*\(copied\)")
-        promoted = standby.run("promote", "--to", iso(earlier_ms), "--yes")
-        self.assertIn("tags are not rewound", promoted.stdout + promoted.stderr)
+        standby.run("promote", "--to", iso(earlier_ms), "--yes")
         self.assertEqual(site.with_key_of(application).request("GET", "data", "k").status, 403)
         site.query("key", "enable", application.access_key)
         self.wait_for_read(site.with_key_of(application), "data", 200)
@@ -293,7 +292,7 @@ class StandbyAccess(SiteTest):
         for store in intruder, site.with_key_of(self.root), site.with_key_of(self.key):
             self.assertEqual(store.request("GET", "").code, "InvalidAccessKeyId")
         installed = site.store().boto3().get_bucket_lifecycle_configuration(Bucket="data")
-        self.assertEqual(installed["Rules"], [by_prefix, by_tag | {"Status": "Disabled"}])
+        self.assertEqual(installed["Rules"], [by_prefix, by_tag])
 
 
 if __name__ == "__main__":

@@ -111,6 +111,47 @@ class Retention(SiteTest):
         self.assertEqual(standby.query("purge", "files", "--yes")["versions"], 1)
         store.call("DELETE", "files")
 
+    def test_objects_are_restored_to_a_local_bucket_while_the_standby_follows(self) -> None:
+        objects = {"empty": b"", "large": os.urandom(33 * MIB), "small": os.urandom(KIB)}
+        self.source.create_bucket("lost")
+        for key, body in objects.items():
+            self.source.put("lost", key, body, ENCRYPTED)
+        site = self.site()
+        standby = self.follow(site, "lost")
+        standby.catch_up()
+        for key in objects:
+            self.source.delete("lost", key)
+        standby.catch_up()
+        site.query("account", "create", "tenant")
+        site.create_key("--root", "--account", "tenant").create_bucket("theirs")
+        restore = ("restore", "lost", "--to-bucket")
+        for name, text in ("found", "not exist"), ("lost", "standby"), ("theirs", "--force"):
+            self.assertIn(text, standby.run(*restore, name, code=None).stderr)
+        site.store().create_bucket("found")
+        self.assertEqual(standby.query(*restore, "found", "--key", "small")["restored"], 1)
+        rest = standby.query(*restore, "found")
+        self.assertEqual((rest["restored"], rest["existing"]), (2, 1))
+        self.assertTrue(self.contents(site, "found") == objects)
+        headers = site.store().call("HEAD", "found", "large").headers
+        self.assertEqual(headers["x-amz-server-side-encryption"], "AES256")
+        self.assertEqual(self.deleted(standby, "lost"), sorted(objects))
+
+    def test_a_rewind_returns_released_holds_and_removed_tags(self) -> None:
+        hold = "x-amz-object-lock-legal-hold"
+        self.source.create_bucket("held", has_lock=True)
+        s3, name = self.source.boto3(), {"Bucket": "held", "Key": "k"}
+        stored = s3.put_object(**name, Body=b"x", Tagging="a=b", ObjectLockLegalHoldStatus="ON")
+        standby = self.follow(self.site(), "held")
+        before = standby.catch_up()
+        s3.put_object_legal_hold(**name, LegalHold={"Status": "OFF"})
+        s3.delete_object_tagging(**name)
+        standby.catch_up()
+        self.source.delete("held", "k", stored["VersionId"])
+        standby.catch_up()
+        standby.run("promote", "--to", iso(before), "--yes")
+        headers = standby.site.store().call("GET", "held", "k").headers
+        self.assertEqual((headers[hold], headers["x-amz-tagging-count"]), ("ON", "1"))
+
     def test_a_shorter_period_expires_versions_and_limits_the_rewind(self) -> None:
         self.source.create_bucket("short")
         self.source.put("short", "key", b"first")

@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "base/reason.h"
 #include "meta/client/requests.h"
 #include "meta/lifecycle.h"
 #include "meta/standby.h"
@@ -144,6 +145,10 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
     command.mutable_versions(0)->set_version_id("null");
     EXPECT_NE(run(meta_.submit(command, kNever))->results(0).code(), 0U);
   };
+  const auto as_standby = [&](auto command) {
+    command.set_bucket("b");
+    EXPECT_EQ(reason_of(run(meta_.submit(command, kNever))), Reason::import_fenced);
+  };
   const SetObjectAcl acl{"b", "k", "acl", locked.etag, locked.last_modified_ms, "null"};
   const std::map<std::string, std::function<void()>> attempts = {
       {"PutObject", [&] { (void)put("k"); }},
@@ -154,6 +159,8 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"BeginStandby", [&] { EXPECT_FALSE(run(begin_standby(&meta_, context().bucket, kNever))); }},
       {"MoveRetained", [&] { name_null(pb::MoveRetained{}); }},
       {"ExpireRetained", [&] { name_null(pb::ExpireRetained{}); }},
+      {"FollowAttributes", [&] { as_standby(pb::FollowAttributes{}); }},
+      {"RewindAttributes", [&] { as_standby(pb::RewindAttributes{}); }},
       {"RestoreKey", restore_key},
       {"ApplyLifecycle", apply_lifecycle},
       {"DeleteObjects", [&] { (void)run(meta_.delete_objects("b", {"k"}, {}, kNever)); }},
@@ -172,21 +179,62 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
       {"SetVersioning", [&] { (void)set_versioning(Versioning::suspended), (void)put("k"); }},
   };
   // These commands cannot name a version. Add a new command here, or an attempt above.
-  const std::set<std::string> unrelated = {
-      "Initialise",          "RaiseFeatureLevel", "Recover",           "Tick",
-      "OpenSession",         "KeepAlive",         "SetClusterOptions", "PutSetting",
-      "ChangeSetting",       "ChangeAccess",      "CreateBucket",      "SetBucketOptions",
-      "SetBucketDocument",   "CountUse",          "CreateUpload",      "PutPart",
-      "AbortUpload",         "ReportDamage",      "SwapLayout",        "ReportDrives",
-      "HoldGarbage",         "GarbageDone",       "PutNode",           "SetNodeState",
-      "SetVoters",           "NewRing",           "DropRing",          "SettleRing",
-      "ChangeShape",         "StartJob",          "ClaimJob",          "ReportJob",
-      "SetJobState",         "SetStorageClass",   "SetLifecycleRules", "SetLifecycleOptions",
-      "PurgeLifecycle",      "StartLifecycle",    "BeginImport",       "UpdateImport",
-      "EndImport",           "FinishConversion",  "CheckPlacement",    "SetFeedRules",
-      "SetFeedOptions",      "WatchFeed",         "AdvanceFeed",       "TrimFeed",
-      "PutStandbyDocuments", "EndStandby",        "SetRewind",         "SetReplication",
-      "AdvanceReplication",  "ScanReplication",   "ControlReplication"};
+  const std::set<std::string> unrelated = {"Initialise",
+                                           "RaiseFeatureLevel",
+                                           "Recover",
+                                           "Tick",
+                                           "OpenSession",
+                                           "KeepAlive",
+                                           "SetClusterOptions",
+                                           "PutSetting",
+                                           "ChangeSetting",
+                                           "ChangeAccess",
+                                           "CreateBucket",
+                                           "SetBucketOptions",
+                                           "SetBucketDocument",
+                                           "CountUse",
+                                           "CreateUpload",
+                                           "PutPart",
+                                           "AbortUpload",
+                                           "ReportDamage",
+                                           "SwapLayout",
+                                           "ReportDrives",
+                                           "HoldGarbage",
+                                           "GarbageDone",
+                                           "PutNode",
+                                           "SetNodeState",
+                                           "SetVoters",
+                                           "NewRing",
+                                           "DropRing",
+                                           "SettleRing",
+                                           "ChangeShape",
+                                           "StartJob",
+                                           "ClaimJob",
+                                           "ReportJob",
+                                           "SetJobState",
+                                           "SetStorageClass",
+                                           "SetLifecycleRules",
+                                           "SetLifecycleOptions",
+                                           "PurgeLifecycle",
+                                           "StartLifecycle",
+                                           "BeginImport",
+                                           "UpdateImport",
+                                           "EndImport",
+                                           "FinishConversion",
+                                           "CheckPlacement",
+                                           "SetFeedRules",
+                                           "SetFeedOptions",
+                                           "WatchFeed",
+                                           "AdvanceFeed",
+                                           "TrimFeed",
+                                           "PutStandbyDocuments",
+                                           "EndStandby",
+                                           "SetRewind",
+                                           "SetReplication",
+                                           "AdvanceReplication",
+                                           "ScanReplication",
+                                           "ControlReplication",
+                                           "TrimChanges"};
 
   const auto& kinds = *pb::Command::descriptor()->FindOneofByName("body");
   for (int i = 0; i < kinds.field_count(); ++i) {

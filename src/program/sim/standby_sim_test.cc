@@ -20,6 +20,10 @@ class StandbyPair : public ::testing::Test {
     std::string etag{};                     // empty: absent
     std::int64_t ended_ms = kStillCurrent;  // at the latest
   };
+  struct Write {
+    std::map<std::string, std::string> etags{};  // by path
+    std::int64_t ended_ms = 0;
+  };
 
   explicit StandbyPair(std::uint64_t seed = 1, std::size_t nodes = 1)
       : scheduler_(seed),
@@ -33,6 +37,7 @@ class StandbyPair : public ::testing::Test {
   void record(const std::string& path, std::string etag) {
     std::vector<KeyState>& states = history_.try_emplace(path, 1).first->second;
     states.back().ended_ms = now_ms();
+    writes_.push_back({{{path, etag}}, now_ms()});
     states.push_back({std::move(etag)});
   }
   std::string put(const std::string& path, std::string bytes = {}) {
@@ -52,6 +57,8 @@ class StandbyPair : public ::testing::Test {
     EXPECT_EQ(reply.status, 200U) << reply.body;
     record(to, history_[from].back().etag);
     record(from, {});
+    writes_.pop_back();  // a rename is atomic
+    writes_.back().etags[from];
   }
 
   void start(std::uint64_t bytes_per_second = 0) {
@@ -127,20 +134,40 @@ class StandbyPair : public ::testing::Test {
     ASSERT_EQ(source_.request("PUT", "/flat?policy", policy).status, 204U);
   }
 
-  // Every key has the state of the complete time, or a later one. Returns their ETags.
-  std::set<std::string> expect_time_is_true() {
-    std::set<std::string> etags;
-    if (!status().complete_until_ms) return etags;
+  // Whether the bucket equals a state of the source that is not older than its complete time, apart
+  // from the keys that the status names.
+  bool is_state_of_source(const Status& promoted, const admin::api::StandbyBucket& bucket) {
+    const std::string prefix = "/" + bucket.bucket + "/";
+    std::map<std::string, std::string> found;
+    for (const auto& [path, states] : history_) {
+      if (path.starts_with(prefix))
+        found[path] = standby_.request("HEAD", path).headers.get("etag");
+    }
+    for (const auto& problem : promoted.problems) {
+      if (problem.kind == "inexact") found.erase("/" + problem.bucket + "/" + problem.key);
+    }
+    std::map<std::string, std::string> source;
+    for (const auto& [path, etag] : found) source[path];
+    for (const Write& write : writes_) {
+      if (source == found && write.ended_ms >= bucket.complete_until_ms) return true;
+      for (const auto& [path, etag] : write.etags) {
+        if (source.contains(path)) source[path] = etag;
+      }
+    }
+    return source == found;
+  }
+
+  // Every key has the state of the complete time, or a later one.
+  void expect_time_is_true() {
+    if (!status().complete_until_ms) return;
     for (const auto& [path, states] : history_) {
       const std::string etag{standby_.request("HEAD", path).headers.get("etag")};
-      etags.insert(etag);
       EXPECT_TRUE(std::ranges::any_of(states,
                                       [&](const KeyState& state) {
                                         return state.etag == etag && state.ended_ms >= complete_ms_;
                                       }))
           << path << " has '" << etag << "' at " << complete_ms_;
     }
-    return etags;
   }
 
   Scheduler scheduler_;
@@ -151,6 +178,7 @@ class StandbyPair : public ::testing::Test {
   ApiCluster standby_;
   std::map<std::string, std::vector<KeyState>> history_;  // by path
   std::int64_t complete_ms_ = 0;
+  std::vector<Write> writes_;
 };
 
 class SimulatedStandby : public StandbyPair, public ::testing::WithParamInterface<std::uint64_t> {
@@ -186,7 +214,8 @@ class SimulatedStandby : public StandbyPair, public ::testing::WithParamInterfac
   std::map<std::string, std::int64_t> created_ms_;  // by ETag
 };
 
-TEST_P(SimulatedStandby, the_time_is_true_under_faults_and_a_promotion_loses_no_moved_object) {
+TEST_P(SimulatedStandby,
+       the_time_is_true_under_faults_and_a_promotion_gives_a_state_of_the_source) {
   change_source(20);
   start(400'000);
   source_.truncated_share = 0.05;
@@ -203,11 +232,31 @@ TEST_P(SimulatedStandby, the_time_is_true_under_faults_and_a_promotion_loses_no_
   }
   expect_equal();
 
+  if (GetParam() % 2 == 0) standby_.pass(75s);  // until the index of changes has started
   change_source(40);
+  if (GetParam() % 3 != 0) {
+    put("/flat/pack", std::string(3'000'000, 'p'));  // which the next changes overtake
+    change_source(20);
+  }
   source_.set_reachable(false);
   ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPromoteStandby));
+  standby_.pass(random_.between(Duration{0s}, Duration{2s}));
+  standby_.inject_fault();
+  standby_.recover();
   await([](const Status& seen) { return seen.state == "promoted"; });
-  const std::set<std::string> etags = expect_time_is_true();
+  const Status promoted = status();
+  ASSERT_EQ(promoted.buckets.size(), 2U);
+  for (const auto& bucket : promoted.buckets)
+    EXPECT_TRUE(is_state_of_source(promoted, bucket)) << bucket.bucket << encode_json(promoted);
+  EXPECT_EQ(promoted.buckets[1].inexact, 0U) << "versions with ids do not change";
+
+  // No moved object is lost, even if it has arrived only under a later name.
+  std::set<std::string> etags;
+  for (const auto& [path, states] : history_)
+    etags.emplace(standby_.request("HEAD", path).headers.get("etag"));
+  const auto retained = call_admin(standby_.door(), admin::api::kListRetained, {},
+                                   "/v1/standby/buckets/flat/deleted");
+  for (const auto& version : retained.value().versions) etags.insert('"' + version.etag + '"');
   for (const auto& [etag, time_ms] : created_ms_)
     EXPECT_TRUE(time_ms >= complete_ms_ || etags.contains(etag)) << etag;
 }

@@ -9,7 +9,9 @@
 #include "base/reason.h"
 #include "copy/control.h"
 #include "meta/client/requests.h"
+#include "meta/state/attribute_history.h"
 #include "meta/state/position.h"
+#include "meta/state/records.h"
 #include "meta/testing/versions_fixture.h"
 #include "standby/retain/expiry.h"
 #include "standby/retain/restore.h"
@@ -48,10 +50,8 @@ class Retained : public meta::VersionsFixture {
   void write(const std::string& key, std::int64_t time_ms, const std::string& id = "null") {
     copy(version(key, time_ms, id)).value();
   }
-  void write_marker(const std::string& key, std::int64_t time_ms, const std::string& id,
-                    std::int64_t age_ms = 0) {
+  void write_marker(const std::string& key, std::int64_t time_ms, const std::string& id) {
     meta::PutObject command = version(key, time_ms, id);
-    command.record.last_modified_ms -= age_ms;
     command.record.is_delete_marker = true;
     command.record.size_bytes = 0;
     command.record.parts.clear();
@@ -98,6 +98,25 @@ class Retained : public meta::VersionsFixture {
       request.selection.token = page.token;
     } while (!request.selection.token.empty());
     return count;
+  }
+
+  Result<void> follow(const std::string& key, const AttributeState& state) {
+    meta::pb::FollowAttributes command;
+    command.set_bucket("b");
+    command.set_key(key);
+    command.mutable_state()->set_from_ms(state.from_ms);
+    command.mutable_state()->set_tagging(state.tagging);
+    *command.mutable_state()->mutable_lock() = meta::to_message(state.lock);
+    return run(meta_.submit(command, as_follower()));
+  }
+  std::string attributes(const std::string& key) {
+    const AttributeState state = meta::attributes_of(get(key).value().record);
+    return state.tagging + (state.lock.legal_hold == LegalHold::on ? " held" : "");
+  }
+  void trim(std::int64_t complete_ms) {
+    set_complete(complete_ms);
+    const std::vector summaries{summary()};
+    run(trim_changes(&rewind_.clock, &meta_, &summaries)).value();
   }
 
   RewindContext rewind_{host_.loop.clock(), meta_};
@@ -192,7 +211,7 @@ TEST_F(Retained, rewinds_in_any_order_reproduce_a_random_history) {
   EXPECT_TRUE(copy(version("k", 151)));
 }
 
-TEST_F(Retained, a_promotion_completes_an_interrupted_rewind) {
+TEST_F(Retained, an_interrupted_rewind_can_be_repeated) {
   for (std::uint32_t i = 0; i <= kRetainedPageVersions; ++i) write(std::to_string(i), 10);
   const std::string before = live();
   for (std::uint32_t i = 0; i <= kRetainedPageVersions; ++i) write(std::to_string(i), 20);
@@ -200,7 +219,7 @@ TEST_F(Retained, a_promotion_completes_an_interrupted_rewind) {
   EXPECT_FALSE(rewind(15));
   EXPECT_TRUE(summary().is_rewinding);
   rewind_.step = nullptr;
-  run(undo_deletions(&rewind_, bucket(), 30)).value();
+  run(rewind_for_promotion(&rewind_, bucket(), 15)).value();
   EXPECT_EQ(live(), before);
 }
 
@@ -212,32 +231,75 @@ TEST_F(Retained, a_backdated_replacement_cannot_precede_what_it_replaces) {
   EXPECT_EQ(summary().versions, 2U);
 }
 
-TEST_F(Retained, a_promotion_undoes_late_deletions_and_keeps_late_objects) {
+TEST_F(Retained, a_promotion_reads_only_the_changes_after_the_complete_time) {
   enable_versioning();
-  for (const char* key : {"early", "moved", "new", "twice", "hidden", "nulled", "purged"})
-    write(key, 1);
-  write_marker("purged", 2, "m");
-  remove("early", 10);
-  remove("moved", 11);
-  write("new", 11);
-  write("twice", 11);
-  remove("twice", 11);
-  write_marker("hidden", 11, "m");
-  write_marker("nulled", 11, "null");
-  remove("purged", 11);
-  remove("purged", 12, "m");
-  for (int repeat = 0; repeat < 2; ++repeat) {
-    run(undo_deletions(&rewind_, bucket(), 10)).value();
-    EXPECT_EQ(live(), " hidden=1 moved=1 new=11 nulled=1 purged=2,1 twice=11");
-  }
+  trim(1);
+  const std::int64_t start_ms = summary().indexed_after_ms;
+  const auto other_rows = meta_.stored_count(meta::kCompleted);
+  for (int i = 0; i < 1100; ++i) write(std::to_string(i), start_ms + 1 + i % 3);
+  EXPECT_EQ(meta_.stored_count(meta::kCompleted), other_rows + 1100);
+  const std::string before = live();
+  const std::int64_t complete_ms = start_ms + 3;
+  write("new", complete_ms + 1);
+  trim(complete_ms);
+  EXPECT_EQ(meta_.stored_count(meta::kCompleted), other_rows + 1);
+  write("0", complete_ms + 1);
+  remove("1", complete_ms + 1);
+  write_marker("10", complete_ms + 1, "m");
+  follow("100", {complete_ms + 1, "a=late"}).value();
+
+  RewindEffect effect;
+  run(preview_rewind(&rewind_, bucket(), complete_ms, &effect)).value();
+  EXPECT_EQ(effect, (RewindEffect{3, 200, 2, 1}));
+  std::uint64_t read = 0;
+  const auto succeed = []() -> Task<Result<void>> { co_return Result<void>{}; };
+  rewind_.step = [&](std::uint64_t count) {
+    read += count;
+    return succeed();
+  };
+  run(rewind_for_promotion(&rewind_, bucket(), complete_ms)).value();
+  EXPECT_EQ(read, 9U);  // four live versions, and then five retained ones
+  EXPECT_EQ(live(), before);
+  EXPECT_EQ(attributes("100"), "");
+  end();
+  EXPECT_EQ(restore({.selection = {.at_ms = complete_ms + 9}, .into = "later/"}).value(), 2U);
 }
 
-TEST_F(Retained, a_promotion_keeps_the_old_markers_of_a_bucket_that_was_added_late) {
+TEST_F(Retained, rewinds_return_tags_and_locks_and_a_promotion_keeps_later_holds) {
   enable_versioning();
-  write("k", 1);
-  write_marker("k", meta_.time_ms + 1, "m", meta::kTestDayMs);
-  run(undo_deletions(&rewind_, bucket(), meta_.time_ms)).value();
-  EXPECT_EQ(reason_of(get("k")), Reason::delete_marker);
+  run(meta_.set_bucket_lock("b", {}, as_follower())).value();
+  for (const char* key : {"deleted", "live"}) {
+    write(key, 1);
+    follow(key, {10, "a=1", {{}, LegalHold::on}}).value();
+    for (std::int64_t now = 1000; now < 1050; ++now)
+      follow(key, {now, "a=" + std::to_string(now)}).value();
+  }
+  EXPECT_EQ(get("live")->record.attribute_history.size(), meta::kAttributeStatesMax);
+  remove("deleted", 2000);
+  rewind(9).value();
+  EXPECT_EQ(attributes("deleted") + attributes("live"), "");
+  rewind(999).value();
+  for (const char* key : {"deleted", "live"}) EXPECT_EQ(attributes(key), "a=1 held");
+  EXPECT_EQ(reason_of(follow("live", {3000})), Reason::import_fenced);
+  run(end_rewind(&rewind_, bucket())).value();
+  EXPECT_EQ(attributes("live"), "a=1049");
+  meta_.pass(kKeepMs);
+  set_complete(kLatestMs);
+  EXPECT_EQ(expire(), 1U) << "its hold is released again";
+
+  follow("live", {3000, "a=late", {{}, LegalHold::on}}).value();
+  run(rewind_for_promotion(&rewind_, bucket(), 2500)).value();
+  EXPECT_EQ(attributes("live"), "a=1049 held");
+}
+
+TEST_F(Retained, a_rewind_ignores_the_history_of_an_earlier_standby) {
+  write("returned", 1);
+  remove("returned", 20);
+  write("hidden", 20);
+  rewind(10).value();
+  rewind_.started_ms = meta_.time_ms + 1000;
+  rewind(rewind_.started_ms).value();
+  EXPECT_EQ(live(), " returned=1");
 }
 
 TEST_F(Retained, a_version_returns_below_one_that_took_its_position) {
@@ -248,7 +310,9 @@ TEST_F(Retained, a_version_returns_below_one_that_took_its_position) {
   meta::PutObject second = version("k", 12);
   second.record.position = meta::position::make(1);
   copy(second).value();
-  run(undo_deletions(&rewind_, bucket(), 10)).value();
+  RetainedBucket retained{rewind_.clock, meta_, bucket()};
+  meta::pb::ListRetained query;
+  run(retained.move(run(retained.next_page(&query)).value(), "")).value();
   EXPECT_EQ(live(), " k=12,1");
   EXPECT_EQ(get("k", id)->record.etag, "1");
 }
