@@ -1,157 +1,14 @@
 // A standby of a second cluster. The history of the source is the oracle for the complete time.
 #include <algorithm>
-#include <limits>
 #include <set>
 
 #include "admin/api/retained.h"
 #include "s3wire/dates.h"
-#include "sim/testing/import_source.h"
 #include "sim/testing/seeds.h"
+#include "sim/testing/standby_pair.h"
 
 namespace predastore::sim {
 namespace {
-
-// The source has the unversioned bucket "flat" and the versioned bucket "old".
-class StandbyPair : public ::testing::Test {
- protected:
-  using Status = admin::api::StandbyStatus;
-  static constexpr std::int64_t kStillCurrent = std::numeric_limits<std::int64_t>::max();
-  struct KeyState {
-    std::string etag{};                     // empty: absent
-    std::int64_t ended_ms = kStillCurrent;  // at the latest
-  };
-
-  explicit StandbyPair(std::uint64_t seed = 1, std::size_t nodes = 1)
-      : scheduler_(seed),
-        random_(seed),
-        source_(scheduler_, seed, network_),
-        standby_(scheduler_, seed, nodes, &network_) {
-    EXPECT_EQ(source_.request("PUT", "/flat").status, 200U);
-  }
-
-  std::int64_t now_ms() { return source_.door()->host.clock.wall_now().time_since_epoch().count(); }
-  void record(const std::string& path, std::string etag) {
-    std::vector<KeyState>& states = history_.try_emplace(path, 1).first->second;
-    states.back().ended_ms = now_ms();
-    states.push_back({std::move(etag)});
-  }
-  std::string put(const std::string& path, std::string bytes = {}) {
-    if (bytes.empty()) bytes = std::to_string(random_.next());
-    const auto reply = source_.request("PUT", path, std::move(bytes));
-    EXPECT_EQ(reply.status, 200U) << reply.body;
-    record(path, std::string{reply.headers.get("etag")});
-    return history_[path].back().etag;
-  }
-  void erase(const std::string& path) {
-    EXPECT_EQ(source_.request("DELETE", path).status, 204U);
-    record(path, {});
-  }
-  void rename(const std::string& from, const std::string& to) {
-    const auto reply = source_.request("PUT", to + "?renameObject", {},
-                                       {{"x-amz-rename-source", from.substr(from.rfind('/'))}});
-    EXPECT_EQ(reply.status, 200U) << reply.body;
-    record(to, history_[from].back().etag);
-    record(from, {});
-  }
-
-  void start(std::uint64_t bytes_per_second = 0) {
-    admin::api::StartStandby request = source_.standby_request();
-    request.limits.bytes_per_second = bytes_per_second;
-    const auto started = call_admin(standby_.door(), admin::api::kStartStandby, request);
-    ASSERT_TRUE(started) << started.error().to_string();
-  }
-  // Also checks that the time never goes back.
-  Status status() {
-    const auto fetched = call_admin(standby_.door(), admin::api::kGetStandby);
-    if (!fetched) return {};
-    EXPECT_GE(fetched->complete_until_ms.value_or(0), complete_ms_);
-    complete_ms_ = fetched->complete_until_ms.value_or(0);
-    return *fetched;
-  }
-  void await(const std::function<bool(const Status&)>& condition, Duration time = 120s) {
-    ASSERT_TRUE(standby_.holds_within(time, [&] { return condition(status()); }))
-        << encode_json(status());
-  }
-  void catch_up() {
-    await([time_ms = now_ms()](const Status& seen) { return seen.complete_until_ms > time_ms; });
-  }
-  void await_withheld_reads() {
-    await([](const Status& seen) {
-      return std::ranges::count(seen.problems, "reads", &admin::api::StandbyProblem::key) > 0;
-    });
-  }
-  void expect_equal() {
-    catch_up();
-    for (const char* bucket : {"flat", "old"})
-      EXPECT_EQ(standby_.versions(bucket), source_.versions(bucket));
-  }
-  // Returns the number of differences.
-  std::uint64_t await_verification() {
-    await([](const Status& seen) {
-      return std::ranges::all_of(seen.buckets, [&](const auto& each) {
-        return each.verification && each.verification->id == seen.verify_id &&
-               each.verification->ended;
-      });
-    });
-    std::uint64_t count = 0;
-    for (const auto& each : status().buckets) count += each.verification.value().differences;
-    return count;
-  }
-  std::uint64_t verify() {
-    EXPECT_TRUE(call_admin(standby_.door(), admin::api::kVerifyStandby, {.level = "bytes"}));
-    return await_verification();
-  }
-  // Of the standby's first node.
-  void damage_shards() {
-    SimDisk& disk = standby_.machines().disk(0);
-    for (const std::string& path : disk.file_paths()) {
-      if (path.find("/shards/") == std::string::npos) continue;
-      for (std::uint64_t at = 20'000; at < 1'000'000 && disk.flip_bit(path, at);) at += 20'000;
-    }
-  }
-  bool has_arrived(const std::string& path) { return standby_.request("HEAD", path).status == 200; }
-  std::string read_anonymously(const std::string& path) {
-    const Door gateway = standby_.door();
-    outbound::FakeExchange exchange{outbound::parse_url("https://localhost" + path).value(),
-                                    {"GET", {}, {{"host", "localhost"}}, {}}};
-    const Instant deadline = scheduler_.now() + 10min;
-    EXPECT_TRUE(try_run(gateway->host.process, ApiCluster::serve(gateway, &exchange), deadline));
-    return std::string{exchange.content.flatten().text()};
-  }
-  // Of the bucket "flat". No other object is public.
-  void publish(const std::string& prefix) {
-    ASSERT_EQ(source_.request("DELETE", "/flat?publicAccessBlock").status, 204U);
-    const std::string policy = R"({"Statement": {"Effect": "Allow", "Principal": "*",
-        "Action": "s3:GetObject", "Resource": "arn:aws:s3:::flat/)" +
-                               prefix + R"(*"}})";
-    ASSERT_EQ(source_.request("PUT", "/flat?policy", policy).status, 204U);
-  }
-
-  // Every key has the state of the complete time, or a later one. Returns their ETags.
-  std::set<std::string> expect_time_is_true() {
-    std::set<std::string> etags;
-    if (!status().complete_until_ms) return etags;
-    for (const auto& [path, states] : history_) {
-      const std::string etag{standby_.request("HEAD", path).headers.get("etag")};
-      etags.insert(etag);
-      EXPECT_TRUE(std::ranges::any_of(states,
-                                      [&](const KeyState& state) {
-                                        return state.etag == etag && state.ended_ms >= complete_ms_;
-                                      }))
-          << path << " has '" << etag << "' at " << complete_ms_;
-    }
-    return etags;
-  }
-
-  Scheduler scheduler_;
-  SimRandom random_;
-  outbound::FakeNetwork network_;
-  std::vector<std::string> requests_;
-  ImportSource source_;
-  ApiCluster standby_;
-  std::map<std::string, std::vector<KeyState>> history_;  // by path
-  std::int64_t complete_ms_ = 0;
-};
 
 class SimulatedStandby : public StandbyPair, public ::testing::WithParamInterface<std::uint64_t> {
  protected:
@@ -345,11 +202,6 @@ TEST_F(StandbyPair, a_comparison_copies_the_versions_again_whose_data_is_lost) {
   EXPECT_TRUE(standby_.request("GET", "/flat/lost").body == bytes);
 }
 
-class ThreeNodeStandby : public StandbyPair {
- protected:
-  ThreeNodeStandby() : StandbyPair(1, 3) {}
-};
-
 // With SSE-KMS, the standby cannot tell whether the new copy has the same data.
 TEST_F(ThreeNodeStandby, a_rewind_returns_the_copy_that_was_replaced_while_it_was_unreachable) {
   const http::Headers kms{{"x-amz-server-side-encryption", "aws:kms"}};
@@ -372,90 +224,6 @@ TEST_F(ThreeNodeStandby, a_rewind_returns_the_copy_that_was_replaced_while_it_wa
       call_admin(standby_.door(), admin::api::kListRetained, {}, "/v1/standby/buckets/old/deleted");
   ASSERT_EQ(hidden.value().versions.size(), 1U);
   EXPECT_GT(hidden->versions[0].appeared_ms, before_ms);
-}
-
-// One of them leads. The last round needs an earlier node to be used again.
-TEST_F(ThreeNodeStandby, no_node_without_a_route_stops_the_copy) {
-  start();
-  catch_up();
-  for (std::size_t node = 0; node < 3; ++node) {
-    network_.cut_off(&standby_.machines().life(node)->host.clock);
-    const std::string bucket = "/new" + std::to_string(node);
-    ASSERT_EQ(source_.request("PUT", bucket).status, 200U);
-    put(bucket + "/key");
-    for (int i = 0; i < 50; ++i) {
-      put("/flat/k" + std::to_string(i));
-      standby_.pass(1s);
-    }
-    EXPECT_GT(status().complete_until_ms, now_ms() - 4000) << node;
-    EXPECT_TRUE(has_arrived(bucket + "/key")) << node;
-  }
-  expect_equal();
-}
-
-TEST_F(StandbyPair, an_overwritten_object_never_has_the_tags_of_another_write) {
-  start();
-  catch_up();
-  for (int i = 0; i < 200; ++i) {
-    const std::string step = std::to_string(i);
-    const http::Headers headers{{"x-amz-tagging", "step=" + step}, {"x-amz-meta-step", step}};
-    ASSERT_EQ(source_.request("PUT", "/flat/hot", "same", headers).status, 200U);
-    standby_.pass(10ms);
-  }
-  source_.set_reachable(false);
-  standby_.pass(2s);
-  const std::string step{standby_.request("HEAD", "/flat/hot").headers.get("x-amz-meta-step")};
-  const std::string tags = standby_.request("GET", "/flat/hot?tagging").body;
-  EXPECT_NE(tags.find("<Value>" + step + "</Value>"), std::string::npos) << step << tags;
-}
-
-TEST_F(StandbyPair, an_outage_holds_new_changes_and_does_not_restart_a_transfer) {
-  put("/flat/deleted");
-  start(20'000);
-  catch_up();
-  const std::uint64_t before = status().bytes_copied;
-  source_.admits = [](const std::string& target) { return !target.starts_with("/flat/deleted"); };
-  put("/flat/large", std::string(600'000, 'l'));
-  erase("/flat/deleted");
-  standby_.pass(3s);
-  source_.set_reachable(false);
-  standby_.pass(8s);
-  source_.admits = [](const std::string& target) { return target.starts_with("/flat/"); };
-  source_.set_reachable(true);
-  standby_.pass(5s);
-  EXPECT_NE(status().error, "");
-  EXPECT_TRUE(has_arrived("/flat/deleted"));  // no overview has ruled out a restore
-  source_.admits = nullptr;
-  expect_equal();
-  EXPECT_EQ(status().bytes_copied - before, 600'000U);
-}
-
-TEST_F(StandbyPair, a_backlog_of_larger_objects_does_not_delay_a_small_one) {
-  start(50'000);
-  catch_up();
-  for (int i = 0; i < 12; ++i) {
-    put("/flat/k" + std::to_string(i), std::string(300'000, 'k'));
-    standby_.pass(500ms);
-  }
-  put("/old/small");
-  EXPECT_TRUE(standby_.holds_within(3s, [this] { return has_arrived("/old/small"); }));
-}
-
-TEST_F(StandbyPair, a_rename_transfers_the_data_only_if_the_old_name_is_damaged) {
-  const std::string bytes(200'000, 'r');
-  put("/flat/a", bytes);
-  start();
-  catch_up();
-  rename("/flat/a", "/flat/b");
-  rename("/flat/b", "/flat/c");
-  expect_equal();
-  EXPECT_EQ(status().bytes_copied, bytes.size());
-  standby_.machines().kill(0, Cluster::Death::process);
-  damage_shards();
-  standby_.recover();
-  rename("/flat/c", "/flat/d");
-  expect_equal();
-  EXPECT_TRUE(standby_.request("GET", "/flat/d").body == bytes);
 }
 
 TEST_F(StandbyPair, a_new_object_costs_one_get_and_an_idle_bucket_no_request) {
