@@ -394,6 +394,23 @@ TEST_F(StandbyPair, a_grant_after_an_ordinary_deletion_restricts_no_rewind) {
   EXPECT_FALSE(has_arrived("/flat/k"));
 }
 
+TEST_F(StandbyPair, a_promotion_returns_no_object_to_a_bucket_with_a_later_grant) {
+  put("/flat/k", "confidential");
+  start();
+  catch_up();
+  source_.door()->host.clock.wall_offset = -5min;  // stops the time, but not the copy
+  standby_.pass(2s);
+  erase("/flat/k");
+  standby_.pass(2s);
+  publish("");
+  standby_.pass(10s);
+  source_.set_reachable(false);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPromoteStandby));
+  await([](const Status& seen) { return seen.state == "promoted"; });
+  EXPECT_FALSE(has_arrived("/flat/k"));
+  EXPECT_EQ(std::ranges::count(status().problems, "objects", &admin::api::StandbyProblem::key), 1);
+}
+
 TEST_F(StandbyPair, constant_changes_of_a_policy_do_not_stop_the_time) {
   start();
   catch_up();
