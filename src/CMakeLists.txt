@@ -84,7 +84,7 @@ predastore_folder(importer COLD USES copy access jobs meta model crypto telemetr
                   LINKS Boost::json PkgConfig::LIBZIP)
 predastore_folder(replication COLD USES copy events access meta s3client s3wire model telemetry env digest base
                   LINKS Boost::json library::pugixml)
-predastore_folder(standby COLD USES copy events kms access lifecycle jobs meta s3wire model telemetry env digest
+predastore_folder(standby COLD USES copy events kms access lifecycle object jobs meta s3wire model telemetry env digest
                   base
                   LINKS Boost::json)
 
