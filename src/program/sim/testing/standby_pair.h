@@ -178,4 +178,9 @@ class StandbyPair : public ::testing::Test {
   std::vector<Write> writes_;
 };
 
+class ThreeNodeStandby : public StandbyPair {
+ protected:
+  ThreeNodeStandby() : StandbyPair(1, 3) {}
+};
+
 }  // namespace predastore::sim
