@@ -117,4 +117,17 @@ Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
   return rules;
 }
 
+Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
+                               Instant deadline) {
+  PREDA_CO_TRY(const Configuration configuration, parse_unless_empty(document));
+  meta::pb::SetReplication unsent;
+  for (const Rule& each : configuration.rules) {
+    PREDA_CO_TRY(const auto target,
+                 co_await events::fetch_rule_target(meta, each.target, deadline));
+    PREDA_CO_TRY(const auto destination, resolve_destination(each, target, account_id));
+    PREDA_CO_CHECK(add_destination(destination, unsent));
+  }
+  co_return Result<void>{};
+}
+
 }  // namespace predastore::replication

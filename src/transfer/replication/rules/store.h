@@ -21,4 +21,8 @@ Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::st
 Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
                                              const meta::pb::ReplicationDestination& destination);
 
+// The error that install_rules() would return for the document or its targets.
+Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
+                               Instant deadline);
+
 }  // namespace predastore::replication
