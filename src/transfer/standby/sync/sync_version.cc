@@ -42,6 +42,8 @@ std::string tagging_in(const StoredHeaders& headers) {
 // A transition at the source is not worth a second copy. A new ACL is, so that a rewind undoes it.
 StoredHeaders immutable_headers(StoredHeaders headers) {
   for (const char* name : {kTaggingHeader, kStorageClassHeader}) headers.erase(name);
+  // A former source may have stored the default type, which a copy omits.
+  headers.try_emplace("content-type", "binary/octet-stream");
   return headers;
 }
 
