@@ -75,6 +75,8 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::bucket_state: return InvalidBucketState;
     case Reason::bucket_importing: return {InvalidBucketState, kImportingMessage};
     case Reason::bucket_standby: return {InvalidBucketState, kStandbyBucketMessage};
+    case Reason::cluster_demoted:
+      return {ServiceUnavailable, "This site is demoted. Send writes to the promoted site."};
     case Reason::versions_retained: return {InvalidBucketState, kRetainedMessage};
     case Reason::quota_exceeded: return QuotaExceeded;
     case Reason::if_match:

@@ -38,6 +38,8 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::bucket_importing, Conflict, "the bucket is being imported"},
     {Reason::bucket_standby, Conflict, "the bucket is a standby", Match::exact,
      "the bucket is a standby, and is read-only until `predastore standby promote`"},
+    {Reason::cluster_demoted, InvalidArgument, "the cluster is demoted", Match::exact,
+     "the cluster is demoted, and rejects writes; see `predastore standby status`"},
     {Reason::versions_retained, Conflict, "the bucket has retained versions", Match::exact,
      "the bucket has versions that an earlier standby retained; see `predastore standby deleted` "
      "and `predastore standby purge`"},

@@ -29,6 +29,7 @@ enum class Reason : std::uint8_t {
   bucket_state,
   bucket_importing,
   bucket_standby,
+  cluster_demoted,
   versions_retained,
   quota_exceeded,
   if_match,

@@ -140,6 +140,7 @@ struct ObjectRecord {
   std::int64_t removed_ms = 0;
   RetainedId retained_id{};  // these two only in a retained row
   std::int64_t retained_ms = 0;
+  bool is_diverged = false;  // the promoted site may never have had it, so it does not expire
 
   bool is_retained() const { return retained_id != RetainedId{}; }
   std::vector<ReplicaMark> replicas{};

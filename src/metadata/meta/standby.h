@@ -16,11 +16,17 @@
 // replace (docs/internals/retained_versions.md). CreateBucket accepts `is_standby` too.
 namespace predastore::meta {
 
-// The standby's documents are settings with this prefix. Apply does not interpret them.
+// The standby's documents are settings with this prefix. Apply checks for those below.
 inline constexpr std::string_view kStandbySettings = "standby/";
 // The time of a metadata restore or recovery that found such a document. The standby is paused
 // until its operator resumes it, which deletes this setting.
 inline constexpr Setting<std::int64_t> kStandbyRestoredMs{"standby/restored"};
+// While it exists, only standby buckets and later ones change. See standby/origin/demotion.h.
+inline constexpr std::string_view kDemotionName = "standby/demotion";
+// Exists while a demoted cluster is a standby, whose identities follow its source.
+inline constexpr std::string_view kRejoinName = "standby/rejoin";
+// While it exists, versions from before the rejoin are retained as diverged.
+inline constexpr Setting<int> kMayDiverge{"standby/may_diverge"};
 
 // An atomic change of documents. Names are complete, as from Setting::key(). A value has at most
 // 64 KiB, and an empty one stands for no document.
@@ -50,6 +56,7 @@ struct RetainedSummary {
   bool had_other_owner = false;         // some versions may belong to another account
   std::int64_t indexed_after_ms = 0;    // the index of changes has all later ones; 0: no index
   std::int64_t attributes_from_ms = 0;  // tags and locks can be rewound to this time; 0: to none
+  std::uint64_t diverged = 0;
 };
 
 Task<Result<void>> put_standby_documents(Client* meta, StandbyDocuments documents,

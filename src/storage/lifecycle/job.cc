@@ -233,8 +233,9 @@ Task<Result<void>> LifecycleJob::run(jobs::JobControl* control) {
       failed_buckets.insert(bucket);
       ++progress.errors;
       // A failed job would back off, so one full feed would delay the rules of all buckets.
-      const bool is_feed_full = reason_of(turn) == Reason::feed_full;
-      outcome = make_error(is_feed_full ? ErrorCode::Unavailable : turn.error().code,
+      const bool is_blocked =
+          reason_of(turn) == Reason::feed_full || reason_of(turn) == Reason::cluster_demoted;
+      outcome = make_error(is_blocked ? ErrorCode::Unavailable : turn.error().code,
                            "bucket " + bucket + ": " + turn.error().detail);
     }
   }

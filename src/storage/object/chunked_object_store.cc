@@ -29,7 +29,7 @@ bool is_refusal(const Error& error) {
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
          code == ErrorCode::Unavailable || code == ErrorCode::AlreadyExists ||
          reason_of(error) == Reason::no_object_lock || reason_of(error) == Reason::quota_exceeded ||
-         reason_of(error) == Reason::feed_full;
+         reason_of(error) == Reason::feed_full || reason_of(error) == Reason::cluster_demoted;
 }
 
 // What is larger than all that the bucket may hold is refused before it is read. Apply knows what

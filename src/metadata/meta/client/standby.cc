@@ -65,7 +65,7 @@ Task<Result<std::vector<RetainedSummary>>> fetch_retained_summaries(Client* meta
     summaries.push_back({state.bucket(), state.versions(), state.bytes(), state.horizon_ms(),
                          state.rewound_to_ms(), state.is_rewinding(),
                          state.ended_ms() + state.keep_ms(), state.had_other_owner(),
-                         state.indexed_after_ms(), state.attributes_from_ms()});
+                         state.indexed_after_ms(), state.attributes_from_ms(), state.diverged()});
   }
   std::ranges::sort(summaries, {}, &RetainedSummary::bucket);
   co_return summaries;

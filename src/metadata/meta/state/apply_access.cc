@@ -40,6 +40,7 @@ void write_access_row(Transaction& txn, const std::string& name, std::string val
 Result<void> apply_change_access(Transaction& txn, pb::ChangeAccess& command) {
   if (command.generation() == 0 || command.generation() != txn.system.access_generation())
     return make_error(ErrorCode::Conflict, "the access records have changed");
+  PREDA_CHECK(check_demoted_access(txn, command));
   const std::uint64_t bytes_before = txn.system.access_bytes();
   pb::AccessChange change;
   for (pb::Pair& row : *command.mutable_rows()) {

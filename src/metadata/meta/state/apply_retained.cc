@@ -83,9 +83,21 @@ ObjectRecord as_live_version(ObjectRecord record) {
 
 Error name_in_use() { return make_error(ErrorCode::AlreadyExists, "another object has this name"); }
 
+// What an earlier standby has retained never returns. With a time of removal, it can expire.
+Result<void> date_inherited_version(Transaction& txn, const BucketRecord& bucket,
+                                    const std::string& key, ObjectRecord record) {
+  erase_retained(txn.state, bucket, key, record);
+  record.removed_ms = std::min(record.removed_ms, record.retained_ms);
+  add_retained(txn.state, bucket, key, std::move(record));
+  rename_conversion(txn, bucket, key, key);
+  return {};
+}
+
 // In a standby bucket, a version returns with its id and times.
 Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::string& key,
                             const ObjectRecord& retained) {
+  if (retained.retained_ms < load_retained_state(txn.state, bucket).rejoined_ms())
+    return date_inherited_version(txn, bucket, key, retained);
   VersionRows rows{txn.state, bucket};
   PREDA_TRY(const auto occupant, rows.find(key, retained.version_selector()));
   if (occupant) return name_in_use();
@@ -117,7 +129,9 @@ Result<void> restore_as_object(Transaction& txn, const BucketRecord& bucket, con
                                        rows.find_object(target, std::string{kNullVersionId})))
     return name_in_use();
   PREDA_CHECK(check_quota(txn, bucket, retained.size_bytes, 0));
-  PREDA_CHECK(Versions(txn, bucket).add(target, as_live_version(retained), {}));
+  ObjectRecord restored = as_live_version(retained);
+  restored.is_diverged = false;
+  PREDA_CHECK(Versions(txn, bucket).add(target, std::move(restored), {}));
   erase_retained(txn.state, bucket, key, retained);
   rename_conversion(txn, bucket, key, target);
   return {};
@@ -213,8 +227,12 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
   AttributeState state{.tagging = command.state().tagging()};
   PREDA_TRY(state.lock, from_message(command.state().lock()));
   PREDA_CHECK(check_new_lock(bucket, state.lock));
-  PREDA_TRY(state.lock.retention, change_retention(before.lock.retention, state.lock.retention,
-                                                   txn.safe_time_ms(), true));
+  const auto retention =
+      change_retention(before.lock.retention, state.lock.retention, txn.safe_time_ms(), true);
+  // A former source keeps a compliance retention that its successor never received.
+  if (!retention && version.record.appeared_ms >= txn.system.rejoined_ms())
+    return retention.error();
+  state.lock.retention = retention ? *retention : before.lock.retention;
   if (state == before) return {};
   state.from_ms = command.state().from_ms();
   index_version(txn, bucket, command.key(), version.record, false);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/reason.h"
+#include "meta/access_records.h"
 #include "meta/standby.h"
 #include "meta/state/retained_rows.h"
 #include "meta/state/transaction.h"
@@ -54,6 +55,53 @@ Result<void> check_standby_fences(Transaction& txn, const pb::PutStandbyDocument
   return {};
 }
 
+// Every write checks the demotion, so the system record has a copy.
+Result<void> update_demotion(Transaction& txn) {
+  if (!txn.has_reached(feature::kSwitchover)) return {};
+  const bool is_stored = txn.state.view().has(kTopology, keys::setting(kDemotionName));
+  if (is_stored && !txn.system.is_demoted() && has_running_imports(txn))
+    return make_error(ErrorCode::Conflict, "an import is running. Finish or cancel it first");
+  txn.system.set_is_demoted(is_stored);
+  if (!txn.state.view().has(kTopology, keys::setting(kRejoinName)))
+    txn.system.clear_rejoined_ms();
+  else if (txn.system.rejoined_ms() == 0)
+    txn.system.set_rejoined_ms(txn.time_ms);
+  return {};
+}
+
+// A command without further fields removes the bucket's rules.
+template <class Command>
+Result<void> clear_bucket_rules(Transaction& txn, const std::string& bucket,
+                                Result<void> (*handler)(Transaction&, Command&)) {
+  Command command;
+  command.set_bucket(bucket);
+  return handler(txn, command);
+}
+
+// Removes the settings that a standby defers, because they would delete, refuse or send its copies.
+Result<pb::Bucket> rejoin_bucket(Transaction& txn, const pb::BeginStandby& command) {
+  PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
+  if (txn.system.rejoined_ms() == 0) return make_error(Reason::import_fenced);
+  if (bucket.is_standby) return to_message(bucket);
+  pb::RetainedState retained = load_retained_state(txn.state, bucket);
+  retained.clear_ended_ms();
+  retained.clear_keep_ms();
+  retained.set_attributes_from_ms(1);
+  retained.set_rejoined_ms(command.rejoined_ms());
+  retained.set_horizon_ms(command.rejoined_ms());
+  bucket.quota_bytes = 0;
+  bucket.default_retention = {};
+  erase_import_results(txn, bucket.name);
+  make_standby(txn, bucket);
+  put_retained_state(txn.state, bucket, std::move(retained));
+  txn.import_epoch = bucket.import_epoch;
+  PREDA_CHECK(clear_bucket_rules(txn, bucket.name, apply_set_lifecycle_rules));
+  PREDA_CHECK(clear_bucket_rules(txn, bucket.name, apply_set_feed_rules));
+  PREDA_CHECK(clear_bucket_rules(txn, bucket.name, apply_set_replication));
+  PREDA_TRY(bucket, find_bucket(txn.state, command.bucket()));
+  return to_message(bucket);
+}
+
 }  // namespace
 
 void make_standby(Transaction& txn, BucketRecord& bucket) {
@@ -72,6 +120,28 @@ Result<void> check_not_rewound(Transaction& txn, const BucketRecord& bucket) {
 Result<void> check_nothing_retained(Transaction& txn, const BucketRecord& bucket) {
   if (load_retained_state(txn.state, bucket).versions() == 0) return {};
   return make_error(Reason::versions_retained);
+}
+
+// Like any standby, a former source can create local buckets.
+bool is_demoted(const Transaction& txn, const BucketRecord& bucket) {
+  const std::int64_t rejoined_ms = txn.system.rejoined_ms();
+  return txn.system.is_demoted() && !bucket.is_standby &&
+         (rejoined_ms == 0 || bucket.created_ms < rejoined_ms);
+}
+
+// Sessions need token keys, and a node's start or a standby may need a new root key.
+Result<void> check_demoted_access(Transaction& txn, const pb::ChangeAccess& command) {
+  StateView& view = txn.state.view();
+  if (!txn.system.is_demoted() || txn.system.rejoined_ms() != 0) return {};
+  for (const pb::Pair& row : command.rows()) {
+    if (row.key().starts_with(access_records::kTokenKeys)) continue;
+    const std::string stored = view.get(kTopology, keys::access_record(row.key())).value_or("");
+    pb::AccessRecord record;
+    if (!record.ParseFromString(row.value().empty() ? stored : row.value()) || !record.has_key() ||
+        !record.key().user().empty())
+      return make_error(Reason::cluster_demoted);
+  }
+  return {};
 }
 
 // The lost entries may have promoted the standby, or restored versions that are now retained again.
@@ -105,6 +175,7 @@ Result<void> apply_put_standby_documents(Transaction& txn, pb::PutStandbyDocumen
     else
       view.put(kTopology, std::move(key), std::move(*document.mutable_value()));
   }
+  PREDA_CHECK(update_demotion(txn));
   if (command.starts_job()) {
     PREDA_CHECK(ensure_job(txn, JobKind::standby));
   }
@@ -112,6 +183,7 @@ Result<void> apply_put_standby_documents(Transaction& txn, pb::PutStandbyDocumen
 }
 
 Result<pb::Bucket> apply_begin_standby(Transaction& txn, pb::BeginStandby& command) {
+  if (command.rejoined_ms() != 0) return rejoin_bucket(txn, command);
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   PREDA_CHECK(check_unused(txn, bucket));
   PREDA_CHECK(check_nothing_retained(txn, bucket));

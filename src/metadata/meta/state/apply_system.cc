@@ -159,6 +159,7 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
       (bucket.has_object_lock && bucket.versioning != Versioning::enabled))
     return make_error(ErrorCode::InvalidArgument, "inconsistent versioning state of a new bucket");
   bucket.created_ms = txn.time_ms;
+  if (is_demoted(txn, bucket)) return make_error(Reason::cluster_demoted);
   for (const pb::Pair& document : command.documents()) {
     PREDA_CHECK(put_document(txn, bucket.incarnation, document.key(), document.value()));
   }

@@ -193,7 +193,10 @@ void expire_completed_uploads(Transaction& txn, std::size_t count_max) {
 
 Result<void> apply_abort_upload(Transaction& txn, pb::AbortUpload& command) {
   PREDA_TRY(const BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  PREDA_CHECK(check_import_epoch(txn, bucket));
+  // Uploads are not copied to a standby, and still expire in a demoted cluster.
+  if (!is_demoted(txn, bucket)) {
+    PREDA_CHECK(check_import_epoch(txn, bucket));
+  }
   const auto upload = txn.state.find_upload(bucket.incarnation, command.key(), command.upload_id());
   if (!upload) return make_error(Reason::no_upload);
   erase_upload(txn, *upload);

@@ -185,6 +185,7 @@ pb::Object to_message(const ObjectRecord& record) {
     added.set_tagging(state.tagging);
     *added.mutable_lock() = to_message(state.lock);
   }
+  message.set_is_diverged(record.is_diverged);
   for (const ReplicaMark& mark : record.replicas) *message.add_replicas() = to_message(mark);
   if (record.lock != ObjectLock{}) *message.mutable_lock() = to_message(record.lock);
   if (record.encryption.is_encrypted())
@@ -215,6 +216,7 @@ Result<ObjectRecord> from_message(const pb::Object& message) {
   record.appeared_ms = message.appeared_ms();
   record.removed_ms = message.removed_ms();
   record.retained_ms = message.retained_ms();
+  record.is_diverged = message.is_diverged();
   record.retained_id = RetainedId{message.retained_id()};
   for (const pb::AttributeState& state : message.attribute_history()) {
     PREDA_TRY(const ObjectLock lock, from_message(state.lock()));

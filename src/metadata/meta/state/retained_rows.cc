@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta/standby.h"
 #include "meta/state/locks.h"
 #include "meta/state/transaction.h"
 
@@ -73,9 +74,13 @@ void note_owner_change(State& state, const BucketRecord& bucket) {
 void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
                   ObjectRecord record) {
   pb::RetainedState retained = load_retained_state(state, bucket);
+  if (record.appeared_ms < retained.rejoined_ms() && !record.is_retained() &&
+      !record.is_delete_marker && state.view().has(kTopology, keys::setting(kMayDiverge.name)))
+    record.is_diverged = true;
   retained.set_last_id(retained.last_id() + 1);
   retained.set_versions(retained.versions() + 1);
   retained.set_bytes(retained.bytes() + record.size_bytes);
+  if (record.is_diverged) retained.set_diverged(retained.diverged() + 1);
   record.retained_id = RetainedId{retained.last_id()};
   put_retained_state(state, bucket, std::move(retained));
 
@@ -90,6 +95,7 @@ void erase_retained(State& state, const BucketRecord& bucket, const std::string&
                     const ObjectRecord& record) {
   pb::RetainedState retained = load_retained_state(state, bucket);
   retained.set_versions(retained.versions() - 1);
+  if (record.is_diverged) retained.set_diverged(retained.diverged() - 1);
   retained.set_bytes(retained.bytes() - record.size_bytes);
   put_retained_state(state, bucket, std::move(retained));
   state.view().erase(kCompleted, removal_row_key(bucket, record));
@@ -137,6 +143,7 @@ bool is_retained_expired(const ObjectRecord& record, const pb::RetainedState& re
   if (!cutoff_ms || record.removed_ms > *cutoff_ms) return false;
   // The source can influence the times above, but not this one.
   if (retained.ended_ms() == 0 && safe_time_ms - record.retained_ms < terms.keep_ms()) return false;
+  if (record.is_diverged && !terms.is_purge()) return false;
   ObjectLock lock = record.lock;
   if (terms.is_purge()) lock.legal_hold = LegalHold::off;
   return check_removable(lock, safe_time_ms, terms.is_purge()).has_value();

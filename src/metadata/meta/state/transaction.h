@@ -138,6 +138,8 @@ void erase_import_results(Transaction& txn, const std::string& bucket);
 void make_standby(Transaction& txn, BucketRecord& bucket);
 Result<void> check_not_rewound(Transaction& txn, const BucketRecord& bucket);
 Result<void> check_nothing_retained(Transaction& txn, const BucketRecord& bucket);
+bool is_demoted(const Transaction& txn, const BucketRecord& bucket);
+Result<void> check_demoted_access(Transaction& txn, const pb::ChangeAccess& command);
 void pause_standby_after_recovery(Transaction& txn);
 
 // ---- apply_uploads.cc
