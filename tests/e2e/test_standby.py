@@ -472,6 +472,8 @@ class BlockedBucket(SiteTest):
         harness.wait_for("the key arrives", lambda: reader.request("GET", "shared").status == 200,
                          TIMEOUT)
 
+        self.assertIn("standby demote", self.standby.run("promote", "--yes", code=1).stderr)
+        self.first.kill(1)
         status = self.standby.query("promote", "--yes")
         for name in *public, "lent", "acls", "gone", "unchanged":
             self.assertEqual(self.copy.request("GET", name, "secret").status, 404, name)

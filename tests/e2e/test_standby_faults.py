@@ -312,6 +312,7 @@ class Damaged(ProxiedStandby):
         standby.run("resume", "--compare")  # unlike the feed, a listing does not show a rename
         status = standby.wait("the copy ends", lambda status: status["failed"] or status["skipped"])
         self.assertEqual(status["skipped"], 0)
+        origin.kill(1)
         standby.run("promote", "--yes")
         self.assertEqual(standby.site.store().call("GET", "moved", "old").body, body)
 

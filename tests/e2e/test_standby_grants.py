@@ -153,6 +153,7 @@ class WithFeed(GrantTest):
         self.origin.query("key", "disable", key.access_key)
         reader = site.with_key_of(key)
         wait_for("the revocation", lambda: reader.request("GET", "data").status == 403, TIMEOUT)
+        self.origin.kill(1)
         standby.run("promote", "--yes")
 
     def test_a_standby_of_the_standby_waits_too(self):

@@ -54,9 +54,19 @@ struct Cluster {
   std::string first_account{};
   std::uint64_t identity_generation = 0;
   std::vector<std::string> master_keys{};  // names
+  std::optional<bool> encrypts{};          // by default; absent if it does not
+  std::optional<std::string> demotion{};   // its id, while the cluster rejects writes
+  std::optional<std::string> reopening{};  // the id of a request to undo the demotion
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
-                      (id, recovery, chain, first_account, identity_generation, master_keys))
+                      (id, recovery, chain, first_account, identity_generation, master_keys,
+                       encrypts, demotion, reopening))
+
+// The response to a standby that announces its promotion.
+struct Takeover {
+  bool is_granted = false;
+};
+BOOST_DESCRIBE_STRUCT(Takeover, (), (is_granted))
 
 struct OverviewPage {
   std::int64_t time_ms = 0;  // before the read

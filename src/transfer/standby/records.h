@@ -35,12 +35,13 @@ constexpr std::array<std::string_view, 4> json_names(OperationKind /*tag*/) {
 
 struct Operation {
   OperationKind kind = OperationKind::rewind;
-  std::int64_t to_ms = 0;  // 0 once a promotion has rewound
-  std::string error{};     // of the last attempt
-  bool undeletes = true;   // a promotion returns each bucket to its complete time
+  std::int64_t to_ms = 0;                 // 0 once a promotion has rewound
+  std::string error{};                    // of the last attempt
+  bool undeletes = true;                  // a promotion returns each bucket to its complete time
+  std::optional<std::string> demotion{};  // of the source, if the promotion loses no version
   friend bool operator==(const Operation&, const Operation&) = default;
 };
-BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error, undeletes))
+BOOST_DESCRIBE_STRUCT(Operation, (), (kind, to_ms, error, undeletes, demotion))
 
 // What the operator requested. It holds the credentials, and is deleted when the standby ends.
 struct Spec {

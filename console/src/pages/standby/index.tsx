@@ -13,7 +13,8 @@ import { CompleteUntil, formatVersions, hasEnded, isRunning, type Standby, Stand
 export function StandbyPage() {
   const [, bucket] = useRoute().path;
   const status = useLoad((signal) => api.get("/v1/standby", { signal }), [], { pollMs: POLL_MS });
-  const standby = status.data?.state === "none" ? undefined : status.data;
+  const isDemoted = status.data?.state === "demoted";
+  const standby = isDemoted || status.data?.state === "none" ? undefined : status.data;
   const item = standby?.buckets.find((each) => each.bucket === bucket);
   const isFound = standby && (bucket === undefined || item);
   return (
@@ -36,6 +37,7 @@ export function StandbyPage() {
       {standby && <StandbyNotices standby={standby} />}
       <Loaded resource={status}>
         {() => {
+          if (isDemoted) return <Demoted />;
           if (!standby) return <NoStandby />;
           if (bucket === undefined) return <AllBuckets standby={standby} />;
           if (item) return <BucketDetails key={bucket} {...{ standby, item }} />;
@@ -47,6 +49,16 @@ export function StandbyPage() {
         }}
       </Loaded>
     </Page>
+  );
+}
+
+function Demoted() {
+  return (
+    <Card flush>
+      <Empty icon="history" title="This cluster is demoted, and rejects writes">
+        <Command title="For the next steps, run" words={["predastore", "standby", "status"]} />
+      </Empty>
+    </Card>
   );
 }
 

@@ -30,10 +30,11 @@ struct RetainedVersion {
   std::optional<std::int64_t> removed_ms{};       // Absent if the source has not removed it.
   std::optional<std::int64_t> retain_until_ms{};  // Of its Object Lock.
   bool has_legal_hold = false;
+  bool is_diverged = false;  // The promoted site may never have had it. Only a purge deletes it.
 };
 BOOST_DESCRIBE_STRUCT(RetainedVersion, (),
                       (id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms,
-                       removed_ms, retain_until_ms, has_legal_hold))
+                       removed_ms, retain_until_ms, has_legal_hold, is_diverged))
 
 struct RetainedVersions {
   std::vector<RetainedVersion> versions{};

@@ -13,13 +13,14 @@ namespace predastore::admin::api {
 // Something that is not here as it is at the source.
 struct StandbyProblem {
   std::string bucket{};  // Empty for an identity.
-  // One of: skipped, failed, changed, content, setting, identity, bucket, inexact.
+  // One of: skipped, failed, changed, content, setting, identity, bucket, inexact, diverged.
   std::string kind{};
   std::string key{};  // The object key, or the name of the setting or identity.
   std::string version_id{};
   std::string detail{};
+  std::optional<std::string> rules{};  // The source's XML, if a promotion has dropped rules of it.
 };
-BOOST_DESCRIBE_STRUCT(StandbyProblem, (), (bucket, kind, key, version_id, detail))
+BOOST_DESCRIBE_STRUCT(StandbyProblem, (), (bucket, kind, key, version_id, detail, rules))
 
 struct StandbyProblemPage {
   std::vector<StandbyProblem> problems{};
@@ -68,11 +69,12 @@ struct StandbyBucket {
   // After a promotion, and in its dry run: the listed keys that may lack their state of that time.
   std::uint64_t inexact = 0;
   std::optional<StandbyPromotion> promotion{};  // Only in the dry run of a promotion.
+  std::uint64_t diverged = 0;  // Retained versions that the promoted site may never have had.
 };
 BOOST_DESCRIBE_STRUCT(StandbyBucket, (),
                       (bucket, phase, complete_until_ms, percent, versions_copied, bytes_copied,
                        failed, skipped, retained_versions, retained_bytes, error, verification,
-                       inexact, promotion))
+                       inexact, promotion, diverged))
 
 // A request changes only the fields that it contains.
 struct StandbyLimits {
@@ -83,7 +85,7 @@ BOOST_DESCRIBE_STRUCT(StandbyLimits, (), (bytes_per_second, requests_per_node))
 
 struct StandbyStatus {
   // One of: none, copying, following, failing, paused, rewinding, resuming, promoting, stopping,
-  // promoted, stopped.
+  // promoted, stopped, demoted.
   std::string state = "none";
   std::int64_t time_ms = 0;  // The clock of the responding node.
   std::string endpoint{};
@@ -110,16 +112,21 @@ struct StandbyStatus {
   std::uint64_t retained_bytes = 0;
   std::uint64_t verify_id = 0;  // Of the last request for a comparison.
   std::vector<StandbyBucket> buckets{};
-  std::vector<StandbyProblem> problems{};  // At most 200.
-  bool degraded = false;                   // This standby is paused, failing or lagging.
-  std::vector<StandbyContact> standbys{};  // The clusters that follow this one.
+  std::vector<StandbyProblem> problems{};    // At most 200.
+  bool degraded = false;                     // This standby is paused, failing or lagging.
+  std::vector<StandbyContact> standbys{};    // The clusters that follow this one.
+  std::optional<std::int64_t> demoted_ms{};  // Only in the state `demoted`.
+  std::optional<std::string> successor{};    // The standby that has announced its promotion since.
+  // Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted.
+  std::optional<std::string> source_role{};
 };
 BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
                       (state, time_ms, endpoint, all_buckets, feed, identities,
                        keep_deleted_seconds, limits, started_ms, ended_ms, complete_until_ms,
                        earliest_rewind_ms, rewound_to_ms, undelete_after_ms, pause_reason, error,
                        bytes_per_second, failed, skipped, retained_versions, retained_bytes,
-                       verify_id, buckets, problems, degraded, standbys))
+                       verify_id, buckets, problems, degraded, standbys, demoted_ms, successor,
+                       source_role))
 
 // If the standby exists, absent options keep their values.
 struct StartStandby {
@@ -130,9 +137,11 @@ struct StartStandby {
   std::optional<bool> identities{};  // By default, if the source is a Predastore cluster.
   std::optional<std::uint64_t> keep_deleted_seconds{};  // By default 30 days.
   StandbyLimits limits{};
+  std::optional<bool> accept_divergence{};  // The source may lack versions of this demoted cluster.
 };
 BOOST_DESCRIBE_STRUCT(StartStandby, (),
-                      (source, buckets, all_buckets, identities, keep_deleted_seconds, limits))
+                      (source, buckets, all_buckets, identities, keep_deleted_seconds, limits,
+                       accept_divergence))
 
 struct StandbyRetention {
   std::optional<std::uint64_t> keep_deleted_seconds{};  // Required.
@@ -174,6 +183,7 @@ inline constexpr Endpoint<RewindStandby, StandbyStatus> kRewindStandby{"POST",
                                                                        "/v1/standby/rewind"};
 inline constexpr Endpoint<PromoteStandby, StandbyStatus> kPromoteStandby{"POST",
                                                                          "/v1/standby/promote"};
+inline constexpr Endpoint<Empty, StandbyStatus> kDemoteStandby{"POST", "/v1/standby/demote"};
 inline constexpr Endpoint<Empty, StandbyStatus> kStopStandby{"POST", "/v1/standby/stop"};
 inline constexpr Endpoint<Empty, StandbyStatus> kForgetStandby{"DELETE", "/v1/standbys/{id}"};
 inline constexpr Endpoint<Empty, StandbyProblemPage> kListStandbyNotes{"GET", "/v1/standby/notes"};

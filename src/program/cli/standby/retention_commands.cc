@@ -40,7 +40,8 @@ int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucke
       bytes += version.size_bytes;
       table.add(version.id, time_text(version.appeared_ms),
                 time_text(version.removed_ms.value_or(0)),
-                version.is_delete_marker ? "marker" : size_text(version.size_bytes), version.key);
+                version.is_delete_marker ? "marker" : size_text(version.size_bytes),
+                version.key + (version.is_diverged ? "  (diverged)" : ""));
     }
     if (count > 0) table.print();
     all.expires_ms = page.expires_ms;
@@ -52,7 +53,8 @@ int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucke
   }
   fmt::print("Retained versions: {} ({}).\n", count, size_text(bytes));
   if (count > 0 && all.expires_ms)
-    fmt::print("They expire at {} UTC, unless they are locked.\n", time_text(*all.expires_ms));
+    fmt::print("They expire at {} UTC, unless they are locked or diverged.\n",
+               time_text(*all.expires_ms));
   return kExitOk;
 }
 
@@ -159,7 +161,8 @@ void add_retention_commands(Command& standby) {
   purge.runs(purge_deleted_versions, bucket, purge.flag("--yes", "Confirm the deletion"));
   purge.footer(
       "Overrides legal holds and governance retention, but not compliance retention. While the\n"
-      "bucket is a standby, versions within --keep-deleted stay.\n\n"
+      "bucket is a standby, versions within --keep-deleted stay. It also deletes diverged "
+      "versions.\n\n"
       "EXAMPLES\n"
       "    predastore standby purge photos --yes");
 }

@@ -90,7 +90,7 @@ CommandResult<void> report_operation(const ImportClient& client, const api::Stan
 // Does not ask to confirm a request that cannot succeed.
 CommandResult<api::StandbyStatus> fetch_active_standby(ImportClient& client) {
   PREDA_TRY(api::StandbyStatus status, client.call(api::kGetStandby));
-  if (status.state != "none" && !status.ended_ms) return status;
+  if (status.state != "none" && !status.demoted_ms && !status.ended_ms) return status;
   return CommandError{kExitFailed,
                       "this cluster is not a standby; see `predastore standby status`"};
 }
@@ -109,6 +109,7 @@ CommandResult<void> standby_status(ImportClient& client, bool waits) {
   PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
   if (waits) return wait_until_complete(client, status);
   PREDA_CHECK(print_standby(client, status));
+  if (status.demoted_ms) return CommandError{kExitDegraded, "this cluster is demoted"};
   if (status.degraded)
     return CommandError{kExitDegraded, "this standby is not a current copy of its source"};
   if (std::ranges::none_of(status.standbys, &api::StandbyContact::degraded)) return {};
@@ -163,16 +164,46 @@ CommandResult<void> standby_rewind(ImportClient& client, const api::RewindStandb
       "state, or run `predastore standby resume` to follow the source again.");
 }
 
+CommandResult<void> standby_demote(ImportClient& client, bool is_confirmed) {
+  PREDA_TRY(const api::StandbyStatus status,
+            client.call(is_confirmed ? api::kDemoteStandby : api::kGetStandby));
+  if (status.demoted_ms) return print_standby(client, status);
+  if (status.state != "none" && !status.ended_ms)
+    return CommandError{kExitFailed, "this cluster is a standby. Run the command at its source"};
+  return CommandError{kExitUsage, demotion_preview(status)};
+}
+
+CommandResult<api::StandbyStatus> preview_promotion(ImportClient& client,
+                                                    api::PromoteStandby request) {
+  request.dry_run = true;
+  return client.call(api::kPromoteStandby, {}, request);
+}
+
+// The cluster waits only for some seconds for the last writes of a demoted source.
+CommandResult<api::StandbyStatus> send_promotion(ImportClient& client,
+                                                 const api::PromoteStandby& request) {
+  auto sent = client.call(api::kPromoteStandby, {}, request);
+  if (sent || sent.error().code != kExitFailed) return sent;
+  const auto seen = preview_promotion(client, request);
+  if (!seen || (seen->source_role != "draining" && seen->source_role != "demoted")) return sent;
+  const auto is_done = [&seen](const api::StandbyStatus& status) {
+    return !is_running(status) || status.complete_until_ms >= seen->time_ms;
+  };
+  PREDA_CHECK(poll_standby(client, *seen, is_done, standby_failure_text));
+  return client.call(api::kPromoteStandby, {}, request);
+}
+
 CommandResult<void> standby_promote(ImportClient& client, const api::PromoteStandby& request,
                                     bool is_confirmed) {
   if (!is_confirmed) {
-    api::PromoteStandby check = request;
-    check.dry_run = true;
-    PREDA_TRY(const api::StandbyStatus status, client.call(api::kPromoteStandby, {}, check));
+    PREDA_TRY(const api::StandbyStatus status, preview_promotion(client, request));
     return CommandError{kExitUsage, promotion_preview(status, request)};
   }
-  PREDA_TRY(const auto before, client.call(api::kPromoteStandby, {}, request));
-  PREDA_TRY(const api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
+  PREDA_TRY(const auto before, send_promotion(client, request));
+  if (before.state != "promoting" && !before.source_role)
+    return print_standby(client, before, "This cluster accepts writes.");
+  PREDA_TRY(api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
+  after.source_role = before.source_role;
   return report_operation(client, after, after.state == "promoted", promotion_advice(after));
 }
 
@@ -217,7 +248,8 @@ void add_standby_settings(Command& command, std::optional<std::uint64_t>& keep_s
 
 Option add_time_options(Command& command, auto& request) {
   command.flag("--force", request.force,
-               "Accept an incomplete copy, or grants that are newer than its objects");
+               "Accept an incomplete copy, grants that are newer than its objects, or the loss of "
+               "the other site's writes");
   // An empty value must be an error, and not a promotion without a rewind.
   return command.option_as<std::string>(
       "--to", request.to, "Return to the source's state at this time: ISO 8601 with a time zone");
@@ -242,11 +274,14 @@ void add_standby_start(Command& group) {
             "Extend a standby that was started with --no-identities")
       .excludes("--no-identities");
   add_standby_settings(start, request.keep_deleted_seconds, request.limits);
+  start.flag("--yes", request.accept_divergence,
+             "Confirm that the source may lack versions of this demoted cluster");
   start.runs(standby_start, source, request, start.flag("--wait", kWaitHelp));
   start.footer(
       "Creates missing buckets; existing ones must be empty. Until `standby promote`, clients\n"
       "can read them but cannot write. Repeat the command to replace the URL, the CA and the\n"
-      "credentials, or to add buckets.");
+      "credentials, or to add buckets.\nA demoted cluster keeps its data, and copies only the "
+      "differences from the promoted site.");
 
   ImportCommand status{group, "status", "Show the time up to which the copy is complete"};
   status.runs(standby_status, status.flag("--wait", kWaitHelp));
@@ -276,6 +311,11 @@ void add_standby_controls(Command& group) {
 }
 
 void add_standby_endings(Command& group) {
+  ImportCommand demote{group, "demote",
+                       "At the source, reject writes so that a standby can take over"};
+  demote.runs(standby_demote, demote.flag("--yes", "Confirm the demotion"));
+  demote.footer("Until a standby is promoted, `standby promote` at this cluster undoes it.");
+
   ImportCommand promote{group, "promote", "Take over from the source, and accept writes"};
   auto& request = promote.state<api::PromoteStandby>();
   add_time_options(promote, request);
@@ -308,7 +348,7 @@ void add_standby_commands(Command& root) {
   add_standby_endings(group);
   add_retention_commands(group);
   group.footer(
-      "Run these commands, except `forget`, on the cluster that holds the copy.\n\n"
+      "Run these commands, except `demote` and `forget`, on the cluster that holds the copy.\n\n"
       "EXAMPLES\n"
       "  With PREDASTORE_SOURCE_ACCESS_KEY and PREDASTORE_SOURCE_SECRET_KEY set:\n"
       "    predastore standby start https://s3.example.org:9000 --keep-deleted 14d\n"
@@ -320,7 +360,9 @@ void add_standby_commands(Command& root) {
       "    predastore standby pause\n"
       "    predastore standby rewind --to 2026-01-31T12:00:00Z\n"
       "    predastore standby resume\n"
-      "  After the loss of the source:\n"
+      "  At the source, before a planned promotion:\n"
+      "    predastore standby demote --yes\n"
+      "  After the demotion or the loss of the source:\n"
       "    predastore standby promote --yes\n"
       "  End a standby that you no longer need:\n"
       "    predastore standby stop --yes\n"

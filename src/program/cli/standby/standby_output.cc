@@ -46,7 +46,10 @@ std::string standby_summary_text(const api::StandbyStatus& status) {
   const auto row = [&table](std::string_view name, std::string_view value) {
     if (!value.empty()) table.add(name, value);
   };
-  row("state", status.state + (status.pause_reason.empty() ? "" : ": " + status.pause_reason));
+  if (status.state == "following" && !status.error.empty())
+    row("state", "retrying after an error");
+  else
+    row("state", status.state + (status.pause_reason.empty() ? "" : ": " + status.pause_reason));
   row("source", status.endpoint);
   row("complete until", complete_until_text(status));
   if (status.rewound_to_ms) row("rewound to", s3::iso8601(*status.rewound_to_ms));
@@ -97,6 +100,11 @@ std::string standby_remarks_text(const api::StandbyStatus& status) {
   const std::size_t shown = std::min(status.problems.size(), kShownStandbyProblemsMax);
   for (std::size_t index = 0; index < shown; ++index)
     text += standby_problem_line(status.problems[index]);
+  for (const api::StandbyBucket& bucket : status.buckets) {
+    if (bucket.diverged > 0)
+      text += fmt::format("diverged {}: {}; see `predastore standby problems`\n",
+                          printable(bucket.bucket), counted(bucket.diverged, "version"));
+  }
   if (shown < status.problems.size() || status.failed + status.skipped > 0)
     text += "For the full list, run `predastore standby problems`.\n";
   return text.empty() ? text : "\n" + text;
@@ -170,6 +178,8 @@ std::string promoted_state_preview(const api::StandbyStatus& status,
     return "Changes after the complete time stay. If they have arrived only in part, the result "
            "is\n"
            "a state that the source never had.\n";
+  if (status.source_role == "idle" || status.source_role == "demoted")
+    return "The standby has caught up with the source.\n";
   std::string text = promotion_table_text(status);
   std::size_t shown = 0;
   for (const api::StandbyProblem& problem : status.problems) {
@@ -194,9 +204,51 @@ std::string standby_contacts_text(const api::StandbyStatus& status) {
   return "\n" + table.text();
 }
 
+std::string demotion_text(const api::StandbyStatus& status) {
+  const std::string next =
+      status.successor
+          ? fmt::format("Standby {} has announced its promotion.", printable(*status.successor))
+          : "Run `predastore standby promote` at the standby, or here to undo the demotion.";
+  return fmt::format(
+      "This cluster was demoted at {}. It serves reads, and rejects writes.\n{}\n"
+      "To follow the promoted site, run `predastore key create --standby` there, and\n"
+      "`predastore standby start URL` here.\n",
+      s3::iso8601(*status.demoted_ms), next);
+}
+
+std::string source_role_text(const api::StandbyStatus& status) {
+  const std::string role = status.source_role.value_or("unknown");
+  if (role == "demoted") return "The source is demoted, and accepts no writes.\n";
+  if (role == "draining")
+    return "The source is demoted, but its last writes have not arrived. Only --force skips "
+           "them.\n";
+  if (role == "unknown")
+    return "The source may still accept writes, which would not be copied. Keep clients away from "
+           "it.\n"
+           "If it is a Predastore cluster, run `predastore standby demote` there when it "
+           "responds.\n";
+  return "Warning: the source still accepts writes, which would not be copied.\n"
+         "Run `predastore standby demote` there.\n";
+}
+
+// What the promoted cluster would lack, apart from objects.
+std::string differing_settings_text(const api::StandbyStatus& status) {
+  std::string text;
+  std::size_t shown = 0;
+  for (const api::StandbyProblem& problem : status.problems) {
+    const bool is_setting =
+        problem.kind == "identity" || (problem.kind == "setting" && problem.key != "objects");
+    if (is_setting && ++shown <= kShownStandbyProblemsMax) text += standby_problem_line(problem);
+  }
+  if (shown > kShownStandbyProblemsMax)
+    text += "For the full list, run `predastore standby problems`.\n";
+  return text;
+}
+
 }  // namespace
 
 std::string standby_status_text(const api::StandbyStatus& status) {
+  if (status.demoted_ms) return demotion_text(status) + standby_contacts_text(status);
   if (status.state == "none")
     return "This cluster is not a standby.\n" + standby_contacts_text(status);
   return standby_summary_text(status) + standby_table_text(status) + standby_remarks_text(status) +
@@ -224,7 +276,8 @@ std::string standby_problem_line(const api::StandbyProblem& problem) {
     return printable(fmt::format("{:<8} {}: {}", problem.kind, name, problem.detail)) + "\n";
   }
   return difference_line(
-      {problem.bucket, problem.kind, problem.key, problem.version_id, problem.detail});
+             {problem.bucket, problem.kind, problem.key, problem.version_id, problem.detail}) +
+         (problem.rules ? "  the source had: " + printable(*problem.rules) + "\n" : "");
 }
 
 std::string standby_failure_text(const api::StandbyStatus& status) {
@@ -236,8 +289,21 @@ std::string standby_failure_text(const api::StandbyStatus& status) {
   return counted(status.failed, "key") + " failed; see `predastore standby problems`";
 }
 
+std::string demotion_preview(const api::StandbyStatus& status) {
+  return "a demotion rejects all writes with 503, also in buckets that no standby follows.\n"
+         "Reads continue. Incomplete multipart uploads are not copied, and must be repeated.\n" +
+         (status.standbys.empty() ? "No standby reports to this cluster.\n"
+                                  : standby_contacts_text(status) + "\n") +
+         "Writes pause until a standby has caught up and is promoted. Confirm with --yes";
+}
+
 std::string promotion_preview(const api::StandbyStatus& status,
                               const api::PromoteStandby& request) {
+  if (status.demoted_ms)
+    return fmt::format("this undoes the demotion {}. Confirm with --yes",
+                       request.force
+                           ? "without a check. If a standby was promoted, both sites accept writes"
+                           : "once each known standby has confirmed that it was not promoted");
   std::string text = fmt::format(
       "a promotion permanently stops following {}, and opens {} to writes.\n  complete until  {}\n",
       printable(status.endpoint), counted(status.buckets.size(), "bucket"),
@@ -248,9 +314,8 @@ std::string promotion_preview(const api::StandbyStatus& status,
     text += fmt::format("  rewinds to      {}\n", printable(*request.to));
   else if (status.rewound_to_ms)
     text += fmt::format("  rewound to      {}\n", s3::iso8601(*status.rewound_to_ms));
-  return text + promoted_state_preview(status, request) +
-         "The source is not notified. Make sure that no client can write to it, and confirm with "
-         "--yes";
+  return text + promoted_state_preview(status, request) + differing_settings_text(status) +
+         source_role_text(status) + "Confirm with --yes";
 }
 
 std::string promotion_advice(const api::StandbyStatus& status) {
@@ -267,7 +332,7 @@ std::string promotion_advice(const api::StandbyStatus& status) {
         "`predastore standby restore BUCKET --at {} --into later/`.\n",
         keep_deleted_text(status.keep_deleted_seconds), s3::iso8601(status.time_ms));
   if (has_different_times(status)) text += kDifferentTimes;
-  return text +
+  return text + source_role_text(status) +
          "Copied standby keys are disabled. For a new standby, run `predastore key create "
          "--standby`.\n"
          "The buckets accept writes. Point the applications to this cluster.";

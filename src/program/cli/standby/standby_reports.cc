@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/api/retained.h"
 #include "cli/import/import_commands.h"
 #include "cli/import/import_output.h"
 #include "cli/standby/standby_output.h"
@@ -65,12 +66,31 @@ CommandResult<api::StandbyStatus> run_standby_verification(ImportClient& client,
                       "another request has ended this comparison; see `predastore standby status`"};
 }
 
+CommandResult<void> print_diverged(ImportClient& client, DifferencePrinter& printer,
+                                   const std::string& bucket) {
+  api::SelectRetained request;
+  do {
+    PREDA_TRY(const api::RetainedVersions page, client.call(api::kListRetained, {bucket}, request));
+    for (const api::RetainedVersion& version : page.versions) {
+      if (!version.is_diverged) continue;
+      const api::StandbyProblem problem{
+          bucket, "diverged", version.key, version.version_id,
+          fmt::format("exists only here, as retained version {}; see `predastore standby restore`",
+                      version.id)};
+      printer.add(standby_problem_line(problem), encode_json(problem));
+    }
+    request.next_token = page.next_token.value_or("");
+  } while (!request.next_token.empty());
+  return {};
+}
+
 CommandResult<void> standby_problems(ImportClient& client, std::vector<std::string> buckets) {
   PREDA_TRY(api::StandbyProblemPage notes, client.call(api::kListStandbyNotes));
+  PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
   if (buckets.empty()) {
-    PREDA_TRY(const api::StandbyStatus status, client.call(api::kGetStandby));
     for (const api::StandbyBucket& bucket : status.buckets) {
-      if (bucket.failed + bucket.skipped + bucket.inexact > 0) buckets.push_back(bucket.bucket);
+      if (bucket.failed + bucket.skipped + bucket.inexact + bucket.diverged > 0)
+        buckets.push_back(bucket.bucket);
     }
   } else {
     std::erase_if(notes.problems, [&buckets](const api::StandbyProblem& note) {
@@ -86,6 +106,9 @@ CommandResult<void> standby_problems(ImportClient& client, std::vector<std::stri
     PREDA_TRY(const api::StandbyProblemPage page, client.call(api::kListStandbyProblems, {bucket}));
     print_standby_problems(printer, page);
     totals.truncated = totals.truncated || page.truncated;
+    const auto found = std::ranges::find(status.buckets, bucket, &api::StandbyBucket::bucket);
+    if (found == status.buckets.end() || found->diverged == 0) continue;
+    PREDA_CHECK(print_diverged(client, printer, bucket));
   }
   print_standby_problems(printer, notes);
   std::string rest =

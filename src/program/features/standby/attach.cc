@@ -17,9 +17,11 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
                co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline));
   if (!snapshot.spec) co_return judge_standby(snapshot);
   const auto notes = co_await standby::fetch_mirror_notes(&host->meta, deadline);
-  if (notes) co_return judge_standby(snapshot, *notes);
-  FeatureHealth health = judge_standby(snapshot);
-  health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  const auto uses = co_await host->meta.bucket_uses(0, deadline);
+  FeatureHealth health = notes ? judge_standby(snapshot, *notes) : judge_standby(snapshot);
+  if (!notes)
+    health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
 
@@ -41,6 +43,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
       {host.env, host.meta, shared.key_service, &host.identities, &sources},
       {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
+  context.mirror.check_replication = replication::check_rules;
   context.mirror.region = host.options.config.region;
   context.mirror.install_replication = replication::install_rules;
   copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,

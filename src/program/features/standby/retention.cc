@@ -51,14 +51,16 @@ Task<Result<meta::RetainedSummary>> fetch_retained_summary(const RetainedCall& c
 
 api::RetainedVersion retained_version_body(const meta::ListedVersion& version) {
   const ObjectRecord& record = version.record;
-  api::RetainedVersion body{.id = record.retained_id.value(),
-                            .key = version.key,
-                            .version_id = record.version_selector(),
-                            .is_delete_marker = record.is_delete_marker,
-                            .size_bytes = record.size_bytes,
-                            .etag = record.etag,
-                            .appeared_ms = record.appeared_ms,
-                            .has_legal_hold = record.lock.legal_hold == LegalHold::on};
+  api::RetainedVersion body{
+      .id = record.retained_id.value(),
+      .key = version.key,
+      .version_id = record.version_selector(),
+      .is_delete_marker = record.is_delete_marker,
+      .size_bytes = record.size_bytes,
+      .etag = record.etag,
+      .appeared_ms = record.appeared_ms > 1 ? record.appeared_ms : record.last_modified_ms,
+      .has_legal_hold = record.lock.legal_hold == LegalHold::on,
+      .is_diverged = record.is_diverged};
   if (record.removed_ms != kLatestMs) body.removed_ms = record.removed_ms;
   if (record.lock.retention.mode != RetentionMode::none)
     body.retain_until_ms = record.lock.retention.until_ms;

@@ -16,6 +16,8 @@
 #include "features/import/routes.h"
 #include "features/standby/promotion_preview.h"
 #include "features/standby/status.h"
+#include "standby/control/demote.h"
+#include "standby/control/handover.h"
 
 namespace predastore::features {
 namespace {
@@ -26,7 +28,7 @@ using ProblemsResponse = Task<Result<api::StandbyProblemPage>>;
 
 constexpr std::size_t kStatusNotesMax = 100;
 
-ProblemsResponse list_standby_notes(const StandbyCall& call) {
+ProblemsResponse list_stored_notes(const StandbyCall& call) {
   PREDA_CO_TRY(const auto notes, co_await standby::fetch_mirror_notes(&call.meta, call.deadline()));
   api::StandbyProblemPage page{.truncated = notes.size() == standby::kListedNotesMax};
   for (const standby::MirrorNote& note : notes) {
@@ -51,13 +53,41 @@ ProblemsResponse list_standby_notes(const StandbyCall& call) {
   co_return page;
 }
 
+// They are computed for each request, because the operator can add a missing target at any time.
+Task<Result<void>> add_dropped_settings(const StandbyCall& call, std::optional<std::int64_t> to_ms,
+                                        std::vector<api::StandbyProblem>* problems) {
+  PREDA_CO_TRY(const auto notes,
+               co_await standby::preview_dropped_settings(call.feature.mirror, to_ms));
+  for (const standby::MirrorNote& note : notes)
+    problems->push_back({note.bucket, "setting", note.subject, "", note.detail});
+  co_return Result<void>{};
+}
+
+ProblemsResponse list_standby_notes(const StandbyCall& call) {
+  PREDA_CO_TRY(api::StandbyProblemPage page, co_await list_stored_notes(call));
+  standby::MirrorNote last;
+  for (api::StandbyProblem& problem : page.problems) {
+    // A session may lack the permission to read the bucket's rules.
+    if (call.caller.identity != nullptr) break;
+    if (problem.bucket == last.bucket && problem.key == last.subject) continue;
+    last = {problem.bucket, problem.key};
+    PREDA_CO_TRY(std::string rules,
+                 co_await standby::fetch_dropped_rules(call.feature.mirror, last));
+    if (!rules.empty()) problem.rules = std::move(rules);
+  }
+  PREDA_CO_CHECK(co_await add_dropped_settings(call, std::nullopt, &page.problems));
+  page.truncated = page.truncated || page.problems.size() >= standby::kListedNotesMax;
+  page.problems.resize(std::min(page.problems.size(), standby::kListedNotesMax));
+  co_return page;
+}
+
 StandbyResponse fetch_own_status(const StandbyCall& call) {
   PREDA_CO_TRY(const standby::Snapshot snapshot,
                co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
   if (!snapshot.spec && !snapshot.outcome) co_return describe_standby(snapshot, {});
   standby::Store store{call.meta};
   PREDA_CO_TRY(const auto verifications, co_await store.verifications(call.deadline()));
-  PREDA_CO_TRY(api::StandbyProblemPage notes, co_await list_standby_notes(call));
+  PREDA_CO_TRY(api::StandbyProblemPage notes, co_await list_stored_notes(call));
   notes.problems.resize(std::min(notes.problems.size(), kStatusNotesMax));
   api::StandbyStatus status = describe_standby(snapshot, verifications);
   status.problems.insert(status.problems.end(), notes.problems.begin(), notes.problems.end());
@@ -106,7 +136,8 @@ Task<Result<Response>> start_standby(const StandbyCall& call, api::StartStandby 
       std::move(body.buckets),
       body.all_buckets,
       body.identities,
-      {body.limits.bytes_per_second, body.limits.requests_per_node, body.keep_deleted_seconds}};
+      {body.limits.bytes_per_second, body.limits.requests_per_node, body.keep_deleted_seconds},
+      body.accept_divergence.value_or(false)};
   const Result<void> started = co_await standby::start_standby(&call.feature, wanted);
   if (!started && started.error().code == ErrorCode::Io)
     co_return admin::error_response(502, started.error().detail);
@@ -172,21 +203,50 @@ StandbyResponse rewind_standby(const StandbyCall& call, api::RewindStandby body)
   co_return co_await change_standby(call, rewind);
 }
 
+StandbyResponse demote_standby(const StandbyCall& call) {
+  PREDA_CO_CHECK(co_await standby::demote_cluster(call.feature.mirror));
+  co_return co_await get_standby(call);
+}
+
+StandbyResponse reopen_demoted(const StandbyCall& call, standby::Demotion demotion,
+                               api::PromoteStandby body) {
+  if (body.to)
+    co_return make_error(ErrorCode::Conflict, "a demoted cluster has no earlier states. Omit --to");
+  if (!body.dry_run) {
+    PREDA_CO_CHECK(co_await standby::undo_demotion(call.feature.mirror, body.force));
+  } else if (!body.force) {
+    PREDA_CO_CHECK(standby::check_no_successor(demotion));
+  }
+  co_return co_await get_standby(call);
+}
+
+Task<Result<void>> preview_objects(const StandbyCall& call, standby::request::Promote promote,
+                                   api::StandbyStatus* status) {
+  PREDA_CO_TRY(standby::Snapshot decided,
+               co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
+  if (!decided.spec || decided.spec->operation) co_return Result<void>{};
+  PREDA_CO_TRY(decided.spec, standby::decide_request(decided, promote));
+  co_return co_await add_promotion_preview(&call.feature.mirror, &decided, status);
+}
+
 StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
   standby::request::Promote promote{.accepts_incomplete = body.force,
                                     .keeps_latest = body.no_undelete};
   if (body.to) {
     PREDA_CO_TRY(promote.to_ms, parse_rewind_time(*body.to));
   }
-  if (!body.dry_run) co_return co_await change_standby(call, promote);
-  PREDA_CO_TRY(const standby::Snapshot snapshot,
-               co_await standby::fetch_snapshot(&call.meta, &call.env.clock, call.deadline()));
-  standby::Snapshot decided = snapshot;
-  PREDA_CO_TRY(decided.spec, standby::decide_request(snapshot, promote));
+  PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(call.meta, call.deadline()));
+  PREDA_CO_TRY(const auto demotion, co_await standby::kDemotion.get(call.meta, call.deadline()));
+  if (demotion && !spec) co_return co_await reopen_demoted(call, *demotion, body);
+  PREDA_CO_TRY(const standby::SourceRole role,
+               co_await standby::request_promotion(&call.feature, promote, body.dry_run));
   PREDA_CO_TRY(api::StandbyStatus status, co_await get_standby(call));
-  if (!snapshot.spec->operation) {
-    PREDA_CO_CHECK(co_await add_promotion_preview(&call.feature.mirror, &decided, &status));
+  status.source_role = std::string{json_names(role).at(static_cast<std::size_t>(role))};
+  if (!body.dry_run) co_return status;
+  if (!is_caught_up(role) && (role != standby::SourceRole::draining || body.force)) {
+    PREDA_CO_CHECK(co_await preview_objects(call, promote, &status));
   }
+  PREDA_CO_CHECK(co_await add_dropped_settings(call, promote.to_ms, &status.problems));
   co_return status;
 }
 
@@ -246,10 +306,13 @@ std::span<const admin::FeatureRoute<standby::ControlContext>> standby_routes() {
           api::kRewindStandby, kOperators, "predastore:PromoteStandby",
           "Return the copy to an earlier time. The request has ended when the state is `paused`.",
           kCertificate),
-      route<promote_standby>(
-          api::kPromoteStandby, kOperators, "predastore:PromoteStandby",
-          "Take over from the source. The request has ended when the state is `promoted`.",
-          kCertificate),
+      route<promote_standby>(api::kPromoteStandby, kOperators, "predastore:PromoteStandby",
+                             "Take over from the source. The request has ended when the state is "
+                             "`promoted`. At a demoted cluster, undo the demotion.",
+                             kCertificate),
+      route<demote_standby>(api::kDemoteStandby, kOperators, "predastore:PromoteStandby",
+                            "At the source, reject all writes, so that a promotion loses none.",
+                            {.feature = feature::kSwitchover, .sessions = Sessions::never}),
       route<stop_standby>(api::kStopStandby, kOperators, "predastore:PromoteStandby",
                           "End the standby, and keep its objects. The request has ended when the "
                           "state is `stopped`.",

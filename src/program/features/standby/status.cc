@@ -24,9 +24,23 @@ constexpr cluster::Advice kFirstCopyAdvice{
     "standby status"};
 constexpr cluster::Advice kRemoteStandbyAdvice{
     "remote_standby",
-    "Run `predastore standby status` at the standby. If it was promoted, keep clients away from "
+    "Run `predastore standby status` at the standby. If it was promoted, demote "
     "this cluster. If it no longer exists, run `predastore standby forget ID` here.",
     "standby status"};
+constexpr cluster::Advice kDemotedAdvice{
+    "standby_demoted",
+    "Promote the standby, and follow it with `predastore standby start`. To accept writes here "
+    "again, run `predastore standby promote`.",
+    "standby status"};
+constexpr cluster::Advice kDivergedAdvice{
+    "standby_diverged",
+    "Save the versions that you need with `predastore standby restore`, and delete the others with "
+    "`predastore standby purge`.",
+    "standby problems"};
+constexpr cluster::Advice kEmptiedAdvice{"standby_emptied",
+                                         "If this is not intended, run `predastore standby pause`, "
+                                         "and rewind before the retained versions expire.",
+                                         "standby status"};
 constexpr std::int64_t kWithheldWarningMs = 60'000;
 constexpr cluster::Advice kWithheldAdvice{
     "standby", "Let these buckets catch up: resume the standby, and repair its failed keys.",
@@ -129,6 +143,7 @@ api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
   if (const auto retained = snapshot.retained.find(name); retained != snapshot.retained.end()) {
     bucket.retained_versions = retained->second.versions;
     bucket.retained_bytes = retained->second.bytes;
+    bucket.diverged = retained->second.diverged;
   }
   return bucket;
 }
@@ -158,6 +173,19 @@ std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
   return {};
 }
 
+void judge_switchover(const standby::Snapshot& snapshot, admin::FeatureHealth& health) {
+  if (snapshot.demotion && !snapshot.spec)
+    health.findings.push_back({{.advice = &kDemotedAdvice},
+                               "the cluster is demoted in favor of its standby, and rejects writes",
+                               false});
+  std::uint64_t diverged = 0;
+  for (const auto& [name, summary] : snapshot.retained) diverged += summary.diverged;
+  if (diverged > 0)
+    health.findings.push_back(
+        {{.advice = &kDivergedAdvice},
+         fmt::format("diverged versions that the promoted standby lacked: {}", diverged)});
+}
+
 }  // namespace
 
 api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
@@ -165,6 +193,11 @@ api::StandbyStatus describe_standby(const standby::Snapshot& snapshot,
   api::StandbyStatus status;
   if (snapshot.spec) status = describe_active_standby(snapshot);
   if (snapshot.outcome) status = describe_ended_standby(*snapshot.outcome);
+  if (snapshot.demotion && !snapshot.spec) {
+    status.state = "demoted";
+    status.demoted_ms = snapshot.demotion->demoted_ms;
+    if (!snapshot.demotion->successor.empty()) status.successor = snapshot.demotion->successor;
+  }
   status.time_ms = snapshot.now_ms;
   status.degraded = is_stopped(snapshot.condition());
   status.complete_until_ms = time_if_set(snapshot.complete_until_ms());
@@ -247,6 +280,7 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
     health.findings.push_back(
         {{.advice = &kWithheldAdvice},
          "the standby withholds the reads of buckets whose access has changed"});
+  judge_switchover(snapshot, health);
   admin::MetricsPage& page = health.metrics;
   page.gauge("predastore_standby_buckets", "Buckets that follow a source.", status.buckets.size());
   page.gauge("predastore_standby_copying_buckets", "Standby buckets without a complete first copy.",
@@ -270,6 +304,22 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
   page.gauge("predastore_standby_read_bytes_per_second", "Recent rate of reads from the source.",
              status.bytes_per_second);
   return health;
+}
+
+// A single empty bucket is normal, for example as a queue.
+void judge_emptied_source(const standby::Snapshot& snapshot,
+                          const std::vector<meta::BucketUse>& uses, admin::FeatureHealth& health) {
+  if (!is_standby_following(snapshot) || snapshot.complete_until_ms() == 0) return;
+  std::uint64_t former_bytes = 0;
+  for (const meta::BucketUse& use : uses) {
+    const auto retained = snapshot.retained.find(use.bucket);
+    if (retained == snapshot.retained.end() || retained->second.expires_ms != 0) continue;
+    if (use.objects > 0 || use.is_counting) return;
+    former_bytes += retained->second.bytes + use.noncurrent_bytes;
+  }
+  if (former_bytes > 0)
+    health.findings.push_back(
+        {{.advice = &kEmptiedAdvice}, "the standby's source has deleted all objects"});
 }
 
 Task<Result<Standbys>> fetch_standbys(meta::SettingsService* meta, Instant deadline) {

@@ -23,6 +23,8 @@ void append_standby_problems(std::vector<admin::api::StandbyProblem>& problems,
 // For `status` and the metrics.
 admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
                                    const standby::MirrorNotes& notes = {});
+void judge_emptied_source(const standby::Snapshot& snapshot,
+                          const std::vector<meta::BucketUse>& uses, admin::FeatureHealth& health);
 
 // The clusters that follow this one.
 using Standbys = std::vector<admin::api::StandbyContact>;

@@ -101,5 +101,17 @@ TEST(StandbyHealth, only_a_copy_that_has_stopped_degrades_the_cluster) {
   }
 }
 
+TEST(EmptiedSource, is_reported_only_if_no_followed_bucket_has_an_object) {
+  standby::Snapshot snapshot{.spec = standby::Spec{}};
+  snapshot.state = {.complete_until_ms = 1, .scope = standby::scope_of(*snapshot.spec)};
+  snapshot.retained["queue"].bytes = 5;
+  snapshot.retained["data"].bytes = 0;
+  admin::FeatureHealth health;
+  judge_emptied_source(snapshot, {{"data", 1}, {"queue", 0}}, health);
+  EXPECT_TRUE(health.findings.empty());
+  judge_emptied_source(snapshot, {{"data", 0}, {"local", 1}, {"queue", 0}}, health);
+  EXPECT_EQ(health.findings.size(), 1U);
+}
+
 }  // namespace
 }  // namespace predastore::features

@@ -215,6 +215,7 @@ Result<void> edit_spec(Spec& spec, const Snapshot& snapshot, const request::Prom
     PREDA_CHECK(check_unforced_promotion(snapshot));
   }
   spec.operation = Operation{.kind = OperationKind::promote, .undeletes = !promote.keeps_latest};
+  spec.operation->demotion = promote.demotion;
   return {};
 }
 
@@ -264,6 +265,8 @@ Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, Control
   if (std::holds_alternative<request::Resume>(wanted) && snapshot.is_restored)
     with.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
   const auto* promote = std::get_if<request::Promote>(&wanted);
+  // A drained source changes no more, and a new worker would prolong the pause of the writes.
+  if (promote != nullptr && promote->demotion && snapshot.is_job_running) with.starts_job = false;
   if (promote != nullptr && !promote->to_ms && !promote->accepts_incomplete)
     with.expected.emplace_back(access::kWithheldRevision.key(), snapshot.withheld.revision);
   // A client that repeats its request must not keep restarting the operation.

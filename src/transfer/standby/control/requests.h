@@ -35,7 +35,8 @@ struct Rewind {
 struct Promote {
   std::optional<std::int64_t> to_ms{};
   bool accepts_incomplete = false;
-  bool keeps_latest = false;  // also what has arrived after the complete time
+  bool keeps_latest = false;              // also what has arrived after the complete time
+  std::optional<std::string> demotion{};  // as in Operation
 };
 struct Stop {};
 

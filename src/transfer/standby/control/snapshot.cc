@@ -128,6 +128,7 @@ Task<Result<Snapshot>> fetch_snapshot(meta::MetaService* meta, Clock* clock, Ins
   Snapshot snapshot{.now_ms = clock->wall_now().time_since_epoch().count()};
   Store store{*meta};
   PREDA_CO_TRY(snapshot.spec, co_await store.spec(deadline));
+  PREDA_CO_TRY(snapshot.demotion, co_await kDemotion.get(*meta, deadline));
   if (snapshot.spec) {
     PREDA_CO_TRY(const auto jobs, co_await meta->jobs(deadline));
     snapshot.is_job_running = std::ranges::any_of(jobs, [](const JobRecord& job) {

@@ -39,6 +39,7 @@ struct Snapshot {
   WithheldReads withheld{};
   bool is_restored = false;  // see meta::kStandbyRestoredMs
   bool is_job_running = true;
+  std::optional<Demotion> demotion{};  // of this cluster; it lasts while that is a standby
 
   // Of what clients can read now, which is earlier after a rewind.
   std::int64_t complete_until_ms() const;

@@ -16,10 +16,12 @@
 #include "copy/orders/order_sender.h"
 #include "jobs/job_runner.h"
 #include "standby/control/promotion_plan.h"
+#include "standby/control/rejoin.h"
 #include "standby/control/reporter.h"
 #include "standby/control/snapshot.h"
 #include "standby/follow/follower.h"
 #include "standby/follow/verifier.h"
+#include "standby/mirror/cluster_settings.h"
 #include "standby/mirror/mirror.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/retain/rewind.h"
@@ -66,7 +68,12 @@ class Supervisor {
       if (!spec || spec->operation) co_return Result<void>{};
       PREDA_CO_CHECK(co_await sender_.refresh(spec->bytes_per_second, spec->requests_per_node));
       steer_verifier(*spec);
-      PREDA_CO_CHECK(steer_follower(*spec, restored || !spec->pause_reason.empty()));
+      const bool is_paused = restored || !spec->pause_reason.empty();
+      if (!is_paused && !has_rejoined_) {
+        PREDA_CO_CHECK(co_await prepare_rejoin(mirror_, &*spec, &control_));
+        PREDA_CO_TRY(has_rejoined_, co_await conclude_rejoin(mirror_, &*spec));
+      }
+      PREDA_CO_CHECK(steer_follower(*spec, is_paused));
       PREDA_CO_CHECK(co_await control_.wait(kSpecPollInterval));
     }
   }
@@ -132,6 +139,7 @@ class Supervisor {
   copy::OrderSender sender_;
   std::unique_ptr<Follower> follower_;
   Instant restart_at_{};
+  bool has_rejoined_ = false;  // or has no need to
   std::unique_ptr<Verifier> verifier_;
   std::uint64_t verified_id_ = 0;  // reset if the last verifier may have missed a bucket
   TaskGroup tasks_;
@@ -157,7 +165,9 @@ class OperationRun {
     if (!snapshot_.spec) co_return co_await for_each_bucket(&OperationRun::open);
     if (operation().to_ms != 0 || operation().kind == OperationKind::resume)
       co_return co_await rewind();
+    PREDA_CO_CHECK(co_await end_demotion());
     if (operation().kind == OperationKind::promote) {
+      PREDA_CO_CHECK(co_await promote_cluster_settings(context_, snapshot_.spec->rewound_to_ms));
       PREDA_CO_CHECK(co_await promote_identities(context_, snapshot_.spec->rewound_to_ms));
       PREDA_CO_CHECK(co_await revoke_access_to_deleted());
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::promote));
@@ -196,6 +206,15 @@ class OperationRun {
     PREDA_CO_CHECK(
         co_await meta::put_standby_documents(&context_.meta, claim, context_.deadline()));
     co_return co_await for_each_bucket(&OperationRun::fence);
+  }
+
+  Task<Result<void>> end_demotion() {
+    if (!snapshot_.demotion) co_return Result<void>{};
+    meta::StandbyDocuments documents{.job = context_.job, .claim = context_.claim};
+    documents.values.emplace_back(kDemotion.key(), "");
+    documents.values.emplace_back(kRejoin.key(), "");
+    documents.values.emplace_back(meta::kMayDiverge.key(), "");
+    co_return co_await meta::put_standby_documents(&context_.meta, documents, context_.deadline());
   }
 
   // A failing bucket does not delay the others.
@@ -318,6 +337,11 @@ class OperationRun {
     documents.values.emplace_back(kSpecDocument.key(), "");
     documents.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
     documents.values.emplace_back(kOutcomeDocument.key(), encode_json(outcome));
+    const Succession succession{snapshot_.state.source_cluster, spec.buckets,
+                                spec.follows_identities, outcome.complete_until_ms,
+                                operation().demotion.value_or("")};
+    if (outcome.is_promoted)
+      documents.values.emplace_back(kSuccessionDocument.key(), encode_json(succession));
     PREDA_CO_CHECK(
         co_await meta::put_standby_documents(&context_.meta, documents, context_.deadline()));
     telemetry::log_info(

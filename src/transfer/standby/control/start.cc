@@ -11,6 +11,7 @@
 #include "copy/control.h"
 #include "copy/source/source_lease.h"
 #include "model/bucket_name.h"
+#include "standby/control/rejoin.h"
 
 namespace predastore::standby {
 namespace {
@@ -25,6 +26,7 @@ constexpr copy::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout
 struct ProbedSource {
   std::optional<Overview> overview{};  // absent for a source without a feed
   std::set<std::string> buckets{};     // the selected ones that it has
+  Succession succession{};             // only for a demoted cluster
 };
 
 Error start_conflict(std::string detail) {
@@ -100,6 +102,9 @@ Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, con
   PREDA_CO_TRY(found.overview, co_await origin->fetch_overview(spec->buckets));
   if (found.overview) {
     for (const OriginBucket& bucket : found.overview->buckets) found.buckets.insert(bucket.name);
+    if (snapshot->demotion && !snapshot->spec) {
+      PREDA_CO_TRY(found.succession, co_await origin->fetch_succession());
+    }
     co_return found;
   }
   std::vector<std::string> names = spec->buckets;
@@ -174,6 +179,7 @@ Task<Result<void>> check_local_buckets(const ControlContext* context,
     if (contents.empty()) {
       PREDA_CO_TRY(contents, co_await copy::describe_contents(local, bucket));
     }
+    if (snapshot->demotion) contents = "is demoted, and was not copied to the source";
     if (bucket.is_importing()) contents = "is being imported";
     const auto retained = snapshot->retained.find(bucket.name);
     if (contents.empty() && retained != snapshot->retained.end() && retained->second.versions > 0)
@@ -184,10 +190,34 @@ Task<Result<void>> check_local_buckets(const ControlContext* context,
   if (count == 0) co_return Result<void>{};
   if (count > kBlockingBucketsMax)
     problems += fmt::format("; and {} more", count - kBlockingBucketsMax);
+  if (snapshot->demotion) co_return start_conflict(problems + ". Name only the other buckets");
   co_return start_conflict(
       problems +
-      ". A standby needs empty buckets: remove their replication and notification rules first, and "
+      ". If the source was promoted in place of this cluster, run `predastore standby demote` here "
+      "first. Any other standby needs empty buckets: remove their replication and notification "
+      "rules first, and "
       "then their objects, uploads and lifecycle rules. Or name only the other buckets");
+}
+
+// For a demoted cluster. Removes the buckets that keep their data from `source->buckets`.
+Task<Result<void>> add_rejoin(const copy::ControlContext* local, const Snapshot* snapshot,
+                              const Spec* spec, bool is_confirmed, ProbedSource* source,
+                              meta::StandbyDocuments* with) {
+  if (snapshot->spec) {
+    if (scope_of(*spec) == scope_of(*snapshot->spec)) co_return Result<void>{};
+    PREDA_CO_TRY(const auto rejoin, co_await kRejoin.get(local->meta, local->deadline()));
+    if (rejoin) source->succession = rejoin->succession;
+  }
+  PREDA_CO_TRY(const auto own, co_await local->meta.cluster_state(local->deadline()));
+  if (source->succession.source_cluster != to_hex(own.cluster_id.bytes))
+    co_return start_conflict(
+        fmt::format("this cluster is demoted, but {} was not promoted in its place. Finish the "
+                    "promotion there, or undo the demotion with `predastore standby promote`",
+                    spec->source.endpoint));
+  std::erase_if(source->buckets, [&](const std::string& name) {
+    return is_rejoining(source->succession, *spec, name);
+  });
+  co_return plan_rejoin(*snapshot->demotion, source->succession, is_confirmed, *with);
 }
 
 }  // namespace
@@ -201,9 +231,16 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
   PREDA_CO_TRY(ProbedSource source, co_await probe_source(context, &spec, &snapshot));
   PREDA_CO_CHECK(adapt_to_source(spec, snapshot, wanted, source.overview));
   PREDA_CO_CHECK(keep_added_buckets(source.buckets, spec, snapshot.spec));
+  meta::StandbyDocuments with;
+  with.expected.emplace_back(kDemotion.key(),
+                             snapshot.demotion ? encode_json(*snapshot.demotion) : "");
+  if (snapshot.demotion) {
+    with.values = with.expected;  // it outlasts the erased prefix
+    PREDA_CO_CHECK(
+        co_await add_rejoin(&local, &snapshot, &spec, wanted.accepts_divergence, &source, &with));
+  }
   PREDA_CO_CHECK(co_await check_local_buckets(context, &source.buckets, &snapshot));
 
-  meta::StandbyDocuments with;
   with.starts_job = !snapshot.spec || snapshot.is_job_running;
   if (!snapshot.spec) with.erased_prefixes.emplace_back(meta::kStandbySettings);
   const Store::SpecChange change = [&snapshot, &spec](std::optional<Spec>& stored) -> Result<void> {
@@ -214,6 +251,9 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
   };
   Store store{local.meta};
   PREDA_CO_CHECK(co_await store.change_spec(change, with, local.deadline()));
+  // The successor's last report may have been lost.
+  if (snapshot.demotion && source.overview)
+    (void)co_await forget_contact(&local.meta, source.overview->cluster.id, local.deadline());
   // An older source rejects the report.
   if (!snapshot.spec && source.overview) (void)co_await report_start(&local, &spec);
   co_return Result<void>{};

@@ -22,6 +22,7 @@ struct StartRequest {
   bool wants_all_buckets = false;
   std::optional<bool> follows_identities{};
   request::Settings settings{};
+  bool accepts_divergence = false;
 };
 
 // Checks the source and the local buckets, and starts the standby. For an existing one, it replaces

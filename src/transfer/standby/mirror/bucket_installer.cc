@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+
 #include "access/bucket/bucket_access.h"
 #include "base/reason.h"
+#include "base/utf8.h"
 #include "copy/control.h"
 #include "copy/settings/translation.h"
 #include "events/rules.h"
@@ -15,6 +19,17 @@
 #include "standby/mirror/mirror_store.h"
 
 namespace predastore::standby {
+namespace {
+
+constexpr std::size_t kDroppedPieceBytes = std::size_t{64} << 10;
+constexpr auto kRulesWithTargets = std::to_array<std::string_view>(
+    {copy::kNotificationSetting, meta::kReplicationDocument, s3::kLoggingSetting});
+
+std::string dropped_rules_prefix(const std::string& bucket, std::string_view setting) {
+  return fmt::format("standby/dropped/{}/{}/", bucket, setting);
+}
+
+}  // namespace
 
 // The account's block is always inherited, because identities and settings arrive separately.
 Task<Result<void>> BucketInstaller::install() {
@@ -30,11 +45,54 @@ Task<Result<void>> BucketInstaller::install_for_promotion(Promotion promotion) {
     local_block = owner->public_access_block;
   PREDA_CO_CHECK(co_await write_settings(std::move(local_block)));
   PREDA_CO_CHECK(co_await write_limits());
+  PREDA_CO_CHECK(co_await write_rules(identities, promotion));
+  PREDA_CO_CHECK(co_await keep_dropped_rules());
+  co_return co_await store_notes();
+}
+
+Task<Result<MirrorNotes>> BucketInstaller::preview(Promotion promotion) {
+  is_preview_ = true;
+  state_.settings.notes.clear();
+  PREDA_CO_TRY(const auto identities, co_await context_.identities.latest(context_.deadline()));
+  PREDA_CO_CHECK(co_await write_rules(identities, promotion));
+  co_return notes();
+}
+
+Task<Result<void>> BucketInstaller::write_rules(access::AccessStatePtr identities,
+                                                Promotion promotion) {
+  const std::string account = access::owning_account(*identities, state_.owner);
   PREDA_CO_CHECK(co_await write_notifications(identities));
   PREDA_CO_CHECK(co_await write_logging());
   PREDA_CO_CHECK(co_await write_replication(account));
-  PREDA_CO_CHECK(co_await write_lifecycle(promotion));
-  co_return co_await store_notes();
+  co_return co_await write_lifecycle(promotion);
+}
+
+// The promotion erases the history, which may have the only copy.
+Task<Result<void>> BucketInstaller::keep_dropped_rules() {
+  const MirrorNotes lost = notes();
+  meta::StandbyDocuments write;
+  for (const std::string_view name : kRulesWithTargets) {
+    const std::string* stored = document(std::string{name});
+    if (stored == nullptr || std::ranges::count(lost, name, &MirrorNote::subject) == 0) continue;
+    const std::string prefix = dropped_rules_prefix(bucket_.name, name);
+    const std::size_t size_bytes = std::min(stored->size(), meta::kBucketDocumentMaxBytes);
+    for (std::size_t at = 0; at < size_bytes; at += kDroppedPieceBytes)
+      write.values.emplace_back(prefix + std::to_string(at / kDroppedPieceBytes),
+                                stored->substr(at, kDroppedPieceBytes));
+  }
+  if (write.values.empty()) co_return Result<void>{};
+  MirrorStore store{context_};
+  co_return co_await store.write(std::move(write));
+}
+
+Task<Result<std::string>> fetch_dropped_rules(MirrorContext context, MirrorNote note) {
+  std::string rules;
+  if (std::ranges::count(kRulesWithTargets, note.subject) == 0) co_return rules;
+  const std::string prefix = dropped_rules_prefix(note.bucket, note.subject);
+  const meta::Setting<std::string> family{prefix};
+  PREDA_CO_TRY(const auto pieces, co_await family.list(context.meta, context.deadline()));
+  for (const auto& piece : pieces) rules += piece.second;
+  co_return to_valid_utf8(rules);
 }
 
 Task<Result<void>> BucketInstaller::write_settings(std::string local_block) {
@@ -132,6 +190,7 @@ Task<Result<void>> BucketInstaller::write_lifecycle(Promotion promotion) {
     state_.lose(meta::kLifecycleDocument,
                 fmt::format("rule {:?} is disabled, because {}, and enable it", rule.id, reason));
   }
+  if (is_preview_) co_return Result<void>{};
   meta::LifecycleClient client{context_.meta};
   meta::LifecycleRulesChange rules = lifecycle::rules_change(bucket_.name, configuration);
   const auto written = co_await client.set_rules(std::move(rules), write_deadline());
@@ -149,6 +208,7 @@ Task<Result<void>> BucketInstaller::write_notifications(access::AccessStatePtr i
   PREDA_CO_CHECK(co_await copy::translate_notification_rules(&context_.meta, &translation,
                                                              context_.deadline()));
   for (const copy::SettingNote& note : translation.result.notes) state_.lose(name, note.detail);
+  if (is_preview_) co_return Result<void>{};
   const auto kept = translation.result.documents.find(name);
   if (kept == translation.result.documents.end()) co_return Result<void>{};
   events::RulesChange change{bucket_.name};
@@ -171,6 +231,7 @@ Task<Result<void>> BucketInstaller::write_logging() {
                 fmt::format("not installed: the owner has no bucket {:?} here", target->bucket));
     co_return Result<void>{};
   }
+  if (is_preview_) co_return Result<void>{};
   meta::BucketDocumentChange change{bucket_.name, name, *stored, std::nullopt};
   co_return co_await context_.meta.set_bucket_document(std::move(change), write_deadline());
 }
@@ -179,18 +240,27 @@ Task<Result<void>> BucketInstaller::write_replication(std::string account) {
   const std::string name{meta::kReplicationDocument};
   const std::string* stored = document(name);
   if (stored == nullptr) co_return Result<void>{};
+  if (is_preview_) {
+    Result<void> checked =
+        co_await context_.check_replication(context_.meta, account, *stored, context_.deadline());
+    co_return note_rejection(name, std::move(checked));
+  }
   Result<void> written = co_await context_.install_replication(
       context_.meta, bucket_.name, std::move(account), *stored, write_deadline());
   co_return note_rejection(name, std::move(written));
 }
 
-Task<Result<void>> BucketInstaller::store_notes() {
-  MirrorNotes notes;
+MirrorNotes BucketInstaller::notes() const {
+  MirrorNotes lost;
   for (const copy::SettingNote& note : state_.settings.notes) {
-    if (note.is_lost) notes.push_back({bucket_.name, note.setting, note.detail});
+    if (note.is_lost) lost.push_back({bucket_.name, note.setting, note.detail});
   }
+  return lost;
+}
+
+Task<Result<void>> BucketInstaller::store_notes() {
   MirrorStore store{context_};
-  co_return co_await store.put_notes("bucket/" + bucket_.name, std::move(notes));
+  co_return co_await store.put_notes("bucket/" + bucket_.name, notes());
 }
 
 Result<void> BucketInstaller::note_rejection(const std::string& setting, Result<void> outcome) {

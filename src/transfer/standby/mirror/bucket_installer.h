@@ -23,6 +23,8 @@ class BucketInstaller {
   // Without the settings that would delete, refuse or send something.
   Task<Result<void>> install();
   Task<Result<void>> install_for_promotion(Promotion promotion);
+  // Writes nothing, and returns the notes that the rules would add in a promotion.
+  Task<Result<MirrorNotes>> preview(Promotion promotion);
 
  private:
   Task<Result<void>> write_settings(std::string local_block);
@@ -35,7 +37,10 @@ class BucketInstaller {
   Task<Result<void>> write_notifications(access::AccessStatePtr identities);
   Task<Result<void>> write_logging();
   Task<Result<void>> write_replication(std::string account);
+  Task<Result<void>> write_rules(access::AccessStatePtr identities, Promotion promotion);
+  Task<Result<void>> keep_dropped_rules();
   Task<Result<void>> store_notes();
+  MirrorNotes notes() const;
 
   Result<void> note_rejection(const std::string& setting, Result<void> outcome);
   const std::string* document(const std::string& name) const;
@@ -44,6 +49,7 @@ class BucketInstaller {
   const MirrorContext& context_;
   BucketRecord bucket_;
   BucketState state_;
+  bool is_preview_ = false;
 };
 
 }  // namespace predastore::standby

@@ -264,4 +264,14 @@ Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
   co_return co_await installer.install_for_promotion(promotion);
 }
 
+Task<Result<MirrorNotes>> preview_settings(MirrorContext context, BucketRecord bucket,
+                                           std::int64_t rewound_to_ms, bool has_skipped,
+                                           bool has_unknown_tags) {
+  PREDA_CO_TRY(auto state, co_await fetch_bucket_state(&context, &bucket, rewound_to_ms));
+  if (!state) co_return MirrorNotes{};
+  BucketInstaller installer{context, std::move(bucket), *std::move(state)};
+  const BucketInstaller::Promotion promotion{has_unknown_tags, has_skipped};
+  co_return co_await installer.preview(promotion);
+}
+
 }  // namespace predastore::standby

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "kms/key_manager.h"
 #include "meta/client/requests.h"
+#include "standby/mirror/cluster_settings.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"
@@ -82,8 +83,11 @@ Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
   PREDA_CO_TRY(const auto buckets, co_await context->meta.list_buckets(context->deadline()));
   std::set<std::string> owners;
   for (const BucketRecord& bucket : buckets) owners.insert(bucket.owner);
+  PREDA_CO_TRY(const auto rejoin, co_await kRejoin.get(context->meta, context->deadline()));
   const IdentityPlanner planner = [&](const access::AccessState& local) {
-    return plan_mirroring(local, *source, owners);
+    IdentityPlan plan = plan_mirroring(local, *source, owners);
+    if (rejoin && !source->empty()) note_shared_key(local, *source, rejoin->root_key, plan.notes);
+    return plan;
   };
   PREDA_CO_TRY(const auto installed, co_await install_identities(context, &planner, fences));
   notes.insert(notes.end(), installed.notes.begin(), installed.notes.end());
@@ -211,7 +215,12 @@ IdentityMirror::IdentityMirror(MirrorContext context, bool follows_identities)
 // in force.
 Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overview,
                                           MirrorTimes times) {
-  PREDA_CO_CHECK(co_await update_cluster(*overview));
+  PREDA_CO_CHECK(co_await update_cluster(*overview, times));
+  if (const auto& reopening = overview->cluster.reopening) {
+    // The follower has read the spec after this overview. The next round repeats a failed request.
+    PREDA_CO_TRY(const auto own, co_await context_.meta.cluster_state(context_.deadline()));
+    (void)co_await origin->confirm_following(*reopening, to_hex(own.cluster_id.bytes));
+  }
   const std::uint64_t announced = overview->cluster.identity_generation;
   bool revokes = false;
   if (source_.generation == 0 || source_.generation != announced) {
@@ -233,7 +242,7 @@ Task<Result<void>> IdentityMirror::update(Origin* origin, const Overview* overvi
   co_return Result<void>{};
 }
 
-Task<Result<void>> IdentityMirror::update_cluster(const Overview& overview) {
+Task<Result<void>> IdentityMirror::update_cluster(const Overview& overview, MirrorTimes times) {
   s3::origin::Cluster cluster = overview.cluster;
   cluster.identity_generation = 0;
   std::string description = encode_json(cluster);
@@ -243,6 +252,7 @@ Task<Result<void>> IdentityMirror::update_cluster(const Overview& overview) {
   cluster.chain.insert(cluster.chain.begin(), cluster.id);
   std::string chain = fmt::format("{}", fmt::join(cluster.chain, ","));
   PREDA_CO_CHECK(co_await store.put_if_changed(s3::origin::kChain.key(), std::move(chain)));
+  PREDA_CO_CHECK(co_await record_cluster_settings(context_, &overview, times));
   PREDA_CO_TRY(const auto notes, co_await create_master_keys(&context_, cluster.master_keys));
   PREDA_CO_CHECK(co_await store.put_notes("access/master_keys", notes));
   retry_at_ = notes.empty() ? Instant::max() : context_.env.clock.now() + kMasterKeyRetryDelay;
@@ -346,6 +356,15 @@ Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewoun
                co_await store.fetch_history(kAccountHistories + local->first_account().id));
   const NamedValues source = history.state_at(rewound_to_ms).values;
   co_return co_await adopt_identities(&context, &source);
+}
+
+Task<Result<void>> demote_identities(MirrorContext context, std::string root_key,
+                                     std::int64_t started_ms) {
+  const IdentityPlanner planner = [&](const access::AccessState& local) {
+    return plan_demotion(local, root_key, started_ms);
+  };
+  PREDA_CO_CHECK(co_await install_identities(&context, &planner, true));
+  co_return Result<void>{};
 }
 
 Task<Result<void>> drop_identities(MirrorContext context) {

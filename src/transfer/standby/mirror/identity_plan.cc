@@ -260,6 +260,34 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
   return plan;
 }
 
+IdentityPlan plan_demotion(const access::AccessState& local, const std::string& root_key,
+                           std::int64_t started_ms) {
+  IdentityPlan plan;
+  for (const access::Record* record : local.list("")) {
+    const AccessRecord& stored = record->stored;
+    const meta::pb::AccessKey& key = stored.key();
+    const bool is_first = account_of(stored) == local.first_account().id;
+    const bool is_own_key =
+        is_first && key.user().empty() && (key.id() == root_key || key.created_ms() > started_ms);
+    const bool follows = (stored.has_key() && !is_own_key) || (stored.has_account() && !is_first) ||
+                         (stored.has_entity() && is_account_id(account_of(stored)));
+    if (follows && !record->is_mirrored())
+      plan.rows.emplace_back(record->name, encode_access_record(stored, true));
+  }
+  return plan;
+}
+
+void note_shared_key(const access::AccessState& local, const NamedValues& source,
+                     const std::string& id, MirrorNotes& notes) {
+  const access::Record* own = local.find(std::string{access_records::kKeys} + id);
+  if (own == nullptr || own->is_mirrored()) return;
+  std::erase_if(notes, [own](const MirrorNote& note) { return note.subject == own->name; });
+  const AccessRecord theirs = source_record(source, own->name);
+  if (!describe_revocation(own->key(), theirs).empty() ||
+      theirs.key().policy() != own->key().policy())
+    notes.push_back({"", own->name, kNotFollowedNote});
+}
+
 NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
                                NamedValues known) {
   for (const access::Record* record : local.list(access_records::kKeys)) {

@@ -26,6 +26,13 @@ IdentityPlan plan_mirroring(const access::AccessState& local, const NamedValues&
 // Makes the mirrored records local. Also adopts the options that `source` has turned on, and its
 // first account's public access block unless there is one here. Disables the source's standby keys.
 IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& source);
+// See demote_identities().
+IdentityPlan plan_demotion(const access::AccessState& local, const std::string& root_key,
+                           std::int64_t started_ms);
+// For a local key that the source has copied from here: leaves a note only once it is revoked
+// there.
+void note_shared_key(const access::AccessState& local, const NamedValues& source,
+                     const std::string& id, MirrorNotes& notes);
 
 // Updates `known`, the names of the mirrored keys that the operator has disabled. `installed` is
 // the state of the source that `local` was made from.

@@ -40,6 +40,9 @@ struct MirrorContext {
   Task<Result<void>> (*install_replication)(meta::Client& meta, std::string bucket,
                                             std::string account_id, std::string document,
                                             meta::WriteDeadline deadline) = nullptr;
+  // Returns the same error, but changes nothing.
+  Task<Result<void>> (*check_replication)(meta::Client& meta, std::string account_id,
+                                          std::string document, Instant deadline) = nullptr;
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
@@ -84,7 +87,7 @@ class IdentityMirror {
   Task<Result<void>> update(Origin* origin, const Overview* overview, MirrorTimes times);
 
  private:
-  Task<Result<void>> update_cluster(const Overview& overview);
+  Task<Result<void>> update_cluster(const Overview& overview, MirrorTimes times);
   // Returns whether the records may revoke access.
   Task<Result<bool>> record_history(const NamedValues& records, const std::string& first_account,
                                     MirrorTimes times);
@@ -145,6 +148,16 @@ Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewoun
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
                                     std::int64_t rewound_to_ms, bool has_skipped = false,
                                     bool has_unknown_tags = false);
+// The deferred settings that promote_settings() would not install now.
+Task<Result<MirrorNotes>> preview_settings(MirrorContext context, BucketRecord bucket,
+                                           std::int64_t rewound_to_ms, bool has_skipped,
+                                           bool has_unknown_tags);
+// The source's rules, if the promotion has dropped some of them. Otherwise empty.
+Task<Result<std::string>> fetch_dropped_rules(MirrorContext context, MirrorNote note);
+// The inverse of promote_identities(). Root keys stay local if they are `root_key`, or are newer
+// than `started_ms`.
+Task<Result<void>> demote_identities(MirrorContext context, std::string root_key,
+                                     std::int64_t started_ms);
 // For a stop: removes the mirrored identities. Accounts that own something become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 

@@ -182,4 +182,25 @@ Task<Result<void>> Origin::send_report(std::string report) {
   co_return Result<void>{};
 }
 
+Task<Result<bool>> Origin::claim_succession(std::string demotion, std::string standby) {
+  OriginQuery query = origin_query("claim");
+  query["demotion"] = std::move(demotion);
+  query["standby"] = std::move(standby);
+  PREDA_CO_TRY(const std::string body, co_await transport_->send(std::move(query)));
+  co_return parse_takeover(body);
+}
+
+Task<Result<void>> Origin::confirm_following(std::string reopening, std::string standby) {
+  OriginQuery query = origin_query("following");
+  query["reopening"] = std::move(reopening);
+  query["standby"] = std::move(standby);
+  PREDA_CO_CHECK(co_await transport_->send(std::move(query)));
+  co_return Result<void>{};
+}
+
+Task<Result<Succession>> Origin::fetch_succession() {
+  PREDA_CO_TRY(const std::string body, co_await transport_->send(origin_query("succession")));
+  co_return parse_succession(body);
+}
+
 }  // namespace predastore::standby

@@ -9,6 +9,7 @@
 
 #include "copy/source/source.h"
 #include "s3wire/origin_protocol.h"
+#include "standby/origin/demotion.h"
 
 namespace predastore::standby {
 
@@ -66,6 +67,10 @@ class Origin {
   // Brings `known` up to date. Without secrets, it has only the accounts.
   Task<Result<OriginIdentities>> fetch_identities(OriginIdentities known, bool has_secrets);
   Task<Result<void>> send_report(std::string report);  // see standby/origin/contacts.h
+  // See standby/origin/demotion.h.
+  Task<Result<bool>> claim_succession(std::string demotion, std::string standby);
+  Task<Result<void>> confirm_following(std::string reopening, std::string standby);
+  Task<Result<Succession>> fetch_succession();  // empty unless the source was promoted
 
   // As copy::Source::stop().
   void stop() { transport_->stop(); }

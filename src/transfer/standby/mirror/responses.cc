@@ -43,6 +43,7 @@ Result<void> decode_values(JsonMap<std::string>& values) {
 bool is_valid_cluster(const s3::origin::Cluster& cluster) {
   const auto is_short = [](const std::string& name) { return name.size() <= kOriginFieldMaxBytes; };
   return is_token(cluster.id) && is_token(cluster.recovery) &&
+         is_token(cluster.demotion.value_or("0")) && is_token(cluster.reopening.value_or("0")) &&
          is_account_id(cluster.first_account) && cluster.chain.size() <= kChainMax &&
          std::ranges::all_of(cluster.chain, is_token) &&
          cluster.master_keys.size() <= s3::origin::kMasterKeysMax &&
@@ -132,6 +133,17 @@ Result<s3::origin::IdentityPage> parse_identity_page(std::string_view body) {
   if (page.generation == 0) return invalid_response("the identities have no generation");
   PREDA_CHECK(decode_values(page.records));
   return page;
+}
+
+Result<bool> parse_takeover(std::string_view body) {
+  PREDA_TRY(const auto takeover, decode_response<s3::origin::Takeover>(body));
+  return takeover.is_granted;
+}
+
+Result<Succession> parse_succession(std::string_view body) {
+  PREDA_TRY(auto succession, decode_response<Succession>(body));
+  if (is_time(succession.complete_until_ms)) return succession;
+  return invalid_response("the time of its promotion is malformed");
 }
 
 }  // namespace predastore::standby

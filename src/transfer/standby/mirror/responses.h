@@ -19,5 +19,7 @@ Result<ChangePage> parse_change_page(std::string_view body, std::uint64_t from);
 // These two decode the values.
 Result<OriginSettings> parse_origin_settings(std::string_view body);
 Result<s3::origin::IdentityPage> parse_identity_page(std::string_view body);
+Result<bool> parse_takeover(std::string_view body);
+Result<Succession> parse_succession(std::string_view body);
 
 }  // namespace predastore::standby

@@ -30,6 +30,8 @@ void fuzz_responses(std::string_view text) {
   (void)parse_change_page(text, 1);
   (void)parse_identity_page(text);
   (void)parse_origin_settings(text);
+  (void)parse_takeover(text);
+  (void)parse_succession(text);
   const auto changes = decode_changes(text);
   if (!changes) return;
   PREDA_ASSERT(decode_changes(encode_changes(*changes)) == changes);

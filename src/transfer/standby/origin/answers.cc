@@ -17,6 +17,7 @@
 #include "meta/settings.h"
 #include "s3wire/origin_protocol.h"
 #include "standby/origin/contacts.h"
+#include "standby/origin/demotion.h"
 
 namespace predastore::s3::origin {
 namespace {
@@ -67,6 +68,9 @@ class Answer {
         time_ms_(meta.wall_now().time_since_epoch().count()) {}
 
   Task<Result<std::string>> overview() {
+    // Before the buckets, so that the feeds of a demoted cluster have their final ends.
+    PREDA_CO_TRY(const std::string stored, co_await setting(standby::kDemotion.key()));
+    PREDA_CO_TRY(const auto demotion, standby::kDemotion.decode(stored));
     pb::ListOrigins request;
     request.set_after(query_["after"]);
     PREDA_CO_TRY(pb::OriginPage found, co_await meta_.fetch(request, deadline_));
@@ -77,6 +81,10 @@ class Answer {
     }
     OverviewPage page{.time_ms = time_ms_, .is_last = !found.is_truncated()};
     PREDA_CO_TRY(page.cluster, co_await describe_cluster(found));
+    if (demotion && page.cluster.chain.empty()) {
+      page.cluster.demotion = demotion->id;
+      if (!demotion->awaited.empty()) page.cluster.reopening = demotion->reopening;
+    }
     std::vector<Bucket> buckets;
     for (const pb::OriginBucket& each : found.buckets()) {
       Bucket& bucket = buckets.emplace_back(listed_bucket(each));
@@ -177,7 +185,30 @@ class Answer {
     co_return encode_json(page);
   }
 
+  Task<Result<std::string>> claim() {
+    PREDA_CO_TRY(const bool is_granted,
+                 co_await standby::claim_succession(&meta_, query_["demotion"], query_["standby"],
+                                                    deadline_));
+    co_return encode_json(Takeover{is_granted});
+  }
+
+  Task<Result<std::string>> following() {
+    PREDA_CO_CHECK(co_await standby::confirm_following(&meta_, query_["reopening"],
+                                                       query_["standby"], deadline_));
+    co_return std::string{"{}"};
+  }
+
+  Task<Result<std::string>> succession() {
+    PREDA_CO_TRY(std::string stored, co_await setting(standby::kSuccessionDocument.key()));
+    if (stored.empty()) stored = "{}";
+    co_return stored;
+  }
+
  private:
+  Task<Result<std::string>> setting(std::string name) {
+    return standby::fetch_setting_text(&meta_, std::move(name), deadline_);
+  }
+
   Result<std::uint64_t> number(const std::string& name) {
     if (const auto value = parse_integer<std::uint64_t>(query_[name])) return *value;
     return make_error(ErrorCode::InvalidArgument, name + " must be a number.");
@@ -199,10 +230,10 @@ class Answer {
                     .recovery = found.recovery(),
                     .first_account = found.first_account(),
                     .identity_generation = found.access_generation()};
-    pb::GetSetting chain_request;
-    chain_request.set_name(kChain.key());
-    PREDA_CO_TRY(const auto chain, co_await meta_.fetch(std::move(chain_request), deadline_));
-    cluster.chain = split_at_commas(chain.value());
+    PREDA_CO_TRY(const std::string chain, co_await setting(kChain.key()));
+    cluster.chain = split_at_commas(chain);
+    PREDA_CO_TRY(const auto encrypts, co_await setting(meta::settings::kEncryptsByDefault.key()));
+    if (encrypts == "1") cluster.encrypts = true;
     pb::ListSettings keys_request;
     keys_request.set_prefix(std::string{meta::settings::kMasterKeyName});
     keys_request.set_max_entries(kMasterKeysMax);
@@ -233,6 +264,9 @@ Task<Result<std::string>> answer(meta::Client* meta, Parameters query, bool is_s
   if (part == "changes") co_return co_await response.changes();
   if (part == "settings") co_return co_await response.settings();
   if (part == "accounts") co_return co_await response.accounts();
+  if (part == "claim") co_return co_await response.claim();
+  if (part == "following") co_return co_await response.following();
+  if (part == "succession") co_return co_await response.succession();
   if (part != "identities")
     co_return make_error(ErrorCode::InvalidArgument, "This cluster does not know the request.");
   if (!is_secure)

@@ -1,0 +1,227 @@
+// Two sites that exchange their roles.
+#include <gmock/gmock.h>
+
+#include "admin/api/retained.h"
+#include "s3wire/dates.h"
+#include "sim/testing/import_source.h"
+
+namespace predastore::sim {
+namespace {
+
+// A cluster of one node that the other site can reach.
+class SwitchingSite : public ApiCluster {
+ public:
+  SwitchingSite(Scheduler& scheduler, outbound::FakeNetwork& network, std::uint8_t number)
+      : ApiCluster(scheduler, number, 1, &network, std::byte{number}),
+        network_(network),
+        host_("site" + std::to_string(number) + ".test") {
+    connect();
+  }
+  ~SwitchingSite() { disconnect(); }
+  SwitchingSite(const SwitchingSite&) = delete;
+  SwitchingSite& operator=(const SwitchingSite&) = delete;
+
+  void connect() {
+    network_.serve(host_, door()->host.process.executor(),
+                   [this](http::Exchange& exchange) { return serve(door(), &exchange); });
+  }
+  // Requests in flight end first, because the fake network does not notice a crash.
+  void disconnect() {
+    network_.remove(host_);
+    pass(200ms);
+  }
+  void crash() {
+    disconnect();
+    machines().kill(0, Cluster::Death::power);
+    recover();
+    connect();
+  }
+
+  // Returns the error, or an empty text.
+  template <class Request, class Response>
+  std::string send(admin::api::Endpoint<Request, Response> endpoint, const Request& body = {}) {
+    const auto response = call_admin(door(), endpoint, body);
+    return response ? "" : response.error().detail;
+  }
+  std::string follow(SwitchingSite& source, bool is_confirmed = false) {
+    const admin::api::CreateKey wanted{.root = true, .policy = R"({"Version": "2012-10-17",
+        "Statement": [{"Effect": "Allow", "Action": "predastore:ReadForStandby",
+        "Resource": "*"}]})"};
+    const auto key = call_admin(source.door(), admin::api::kCreateKey, wanted).value();
+    pass(2s);
+    return send(admin::api::kStartStandby, {.source = {"https://" + source.host_, "us-east-1",
+                                                       key.access_key_id, key.secret_access_key},
+                                            .accept_divergence = is_confirmed});
+  }
+  admin::api::StandbyStatus status() { return call_admin(door(), admin::api::kGetStandby).value(); }
+  bool reaches(const std::string& state) {
+    return holds_within(60s, [&] { return status().state == state; });
+  }
+  // Returns the complete time.
+  std::int64_t catch_up() {
+    pass(3s);
+    const std::int64_t now_ms = status().time_ms;
+    EXPECT_TRUE(holds_within(60s, [&] { return status().complete_until_ms > now_ms; }))
+        << encode_json(status());
+    return status().complete_until_ms.value_or(0);
+  }
+
+ private:
+  outbound::FakeNetwork& network_;
+  std::string host_;
+};
+
+class Switchover : public ::testing::Test {
+ protected:
+  Switchover() {
+    first_.create_versioned_bucket("old");
+    EXPECT_EQ(first_.request("PUT", "/flat").status, 200U);
+    const http::Headers default_type{{"content-type", "binary/octet-stream"}};
+    EXPECT_EQ(first_.request("PUT", "/flat/large", std::string(200'000, 'x'), default_type).status,
+              200U);
+    EXPECT_EQ(second_.follow(first_), "");
+    second_.catch_up();
+  }
+
+  // Returns the number of sites that accept a write.
+  int write_to_both() {
+    int accepted = 0;
+    for (SwitchingSite* site : {standby_, source_}) {
+      const std::string body = std::to_string(random_.next());
+      const std::string path =
+          (random_.chance(0.5) ? "/flat/k" : "/old/k") + std::to_string(random_.below(5));
+      const auto reply = site->request("PUT", path, body);
+      if (reply.status != 200) continue;
+      ++accepted;
+      acknowledged_[path] = body;
+      if (path.starts_with("/old"))
+        acknowledged_[path + "?versionId=" + std::string{reply.headers.get("x-amz-version-id")}] =
+            body;
+    }
+    return accepted;
+  }
+  void crash_a_site() {
+    first_.pass(random_.between(Duration{0ms}, Duration{1500ms}));
+    (random_.chance(0.5) ? first_ : second_).crash();
+  }
+  void switch_over(const std::function<void()>& after_step = [] {}) {
+    ASSERT_EQ(source_->send(admin::api::kDemoteStandby), "");
+    after_step();
+    ASSERT_EQ(write_to_both(), 0);
+    ASSERT_TRUE(first_.holds_within(
+        60s, [&] { return standby_->send(admin::api::kPromoteStandby).empty(); }));
+    after_step();
+    ASSERT_THAT(source_->send(admin::api::kPromoteStandby), ::testing::HasSubstr("announced"));
+    ASSERT_TRUE(standby_->reaches("promoted"));
+    std::swap(source_, standby_);
+    for (const auto& [path, body] : acknowledged_)
+      EXPECT_EQ(source_->request("GET", path).body, body) << path;
+    ASSERT_EQ(write_to_both(), 1);
+    ASSERT_EQ(standby_->follow(*source_), "");
+    after_step();
+    ASSERT_EQ(write_to_both(), 1);
+    expect_equal();
+  }
+  void expect_equal() {
+    standby_->catch_up();
+    for (const char* bucket : {"flat", "old"})
+      EXPECT_EQ(standby_->versions(bucket), source_->versions(bucket));
+  }
+  // After a promotion without a demotion.
+  void return_as_standby() {
+    ASSERT_TRUE(standby_->reaches("promoted"));
+    std::swap(source_, standby_);
+    EXPECT_THAT(standby_->follow(*source_), ::testing::HasSubstr("standby demote"));
+    ASSERT_EQ(standby_->send(admin::api::kDemoteStandby), "");
+    EXPECT_THAT(standby_->follow(*source_), ::testing::HasSubstr("kept as diverged"));
+    ASSERT_EQ(standby_->follow(*source_, true), "");
+    expect_equal();
+  }
+
+  Scheduler scheduler_{1};
+  SimRandom random_{1};
+  outbound::FakeNetwork network_;
+  SwitchingSite first_{scheduler_, network_, 1};
+  SwitchingSite second_{scheduler_, network_, 2};
+  SwitchingSite* source_ = &first_;
+  SwitchingSite* standby_ = &second_;
+  std::map<std::string, std::string> acknowledged_;  // by path
+};
+
+TEST_F(Switchover, ten_with_crashes_lose_no_write_and_never_open_both_sites) {
+  for (int round = 0; round < 10; ++round) {
+    SCOPED_TRACE(round);
+    for (int i = 0; i < 4; ++i) ASSERT_EQ(write_to_both(), 1);
+    ASSERT_NO_FATAL_FAILURE(switch_over([this] { crash_a_site(); }));
+    for (const auto& bucket : standby_->status().buckets) {
+      EXPECT_LT(bucket.bytes_copied, 100U);
+      EXPECT_EQ(bucket.diverged, 0U);
+    }
+  }
+}
+
+TEST_F(Switchover, a_demotion_is_undone_only_while_the_standby_follows) {
+  ASSERT_EQ(first_.send(admin::api::kDemoteStandby), "");
+  EXPECT_EQ(first_.request("PUT", "/another").status, 503U);
+  EXPECT_EQ(first_.request("DELETE", "/flat/large").status, 503U);
+  EXPECT_EQ(first_.request("GET", "/flat/large").status, 200U);
+  ASSERT_EQ(first_.send(admin::api::kPromoteStandby), "");
+  EXPECT_EQ(write_to_both(), 1);
+
+  ASSERT_EQ(first_.send(admin::api::kDemoteStandby), "");
+  first_.disconnect();
+  ASSERT_EQ(second_.send(admin::api::kPromoteStandby), "");
+  ASSERT_TRUE(second_.reaches("promoted"));
+  first_.connect();
+  EXPECT_THAT(first_.send(admin::api::kPromoteStandby), ::testing::HasSubstr("not confirmed"));
+  EXPECT_EQ(write_to_both(), 1);
+}
+
+TEST_F(Switchover, uncopied_writes_of_a_responding_source_prevent_a_promotion) {
+  ASSERT_EQ(second_.send(admin::api::kPauseStandby), "");
+  ASSERT_EQ(write_to_both(), 1);
+  EXPECT_THAT(second_.send(admin::api::kPromoteStandby), ::testing::HasSubstr("standby demote"));
+  ASSERT_EQ(first_.send(admin::api::kDemoteStandby), "");
+  EXPECT_THAT(second_.send(admin::api::kPromoteStandby), ::testing::HasSubstr("standby resume"));
+}
+
+TEST_F(Switchover, versions_that_only_the_old_source_has_do_not_expire) {
+  first_.disconnect();
+  ASSERT_EQ(first_.request("PUT", "/flat/late", "only here").status, 200U);
+  ASSERT_EQ(second_.send(admin::api::kPromoteStandby), "");
+  ASSERT_NO_FATAL_FAILURE(return_as_standby());
+  first_.connect();
+  first_.pass(2s);
+  ASSERT_EQ(second_.request("DELETE", "/flat/large").status, 204U);
+  ASSERT_EQ(first_.send(admin::api::kSetStandbyRetention, {1}), "");
+  first_.pass(30s);
+  const auto kept =
+      call_admin(first_.door(), admin::api::kListRetained, {}, "/v1/standby/buckets/flat/deleted")
+          .value();
+  ASSERT_EQ(kept.versions.size(), 1U);
+  EXPECT_TRUE(kept.versions[0].is_diverged);
+
+  ASSERT_NO_FATAL_FAILURE(switch_over());
+  ASSERT_TRUE(call_admin(first_.door(), admin::api::kRestoreRetained, {},
+                         "/v1/standby/buckets/flat/restore"));
+  EXPECT_EQ(first_.request("GET", "/flat/late").body, "only here");
+}
+
+TEST_F(Switchover, a_rewind_does_not_undo_the_rewind_of_an_earlier_promotion) {
+  const std::int64_t good_ms = second_.catch_up();
+  ASSERT_EQ(first_.request("DELETE", "/flat/large").status, 204U);
+  ASSERT_EQ(first_.request("PUT", "/flat/ransom", "note").status, 200U);
+  second_.catch_up();
+  ASSERT_EQ(second_.send(admin::api::kPromoteStandby, {.to = s3::iso8601(good_ms)}), "");
+  ASSERT_NO_FATAL_FAILURE(return_as_standby());
+  ASSERT_NO_FATAL_FAILURE(switch_over());
+
+  ASSERT_EQ(second_.send(admin::api::kRewindStandby, {s3::iso8601(second_.catch_up())}), "");
+  ASSERT_TRUE(second_.reaches("paused"));
+  EXPECT_EQ(second_.versions("flat"), first_.versions("flat"));
+  ASSERT_EQ(second_.send(admin::api::kResumeStandby), "");
+  expect_equal();
+}
+
+}  // namespace
+}  // namespace predastore::sim

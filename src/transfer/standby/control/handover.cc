@@ -1,0 +1,248 @@
+#include "standby/control/handover.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/text.h"
+#include "standby/mirror/cluster_settings.h"
+
+namespace predastore::standby {
+namespace {
+
+// Together they stay below the 25 s for which the CLI waits.
+constexpr Duration kHandoverCallTimeout = 4s;
+constexpr Duration kDrainTimeout = 8s;
+constexpr Duration kQuietPeriod = 2s;
+constexpr Duration kDrainPollInterval = 100ms;
+constexpr copy::SourceOptions kHandoverOptions{.connections_max = 1, .retry_timeout = 1s};
+
+Error handover_conflict(std::string detail) {
+  return make_error(ErrorCode::Conflict, std::move(detail));
+}
+
+bool has_same_buckets(const Overview& before, const Overview& after) {
+  return std::ranges::equal(before.buckets, after.buckets, [](const auto& left, const auto& right) {
+    return left.settings_digest == right.settings_digest && left.end == right.end;
+  });
+}
+
+// One request for a promotion.
+class Handover {
+ public:
+  Handover(const MirrorContext& context, request::Promote wanted)
+      : context_(context), clock_(context.env.clock), wanted_(std::move(wanted)) {}
+
+  Task<Result<SourceRole>> run(bool is_preview) {
+    PREDA_CO_CHECK(co_await refresh());
+    if (snapshot_.spec && snapshot_.state.has_feed && !is_promoting()) {
+      PREDA_CO_CHECK(co_await examine_source());
+    }
+    if (is_preview && role_ == SourceRole::draining && is_following()) co_return role_;
+    if (is_preview || snapshot_.spec) {
+      PREDA_CO_CHECK(decide_request(snapshot_, wanted_));
+    }
+    if (!wanted_.accepts_incomplete && !returns_to_past()) {
+      PREDA_CO_CHECK(check_nothing_is_lost());
+    }
+    if (is_preview) co_return role_;
+    if (!demotion_.empty()) {
+      const Result<void> claimed = co_await claim();
+      if (!claimed && !wanted_.accepts_incomplete) co_return claimed.error();
+      if (claimed && role_ == SourceRole::demoted && skipped_count() == 0 && !returns_to_past())
+        wanted_.demotion = demotion_;
+    }
+    const ControlRequest request = wanted_;
+    PREDA_CO_CHECK(co_await submit_request(&context_.meta, &clock_, request, context_.deadline()));
+    co_return role_;
+  }
+
+ private:
+  bool is_promoting() const {
+    const std::optional<Operation>& pending = snapshot_.spec->operation;
+    return pending && pending->kind == OperationKind::promote;
+  }
+  bool is_following() const {
+    return snapshot_.spec && !snapshot_.spec->operation && snapshot_.pause_reason().empty();
+  }
+  // The operator has then chosen to give up the later writes.
+  bool returns_to_past() const {
+    return wanted_.to_ms || (snapshot_.spec && snapshot_.spec->rewound_to_ms != 0);
+  }
+  std::uint64_t skipped_count() const {
+    std::uint64_t count = 0;
+    for (const auto& [name, progress] : snapshot_.buckets) count += progress.skipped.count();
+    return count;
+  }
+
+  Task<Result<void>> refresh() {
+    PREDA_CO_TRY(snapshot_, co_await fetch_snapshot(&context_.meta, &clock_, context_.deadline()));
+    co_return Result<void>{};
+  }
+
+  template <class T>
+  Task<Result<T>> call_source(Task<Result<T>> call) {
+    const Clock::TimerId timer =
+        clock_.call_at(clock_.now() + kHandoverCallTimeout, [this] { origin_->stop(); });
+    Result<T> response = co_await std::move(call);
+    clock_.cancel(timer);
+    co_return response;
+  }
+
+  Task<std::optional<Overview>> fetch_overview() {
+    auto fetched = co_await call_source(origin_->fetch_overview(snapshot_.spec->buckets));
+    std::optional<Overview> overview;
+    if (fetched) overview = *std::move(fetched);
+    if (overview && overview->cluster.id != snapshot_.state.source_cluster) overview.reset();
+    co_return overview;
+  }
+
+  Task<Result<void>> examine_source() {
+    auto origin = make_origin(context_.env, snapshot_.spec->source, kHandoverOptions);
+    if (!origin) co_return Result<void>{};
+    origin_ = *std::move(origin);
+    const std::optional<Overview> first = co_await fetch_overview();
+    if (!first) co_return co_await check_source_is_lost();
+    demotion_ = first->cluster.demotion.value_or("");
+    if (first->cluster.recovery != snapshot_.state.source_recovery) co_return Result<void>{};
+    if (returns_to_past()) {
+      role_ = demotion_.empty() ? SourceRole::open : SourceRole::demoted;
+    } else if (demotion_.empty()) {
+      PREDA_CO_CHECK(co_await watch_for_writes(&*first));
+    } else {
+      PREDA_CO_CHECK(co_await drain(&*first));
+    }
+    if (!returns_to_past() && is_caught_up(role_)) wanted_.keeps_latest = true;
+    co_return Result<void>{};
+  }
+
+  // This node alone may lack a route. The follower then keeps storing the times of its overviews.
+  Task<Result<void>> check_source_is_lost() {
+    if (!is_following() || wanted_.accepts_incomplete) co_return Result<void>{};
+    const std::int64_t failed_ms = context_.now_ms();
+    co_await sleep_for(clock_, kQuietPeriod);
+    PREDA_CO_CHECK(co_await refresh());
+    if (snapshot_.state.idle_until_ms <= failed_ms) co_return Result<void>{};
+    co_return handover_conflict(
+        "the source did not respond to this request, but the standby still copies from it. Repeat "
+        "the command, if necessary on another node, or pass --force");
+  }
+
+  Task<Result<void>> watch_for_writes(const Overview* first) {
+    co_await sleep_for(clock_, kQuietPeriod);
+    const std::optional<Overview> second = co_await fetch_overview();
+    PREDA_CO_CHECK(co_await refresh());
+    if (!second) co_return Result<void>{};
+    const bool is_idle = has_same_buckets(*first, *second) && has_copied_all(snapshot_, *second);
+    role_ = is_idle ? SourceRole::idle : SourceRole::writing;
+    co_return Result<void>{};
+  }
+
+  // The positions cover the objects regardless of any clock. The time covers settings and
+  // identities.
+  Task<Result<void>> drain(const Overview* last) {
+    role_ = SourceRole::draining;
+    const Instant until = clock_.now() + kDrainTimeout;
+    while (!has_copied_all(snapshot_, *last) || snapshot_.complete_until_ms() < last->time_ms) {
+      if (!is_following() || clock_.now() >= until) co_return Result<void>{};
+      co_await sleep_for(clock_, kDrainPollInterval);
+      PREDA_CO_CHECK(co_await refresh());
+    }
+    role_ = SourceRole::demoted;
+    co_return Result<void>{};
+  }
+
+  Result<void> check_nothing_is_lost() const {
+    if (role_ == SourceRole::writing)
+      return handover_conflict(
+          "the source has uncopied or continuing writes. Run `predastore standby demote` there, "
+          "and repeat this command. To leave those writes behind, pass --force");
+    if (role_ == SourceRole::draining)
+      return handover_conflict(fmt::format(
+          "the source is demoted, but this standby has not caught up. Run `predastore standby {}`, "
+          "and repeat this command. To leave the last writes behind, pass --force",
+          is_following() ? "status --wait" : "resume"));
+    if (role_ == SourceRole::demoted && skipped_count() > 0)
+      return handover_conflict(
+          fmt::format("{} of the source's versions cannot be copied; see `predastore standby "
+                      "problems`. To leave them at the source, pass --force",
+                      skipped_count()));
+    return {};
+  }
+
+  // Before the promotion, so that the source cannot open again, and no other standby takes over.
+  Task<Result<void>> claim() {
+    PREDA_CO_TRY(const auto own, co_await context_.meta.cluster_state(context_.deadline()));
+    const Result<bool> is_granted =
+        co_await call_source(origin_->claim_succession(demotion_, to_hex(own.cluster_id.bytes)));
+    if (!is_granted)
+      co_return handover_conflict(fmt::format(
+          "failed to announce the promotion to the source: {}. Repeat the command, or pass --force",
+          is_granted.error().detail));
+    if (*is_granted) co_return Result<void>{};
+    co_return handover_conflict(
+        "another standby has taken over, or the source accepts writes again. Run `predastore "
+        "standby status` there. If that site is lost, pass --force");
+  }
+
+  const MirrorContext& context_;
+  Clock& clock_;
+  request::Promote wanted_;
+  Snapshot snapshot_;
+  std::unique_ptr<Origin> origin_;
+  SourceRole role_ = SourceRole::unknown;
+  std::string demotion_;  // its id
+};
+
+}  // namespace
+
+bool has_copied_all(const Snapshot& snapshot, const Overview& overview) {
+  const auto is_copied = [&snapshot](const OriginBucket& source) {
+    const auto found = snapshot.buckets.find(source.name);
+    if (found == snapshot.buckets.end()) return false;
+    const BucketProgress& here = found->second;
+    return here.era != 0 && here.era == source.end.era && here.sequence >= source.end.sequence &&
+           here.source_incarnation == source.incarnation && !here.pass && here.failed.count() == 0;
+  };
+  const auto exists = [](const auto& each) { return !each.second.is_deleted; };
+  return std::ranges::all_of(overview.buckets, is_copied) &&
+         std::ranges::count_if(snapshot.buckets, exists) == std::ssize(overview.buckets);
+}
+
+Task<Result<SourceRole>> request_promotion(const ControlContext* context, request::Promote wanted,
+                                           bool is_preview) {
+  Handover handover{context->mirror, std::move(wanted)};
+  co_return co_await handover.run(is_preview);
+}
+
+Task<Result<MirrorNotes>> preview_dropped_settings(MirrorContext context,
+                                                   std::optional<std::int64_t> to_ms) {
+  PREDA_CO_TRY(Snapshot snapshot,
+               co_await fetch_snapshot(&context.meta, &context.env.clock, context.deadline()));
+  if (!snapshot.spec) co_return MirrorNotes{};
+  const std::int64_t time_ms = to_ms.value_or(snapshot.spec->rewound_to_ms);
+  snapshot.spec->rewound_to_ms = time_ms;
+  PREDA_CO_TRY(MirrorNotes notes, co_await preview_cluster_settings(context, time_ms));
+  PREDA_CO_TRY(const auto buckets, co_await context.meta.list_buckets(context.deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    const auto found = snapshot.buckets.find(bucket.name);
+    if (!bucket.is_standby || found == snapshot.buckets.end() || notes.size() >= kListedNotesMax)
+      continue;
+    if (found->second.is_deleted && time_ms == 0) continue;
+    // A history can change while it is read.
+    const auto added =
+        co_await preview_settings(context, bucket, time_ms, found->second.has_ever_skipped,
+                                  snapshot.has_unknown_tags(bucket.name));
+    if (!added && added.error().code != ErrorCode::Corruption) co_return added.error();
+    if (added)
+      notes.insert(notes.end(), added->begin(), added->end());
+    else
+      notes.push_back({bucket.name, "settings", "not checked: " + added.error().detail});
+  }
+  for (MirrorNote& note : notes) note.detail.insert(0, "after a promotion: ");
+  co_return notes;
+}
+
+}  // namespace predastore::standby

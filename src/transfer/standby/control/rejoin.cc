@@ -1,0 +1,118 @@
+#include "standby/control/rejoin.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "copy/control.h"
+#include "meta/client/requests.h"
+#include "meta/service/answers.h"
+#include "s3wire/dates.h"
+#include "s3wire/settings/settings.h"
+#include "standby/mirror/mirror_store.h"
+#include "standby/retain/retained_bucket.h"
+
+namespace predastore::standby {
+namespace {
+
+// Versions that an earlier promotion has hidden need a time of removal to expire.
+Task<Result<void>> retire_hidden_versions(const MirrorContext* context, jobs::JobControl* control,
+                                          BucketRecord bucket) {
+  RetainedBucket retained{context->env.clock, context->meta, std::move(bucket)};
+  meta::pb::ListRetained query;
+  query.set_removed_after_ms(kLatestMs - 1);
+  do {
+    PREDA_CO_CHECK(co_await control->step(0));
+    PREDA_CO_TRY(auto versions, co_await retained.next_page(&query));
+    PREDA_CO_CHECK(co_await retained.move(std::move(versions), ""));
+  } while (!query.cursor().empty());
+  co_return Result<void>{};
+}
+
+// Order of writes: the gate comes first, because the source's grants never covered the versions
+// that exist only here.
+Task<Result<void>> take_over_with_data(const MirrorContext* context, jobs::JobControl* control,
+                                       std::string name, std::int64_t started_ms) {
+  const meta::WriteDeadline until{context->env.clock.now() + 5s};
+  ReadGate gate{*context};
+  const std::vector<std::string> names{name};
+  const MirrorTimes times{started_ms};
+  PREDA_CO_CHECK(co_await gate.withhold(names, times));
+  meta::pb::BeginStandby command;
+  command.set_bucket(name);
+  command.set_rejoined_ms(started_ms);
+  PREDA_CO_TRY(const BucketRecord bucket,
+               co_await meta::decoded(context->meta.submit(std::move(command), until)));
+  const meta::BucketDocumentChange no_logging{name, std::string{s3::kLoggingSetting}, std::nullopt,
+                                              std::nullopt};
+  const meta::WriteDeadline fenced = copy::import_deadline(bucket, context->deadline());
+  PREDA_CO_CHECK(co_await context->meta.set_bucket_document(no_logging, fenced));
+  PREDA_CO_CHECK(co_await copy::abort_staged(context->meta, bucket, context->deadline()));
+  co_return co_await retire_hidden_versions(context, control, bucket);
+}
+
+}  // namespace
+
+bool is_rejoining(const Succession& succession, const Spec& spec, const std::string& bucket) {
+  const auto selects = [&bucket](const std::vector<std::string>& names) {
+    return names.empty() || std::ranges::count(names, bucket) > 0;
+  };
+  return selects(succession.buckets) && selects(spec.buckets);
+}
+
+Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession, bool is_confirmed,
+                         meta::StandbyDocuments& documents) {
+  const bool may_diverge = succession.demotion != demotion.id;
+  if (may_diverge && !is_confirmed)
+    return make_error(
+        ErrorCode::InvalidArgument,
+        fmt::format("the source may lack data of this cluster: its copy was {} when it was "
+                    "promoted. Versions that it lacks leave their buckets here, and are kept as "
+                    "diverged until you purge them. Its settings and identities replace those "
+                    "here, and incomplete uploads are aborted. Confirm with --yes",
+                    succession.complete_until_ms == 0
+                        ? "incomplete"
+                        : "complete until " + s3::iso8601(succession.complete_until_ms)));
+  documents.values.emplace_back(kRejoin.key(), encode_json(Rejoin{succession}));
+  if (may_diverge) documents.values.emplace_back(meta::kMayDiverge.key(), "1");
+  return {};
+}
+
+Task<Result<void>> prepare_rejoin(MirrorContext context, const Spec* spec,
+                                  jobs::JobControl* control) {
+  PREDA_CO_TRY(auto rejoin, co_await kRejoin.get(context.meta, context.deadline()));
+  if (!rejoin || rejoin->is_prepared) co_return Result<void>{};
+  Store store{context.meta};
+  PREDA_CO_TRY(const auto buckets, co_await context.meta.list_buckets(context.deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    if (!is_rejoining(rejoin->succession, *spec, bucket.name)) continue;
+    PREDA_CO_TRY(const auto followed, co_await store.bucket(bucket.name, context.deadline()));
+    if (followed || bucket.created_ms > spec->started_ms) continue;
+    PREDA_CO_CHECK(co_await take_over_with_data(&context, control, bucket.name, spec->started_ms));
+  }
+  if (spec->follows_identities && rejoin->succession.has_identities) {
+    PREDA_CO_TRY(const auto declared,
+                 co_await meta::settings::kDeclaredRootKey.get(context.meta, context.deadline()));
+    rejoin->root_key = declared.value_or("");
+    PREDA_CO_CHECK(co_await demote_identities(context, rejoin->root_key, spec->started_ms));
+  }
+  PREDA_CO_CHECK(co_await control->wait(kAccessCacheAge));
+  rejoin->is_prepared = true;
+  MirrorStore documents{context};
+  co_return co_await documents.put_if_changed(kRejoin.key(), encode_json(*rejoin));
+}
+
+Task<Result<bool>> conclude_rejoin(MirrorContext context, const Spec* spec) {
+  Store store{context.meta};
+  PREDA_CO_TRY(const auto may_diverge,
+               co_await meta::kMayDiverge.get(context.meta, context.deadline()));
+  if (!may_diverge) co_return true;
+  PREDA_CO_TRY(const State state, co_await store.state(context.deadline()));
+  if (complete_until(*spec, state) == 0) co_return false;
+  MirrorStore documents{context};
+  PREDA_CO_CHECK(co_await documents.put_if_changed(meta::kMayDiverge.key(), ""));
+  co_return true;
+}
+
+}  // namespace predastore::standby
