@@ -29,7 +29,7 @@ bool is_refusal(const Error& error) {
          code == ErrorCode::Unauthorized || code == ErrorCode::StaleEpoch ||
          code == ErrorCode::Unavailable || code == ErrorCode::AlreadyExists ||
          reason_of(error) == Reason::no_object_lock || reason_of(error) == Reason::quota_exceeded ||
-         reason_of(error) == Reason::feed_full;
+         reason_of(error) == Reason::feed_full || reason_of(error) == Reason::cluster_demoted;
 }
 
 // What is larger than all that the bucket may hold is refused before it is read. Apply knows what
@@ -367,7 +367,11 @@ Task<Result<meta::ObjectAndLayouts>> ChunkedObjectStore::fetch_first_layouts(con
 
 Task<Result<std::unique_ptr<ObjectReader>>> ChunkedObjectStore::open(ObjectName name,
                                                                      ReadScope scope) {
-  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await fetch_first_layouts(name, scope));
+  auto fetching =
+      name.retained_id == RetainedId{}
+          ? fetch_first_layouts(name, scope)
+          : meta_.get_listed(name.bucket, name.key, {}, name.retained_id, 0, meta_deadline());
+  PREDA_CO_TRY(meta::ObjectAndLayouts found, co_await std::move(fetching));
   std::unique_ptr<ObjectReader> reader = std::make_unique<ChunkedObjectReader>(
       *this, std::move(name.bucket), std::move(name.key), std::move(found));
   co_return std::move(reader);

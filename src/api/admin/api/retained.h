@@ -30,10 +30,11 @@ struct RetainedVersion {
   std::optional<std::int64_t> removed_ms{};       // Absent if the source has not removed it.
   std::optional<std::int64_t> retain_until_ms{};  // Of its Object Lock.
   bool has_legal_hold = false;
+  bool is_diverged = false;  // The promoted site may never have had it. Only a purge deletes it.
 };
 BOOST_DESCRIBE_STRUCT(RetainedVersion, (),
                       (id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms,
-                       removed_ms, retain_until_ms, has_legal_hold))
+                       removed_ms, retain_until_ms, has_legal_hold, is_diverged))
 
 struct RetainedVersions {
   std::vector<RetainedVersion> versions{};
@@ -48,8 +49,10 @@ struct RestoreRetained {
   std::optional<std::uint64_t> id{};  // This version of the selected key, instead of the newest.
   std::string into{};                 // A prefix for the keys of the restored objects.
   bool force = false;                 // Restore even if the bucket has had another owner.
+  // Copy the versions to this local bucket. They stay retained, and the standby keeps running.
+  std::optional<std::string> to_bucket{};
 };
-BOOST_DESCRIBE_STRUCT(RestoreRetained, (), (select, id, into, force))
+BOOST_DESCRIBE_STRUCT(RestoreRetained, (), (select, id, into, force, to_bucket))
 
 struct UnrestoredKey {
   std::string key{};

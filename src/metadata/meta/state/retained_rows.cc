@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta/standby.h"
 #include "meta/state/locks.h"
+#include "meta/state/transaction.h"
 
 namespace predastore::meta {
 namespace {
@@ -17,6 +19,19 @@ std::string removal_row_key(const BucketRecord& bucket, const ObjectRecord& reco
          keys::be64(~record.retained_id.value());
 }
 
+std::string encode_live_name(const std::string& key, const ObjectRecord& record) {
+  pb::VersionName name;
+  name.set_key(key);
+  name.set_version_id(record.version_selector());
+  return encode_record(std::move(name));
+}
+
+std::string marker_row_key(const BucketRecord& bucket, const std::string& key,
+                           const ObjectRecord& record) {
+  return keys::marker_index(bucket.incarnation) + keys::latest_first(record.appeared_ms) +
+         keys::terminated(key) + record.position;
+}
+
 }  // namespace
 
 namespace keys {
@@ -28,6 +43,10 @@ std::string removal_index(Incarnation incarnation) { return "k" + be64(incarnati
 std::string marker_index(Incarnation incarnation) { return "l" + be64(incarnation.value()); }
 std::string latest_first(std::int64_t time_ms) {
   return be64(~static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 0)));
+}
+std::string changes_at(Incarnation incarnation, std::int64_t time_ms) {
+  return "n" + be64(incarnation.value()) +
+         be64(static_cast<std::uint64_t>(std::max<std::int64_t>(time_ms, 0)));
 }
 
 }  // namespace keys
@@ -55,9 +74,13 @@ void note_owner_change(State& state, const BucketRecord& bucket) {
 void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
                   ObjectRecord record) {
   pb::RetainedState retained = load_retained_state(state, bucket);
+  if (record.appeared_ms < retained.rejoined_ms() && !record.is_retained() &&
+      !record.is_delete_marker && state.view().has(kTopology, keys::setting(kMayDiverge.name)))
+    record.is_diverged = true;
   retained.set_last_id(retained.last_id() + 1);
   retained.set_versions(retained.versions() + 1);
   retained.set_bytes(retained.bytes() + record.size_bytes);
+  if (record.is_diverged) retained.set_diverged(retained.diverged() + 1);
   record.retained_id = RetainedId{retained.last_id()};
   put_retained_state(state, bucket, std::move(retained));
 
@@ -72,23 +95,32 @@ void erase_retained(State& state, const BucketRecord& bucket, const std::string&
                     const ObjectRecord& record) {
   pb::RetainedState retained = load_retained_state(state, bucket);
   retained.set_versions(retained.versions() - 1);
+  if (record.is_diverged) retained.set_diverged(retained.diverged() - 1);
   retained.set_bytes(retained.bytes() - record.size_bytes);
   put_retained_state(state, bucket, std::move(retained));
   state.view().erase(kCompleted, removal_row_key(bucket, record));
   VersionRows{state, bucket}.erase(key, {record, false});
 }
 
-void index_marker(State& state, const BucketRecord& bucket, const std::string& key,
-                  const ObjectRecord& record, bool is_live) {
-  if (!record.is_delete_marker || record.appeared_ms == 0) return;
-  std::string row_key = keys::marker_index(bucket.incarnation) +
-                        keys::latest_first(record.appeared_ms) + keys::terminated(key) +
-                        record.position;
-  if (!is_live) return state.view().erase(kCompleted, std::move(row_key));
-  pb::VersionName name;
-  name.set_key(key);
-  name.set_version_id(record.version_selector());
-  state.view().put(kCompleted, std::move(row_key), encode_record(std::move(name)));
+// The index of changes replaces that of delete markers, which only older builds read.
+void index_version(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                   const ObjectRecord& record, bool is_live) {
+  const std::int64_t changed_ms = record.changed_ms();
+  if (changed_ms == 0) return;
+  StateView& view = txn.state.view();
+  if (record.is_delete_marker && !is_live)
+    view.erase(kCompleted, marker_row_key(bucket, key, record));
+  if (!txn.has_reached(feature::kConsistentPromotion)) {
+    if (record.is_delete_marker && is_live)
+      view.put(kCompleted, marker_row_key(bucket, key, record), encode_live_name(key, record));
+    return;
+  }
+  std::string row_key = keys::changes_at(bucket.incarnation, changed_ms) + keys::terminated(key) +
+                        record.version_selector();
+  if (!is_live) return view.erase(kCompleted, std::move(row_key));
+  const std::int64_t after_ms = load_retained_state(txn.state, bucket).indexed_after_ms();
+  if (after_ms != 0 && changed_ms > after_ms)
+    view.put(kCompleted, std::move(row_key), encode_live_name(key, record));
 }
 
 std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,
@@ -111,6 +143,7 @@ bool is_retained_expired(const ObjectRecord& record, const pb::RetainedState& re
   if (!cutoff_ms || record.removed_ms > *cutoff_ms) return false;
   // The source can influence the times above, but not this one.
   if (retained.ended_ms() == 0 && safe_time_ms - record.retained_ms < terms.keep_ms()) return false;
+  if (record.is_diverged && !terms.is_purge()) return false;
   ObjectLock lock = record.lock;
   if (terms.is_purge()) lock.legal_hold = LegalHold::off;
   return check_removable(lock, safe_time_ms, terms.is_purge()).has_value();

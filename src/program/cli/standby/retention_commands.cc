@@ -40,7 +40,8 @@ int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucke
       bytes += version.size_bytes;
       table.add(version.id, time_text(version.appeared_ms),
                 time_text(version.removed_ms.value_or(0)),
-                version.is_delete_marker ? "marker" : size_text(version.size_bytes), version.key);
+                version.is_delete_marker ? "marker" : size_text(version.size_bytes),
+                version.key + (version.is_diverged ? "  (diverged)" : ""));
     }
     if (count > 0) table.print();
     all.expires_ms = page.expires_ms;
@@ -52,7 +53,8 @@ int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucke
   }
   fmt::print("Retained versions: {} ({}).\n", count, size_text(bytes));
   if (count > 0 && all.expires_ms)
-    fmt::print("They expire at {} UTC, unless they are locked.\n", time_text(*all.expires_ms));
+    fmt::print("They expire at {} UTC, unless they are locked or diverged.\n",
+               time_text(*all.expires_ms));
   return kExitOk;
 }
 
@@ -130,24 +132,28 @@ void add_retention_commands(Command& standby) {
   deleted.runs(list_deleted_versions, deleted.argument("BUCKET", "Bucket name"), request.select);
   add_retained_selection(deleted, request.select);
   deleted.footer(
-      "The source has deleted or replaced these versions, or a rewind has hidden them.\n\n"
+      "The source has deleted or replaced these versions, or a rewind or promotion hid them.\n\n"
       "EXAMPLES\n"
       "    predastore standby deleted photos --prefix 2026/");
 
-  ClusterCommand restore{standby, "restore", "Restore retained versions after a promotion or stop"};
+  ClusterCommand restore{standby, "restore", "Restore retained versions"};
   restore.runs(restore_deleted_versions, restore.argument("BUCKET", "Bucket name"), request);
   add_retained_selection(restore, request.select);
   restore.option("--id", request.id, "Restore the version with this ID")
       .needs("--key")
       .excludes("--at");
   restore.option("--into", request.into, "Prepend this prefix to the restored keys");
+  restore.option_as<std::string>(
+      "--to-bucket", request.to_bucket,
+      "Copy the versions to this local bucket. Required while BUCKET is a standby");
   restore.flag("--force", request.force,
-               "Restore even if the bucket has belonged to another account");
+               "Restore even if another account could then read the objects");
   restore.footer(
       "The newest selected version of each key becomes a new object. Keys that have an object\n"
       "are skipped. Exits with 1 if a key failed, or if nothing was restored.\n\n"
       "EXAMPLES\n"
       "    predastore standby restore photos --key 2026/cat.jpg\n"
+      "    predastore standby restore photos --key 2026/cat.jpg --to-bucket recovered\n"
       "    predastore standby restore photos --at 2026-01-31T12:00:00Z --into recovered/");
 
   ClusterCommand purge{standby, "purge", "Permanently delete the retained versions of a bucket"};
@@ -155,7 +161,8 @@ void add_retention_commands(Command& standby) {
   purge.runs(purge_deleted_versions, bucket, purge.flag("--yes", "Confirm the deletion"));
   purge.footer(
       "Overrides legal holds and governance retention, but not compliance retention. While the\n"
-      "bucket is a standby, versions within --keep-deleted stay.\n\n"
+      "bucket is a standby, versions within --keep-deleted stay. It also deletes diverged "
+      "versions.\n\n"
       "EXAMPLES\n"
       "    predastore standby purge photos --yes");
 }

@@ -17,9 +17,11 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
                co_await standby::fetch_snapshot(&host->meta, &host->env.clock, deadline));
   if (!snapshot.spec) co_return judge_standby(snapshot);
   const auto notes = co_await standby::fetch_mirror_notes(&host->meta, deadline);
-  if (notes) co_return judge_standby(snapshot, *notes);
-  FeatureHealth health = judge_standby(snapshot);
-  health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  const auto uses = co_await host->meta.bucket_uses(0, deadline);
+  FeatureHealth health = notes ? judge_standby(snapshot, *notes) : judge_standby(snapshot);
+  if (!notes)
+    health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
 
@@ -41,6 +43,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
       {host.env, host.meta, shared.key_service, &host.identities, &sources},
       {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
+  context.mirror.check_replication = replication::check_rules;
   context.mirror.region = host.options.config.region;
   context.mirror.install_replication = replication::install_rules;
   copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
@@ -48,7 +51,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   workers.message = rpc::MessageType::standby_order;
 
   registry.task(worker);
-  registry.task(registry.create<standby::Reporter>(host.env, host.meta, host.is_leader));
+  registry.task(registry.create<standby::Reporter>(host.env, workers, host.is_leader));
   registry.job(JobKind::standby,
                std::bind_front(standby::run_standby_job, context.mirror, workers));
   registry.messages({workers.message}, worker);
@@ -57,7 +60,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   registry.health({"remote standbys", std::bind_front(check_remote_standbys, &host)});
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
   registry.on(Event::draining, [&sources] { sources.stop(); });
-  attach_standby_retention(registry, host);
+  attach_standby_retention(registry, host, shared);
 }
 
 }  // namespace predastore::features

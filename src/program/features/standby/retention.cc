@@ -10,12 +10,12 @@
 #include "features/standby/routes.h"
 #include "meta/standby.h"
 #include "standby/retain/expiry.h"
-#include "standby/retain/restore.h"
+#include "standby/retain/restore_copy.h"
 
 namespace predastore::features {
 namespace {
 
-using RetainedCall = admin::FeatureCall<standby::RetainedExpiry>;
+using RetainedCall = admin::FeatureCall<standby::RestoreContext>;
 
 Result<std::string> decode_retained_token(const std::string& text) {
   if (auto token = from_base64(text)) return *std::move(token);
@@ -51,14 +51,16 @@ Task<Result<meta::RetainedSummary>> fetch_retained_summary(const RetainedCall& c
 
 api::RetainedVersion retained_version_body(const meta::ListedVersion& version) {
   const ObjectRecord& record = version.record;
-  api::RetainedVersion body{.id = record.retained_id.value(),
-                            .key = version.key,
-                            .version_id = record.version_selector(),
-                            .is_delete_marker = record.is_delete_marker,
-                            .size_bytes = record.size_bytes,
-                            .etag = record.etag,
-                            .appeared_ms = record.appeared_ms,
-                            .has_legal_hold = record.lock.legal_hold == LegalHold::on};
+  api::RetainedVersion body{
+      .id = record.retained_id.value(),
+      .key = version.key,
+      .version_id = record.version_selector(),
+      .is_delete_marker = record.is_delete_marker,
+      .size_bytes = record.size_bytes,
+      .etag = record.etag,
+      .appeared_ms = record.appeared_ms > 1 ? record.appeared_ms : record.last_modified_ms,
+      .has_legal_hold = record.lock.legal_hold == LegalHold::on,
+      .is_diverged = record.is_diverged};
   if (record.removed_ms != kLatestMs) body.removed_ms = record.removed_ms;
   if (record.lock.retention.mode != RetentionMode::none)
     body.retain_until_ms = record.lock.retention.until_ms;
@@ -95,8 +97,10 @@ Task<Result<api::RestoredObjects>> restore_retained_versions(const RetainedCall&
                                   .into = request.into,
                                   .accepts_other_owner = request.force};
   PREDA_CO_TRY(restore.selection, retained_selection(call, request.select));
-  PREDA_CO_TRY(const auto page,
-               co_await standby::restore_retained(&call.env.clock, &call.meta, std::move(restore)));
+  auto restoring = request.to_bucket
+                       ? standby::copy_retained(&call.feature, restore, *request.to_bucket)
+                       : standby::restore_retained(&call.env.clock, &call.meta, restore);
+  PREDA_CO_TRY(const auto page, co_await std::move(restoring));
   api::RestoredObjects body{.restored = page.objects,
                             .next_token = encode_retained_token(page.token)};
   for (const auto& [key, error] : page.skipped) {
@@ -121,7 +125,7 @@ Task<Result<api::PurgedVersions>> purge_retained_versions(const RetainedCall& ca
 
 }  // namespace
 
-void attach_standby_retention(Registry& registry, const Host& host) {
+void attach_standby_retention(Registry& registry, const Host& host, Shared& shared) {
   // These routes reveal and change the objects of every account.
   constexpr RouteOptions kChanging{.feature = feature::kStandby, .sessions = Sessions::never};
   static constexpr std::array kRoutes{
@@ -131,7 +135,8 @@ void attach_standby_retention(Registry& registry, const Host& host) {
           {.feature = feature::kStandby, .sessions = Sessions::never, .is_read_only = true}),
       route<restore_retained_versions>(
           api::kRestoreRetained, Audience::operators, "predastore:PromoteStandby",
-          "Restore a page of retained versions after the standby has ended. The newest selected "
+          "Restore a page of retained versions to another bucket or, after the standby has ended, "
+          "in place. The newest selected "
           "version of each key becomes a new object, unless the key has one.",
           kChanging),
       route<purge_retained_versions>(
@@ -139,10 +144,11 @@ void attach_standby_retention(Registry& registry, const Host& host) {
           "Permanently delete a page of retained versions. Versions with a compliance retention "
           "stay, and so do those that a running standby still keeps.",
           kChanging)};
-  auto& expiry =
-      registry.create<standby::RetainedExpiry>(host.env.clock, host.meta, host.is_leader);
-  registry.task(expiry);
-  registry.routes<standby::RetainedExpiry>(kRoutes, expiry);
+  registry.task(
+      registry.create<standby::RetainedExpiry>(host.env.clock, host.meta, host.is_leader));
+  auto& context = registry.create<standby::RestoreContext>(
+      standby::RestoreContext{host.env, host.meta, host.objects, shared.key_service});
+  registry.routes<standby::RestoreContext>(kRoutes, context);
 }
 
 }  // namespace predastore::features

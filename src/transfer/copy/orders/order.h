@@ -21,9 +21,10 @@ enum class Action : std::uint8_t {
   verify,   // standby: compares, and changes nothing
   send,     // replication
   recheck,  // replication: after a request may have arrived late
+  forward,  // Source::forward(), from feature::kResumedCopies on
 };
-constexpr std::array<std::string_view, 9> json_names(Action /*tag*/) {
-  return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck"};
+constexpr std::array<std::string_view, 10> json_names(Action /*tag*/) {
+  return {"", "copy", "remove", "mark", "check", "sync", "verify", "send", "recheck", "forward"};
 }
 inline constexpr const char* kUnknownTask =
     "a node does not know the task or its result. Run the same release on all nodes";
@@ -35,8 +36,13 @@ struct SyncRequest {
   std::int64_t first_ms = 0;  // of the first and the last write or removal
   std::int64_t last_ms = 0;
   std::optional<std::int64_t> removed_ms{};  // absent: the feed has not reported a removal yet
+  std::string renamed_from{};                // a key that may have the same data here
+  std::int64_t first_row_ms = 0;             // of the first and the last change of any kind
+  std::int64_t last_row_ms = 0;
 };
-BOOST_DESCRIBE_STRUCT(SyncRequest, (), (expected, after_ms, first_ms, last_ms, removed_ms))
+BOOST_DESCRIBE_STRUCT(SyncRequest, (),
+                      (expected, after_ms, first_ms, last_ms, removed_ms, renamed_from,
+                       first_row_ms, last_row_ms))
 
 struct VersionTask {
   Action action{};
@@ -46,6 +52,21 @@ struct VersionTask {
   std::optional<SyncRequest> sync{};
 };
 BOOST_DESCRIBE_STRUCT(VersionTask, (), (action, version, position, argument, sync))
+
+// Of the transfers in an urgent order.
+enum class TransferSize : std::uint8_t { small, medium, large };
+constexpr std::array<std::string_view, 3> json_names(TransferSize /*tag*/) {
+  return {"small", "medium", "large"};
+}
+inline constexpr std::array kTransferSizes{TransferSize::small, TransferSize::medium,
+                                           TransferSize::large};
+constexpr TransferSize transfer_size_of(std::uint64_t size_bytes) {
+  if (size_bytes <= 64U << 10) return TransferSize::small;
+  return size_bytes < 4U << 20 ? TransferSize::medium : TransferSize::large;
+}
+
+// Each lane has separate slots and connections, so no order waits for those of another lane.
+inline constexpr std::size_t kOrderLanes = 1 + kTransferSizes.size();
 
 struct OrderContext {
   std::string bucket{};
@@ -58,11 +79,14 @@ struct OrderContext {
   std::string argument{};  // for a TaskRunner
   // Two workers must never synchronize one version, so a lost order of a standby is not sent again.
   bool is_standby = false;
-  bool is_urgent = false;  // has separate slots and connections, so that no pass delays it
+  bool is_urgent = false;  // no pass delays it
+  TransferSize size{};
+
+  std::size_t lane() const { return is_urgent ? 1 + static_cast<std::size_t>(size) : 0; }
 };
 BOOST_DESCRIBE_STRUCT(OrderContext, (),
                       (bucket, incarnation, import_epoch, source, source_bucket, checks_etags,
-                       verifies_bytes, argument, is_standby, is_urgent))
+                       verifies_bytes, argument, is_standby, is_urgent, size))
 
 // The tasks of a key are adjacent, and start in order. Any task can be repeated.
 struct Order {
@@ -78,16 +102,21 @@ struct OrderRequest {
   bool cancels = false;
   std::uint64_t bytes_per_second = 0;  // of all orders of the worker; 0: no limit
   std::uint32_t requests_max = 0;
+  std::optional<std::int64_t> held_after_ms{};  // see OrderScope::wait_while_held()
+  bool is_forwarding = false;  // the order is exempt from the limits, and does not change them
 };
-BOOST_DESCRIBE_STRUCT(OrderRequest, (), (id, order, cancels, bytes_per_second, requests_max))
+BOOST_DESCRIBE_STRUCT(OrderRequest, (),
+                      (id, order, cancels, bytes_per_second, requests_max, held_after_ms,
+                       is_forwarding))
 
 struct TaskResult {
   Outcome outcome{};
   std::string detail{};
   std::uint64_t fingerprint = 0;  // of what Action::verify has found on both sides
   bool is_removal_late = false;   // the source may have removed it before the recorded time
+  bool is_ahead = false;          // the source no longer had the state of the last row
 };
-BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late))
+BOOST_DESCRIBE_STRUCT(TaskResult, (), (outcome, detail, fingerprint, is_removal_late, is_ahead))
 
 struct OrderStatus {
   bool has_ended = false;

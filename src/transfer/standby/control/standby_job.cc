@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,10 +15,13 @@
 #include "copy/control.h"
 #include "copy/orders/order_sender.h"
 #include "jobs/job_runner.h"
+#include "standby/control/promotion_plan.h"
+#include "standby/control/rejoin.h"
 #include "standby/control/reporter.h"
 #include "standby/control/snapshot.h"
 #include "standby/follow/follower.h"
 #include "standby/follow/verifier.h"
+#include "standby/mirror/cluster_settings.h"
 #include "standby/mirror/mirror.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/retain/rewind.h"
@@ -66,7 +68,12 @@ class Supervisor {
       if (!spec || spec->operation) co_return Result<void>{};
       PREDA_CO_CHECK(co_await sender_.refresh(spec->bytes_per_second, spec->requests_per_node));
       steer_verifier(*spec);
-      PREDA_CO_CHECK(steer_follower(*spec, restored || !spec->pause_reason.empty()));
+      const bool is_paused = restored || !spec->pause_reason.empty();
+      if (!is_paused && !has_rejoined_) {
+        PREDA_CO_CHECK(co_await prepare_rejoin(mirror_, &*spec, &control_));
+        PREDA_CO_TRY(has_rejoined_, co_await conclude_rejoin(mirror_, &*spec));
+      }
+      PREDA_CO_CHECK(steer_follower(*spec, is_paused));
       PREDA_CO_CHECK(co_await control_.wait(kSpecPollInterval));
     }
   }
@@ -132,66 +139,10 @@ class Supervisor {
   copy::OrderSender sender_;
   std::unique_ptr<Follower> follower_;
   Instant restart_at_{};
+  bool has_rejoined_ = false;  // or has no need to
   std::unique_ptr<Verifier> verifier_;
   std::uint64_t verified_id_ = 0;  // reset if the last verifier may have missed a bucket
   TaskGroup tasks_;
-};
-
-// For one attempt at a promotion: undoes the deletions after the complete time, except where the
-// objects could get readers that they never had. The arguments outlive this. Used on one loop.
-class Undeleter {
- public:
-  Undeleter(const MirrorContext& context, const RewindContext& rewinder, const Snapshot& snapshot)
-      : context_(context), rewinder_(rewinder), snapshot_(snapshot) {}
-
-  // Stores a note if it leaves deletions in place. It can be repeated.
-  Task<Result<void>> undelete(BucketRecord bucket) {
-    const std::int64_t complete_ms = snapshot_.undo_after_ms();
-    PREDA_CO_TRY(const std::string change, co_await describe_access_change(&bucket));
-    if (change.empty()) {
-      PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, bucket));
-      co_return co_await undo_deletions(&rewinder_, bucket, std::max(complete_ms, owned_ms));
-    }
-    MirrorNotes notes;
-    notes.push_back(
-        {bucket.name, "deletions",
-         fmt::format("not undone, because {} changed around or after the complete time. "
-                     "If a moved object is missing, and the bucket's present readers may "
-                     "see it, remove its delete marker, or run `predastore standby "
-                     "restore BUCKET --key KEY` before it expires. Also look for objects "
-                     "whose deletion has not arrived",
-                     change)});
-    MirrorStore store{context_};
-    co_return co_await store.put_notes(kDeletionsNotes + bucket.name, std::move(notes));
-  }
-
- private:
-  // Empty unless the bucket must keep its deletions.
-  // A removal can be dated by its discovery, so its time does not show whether it preceded a
-  // change.
-  Task<Result<std::string>> describe_access_change(const BucketRecord* bucket) {
-    if (snapshot_.spec->rewound_to_ms != 0) co_return std::string{};
-    const std::int64_t complete_ms = snapshot_.undo_after_ms();
-    const std::int64_t ordered_ms = snapshot_.withheld.ordered_until(complete_ms);
-    PREDA_CO_TRY(const bool is_regranted,
-                 co_await has_changed_grants(context_, *bucket, ordered_ms));
-    if (is_regranted) co_return std::string{"the bucket's grants"};
-
-    if (!changed_accounts_) {
-      PREDA_CO_TRY(changed_accounts_, co_await fetch_changed_accounts(context_, ordered_ms));
-    }
-    PREDA_CO_TRY(const bool is_exposed,
-                 co_await may_admit_any(context_, *bucket, &*changed_accounts_));
-    if (!is_exposed) co_return std::string{};
-    // One new key must not cause a note about every bucket.
-    PREDA_CO_TRY(const bool is_affected, co_await has_deletions(&rewinder_, *bucket, complete_ms));
-    co_return std::string{is_affected ? "identities" : ""};
-  }
-
-  const MirrorContext& context_;
-  const RewindContext& rewinder_;
-  const Snapshot& snapshot_;
-  std::optional<std::set<std::string>> changed_accounts_;
 };
 
 // One attempt at the pending operation. Every step can be repeated, and the spec changes last, so a
@@ -204,8 +155,9 @@ class OperationRun {
         snapshot_(snapshot),
         store_(context.meta, control.job()),
         rewinder_{context.env.clock, context.meta,
-                  [&control](std::uint64_t /*moved*/) { return control.step(0); }},
-        undeleter_(context, rewinder_, snapshot) {}
+                  [&control](std::uint64_t /*count*/) { return control.step(0); },
+                  snapshot.spec ? snapshot.spec->started_ms : 0},
+        planner_(context, rewinder_, snapshot) {}
 
   Task<Result<void>> run() {
     PREDA_CO_CHECK(co_await fence_buckets());
@@ -213,7 +165,9 @@ class OperationRun {
     if (!snapshot_.spec) co_return co_await for_each_bucket(&OperationRun::open);
     if (operation().to_ms != 0 || operation().kind == OperationKind::resume)
       co_return co_await rewind();
+    PREDA_CO_CHECK(co_await end_demotion());
     if (operation().kind == OperationKind::promote) {
+      PREDA_CO_CHECK(co_await promote_cluster_settings(context_, snapshot_.spec->rewound_to_ms));
       PREDA_CO_CHECK(co_await promote_identities(context_, snapshot_.spec->rewound_to_ms));
       PREDA_CO_CHECK(co_await revoke_access_to_deleted());
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::promote));
@@ -252,6 +206,15 @@ class OperationRun {
     PREDA_CO_CHECK(
         co_await meta::put_standby_documents(&context_.meta, claim, context_.deadline()));
     co_return co_await for_each_bucket(&OperationRun::fence);
+  }
+
+  Task<Result<void>> end_demotion() {
+    if (!snapshot_.demotion) co_return Result<void>{};
+    meta::StandbyDocuments documents{.job = context_.job, .claim = context_.claim};
+    documents.values.emplace_back(kDemotion.key(), "");
+    documents.values.emplace_back(kRejoin.key(), "");
+    documents.values.emplace_back(meta::kMayDiverge.key(), "");
+    co_return co_await meta::put_standby_documents(&context_.meta, documents, context_.deadline());
   }
 
   // A failing bucket does not delay the others.
@@ -317,15 +280,14 @@ class OperationRun {
   }
 
   Task<Result<void>> promote(BucketRecord* bucket) {
-    if (operation().undeletes) {
-      PREDA_CO_CHECK(co_await undeleter_.undelete(*bucket));
-    }
+    PREDA_CO_CHECK(co_await planner_.execute(bucket));
     if (!snapshot_.stays_deleted(bucket->name)) {
       const auto followed = snapshot_.buckets.find(bucket->name);
       const bool has_skipped =
           followed != snapshot_.buckets.end() && followed->second.has_ever_skipped;
-      PREDA_CO_CHECK(
-          co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms, has_skipped));
+      PREDA_CO_CHECK(co_await promote_settings(context_, *bucket, snapshot_.spec->rewound_to_ms,
+                                               has_skipped,
+                                               snapshot_.has_unknown_tags(bucket->name)));
     }
     co_return co_await open(bucket);
   }
@@ -369,12 +331,17 @@ class OperationRun {
                           .complete_until_ms = snapshot_.complete_until_ms(),
                           .rewound_to_ms = spec.rewound_to_ms,
                           .keep_deleted_ms = spec.keep_deleted_ms,
-                          .undelete_after_ms = snapshot_.undelete_after_ms()};
+                          .undelete_after_ms = snapshot_.earliest_promotion_ms()};
     meta::StandbyDocuments documents{.job = context_.job, .claim = context_.claim};
     documents.erased_prefixes.emplace_back(kMirrorPrefix);
     documents.values.emplace_back(kSpecDocument.key(), "");
     documents.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
     documents.values.emplace_back(kOutcomeDocument.key(), encode_json(outcome));
+    const Succession succession{snapshot_.state.source_cluster, spec.buckets,
+                                spec.follows_identities, outcome.complete_until_ms,
+                                operation().demotion.value_or("")};
+    if (outcome.is_promoted)
+      documents.values.emplace_back(kSuccessionDocument.key(), encode_json(succession));
     PREDA_CO_CHECK(
         co_await meta::put_standby_documents(&context_.meta, documents, context_.deadline()));
     telemetry::log_info(
@@ -388,7 +355,7 @@ class OperationRun {
   const Snapshot& snapshot_;
   Store store_;
   RewindContext rewinder_;
-  Undeleter undeleter_;
+  PromotionPlanner planner_;
   std::vector<BucketRecord> buckets_;
 };
 

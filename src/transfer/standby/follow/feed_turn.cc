@@ -12,19 +12,21 @@ constexpr std::size_t kWaitingChangesMax = 2000;  // before another page is read
 
 }  // namespace
 
-// A stored position beyond the complete time stands for the hold of an earlier turn.
+// A stored position beyond the complete time, or an inexact key, stands for the hold of an earlier
+// turn.
 FeedTurn::FeedTurn(FollowedBucket& bucket)
     : bucket_(bucket),
       context_(bucket.context),
       progress_(bucket.progress),
       window_(std::max(progress_.round_ms, bucket.floor_ms())),
       read_sequence_(progress_.sequence),
-      was_blocked_(is_blocked() || progress_.round_ms > progress_.complete_until_ms),
+      was_blocked_(is_blocked() || progress_.round_ms > progress_.complete_until_ms ||
+                   !progress_.inexact.empty()),
       changed_(context_.mirror.env.clock),
       tasks_(context_.mirror.env.executor, context_.mirror.env.clock) {}
 
 Task<Result<void>> FeedTurn::run() {
-  tasks_.spawn(dispatch());
+  for (const copy::TransferSize size : copy::kTransferSizes) tasks_.spawn(dispatch(size));
   start_due_work();
   Result<void> read = co_await read_feed();
   end(std::move(read));
@@ -41,14 +43,18 @@ void FeedTurn::observe() {
   const bool has_read_all = has_settings() && read_sequence_ == seen.source->end.sequence;
   if (has_read_all) window_.add({read_sequence_, seen.time_ms, seen.requested_at}, {}, 0);
   apply_rounds();
-  progress_.is_idle = has_read_all && !window_.has_rounds() && !hold_.is_holding();
+  progress_.is_idle =
+      has_read_all && !window_.has_rounds() && !hold_.is_holding() && !gaps_.is_holding();
   start_due_work();
   if (!has_read_all || window_.has_batch() || discards_staged_) changed_.notify_all();
 }
 
 void FeedTurn::apply_rounds() {
   bucket_.count(std::exchange(caller_.transfer, {}));
-  if (std::exchange(was_blocked_, is_blocked()) || was_blocked_) hold_.suspend(context_.now());
+  if (std::exchange(was_blocked_, is_blocked()) || was_blocked_) {
+    hold_.suspend(context_.now());
+    gaps_.suspend(context_.now_ms());
+  }
   const std::optional<Round> round = window_.take_applied();
   if (!round) return;
   progress_.sequence = round->end_sequence;
@@ -56,8 +62,12 @@ void FeedTurn::apply_rounds() {
   if (!progress_.pass) progress_.error.clear();
   const std::int64_t complete_ms = hold_.apply(*round, context_.now());
   progress_.settled_ms = std::max(progress_.settled_ms, hold_.settled_ms());
+  if (complete_ms == 0) return;
+  std::optional<InexactKeys> inexact = gaps_.admit(complete_ms, context_.now());
+  if (!inexact) return;
+  progress_.inexact = *std::move(inexact);
   bucket_.publish(complete_ms);
-  if (complete_ms == 0 || round->read_at == Instant::min()) return;
+  if (round->read_at == Instant::min()) return;
   context_.gate().note_applied(bucket_.name, round->read_at);
   discards_staged_ = may_have_staged_;
 }
@@ -142,17 +152,20 @@ Task<Result<void>> FeedTurn::read_page(Observation mirrored) {
   co_return Result<void>{};
 }
 
-Task<void> FeedTurn::dispatch() {
+Task<void> FeedTurn::dispatch(copy::TransferSize size) {
   while (!result_) {
-    if (discards_staged_ && window_.running_count() == 0 && !is_blocked()) {
+    if (discards_staged_ && !is_discarding_ && window_.running_count() == 0 && !is_blocked()) {
       Result<void> discarded = co_await discard_staged();
       if (!discarded) end(std::move(discarded));
-    } else if (window_.has_batch()) {
+    } else if (window_.has_batch(size)) {
       copy::Order order{bucket_.order_context()};
       order.context.is_urgent = true;
+      order.context.size = size;
       const Result<NodeId> node = co_await context_.sender.reserve(&caller_, &order);
       if (!node) co_return;
-      order.tasks = window_.take_batch();
+      while (is_discarding_) co_await changed_.wait();
+      order.tasks = window_.take_batch(size);
+      changed_.notify_all();  // for the tasks of other sizes
       tasks_.spawn(run_order(*node, std::move(order)));
     } else {
       co_await changed_.wait();
@@ -170,6 +183,7 @@ Task<void> FeedTurn::run_order(NodeId node, copy::Order order) {
   for (std::size_t i = 0; i < order.tasks.size(); ++i) {
     const copy::TaskResult& result = status->results[i];
     bucket_.note(order.tasks[i], result);
+    gaps_.note(order.tasks[i], result, context_.now_ms());
     window_.finish(order.tasks[i].version, result.outcome == copy::Outcome::gone);
     if (result.outcome == copy::Outcome::failed) was_blocked_ = may_have_staged_ = true;
     if (result.outcome == copy::Outcome::skipped) may_have_staged_ = true;
@@ -195,7 +209,8 @@ Task<void> FeedTurn::retry_failed() {
 }
 
 Task<void> FeedTurn::run_pass() {
-  const auto source = copy::make_source(context_.mirror.env, context_.spec.source);
+  const auto source = copy::make_source(context_.mirror.env, context_.spec.source,
+                                        held_source_options(context_.sender));
   if (!source) end(source.error());
   if (result_) co_return;
   BucketPass pass{bucket_, **source, window_};
@@ -209,8 +224,12 @@ Task<void> FeedTurn::run_pass() {
 
 Task<Result<void>> FeedTurn::discard_staged() {
   discards_staged_ = may_have_staged_ = false;
-  co_return co_await copy::abort_staged(context_.mirror.meta, bucket_.record,
-                                        context_.mirror.deadline());
+  is_discarding_ = true;
+  const Result<void> aborted =
+      co_await copy::abort_staged(context_.mirror.meta, bucket_.record, context_.mirror.deadline());
+  is_discarding_ = false;
+  changed_.notify_all();
+  co_return aborted;
 }
 
 bool FeedTurn::continues() const {

@@ -40,6 +40,9 @@ struct MirrorContext {
   Task<Result<void>> (*install_replication)(meta::Client& meta, std::string bucket,
                                             std::string account_id, std::string document,
                                             meta::WriteDeadline deadline) = nullptr;
+  // Returns the same error, but changes nothing.
+  Task<Result<void>> (*check_replication)(meta::Client& meta, std::string account_id,
+                                          std::string document, Instant deadline) = nullptr;
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
@@ -84,7 +87,7 @@ class IdentityMirror {
   Task<Result<void>> update(Origin* origin, const Overview* overview, MirrorTimes times);
 
  private:
-  Task<Result<void>> update_cluster(const Overview& overview);
+  Task<Result<void>> update_cluster(const Overview& overview, MirrorTimes times);
   // Returns whether the records may revoke access.
   Task<Result<bool>> record_history(const NamedValues& records, const std::string& first_account,
                                     MirrorTimes times);
@@ -123,9 +126,9 @@ Task<Result<std::int64_t>> fetch_owned_since(MirrorContext context, BucketRecord
 // Whether the bucket's owner or grants have changed after `time_ms`.
 Task<Result<bool>> has_changed_grants(MirrorContext context, BucketRecord bucket,
                                       std::int64_t time_ms);
-// The ids of the accounts that were added, or whose identities may have changed, after `time_ms`.
-Task<Result<std::set<std::string>>> fetch_changed_accounts(MirrorContext context,
-                                                           std::int64_t time_ms);
+// The ids of the accounts whose identities may have gained permissions after `time_ms`.
+Task<Result<std::set<std::string>>> fetch_granting_accounts(MirrorContext context,
+                                                            std::int64_t time_ms);
 // Whether one of these accounts owns the bucket, or may have access through its policy or ACLs.
 Task<Result<bool>> may_admit_any(MirrorContext context, BucketRecord bucket,
                                  const std::set<std::string>* accounts);
@@ -143,7 +146,18 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
 Task<Result<void>> promote_identities(MirrorContext context, std::int64_t rewound_to_ms);
 // After promote_identities(), and before the bucket opens: installs the deferred settings.
 Task<Result<void>> promote_settings(MirrorContext context, BucketRecord bucket,
-                                    std::int64_t rewound_to_ms, bool has_skipped = false);
+                                    std::int64_t rewound_to_ms, bool has_skipped = false,
+                                    bool has_unknown_tags = false);
+// The deferred settings that promote_settings() would not install now.
+Task<Result<MirrorNotes>> preview_settings(MirrorContext context, BucketRecord bucket,
+                                           std::int64_t rewound_to_ms, bool has_skipped,
+                                           bool has_unknown_tags);
+// The source's rules, if the promotion has dropped some of them. Otherwise empty.
+Task<Result<std::string>> fetch_dropped_rules(MirrorContext context, MirrorNote note);
+// The inverse of promote_identities(). Root keys stay local if they are `root_key`, or are newer
+// than `started_ms`.
+Task<Result<void>> demote_identities(MirrorContext context, std::string root_key,
+                                     std::int64_t started_ms);
 // For a stop: removes the mirrored identities. Accounts that own something become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 

@@ -18,6 +18,7 @@
 #include "meta/state/position.h"
 #include "meta/state/records.h"
 #include "model/storage_class.h"
+#include "standby/sync/renamed_data.h"
 
 namespace predastore::standby {
 namespace {
@@ -41,6 +42,8 @@ std::string tagging_in(const StoredHeaders& headers) {
 // A transition at the source is not worth a second copy. A new ACL is, so that a rewind undoes it.
 StoredHeaders immutable_headers(StoredHeaders headers) {
   for (const char* name : {kTaggingHeader, kStorageClassHeader}) headers.erase(name);
+  // A former source may have stored the default type, which a copy omits.
+  headers.try_emplace("content-type", "binary/octet-stream");
   return headers;
 }
 
@@ -72,6 +75,7 @@ Task<Result<std::optional<SourceVersion>>> fetch_listed(OrderScope& scope, Sourc
   while (marker) {
     PREDA_CO_TRY(copy::SourcePage page, copy::from_source(co_await scope.source().list(
                                             scope.context().source_bucket, *marker)));
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     for (SourceVersion& each : page.versions) {
       if (each.key > name.key) co_return std::optional<SourceVersion>{};
       if (each.key == name.key && each.version_id == name.version_id)
@@ -137,7 +141,9 @@ class VersionPair {
     // Only a GET tells why it has failed, but a HEAD also succeeds if the source's data is damaged.
     const bool is_here =
         local_ && (is_retry() ? !is_contended : is_listed_as(*local_, task_.version));
-    const bool needs_body = is_removal || (!is_here && !copy::is_copied_in_parts(task_.version));
+    if (!is_here && !is_contended) renamed_ = co_await open_renamed(scope_, task_);
+    const bool needs_body =
+        is_removal || (!is_here && !renamed_ && !copy::is_copied_in_parts(task_.version));
     PREDA_CO_CHECK(co_await fetch_present(needs_body));
     const bool is_suspect = task_.sync->expected == Action::verify;
     if (is_suspect && present_ && content_difference().empty() && local_->size_bytes > 0) {
@@ -156,11 +162,12 @@ class VersionPair {
     }
     if (step == SyncStep::update || step == SyncStep::repair) {
       present_->opened.body.reset();
-      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
+      PREDA_CO_CHECK(co_await follow_attributes());
     }
     const copy::Outcome outcome = copies ? copy::Outcome::copied : copy::Outcome::done;
     co_return TaskResult{.outcome = is_gone ? copy::Outcome::gone : outcome,
-                         .is_removal_late = ends_late};
+                         .is_removal_late = ends_late,
+                         .is_ahead = is_ahead()};
   }
 
   Task<Result<TaskResult>> verify() {
@@ -253,6 +260,15 @@ class VersionPair {
     return is_hidden ? AtSource::replaced_by_marker : AtSource::present;
   }
 
+  bool is_expected() const {
+    return present_ && present_->version.etag == task_.version.etag &&
+           present_->version.last_modified_ms == task_.version.last_modified_ms;
+  }
+
+  bool is_ahead() const {
+    return task_.sync->expected == Action::remove ? present_.has_value() : !is_expected();
+  }
+
   LocalCopy local_copy() const {
     if (!present_ || !content_difference().empty()) return LocalCopy::other_or_none;
     if (needs_repair()) return LocalCopy::unreadable;
@@ -323,7 +339,7 @@ class VersionPair {
   Task<Result<void>> fetch_present(bool needs_body) {
     const copy::SourceBucket& bucket = scope_.context().source_bucket;
     const SourceVersion& version = task_.version;
-    const std::uint64_t read_bytes = needs_body ? version.size_bytes : 0;
+    const std::uint64_t read_bytes = needs_body || renamed_ ? version.size_bytes : 0;
     PREDA_CO_TRY(slot_, co_await scope_.admit(read_bytes));
     if (bucket.is_origin || !version.is_delete_marker) {
       PREDA_CO_TRY(present_, copy::from_source(co_await scope_.source().fetch_present(
@@ -338,7 +354,7 @@ class VersionPair {
       }
     }
     if (present_ && present_->position.empty()) present_->position = task_.position;
-    co_return scope_.check_wanted();
+    co_return co_await scope_.wait_while_held();
   }
 
   const copy::VersionDetails& details() const { return present_->opened.details; }
@@ -417,10 +433,35 @@ class VersionPair {
       std::exchange(opened, nullptr)->body.reset();
       slot_.release();
     }
+    if (renamed_) {
+      const Result<void> reused = co_await copy_renamed(scope_, copy, details(), *renamed_);
+      if (reused) co_return reused;
+    }
     if (is_contended && copy::is_copied_in_parts(copy.version))
       co_return co_await copy::stream_in_parts(scope_, copy);
     PREDA_CO_CHECK(co_await copy::copy_version(scope_, copy, opened));
     co_return Result<void>{};
+  }
+
+  Task<Result<void>> follow_attributes() {
+    meta::MetaService& metadata = scope_.local().meta;
+    PREDA_CO_TRY(const bool has_history,
+                 co_await metadata.has_reached(feature::kConsistentPromotion, scope_.deadline()));
+    if (!has_history) {
+      PREDA_CO_CHECK(co_await copy::update_tags_and_lock(scope_, name_, details()));
+      co_return Result<void>{};
+    }
+    meta::pb::FollowAttributes command;
+    command.set_bucket(name_.bucket);
+    command.set_key(name_.key);
+    command.set_version_id(name_.version_id);
+    const copy::SyncRequest& sync = *task_.sync;
+    meta::pb::AttributeState& state = *command.mutable_state();
+    state.set_from_ms(sync.last_row_ms != 0 ? sync.last_row_ms
+                                            : std::max(sync.after_ms + 1, now_ms()));
+    state.set_tagging(tagging_in(details().headers));
+    *state.mutable_lock() = meta::to_message(details().lock);
+    co_return co_await metadata.submit(std::move(command), scope_.write_deadline());
   }
 
   // A version that has replaced the expected one gets its own time, so a rewind can exclude it.
@@ -430,14 +471,12 @@ class VersionPair {
     // The old copy may be intact, so other data must not take its place in a rewind.
     if (local_data_ == LocalData::unreachable) return std::max(sync.after_ms + 1, now_ms());
     const SourceVersion& version = present_->version;
-    const bool is_expected = version.etag == task_.version.etag &&
-                             version.last_modified_ms == task_.version.last_modified_ms;
-    if (is_expected && sync.last_ms != 0) return sync.last_ms;
+    if (is_expected() && sync.last_ms != 0) return sync.last_ms;
     // A new ACL, a rename or a restore of the source does not advance LastModified.
     if (sync.last_ms == 0 && local_ && local_->last_modified_ms >= version.last_modified_ms)
       return std::max(sync.after_ms + 1, now_ms());
-    return std::max(
-        {sync.after_ms + 1, sync.last_ms, std::min(version.last_modified_ms, now_ms())});
+    return std::max({sync.after_ms + 1, sync.last_ms, sync.last_row_ms,
+                     std::min(version.last_modified_ms, now_ms())});
   }
 
   // The local version ends when the present one appears, but another may have replaced it earlier.
@@ -504,6 +543,7 @@ class VersionPair {
   std::optional<ObjectRecord> local_;
   LocalData local_data_ = LocalData::trusted;
   std::optional<copy::PresentVersion> present_;
+  std::unique_ptr<object::ObjectReader> renamed_;
 };
 
 Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task) {
@@ -511,6 +551,7 @@ Task<Result<TaskResult>> sync_version(OrderScope& scope, const VersionTask& task
     VersionPair pair{scope, task};
     Result<TaskResult> result = co_await pair.sync(attempt > 0);
     if (result) co_return result;
+    PREDA_CO_CHECK(co_await scope.wait_while_held());
     const std::optional<Error> cause = copy::as_source_error(result.error());
     if (cause && cause->code == ErrorCode::Unsupported) co_return co_await pair.skip(cause->detail);
     PREDA_CO_TRY(const bool is_lost, co_await pair.is_lost_on_both_sides(result.error()));
