@@ -37,6 +37,16 @@ TEST(OutboundUrl, loopback_is_recognized_in_every_notation) {
     EXPECT_FALSE(parse_url(url).value().is_loopback) << url;
 }
 
+TEST(OutboundUrl, no_proxy_lists_names_wildcards_and_networks) {
+  const char* list = "a.test, *.B.test,.c.test,,192.0.2.128/25,2001:db8::/32,[fd00::1],::/129,::/";
+  for (const std::string host : {"a.test", "x.a.test.", "x.y.b.test", "c.test", "192.0.2.200",
+                                 "[2001:db8:1::1]", "[fd00:0::1]"})
+    EXPECT_TRUE(matches_no_proxy(list, parse_url("http://" + host).value())) << host;
+  for (const std::string host :
+       {"xa.test", "b.test", "a.test.x", "192.0.2.127", "[2001:db9::1]", "[fd00::2]"})
+    EXPECT_FALSE(matches_no_proxy(list, parse_url("http://" + host).value())) << host;
+}
+
 class OutboundClient : public ::testing::Test {
  protected:
   static constexpr std::size_t kBlockBytes = 251 * 1024;
@@ -60,6 +70,7 @@ class OutboundClient : public ::testing::Test {
     const std::string& target = exchange.request().target;
     http::ResponseHead head;
     head.headers.add("x-request", exchange.request().method + " " + target);
+    EXPECT_EQ(exchange.request().headers.get("expect"), "");
     if (target == "/hang") {
       if (!is_over_) co_await over_.wait();
     } else if (target == "/drop") {

@@ -30,8 +30,15 @@ bool is_valid_field(std::string_view line) {
                                     kResponseHeadLimits, head);
 }
 
+// libcurl also reads no_proxy, but misses "*.NAME", and in some versions IPv6 networks.
 bool may_use_proxy(const Options& options, const Url& url) {
-  return options.uses_proxy && !url.is_loopback && !url.server.host.ends_with(".localhost");
+  if (!options.uses_proxy || url.is_loopback || url.server.host.ends_with(".localhost"))
+    return false;
+  for (const char* name : {"no_proxy", "NO_PROXY"}) {
+    const char* const list = std::getenv(name);
+    if (list != nullptr && *list != '\0') return !matches_no_proxy(list, url);
+  }
+  return true;
 }
 
 // libcurl reads the variables in this order. It does not report whether no_proxy has matched.
@@ -188,6 +195,8 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     if (request.method == "HEAD") set(CURLOPT_NOBODY, 1L);
     if (request.method == "PUT" || request.method == "POST") {
       set_body(request);
+      // Proxies may reject or ignore the 100-continue that libcurl would request above 1 MiB.
+      add_header("expect:");
       // Suppresses libcurl's default, which is the type of an HTML form.
       if (request.headers.find("content-type") == nullptr) add_header("content-type:");
     }

@@ -3,8 +3,12 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/ip/address.hpp>
 #include <boost/url/parse.hpp>
+
+#include "base/parse.h"
+#include "http/message.h"
 
 namespace predastore::outbound {
 namespace {
@@ -23,6 +27,31 @@ std::string without_extensions(std::string origin) {
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-", zone + 1);
   if (zone < end && end != origin.npos && origin[end] == ']') origin.erase(zone, end - zone);
   return origin;
+}
+
+bool is_in_network(std::string_view network, const std::string& address) {
+  const bool is_v6 = address.find(':') != std::string::npos;
+  const bool has_length = network.find('/') != std::string_view::npos;
+  const std::string base{strip(take_until(network, '/'), "[]")};
+  const std::size_t all_bits = is_v6 ? 128 : 32;
+  const auto bits = has_length ? parse_integer<std::size_t>(network) : all_bits;
+  const int family = is_v6 ? AF_INET6 : AF_INET;
+  std::array<unsigned char, 16> wanted{};
+  std::array<unsigned char, 16> actual{};
+  if (!bits || *bits > all_bits || ::inet_pton(family, base.c_str(), wanted.data()) != 1 ||
+      ::inet_pton(family, address.c_str(), actual.data()) != 1)
+    return false;
+  for (std::size_t bit = 0; bit < *bits; ++bit) {
+    if (((wanted[bit / 8] ^ actual[bit / 8]) & (0x80 >> (bit % 8))) != 0) return false;
+  }
+  return true;
+}
+
+bool is_in_domain(std::string_view domain, const std::string& host) {
+  const bool needs_subdomain = domain.starts_with("*.");
+  const std::string parent = http::to_lower(strip(domain.substr(needs_subdomain ? 1 : 0), "."));
+  const std::string name = http::to_lower(strip(host, "."));
+  return !parent.empty() && (name.ends_with('.' + parent) || (!needs_subdomain && name == parent));
 }
 
 }  // namespace
@@ -63,6 +92,17 @@ Result<Url> parse_endpoint(std::string_view text) {
   Result<Url> url = parse_url(text.substr(0, text.find_last_not_of('/') + 1));
   if (url && !url->target.empty()) return invalid_url();
   return url;
+}
+
+bool matches_no_proxy(std::string_view list, const Url& url) {
+  if (list == "*") return true;
+  while (!list.empty()) {
+    const std::string_view entry = strip(take_until(list, ','));
+    if (url.ip_address.empty() ? is_in_domain(entry, url.server.host)
+                               : is_in_network(entry, url.ip_address))
+      return true;
+  }
+  return false;
 }
 
 bool is_webhook_address(std::string_view address) {
