@@ -20,6 +20,14 @@ bool can_resume(const pb::Feed& feed, std::uint64_t era, std::uint64_t sequence)
          sequence >= std::max(feed.first(), feed.complete_from());
 }
 
+std::uint64_t backlog_of(const pb::Subscription& subscription) {
+  return subscription.pending_count() + subscription.aside_count();
+}
+
+std::uint64_t backlog_start_of(const pb::Subscription& subscription) {
+  return subscription.aside_count() > 0 ? subscription.first_aside() : subscription.cursor();
+}
+
 Task<Result<pb::FeedList>> fetch_feeds(Client& meta, Instant deadline) {
   pb::FeedList all;
   PREDA_CO_TRY(bool has_more, co_await meta.has_reached(feature::kChangeFeed, deadline));

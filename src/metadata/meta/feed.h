@@ -12,6 +12,7 @@ namespace predastore::meta {
 namespace pb {
 class Feed;
 class FeedList;
+class Subscription;
 }  // namespace pb
 
 // The numbers are stored.
@@ -57,6 +58,11 @@ std::uint64_t bytes_max_of(const pb::Feed& feed);
 bool has_default_limits(const pb::Feed& feed);
 // Whether a reader that continues at `sequence` of `era` misses no change.
 bool can_resume(const pb::Feed& feed, std::uint64_t era, std::uint64_t sequence);
+
+// The number of pending events, including those that are set aside.
+std::uint64_t backlog_of(const pb::Subscription& subscription);
+// No pending event has a lower sequence number.
+std::uint64_t backlog_start_of(const pb::Subscription& subscription);
 
 // All pages of ListFeeds. Empty below feature::kChangeFeed.
 Task<Result<pb::FeedList>> fetch_feeds(Client& meta, Instant deadline);

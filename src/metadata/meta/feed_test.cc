@@ -58,6 +58,12 @@ class MetaFeed : public VersionsFixture {
     command.set_cursor(cursor);
     return run(meta_.submit(command, kNever));
   }
+  void deliver_only(const std::vector<std::uint64_t>& sequences, std::uint32_t subscription = 1) {
+    pb::AdvanceFeed command;
+    command.set_sets_aside(true);
+    command.mutable_delivered()->Add(sequences.begin(), sequences.end());
+    advance(subscription, feed().next(), command).value();
+  }
   void trim(std::uint64_t bytes_max = 0) {
     pb::TrimFeed command;
     command.set_incarnation(incarnation_);
@@ -349,6 +355,66 @@ TEST_F(MetaFeed, imported_versions_reach_readers_but_no_target) {
   run(meta_.import_version(objects_.put("b", "k", 100, context()), as_importer)).value();
   EXPECT_THAT(events(), ElementsAre(Pair(ChangeKind::imported, "k")));
   EXPECT_THAT(events(1), ElementsAre());
+}
+
+TEST_F(MetaFeed, events_that_are_set_aside_hold_no_rows_and_outlive_their_bucket) {
+  set_rules({rule("t")});
+  for (const char* key : {"a", "b"}) {
+    put(key).value();
+    erase(key);
+  }
+  for (int repeat = 0; repeat < 2; ++repeat) deliver_only({3, 4});
+  EXPECT_EQ(feed().first(), feed().next());
+  EXPECT_EQ(feed().counts().delivered(), 2u);
+  run(meta_.delete_bucket("b", kNever)).value();
+  EXPECT_THAT(events(1), ElementsAre(Pair(ChangeKind::put, "a"), Pair(ChangeKind::removal, "a")));
+  pb::AdvanceFeed discard;
+  discard.set_discards(true);
+  advance(1, 2, discard).value();
+  EXPECT_EQ(feed().counts().lost(), 1u);
+  EXPECT_EQ(backlog_start_of(feed().subscriptions(0)), 2u);
+  deliver_only({2});
+  EXPECT_EQ(meta_.stored_count(kCompleted), 0u);
+}
+
+TEST_F(MetaFeed, events_that_are_set_aside_count_towards_the_limit) {
+  set_rules({rule("t")});
+  set_options(kFeedMinBytes, true).value();
+  std::uint64_t count = 0;
+  for (; count < 100 && put(long_key()); ++count) deliver_only({});
+  EXPECT_LT(count, 100u);
+  EXPECT_TRUE(feed().is_full());
+  EXPECT_EQ(events(1).size(), count);
+  set_options(kFeedMinBytes, false).value();
+  put(long_key()).value();
+  const pb::Subscription state = feed().subscriptions(0);
+  EXPECT_LE(feed().bytes(), kFeedMinBytes);
+  EXPECT_EQ(backlog_of(state) + state.counts().lost(), count + 1);
+  EXPECT_EQ(backlog_start_of(state), state.counts().lost() + 1);
+}
+
+TEST_F(MetaFeed, a_filter_can_have_wildcards) {
+  pb::FeedRule pattern = rule("t", "u*/media/", ".*");
+  pattern.set_has_wildcards(true);
+  set_rules({pattern});
+  for (const char* key : {"u1/media/a.b", "u.1/media/a", "xu/media/a.b", "u/a.b", "u/media/."})
+    put(key).value();
+  EXPECT_THAT(events(1), ElementsAre(Pair(ChangeKind::put, "u1/media/a.b"),
+                                     Pair(ChangeKind::put, "u/media/.")));
+}
+
+TEST_F(MetaFeed, rows_without_a_match_have_details_only_for_a_listener) {
+  watch();
+  put("before").value();
+  EXPECT_TRUE(feed().needs_listener_watch());
+  pb::WatchFeed command;
+  command.set_bucket("b");
+  command.set_is_for_listener(true);
+  run(meta_.submit(command, kNever)).value();
+  put("after").value();
+  EXPECT_FALSE(feed().needs_listener_watch());
+  EXPECT_FALSE(read().changes(0).has_details());
+  EXPECT_TRUE(read().changes(1).has_details());
 }
 
 TEST_F(MetaFeed, all_feeds_are_listed) {

@@ -36,6 +36,7 @@ void request_detail::set_cause(pb::Command& command, const Cause& cause) {
   message.set_principal(cause.principal);
   message.set_address(cause.address);
   message.set_request_id(cause.request_id);
+  message.set_user_agent(cause.user_agent);
 }
 
 }  // namespace predastore::meta

@@ -25,16 +25,40 @@ void describe_feed(StateView& view, pb::Feed& feed, std::uint64_t log_time_ms,
   const std::uint64_t bytes_max = bytes_max_of(feed);
   const auto oldest = find_change(view, feed, feed.first());
   feed.set_needs_trim(is_watch_expired(feed, log_time_ms) ||
+                      must_drop_event(feed, oldest, bytes_max) ||
                       (oldest && is_trimmable(feed, *oldest, bytes_max, log_time_ms)));
   // With a margin, because the log time of an idle cluster is behind.
   feed.set_needs_watch(feed.complete_from() == 0 ||
                        is_watch_expired(feed, log_time_ms + kFeedWatchMs * 3 / 2));
   const std::uint64_t margin = feed.options().refuses_when_full() ? 0 : kFeedFullMarginBytes;
-  feed.set_is_full(feed.bytes() + margin > bytes_max && oldest && is_pending(feed, *oldest));
+  feed.set_is_full(feed.bytes() + margin > bytes_max && is_held_by_backlog(feed, oldest));
   for (pb::Subscription& subscription : *feed.mutable_subscriptions()) {
-    if (subscription.pending_count() == 0) continue;
-    if (const auto change = find_change(view, feed, subscription.cursor()))
-      subscription.set_oldest_age_ms(age_ms_of(*change, log_time_ms, now_ms));
+    if (backlog_of(subscription) == 0) continue;
+    auto change = next_aside_event(view, feed, subscription, 0);
+    if (!change) change = find_change(view, feed, subscription.cursor());
+    if (change) subscription.set_oldest_age_ms(age_ms_of(*change, log_time_ms, now_ms));
+  }
+}
+
+// False if the range has no event that is set aside.
+bool read_aside_events(StateView& view, const pb::Subscription& subscription,
+                       const pb::ReadFeed& query, pb::FeedPage& out) {
+  for (std::uint64_t bytes = 0; bytes < kFeedPageBytes;) {
+    auto event = next_aside_event(view, out.feed(), subscription, out.next());
+    if (!event) return bytes > 0;
+    if (std::cmp_greater_equal(out.changes_size(), query.changes_max())) break;
+    bytes += stored_bytes_of(*event);
+    out.set_next(event->sequence() + 1);
+    *out.add_changes() = *std::move(event);
+  }
+  return true;
+}
+
+void read_listed_events(StateView& view, const pb::Subscription& subscription,
+                        const pb::ReadFeed& query, pb::FeedPage& out) {
+  for (const std::uint64_t sequence : query.sequences()) {
+    if (auto event = find_event(view, out.feed(), subscription, sequence))
+      *out.add_changes() = *std::move(event);
   }
 }
 
@@ -45,7 +69,11 @@ Result<void> answer_feed_page(State& state, const pb::ReadFeed& query, pb::FeedP
   auto stored = find_feed(state.view(), query.incarnation());
   if (!stored) return {};
   pb::Feed& feed = *out.mutable_feed() = *std::move(stored);
-  describe_feed(state.view(), feed, state.system().log_time_ms(), 0);
+  const pb::System system = state.system();
+  describe_feed(state.view(), feed, system.log_time_ms(), 0);
+  feed.set_needs_listener_watch(
+      feature_level_from(system.feature_level()) >= feature::kAdaptiveDelivery &&
+      feed.listened_until_ms() <= system.log_time_ms() + kFeedWatchMs * 3 / 2);
 
   std::uint64_t sequence = std::max(query.from(), feed.first());
   const pb::Subscription* filter = nullptr;
@@ -53,6 +81,11 @@ Result<void> answer_feed_page(State& state, const pb::ReadFeed& query, pb::FeedP
     for (const pb::Subscription& subscription : feed.subscriptions()) {
       if (subscription.id() == query.subscription()) filter = &subscription;
     }
+    if (filter != nullptr && !query.sequences().empty()) {
+      read_listed_events(state.view(), *filter, query, out);
+      return {};
+    }
+    if (filter != nullptr && read_aside_events(state.view(), *filter, query, out)) return {};
     const bool has_events = filter != nullptr && filter->pending_count() > 0;
     sequence = std::max(sequence, has_events ? filter->cursor() : feed.next());
   }

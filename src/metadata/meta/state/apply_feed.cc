@@ -63,7 +63,7 @@ void renew_watch(const Transaction& txn, FeedWriter& writer) {
 
 void set_last_error(const Transaction& txn, pb::Subscription& subscription,
                     const std::string& error) {
-  if (error.empty() || subscription.pending_count() == 0) {
+  if (error.empty() || backlog_of(subscription) == 0) {
     subscription.clear_last_error();
     subscription.clear_failing_since_ms();
     return;
@@ -108,8 +108,7 @@ Result<void> apply_set_feed_options(Transaction& txn, pb::SetFeedOptions& comman
   // A setting must not destroy events as a side effect.
   const pb::Feed& feed = writer.feed();
   if (bytes_max_of(feed) < former_bytes_max && !options.refuses_when_full() &&
-      feed.bytes() > bytes_max_of(feed) &&
-      std::ranges::any_of(feed.subscriptions(), &pb::Subscription::pending_count))
+      feed.bytes() > bytes_max_of(feed) && std::ranges::any_of(feed.subscriptions(), backlog_of))
     return make_error(ErrorCode::Conflict,
                       "the backlog exceeds this limit, so events could be lost; wait for their "
                       "delivery, or discard them first");
@@ -126,6 +125,8 @@ Result<void> apply_watch_feed(Transaction& txn, pb::WatchFeed& command) {
   FeedWriter writer{txn, bucket};
   if (command.is_for_standby())
     writer.feed().set_standby_until_ms(txn.system.log_time_ms() + kStandbyWatchMs);
+  if (command.is_for_listener())
+    writer.feed().set_listened_until_ms(txn.system.log_time_ms() + 2 * kFeedWatchMs);
   renew_watch(txn, writer);
   writer.save();
   return {};
@@ -136,6 +137,7 @@ Result<void> apply_advance_feed(Transaction& txn, pb::AdvanceFeed& command) {
   auto stored = find_feed(txn.state.view(), command.incarnation());
   if (!stored) return {};
   if (command.cursor() > stored->next() ||
+      !std::is_sorted(command.delivered().begin(), command.delivered().end()) ||
       !std::is_sorted(command.rejected().begin(), command.rejected().end()))
     return make_error(ErrorCode::InvalidArgument, "invalid progress of a change feed");
   FeedWriter writer{txn, *std::move(stored)};

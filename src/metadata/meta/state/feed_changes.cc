@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/parse.h"
 #include "base/reason.h"
 #include "meta/state/feed_writer.h"
 
@@ -19,12 +20,23 @@ ChangeKind refine_kind(ChangeKind kind, const pb::Command& command) {
   return operation == Cause::Operation::post ? ChangeKind::post : ChangeKind::put;
 }
 
+bool matches_filter(const pb::FeedRule& rule, std::string_view key) {
+  if (!rule.has_wildcards()) return key.starts_with(rule.prefix()) && key.ends_with(rule.suffix());
+  const std::string pattern = rule.prefix() + '*' + rule.suffix();
+  std::string_view rest = pattern;
+  for (bool is_first = true; rest.find('*') != rest.npos; is_first = false) {
+    const std::string_view literal = take_until(rest, '*');
+    const std::size_t at = key.find(literal);
+    if (at == key.npos || (is_first && at != 0)) return false;
+    key.remove_prefix(at + literal.size());
+  }
+  return key.ends_with(rest);
+}
+
 void match_rules(FeedWriter& writer, const pb::FeedRules& rules, pb::Change& change) {
   const ChangeKinds kind = kind_bit(static_cast<ChangeKind>(change.kind()));
   for (const pb::FeedRule& rule : rules.rules()) {
-    if ((rule.kinds() & kind) == 0 || !change.key().starts_with(rule.prefix()) ||
-        !change.key().ends_with(rule.suffix()))
-      continue;
+    if ((rule.kinds() & kind) == 0 || !matches_filter(rule, change.key())) continue;
     const std::uint32_t id = writer.find_subscription(rule.target())->id();
     if (std::ranges::count(change.matches(), id, &pb::FeedMatch::subscription) != 0) continue;
     pb::FeedMatch& match = *change.add_matches();
@@ -46,6 +58,16 @@ bool has_room_for_readers(const pb::Feed& feed) {
   return row_bytes * (feed.next() - oldest_pending) <= bytes_max_of(feed) / 2;
 }
 
+void note_details(const ObjectRecord& record, pb::ChangeDetails& details) {
+  details.set_encryption_mode(static_cast<std::uint32_t>(record.encryption.mode));
+  for (const auto& [name, value] : record.headers) {
+    if (name == "content-type") continue;
+    pb::Pair& pair = *details.add_headers();
+    pair.set_key(name);
+    pair.set_value(value);
+  }
+}
+
 }  // namespace
 
 void note_change(Transaction& txn, const BucketRecord& bucket, ChangeKind kind,
@@ -61,7 +83,9 @@ void note_change(Transaction& txn, const BucketRecord& bucket, ChangeKind kind,
   change.set_is_delete_marker(record.is_delete_marker);
   change.set_is_history_only(is_history_only);
   if (txn.has_reached(feature::kStandby)) change.set_last_modified_ms(record.last_modified_ms);
-  if (kind != ChangeKind::put) return;
+  const bool has_details = txn.has_reached(feature::kAdaptiveDelivery);
+  if (has_details) note_details(record, *change.mutable_details());
+  if (has_details ? kind == ChangeKind::removal : kind != ChangeKind::put) return;
   if (const auto type = record.headers.find("content-type"); type != record.headers.end())
     change.set_content_type(type->second);
   for (const auto& [name, value] : record.user_metadata) {
@@ -95,8 +119,14 @@ Result<void> append_changes(Transaction& txn, const pb::Command& command) {
     if (change.matches().empty()) {
       if (!has_room_for_readers(feed)) writer.record_matches_only();
       if (feed.complete_from() == 0) continue;
-      change.clear_content_type();
-      change.clear_user_metadata();
+      // Only listeners need more than a listing shows, and a standby keeps its rows for days.
+      if (feed.listened_until_ms() <= txn.system.log_time_ms()) {
+        change.clear_content_type();
+        change.clear_user_metadata();
+        change.clear_details();
+      } else if (!command.cause().user_agent().empty()) {
+        change.mutable_cause()->set_user_agent(command.cause().user_agent());
+      }
     } else if (command.has_cause()) {
       *change.mutable_cause() = command.cause();
     }

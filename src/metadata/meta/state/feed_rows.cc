@@ -19,6 +19,11 @@ std::string keys::feed_change(std::uint64_t incarnation, std::uint64_t sequence)
   return 'h' + be64(incarnation) + be64(sequence);
 }
 
+std::string keys::aside_event(const pb::Feed& feed, const pb::Subscription& subscription,
+                              std::uint64_t sequence) {
+  return feed_rules(feed.incarnation()) + be64(subscription.id()) + be64(sequence);
+}
+
 std::optional<pb::Feed> find_feed(StateView& view, std::uint64_t incarnation) {
   return view.get_record<pb::Feed>(kCompleted, keys::feed(incarnation));
 }
@@ -39,6 +44,26 @@ std::optional<pb::Change> find_change(StateView& view, const pb::Feed& feed,
                                       std::uint64_t sequence) {
   if (sequence < feed.first() || sequence >= feed.next()) return std::nullopt;
   return view.get_record<pb::Change>(kCompleted, keys::feed_change(feed.incarnation(), sequence));
+}
+
+// In this order, because apply may set the event aside during a query.
+std::optional<pb::Change> find_event(StateView& view, const pb::Feed& feed,
+                                     const pb::Subscription& subscription, std::uint64_t sequence) {
+  auto change = find_change(view, feed, sequence);
+  if (change && is_pending(subscription, *change)) return change;
+  return view.get_record<pb::Change>(kCompleted, keys::aside_event(feed, subscription, sequence));
+}
+
+std::optional<pb::Change> next_aside_event(StateView& view, const pb::Feed& feed,
+                                           const pb::Subscription& subscription,
+                                           std::uint64_t sequence) {
+  if (subscription.aside_count() == 0 || sequence >= subscription.cursor()) return std::nullopt;
+  const std::string end = keys::aside_event(feed, subscription, subscription.cursor());
+  Cursor cursor{view, kCompleted, end};
+  cursor.seek(
+      keys::aside_event(feed, subscription, std::max(sequence, subscription.first_aside())));
+  if (!cursor.valid() || cursor.key() >= end) return std::nullopt;
+  return view.decode<pb::Change>(cursor.value());
 }
 
 std::uint64_t stored_bytes_of(const pb::Change& change) {
@@ -73,10 +98,20 @@ bool is_trimmable(const pb::Feed& feed, const pb::Change& oldest, std::uint64_t 
   return age_ms >= std::max(feed.options().keep_ms(), has_standby ? kStandbyKeepMs : kFeedWatchMs);
 }
 
+bool is_held_by_backlog(const pb::Feed& feed, const std::optional<pb::Change>& oldest) {
+  if (oldest) return is_pending(feed, *oldest);
+  return std::ranges::any_of(feed.subscriptions(), &pb::Subscription::aside_count);
+}
+
+bool must_drop_event(const pb::Feed& feed, const std::optional<pb::Change>& oldest,
+                     std::uint64_t bytes_max) {
+  return feed.bytes() > bytes_max && !feed.options().refuses_when_full() &&
+         is_held_by_backlog(feed, oldest);
+}
+
 bool refuses_events(StateView& view, const pb::Feed& feed) {
   if (!feed.options().refuses_when_full() || feed.bytes() <= bytes_max_of(feed)) return false;
-  const auto oldest = find_change(view, feed, feed.first());
-  return oldest && is_pending(feed, *oldest);
+  return is_held_by_backlog(feed, find_change(view, feed, feed.first()));
 }
 
 }  // namespace predastore::meta

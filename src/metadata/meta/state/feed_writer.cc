@@ -49,6 +49,7 @@ void FeedWriter::record_matches_only() {
   feed_.clear_complete_from();
   feed_.clear_watched_until_ms();
   feed_.clear_standby_until_ms();
+  feed_.clear_listened_until_ms();
 }
 
 void FeedWriter::append(pb::Change change) {
@@ -71,6 +72,8 @@ void FeedWriter::append(pb::Change change) {
 
 // The cursor continues to the next pending event, whose age is that of the backlog.
 void FeedWriter::advance(pb::Subscription& subscription, const pb::AdvanceFeed& command) {
+  advance_aside(subscription, command);
+  if (command.discards() && subscription.aside_count() > 0) return;  // the oldest go first
   for (std::uint64_t step = 0; step < kFeedStepRows && subscription.pending_count() > 0; ++step) {
     const std::uint64_t sequence = subscription.cursor();
     const auto change = load(sequence);
@@ -79,12 +82,10 @@ void FeedWriter::advance(pb::Subscription& subscription, const pb::AdvanceFeed& 
       subscription.set_cursor(sequence + 1);
     } else if (sequence >= command.cursor()) {
       return;
-    } else if (command.discards()) {
-      settle(subscription, sequence, Outcome::lost);
+    } else if (const auto outcome = outcome_of(command, *change)) {
+      settle(subscription, sequence, *outcome);
     } else {
-      const bool is_rejected =
-          std::binary_search(command.rejected().begin(), command.rejected().end(), sequence);
-      settle(subscription, sequence, is_rejected ? Outcome::rejected : Outcome::delivered);
+      set_aside(subscription, *change);
     }
     // Here, so that trim() need not read the row again.
     if (sequence == feed_.first()) erase_if_trimmable(*change, bytes_max_of(feed_));
@@ -93,8 +94,10 @@ void FeedWriter::advance(pb::Subscription& subscription, const pb::AdvanceFeed& 
 }
 
 void FeedWriter::trim(std::uint64_t bytes_max, bool keeps_pending) {
-  for (std::uint64_t step = 0; step < kFeedStepRows && feed_.first() < feed_.next(); ++step) {
-    const auto oldest = load(feed_.first());
+  for (std::uint64_t step = 0; step < kFeedStepRows; ++step) {
+    const auto oldest = feed_.first() < feed_.next() ? load(feed_.first()) : std::nullopt;
+    if (!keeps_pending && must_drop_event(feed_, oldest, bytes_max) && drop_oldest_aside())
+      continue;
     if (!oldest || (keeps_pending && is_pending(feed_, *oldest))) return;
     if (!erase_if_trimmable(*oldest, bytes_max)) return;
   }
@@ -104,16 +107,31 @@ void FeedWriter::trim(std::uint64_t bytes_max, bool keeps_pending) {
 void FeedWriter::save() {
   auto& subscriptions = *feed_.mutable_subscriptions();
   const auto is_finished = [](const pb::Subscription& subscription) {
-    return !subscription.has_rules() && subscription.pending_count() == 0;
+    return !subscription.has_rules() && backlog_of(subscription) == 0;
   };
   subscriptions.erase(std::remove_if(subscriptions.begin(), subscriptions.end(), is_finished),
                       subscriptions.end());
   if (!feed_.is_bucket_deleted()) mark_bucket();
   std::string key = keys::feed(feed_.incarnation());
-  if (feed_.is_bucket_deleted() && feed_.first() == feed_.next())
+  if (feed_.is_bucket_deleted() && feed_.first() == feed_.next() && subscriptions.empty())
     txn_.state.view().erase(kCompleted, std::move(key));
   else
     txn_.state.view().put(kCompleted, std::move(key), encode_record(std::move(feed_)));
+}
+
+std::optional<FeedWriter::Outcome> FeedWriter::outcome_of(const pb::AdvanceFeed& command,
+                                                          const pb::Change& event) {
+  const auto is_in = [&](const auto& list) {
+    return std::binary_search(list.begin(), list.end(), event.sequence());
+  };
+  if (command.discards()) return Outcome::lost;
+  if (is_in(command.rejected())) {
+    // The target misses no change, so this must not raise the alert for gaps.
+    const bool is_test = static_cast<ChangeKind>(event.kind()) == ChangeKind::test;
+    return is_test && command.sets_aside() ? Outcome::uncounted : Outcome::rejected;
+  }
+  if (!command.sets_aside() || is_in(command.delivered())) return Outcome::delivered;
+  return std::nullopt;
 }
 
 std::optional<pb::Change> FeedWriter::load(std::uint64_t sequence) {
@@ -139,9 +157,14 @@ bool FeedWriter::erase_if_trimmable(const pb::Change& oldest, std::uint64_t byte
 void FeedWriter::settle(pb::Subscription& subscription, std::uint64_t sequence, Outcome outcome) {
   subscription.set_cursor(sequence + 1);
   subscription.set_pending_count(subscription.pending_count() - 1);
+  count(subscription, outcome);
+}
+
+void FeedWriter::count(pb::Subscription& subscription, Outcome outcome) {
   for (pb::FeedCounts* counts :
        {subscription.mutable_counts(), feed_.mutable_counts(), txn_.system.mutable_feed_totals()}) {
     switch (outcome) {
+      case Outcome::uncounted: break;
       case Outcome::delivered: counts->set_delivered(counts->delivered() + 1); break;
       case Outcome::rejected:
         counts->set_rejected(counts->rejected() + 1);
@@ -153,6 +176,57 @@ void FeedWriter::settle(pb::Subscription& subscription, std::uint64_t sequence, 
         break;
     }
   }
+}
+
+// The copy lets the feed delete the event's row, and those after it.
+void FeedWriter::set_aside(pb::Subscription& subscription, const pb::Change& event) {
+  settle(subscription, event.sequence(), Outcome::uncounted);
+  if (subscription.aside_count() == 0) subscription.set_first_aside(event.sequence());
+  subscription.set_aside_count(subscription.aside_count() + 1);
+  feed_.set_bytes(feed_.bytes() + stored_bytes_of(event));
+  txn_.state.view().put(kCompleted, keys::aside_event(feed_, subscription, event.sequence()),
+                        event.SerializeAsString());
+}
+
+void FeedWriter::advance_aside(pb::Subscription& subscription, const pb::AdvanceFeed& command) {
+  StateView& view = txn_.state.view();
+  for (std::uint64_t step = 0; command.discards() && step < kFeedStepRows; ++step) {
+    const auto event = next_aside_event(view, feed_, subscription, 0);
+    if (!event || event->sequence() >= command.cursor()) break;
+    settle_aside(subscription, *event, Outcome::lost);
+  }
+  for (const auto* list : {&command.rejected(), &command.delivered()}) {
+    for (const std::uint64_t sequence : *list) {
+      if (subscription.aside_count() == 0 || sequence >= subscription.cursor()) break;
+      if (const auto event = find_event(view, feed_, subscription, sequence))
+        settle_aside(subscription, *event, outcome_of(command, *event).value());
+    }
+  }
+}
+
+void FeedWriter::settle_aside(pb::Subscription& subscription, const pb::Change& event,
+                              Outcome outcome) {
+  StateView& view = txn_.state.view();
+  view.erase(kCompleted, keys::aside_event(feed_, subscription, event.sequence()));
+  feed_.set_bytes(feed_.bytes() - stored_bytes_of(event));
+  subscription.set_aside_count(subscription.aside_count() - 1);
+  count(subscription, outcome);
+  if (event.sequence() != subscription.first_aside()) return;
+  const auto next = next_aside_event(view, feed_, subscription, event.sequence() + 1);
+  subscription.set_first_aside(next ? next->sequence() : 0);
+}
+
+// False if the oldest pending event of the feed is not set aside.
+bool FeedWriter::drop_oldest_aside() {
+  pb::Subscription* oldest = nullptr;
+  for (pb::Subscription& each : *feed_.mutable_subscriptions()) {
+    if (each.aside_count() > 0 && (oldest == nullptr || each.first_aside() < oldest->first_aside()))
+      oldest = &each;
+  }
+  if (oldest == nullptr || oldest->first_aside() > feed_.first()) return false;
+  const auto event = next_aside_event(txn_.state.view(), feed_, *oldest, 0);
+  if (event) settle_aside(*oldest, *event, Outcome::lost);
+  return event.has_value();
 }
 
 void FeedWriter::mark_bucket() {

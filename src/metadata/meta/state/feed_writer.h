@@ -35,11 +35,18 @@ class FeedWriter {
   void save();
 
  private:
-  enum class Outcome : std::uint8_t { delivered, rejected, lost };
+  enum class Outcome : std::uint8_t { delivered, rejected, lost, uncounted };
 
+  // No value: the event stays pending.
+  static std::optional<Outcome> outcome_of(const pb::AdvanceFeed& command, const pb::Change& event);
   std::optional<pb::Change> load(std::uint64_t sequence);
   bool erase_if_trimmable(const pb::Change& oldest, std::uint64_t bytes_max);
   void settle(pb::Subscription& subscription, std::uint64_t sequence, Outcome outcome);
+  void count(pb::Subscription& subscription, Outcome outcome);
+  void set_aside(pb::Subscription& subscription, const pb::Change& event);
+  void advance_aside(pb::Subscription& subscription, const pb::AdvanceFeed& command);
+  void settle_aside(pb::Subscription& subscription, const pb::Change& event, Outcome outcome);
+  bool drop_oldest_aside();
   void mark_bucket();
 
   Transaction& txn_;
