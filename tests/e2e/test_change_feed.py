@@ -102,7 +102,7 @@ class ChangeFeed(harness.ClusterTest):
     def test_a_user_sees_only_the_listing_of_a_prefix_until_the_key_is_revoked(self):
         user = self.add_user(allow(READ, Condition={"StringLike": {"s3:prefix": "mine/*"}}))
         self.assertEqual(request_changes(user, self.name, token=self.token).status, 403)
-        # Only rows that match a rule store the writer and the metadata.
+        # Only rows that match a rule store the writer.
         receiver = Receiver()
         self.addCleanup(receiver.close)
         target = add_target(self.cluster.query, "hook", receiver.url)
@@ -150,6 +150,30 @@ class ChangeFeed(harness.ClusterTest):
         token = changes(self.root, self.name)["token"]
         self.put("after")
         self.assertEqual(keys_of(changes(self.root, self.name, token=token)), ["after"])
+
+    def test_a_listener_gets_metadata_only_of_objects_that_it_may_read(self):
+        read = {"Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{self.name}/open*"}
+        secret = {"StringEquals": {"s3:ExistingObjectTag/secret": "yes"}}
+        statements = [
+            {"Effect": "Allow", "Action": READ, "Resource": "*"},
+            {"Effect": "Allow", **read},
+            {"Effect": "Deny", "Condition": secret, **read},
+        ]
+        user = self.add_user(json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        wait_for("the policy", lambda: request_changes(user, self.name).status == 200, TIMEOUT)
+        headers = {"X-Amz-Meta-Note": "a", "cache-control": "no-cache", "content-type": "a/b"}
+        with (
+            listen(user, self.name) as created,
+            listen(user, self.name, events="s3:ObjectRemoved:*") as removed,
+        ):
+            for key, tag in ("open", "no"), ("open-tagged", "yes"), ("closed", "no"):
+                self.root.put(self.name, key, b"x", headers | {"x-amz-tagging": f"secret={tag}"})
+                self.root.call("DELETE", self.name, key, headers={"user-agent": "mc-mirror:a"})
+                metadata = next_message(created)["s3"]["object"].get("userMetadata")
+                source = next_message(removed)["source"]
+                expected = (headers, "mc-mirror:a") if key == "open" else (None, "")
+                self.assertEqual((metadata, source["userAgent"]), expected)
+                self.assertEqual(source["host"], "")
 
     def test_watch_resumes_from_its_file_and_escapes_keys(self):
         self.put("a\x1b[2J\n", "b", "a\u202e")

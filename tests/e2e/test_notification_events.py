@@ -199,6 +199,15 @@ class AwsFormat(EventTest):
             "a test event", lambda: any(wanted <= each.items() for each in self.receiver.messages())
         )
 
+    def test_a_function_gets_no_test_event(self):
+        function = {"LambdaFunctionArn": "arn:aws:lambda:::function:hook", "Events": ALL_EVENTS}
+        self.s3.put_bucket_notification_configuration(
+            Bucket=self.bucket("function"),
+            NotificationConfiguration={"LambdaFunctionConfigurations": [function]},
+        )
+        self.store.put("function", "k", b"x")
+        self.assertEqual(sequence_of(self.receiver.wait_for_records(1, "function")[0]) % 2**64, 1)
+
     def test_lifecycle_actions_have_events(self):
         self.subscribe(versioning="Enabled")
         self.store.put(self.name, "k", b"x")
@@ -218,6 +227,8 @@ class AwsFormat(EventTest):
             "LifecycleExpiration:DeleteMarkerCreated k",
             "LifecycleExpiration:Delete k",
         )
+        data = records[1]["lifecycleEventData"]["transitionEventData"]
+        self.assertEqual(data, {"destinationStorageClass": "STANDARD_IA"})
         for record in records[1:]:
             self.assertEqual(record["eventVersion"], "2.3")
             self.assertEqual(record["userIdentity"]["principalId"], "s3.amazonaws.com")

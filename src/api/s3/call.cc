@@ -72,6 +72,11 @@ std::shared_ptr<const meta::Cause> Call::cause() const {
       request.signer().is_anonymous() ? events::kAnonymousPrincipal : permit.identity().arn;
   made.address = permit.client().ip;
   made.request_id = request_id;
+  // `mc mirror` recognizes its own deletions by it. Uploads omit it, to keep their commands small.
+  constexpr std::size_t kUserAgentMaxBytes = 256;
+  if ((operation.name == "DeleteObject" || operation.name == "DeleteObjects") &&
+      permit.state().feature_level() >= feature::kAdaptiveDelivery)
+    made.user_agent = headers().get("user-agent").substr(0, kUserAgentMaxBytes);
   return std::make_shared<const meta::Cause>(std::move(made));
 }
 

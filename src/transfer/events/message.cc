@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "meta/feed.pb.h"
+#include "model/storage_class.h"
 #include "s3wire/dates.h"
 
 namespace predastore::events {
@@ -41,6 +42,13 @@ bool is_expiration(const Change& change) {
 
 bool removes_object(const Change& change) {
   return is_expiration(change) || has_kind(change, ChangeKind::removal, ChangeKind::delete_marker);
+}
+
+std::string_view stored_header(const Change& change, std::string_view name) {
+  for (const meta::pb::Pair& header : change.details().headers()) {
+    if (header.key() == name) return header.value();
+  }
+  return {};
 }
 
 // MinIO identifies a user by name.
@@ -139,7 +147,8 @@ class MessageWriter {
     }
     version_and_sequencer(change);
     text(R"(}},"source":{"host":)", change.cause().address());
-    text(R"(,"port":"","userAgent":)", is_expiration(change) ? "Internal: [ILM-Expiry]" : "");
+    const std::string_view agent = change.cause().user_agent();
+    text(R"(,"port":"","userAgent":)", is_expiration(change) ? "Internal: [ILM-Expiry]" : agent);
     out_ += "}}";
   }
 
@@ -166,7 +175,14 @@ class MessageWriter {
     if (is_created || has_kind(change, ChangeKind::transition)) size(change);
     if (!removes_object(change)) text(R"(,"eTag":)", change.etag());
     version_and_sequencer(change);
-    out_ += "}}}";
+    out_ += "}}";
+    if (has_kind(change, ChangeKind::transition) && change.has_details()) {
+      const std::string_view name = stored_header(change, kStorageClassHeader);
+      text(R"(,"lifecycleEventData":{"transitionEventData":{"destinationStorageClass":)",
+           name.empty() ? kStandardClass : name);
+      out_ += "}}";
+    }
+    out_ += '}';
   }
 
   std::string_view region() const {
@@ -189,20 +205,29 @@ class MessageWriter {
     out_ += '}';
   }
 
-  // Only the rows of new objects that match a rule have the metadata.
+  // A row without details has complete metadata only for a new object that matches a rule.
   void minio_metadata(const Change& change) {
-    if (!creates_object(change) || change.matches().empty()) return;
+    const bool is_complete =
+        change.has_details() || (creates_object(change) && !change.matches().empty());
+    if (!is_complete && change.user_metadata().empty()) return;
     std::string_view type = change.content_type();
     if (type.empty()) type = "binary/octet-stream";
-    text(R"(,"contentType":)", type);
+    if (is_complete) text(R"(,"contentType":)", type);
     out_ += R"(,"userMetadata":{)";
-    for (const meta::pb::Pair& entry : change.user_metadata()) {
-      text("", canonical_metadata_header(entry.key()));
-      text(":", entry.value());
-      out_ += ',';
+    for (const meta::pb::Pair& entry : change.user_metadata())
+      member(canonical_metadata_header(entry.key()), entry.value());
+    for (const char* name : {"cache-control", "content-disposition", "content-encoding",
+                             "content-language", "expires"}) {
+      if (const auto value = stored_header(change, name); !value.empty()) member(name, value);
     }
-    text(R"("content-type":)", type);
-    out_ += '}';
+    if (is_complete) member("content-type", type);
+    out_.back() = '}';
+  }
+
+  void member(std::string_view name, std::string_view value) {
+    text("", name);
+    text(":", value);
+    out_ += ',';
   }
 
   void size(const Change& change) {
@@ -258,10 +283,7 @@ std::string format_record(const Feed& feed, const Change& change, std::string_vi
 
 std::string format_listener_record(const Feed& feed, const Change& change) {
   MessageWriter writer{feed, 1};
-  // A listener may lack the permission to read the object's metadata.
-  Change unmatched = change;
-  unmatched.clear_matches();
-  writer.minio_record(change.key(), unmatched, kMinioRuleId);
+  writer.minio_record(change.key(), change, kMinioRuleId);
   return std::move(writer).take();
 }
 

@@ -32,7 +32,8 @@ std::string sequencer_of(const meta::pb::Change& change);
 // One element of "Records", as JSON.
 std::string format_record(const meta::pb::Feed& feed, const meta::pb::Change& change,
                           std::string_view rule_id, MessageFormat format);
-// The same for MinIO's listeners: without metadata, and with a key that is not URL-encoded.
+// The same for MinIO's listeners: with a key that is not URL-encoded. The caller has removed the
+// fields that the listener may not see.
 std::string format_listener_record(const meta::pb::Feed& feed, const meta::pb::Change& change);
 // The message for one or more events of a subscription. A test event is always alone.
 std::string format_message(const meta::pb::Feed& feed,

@@ -68,10 +68,28 @@ TEST_F(EventMessages, are_json_for_any_bytes) {
             "\"\\\n\x01\uFFFD/ü");
 }
 
-TEST_F(EventMessages, a_listener_gets_the_raw_key_and_no_metadata) {
+TEST_F(EventMessages, a_redacted_record_has_the_raw_key_and_no_metadata) {
+  change_.clear_matches();
+  change_.clear_user_metadata();
   const auto record = boost::json::parse(format_listener_record(feed_, change_));
   EXPECT_EQ(record.at_pointer("/s3/object/key").as_string(), "a/b c+");
   EXPECT_FALSE(record.at_pointer("/s3/object").as_object().contains("userMetadata"));
+}
+
+TEST_F(EventMessages, details_add_headers_and_the_class_but_no_tags_or_acl) {
+  for (const char* name : {"cache-control", "x-amz-acl", "x-amz-storage-class", "x-amz-tagging"}) {
+    meta::pb::Pair& header = *change_.mutable_details()->add_headers();
+    header.set_key(name);
+    header.set_value("V");
+  }
+  change_.set_kind(static_cast<std::uint32_t>(Kind::tagging_put));
+  const auto expected = boost::json::parse(
+      R"({"X-Amz-Meta-My-Name": "", "cache-control": "V", "content-type": "binary/octet-stream"})");
+  EXPECT_EQ(message(MessageFormat::minio).at_pointer("/Records/0/s3/object/userMetadata"),
+            expected);
+  change_.set_kind(static_cast<std::uint32_t>(Kind::transition));
+  const char* path = "/Records/0/lifecycleEventData/transitionEventData/destinationStorageClass";
+  EXPECT_EQ(message(MessageFormat::aws).at_pointer(path).as_string(), "V");
 }
 
 TEST_F(EventMessages, wildcards_select_more_kinds_at_minio) {

@@ -30,6 +30,7 @@ using s3::S3Result;
 constexpr std::size_t kRuleIdMaxBytes = 255;
 constexpr std::size_t kRuleArnMaxBytes = 512;
 constexpr std::size_t kRuleEventsMax = 100;
+constexpr std::size_t kRulePatternsMaxBytes = 1024;  // apply searches each changed key for them
 
 struct DestinationSyntax {
   std::string_view element;
@@ -126,9 +127,8 @@ S3Result<std::string> decode_filter_value(const Rule& rule, std::string_view val
   if (rule.has_minio_arn()) {
     if (is_prefix && value.ends_with('*')) value.remove_suffix(1);
     if (!is_prefix && value.starts_with('*')) value.remove_prefix(1);
-    if (value.find_first_of("*?") != std::string_view::npos)
-      return invalid(
-          "The only supported wildcard is * at the end of a prefix or the start of a suffix");
+    if (value.find('?') != std::string_view::npos)
+      return invalid("The only supported wildcard is *");
     decoded = value;
   } else {
     decoded = s3::decode_query(value);
@@ -248,11 +248,17 @@ S3Result<std::vector<Rule>> parse_rules(std::string_view document, Overlaps over
         S3Code::InvalidArgument,
         fmt::format("A bucket can have at most {} notification rules", meta::kFeedRulesMax)};
   std::vector<Rule> rules;
+  std::size_t pattern_bytes = 0;
   for (const Element& element : root.children) {
     PREDA_TRY(Rule rule, read_rule(element));
     for (const Rule& earlier : rules) {
       PREDA_CHECK(check_rule_pair(earlier, rule, overlaps));
     }
+    const KeyFilter& filter = rule.decoded_filter;
+    if (rule.has_wildcards()) pattern_bytes += filter.prefix.size() + filter.suffix.size();
+    if (pattern_bytes > kRulePatternsMaxBytes)
+      return S3Error{S3Code::InvalidArgument,
+                     "The filters with wildcards cannot exceed 1024 bytes together"};
     rules.push_back(std::move(rule));
   }
   generate_rule_ids(rules);

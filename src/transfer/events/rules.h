@@ -42,6 +42,10 @@ struct Rule {
 
   // The rule's events and filter then have MinIO's meaning.
   bool has_minio_arn() const { return !target_type.empty(); }
+  bool has_wildcards() const {
+    return has_minio_arn() &&
+           (decoded_filter.prefix + decoded_filter.suffix).find('*') != std::string::npos;
+  }
   friend bool operator==(const Rule&, const Rule&) = default;
 };
 

@@ -34,6 +34,10 @@ Task<Result<void>> store_rules(meta::Client& meta, RulesChange change,
     compiled.set_kinds(rule.kinds);
     compiled.set_prefix(rule.decoded_filter.prefix);
     compiled.set_suffix(rule.decoded_filter.suffix);
+    if (!rule.has_wildcards()) continue;
+    PREDA_CO_CHECK(co_await meta.require_level(feature::kAdaptiveDelivery,
+                                               "a wildcard inside a filter", deadline.at));
+    compiled.set_has_wildcards(true);
   }
   for (const std::string& name : change.tested_targets) command.add_tested_targets(name);
   PREDA_CO_CHECK(co_await meta.submit(std::move(command), std::move(deadline)));

@@ -60,7 +60,11 @@ TEST_F(NotificationRules, the_arn_selects_the_syntax_of_filters) {
   EXPECT_EQ(parse(queue(kMinio, filter({"a+%/*", "*.jpg"})))->front().decoded_filter,
             (KeyFilter{"a+%/", ".jpg"}));
   EXPECT_THAT(problem(queue(kAws, filter({"100%"}))), HasSubstr("%25"));
-  EXPECT_THAT(problem(queue(kMinio, filter({"a/*/b"}))), HasSubstr("wildcard"));
+  EXPECT_TRUE(parse(queue(kMinio, filter({"*/media/", ".*"})))->front().has_wildcards());
+  EXPECT_FALSE(parse(queue(kAws, filter({"*/media/"})))->front().has_wildcards());
+  EXPECT_THAT(problem(queue(kMinio, filter({"a?"}))), HasSubstr("wildcard"));
+  EXPECT_THAT(problem(queue(kMinio, filter({std::string(1024, 'a'), ".*"}))),
+              HasSubstr("together"));
 }
 
 TEST_F(NotificationRules, invalid_filters_are_not_ignored) {

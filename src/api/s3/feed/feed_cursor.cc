@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kFeedFetchTimeout = 5s;
 constexpr std::uint32_t kFetchedRowsMin = 100;  // most rows may be hidden
 // Bounds the response that a slow reader keeps in memory.
-constexpr std::size_t kFeedPageKeyBytes = std::size_t{64} << 10;
+constexpr std::size_t kFeedPageMaxBytes = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -26,8 +26,9 @@ FeedCursor::FeedCursor(Call& call)
 Task<S3Result<void>> FeedCursor::seek_to_end() {
   const Instant deadline = call_.deadline();
   PREDA_CO_TRY(meta::pb::FeedPage page, co_await fetch_rows(0, deadline));
-  if (!page.has_feed() || page.feed().needs_watch()) {
-    PREDA_CO_CHECK(co_await watch(deadline));
+  // Twice for the listener of a new feed: only a feed reports whether it can record details.
+  for (int round = 0; round < 2 && (!page.has_feed() || needs_watch(page.feed())); ++round) {
+    PREDA_CO_CHECK(co_await watch(page.feed(), deadline));
     PREDA_CO_TRY(page, co_await fetch_rows(0, deadline));
   }
   if (!page.has_feed() || page.feed().is_bucket_deleted()) co_return S3Code::NoSuchBucket;
@@ -62,20 +63,20 @@ Task<S3Result<FeedCursor::Changes>> FeedCursor::fetch(std::uint32_t count_max) {
   const Freshness freshness = has_gap ? Freshness::current : Freshness::cached;
   PREDA_CO_CHECK(co_await access_.renew(freshness, deadline));
   if (has_gap) co_return S3Code::ChangesExpired;
-  if (page.feed().needs_watch()) {
-    PREDA_CO_CHECK(co_await watch(deadline));
+  if (needs_watch(page.feed())) {
+    PREDA_CO_CHECK(co_await watch(page.feed(), deadline));
   }
   feed_ = std::move(*page.mutable_feed());
 
   Changes visible;
-  std::size_t key_bytes = 0;
+  std::size_t page_bytes = 0;
   TimeSlice slice{clock};
   for (meta::pb::Change& change : *page.mutable_changes()) {
-    if (visible.size() >= count_max || key_bytes >= kFeedPageKeyBytes) break;
+    if (visible.size() >= count_max || page_bytes >= kFeedPageMaxBytes) break;
     if (slice.is_over()) co_await slice.pause();
     position_.sequence = change.sequence() + 1;
     if (!access_.redact(change)) continue;
-    key_bytes += change.key().size();
+    page_bytes += access_.is_listener() ? change.ByteSizeLong() : change.key().size();
     visible.push_back(change);  // a move would keep the memory of the cleared fields
   }
   if (!visible.empty()) backoff_.reset();
@@ -98,9 +99,14 @@ Task<S3Result<meta::pb::FeedPage>> FeedCursor::fetch_rows(std::uint32_t count_ma
   co_return as_s3(co_await call_.buckets().fetch(std::move(query), deadline));
 }
 
-Task<S3Result<void>> FeedCursor::watch(Instant deadline) {
+bool FeedCursor::needs_watch(const meta::pb::Feed& feed) const {
+  return feed.needs_watch() || (access_.is_listener() && feed.needs_listener_watch());
+}
+
+Task<S3Result<void>> FeedCursor::watch(const meta::pb::Feed& feed, Instant deadline) {
   meta::pb::WatchFeed command;
   command.set_bucket(call_.bucket());
+  command.set_is_for_listener(access_.is_listener() && feed.needs_listener_watch());
   meta::WriteDeadline until{deadline};
   until.incarnation = call_.permit.bucket().incarnation;
   co_return as_s3(co_await call_.buckets().submit(std::move(command), std::move(until)));

@@ -32,7 +32,8 @@ class FeedCursor {
 
  private:
   Task<S3Result<meta::pb::FeedPage>> fetch_rows(std::uint32_t count_max, Instant deadline);
-  Task<S3Result<void>> watch(Instant deadline);
+  bool needs_watch(const meta::pb::Feed& feed) const;
+  Task<S3Result<void>> watch(const meta::pb::Feed& feed, Instant deadline);
 
   Call& call_;
   ReaderAccess access_;

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::string_view kListObjectsAction = "s3:ListBucket";
 constexpr std::string_view kListVersionsAction = "s3:ListBucketVersions";
+// The time by which `mc mirror --active-active` recognizes its copies. Without it, they circulate.
+constexpr std::string_view kMirrorMark = "mm-source-mtime";
 
 }  // namespace
 
@@ -85,15 +87,40 @@ bool ReaderAccess::redact(meta::pb::Change& change) {
   if (static_cast<meta::ChangeKind>(change.kind()) == meta::ChangeKind::test ||
       !change.key().starts_with(prefix_) || !is_visible(kListObjectsAction, objects_, change.key()))
     return false;
+  redact_metadata(change);
   if (!change.version_id().empty() && !is_visible(kListVersionsAction, versions_, change.key())) {
     if (change.is_history_only()) return false;
     change.clear_version_id();
   }
-  change.clear_cause();
   change.clear_matches();
-  change.clear_content_type();
-  change.clear_user_metadata();
   return true;
+}
+
+// By the tags, owner and ACL that the version had at the change.
+bool ReaderAccess::may_read(const meta::pb::Change& change) {
+  if (!change.has_details()) return false;
+  ObjectRecord record;
+  for (const meta::pb::Pair& header : change.details().headers())
+    record.headers.emplace(header.key(), header.value());
+  const std::string version = change.is_history_only() ? change.version_id() : std::string{};
+  return permit_->may_read_listed("s3:GetObject", change.key(), record, version);
+}
+
+void ReaderAccess::redact_metadata(meta::pb::Change& change) {
+  const bool is_readable = is_listener() && may_read(change);
+  const std::string user_agent = change.cause().user_agent();
+  change.clear_cause();
+  if (is_readable) change.mutable_cause()->set_user_agent(user_agent);
+  // As for HeadObject.
+  const auto mode = static_cast<EncryptionMode>(change.details().encryption_mode());
+  const bool needs_key =
+      mode == EncryptionMode::sse_c || (mode == EncryptionMode::sse_kms && signer_.is_anonymous());
+  if (is_readable && !needs_key) return;
+  change.clear_details();
+  change.clear_content_type();
+  for (const meta::pb::Pair& entry : std::exchange(*change.mutable_user_metadata(), {})) {
+    if (is_readable && entry.key() == kMirrorMark) *change.add_user_metadata() = entry;
+  }
 }
 
 }  // namespace predastore::s3

@@ -24,8 +24,10 @@ class ReaderAccess final : private AuthenticatedRequest {
 
   // ChangesExpired if the bucket was re-created.
   Task<S3Result<void>> renew(Freshness freshness, Instant deadline);
-  // After renew(): removes the fields that a listing would not show. False hides the whole change.
+  // After renew(): removes the fields that a listing would not show. A listener also keeps the
+  // metadata of an object that it may read. False hides the whole change.
   bool redact(meta::pb::Change& change);
+  bool is_listener() const { return call_.operation.selector == "events"; }
 
  private:
   enum class Visibility : std::uint8_t { none, by_key, all };
@@ -33,6 +35,8 @@ class ReaderAccess final : private AuthenticatedRequest {
   Task<S3Result<void>> renew_credential(Instant deadline);
   Visibility visibility_for(std::string_view action);
   bool is_visible(std::string_view action, Visibility visibility, std::string_view key);
+  bool may_read(const meta::pb::Change& change);
+  void redact_metadata(meta::pb::Change& change);
 
   const Signer& signer() const override { return signer_; }
   const http::Headers& headers() const override { return call_.headers(); }

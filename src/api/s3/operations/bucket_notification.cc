@@ -75,9 +75,11 @@ Task<S3Result<Reply>> put_bucket_notification(Call& call) {
   PREDA_CO_TRY(const RuleTargets targets, co_await fetch_usable_targets(call, change.rules));
   const bool skips_test =
       http::equal_ignoring_case(call.headers().get("x-amz-skip-destination-validation"), "true");
-  for (const auto& [name, target] : targets) {
-    if (!skips_test && target->format == events::MessageFormat::aws)
-      change.tested_targets.push_back(name);
+  for (const events::Rule& rule : change.rules) {
+    // As at AWS, a function gets no test event, so its handler can expect records.
+    if (!skips_test && rule.destination != events::Destination::function &&
+        targets.at(rule.target)->format == events::MessageFormat::aws)
+      change.tested_targets.push_back(rule.target);
   }
   PREDA_CO_CHECK(as_s3(
       co_await events::store_rules(call.buckets(), std::move(change), call.event_deadline())));
