@@ -94,11 +94,14 @@ Task<Result<void>> translate_notification_rules(meta::Client* metadata,
     translation->lose(kNotificationSetting, "not imported: finish the cluster's upgrade first");
     co_return Result<void>{};
   }
+  PREDA_CO_TRY(const bool supports_wildcards,
+               co_await metadata->has_reached(feature::kAdaptiveDelivery, deadline));
   std::vector<events::Rule> kept;
   for (events::Rule& rule : rules) {
     PREDA_CO_TRY(const auto target,
                  co_await events::fetch_rule_target(*metadata, rule.target, deadline));
-    const std::string problem = rule_target_problem(rule, target, *translation);
+    std::string problem = rule_target_problem(rule, target, *translation);
+    if (rule.has_wildcards() && !supports_wildcards) problem = "finish the cluster's upgrade first";
     if (problem.empty())
       kept.push_back(std::move(rule));
     else
