@@ -16,7 +16,8 @@ constexpr auto json_names(MessageFormat /*tag*/) {
 }
 BOOST_DESCRIBE_STRUCT(Target, (),
                       (name, type, url, format, accounts, user, password, token, signing_secret,
-                       ca_pem, client_cert_pem, client_key_pem, batch, skip_statuses))
+                       ca_pem, client_cert_pem, client_key_pem, batch, skip_statuses, concurrency,
+                       timeout_seconds))
 
 struct TargetRecord {
   static constexpr std::uint32_t kVersion = 1;

@@ -21,7 +21,7 @@ struct Target {
   //   http[s]://HOST[:PORT]/PATH
   //   kafka[+tls]://HOST[:PORT]/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
   //   nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
-  //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY
+  //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY[&exchange_type=TYPE]
   //   s3+http[s]://HOST[:PORT]/BUCKET, as in events/s3_target.h
   std::string url{};
   MessageFormat format = MessageFormat::aws;
@@ -37,6 +37,9 @@ struct Target {
 
   std::uint32_t batch = 1;                     // records in one request to a webhook
   std::vector<std::uint32_t> skip_statuses{};  // besides 413, these reject an event permanently
+  // From feature::kAdaptiveDelivery.
+  std::optional<std::uint32_t> concurrency{};      // the most messages in flight
+  std::optional<std::uint32_t> timeout_seconds{};  // for the acknowledgement of a message
 
   std::string encode() const;
   static std::optional<Target> decode(std::string_view text);

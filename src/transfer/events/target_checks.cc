@@ -17,6 +17,9 @@ constexpr std::size_t kCredentialMaxBytes = 8192;
 constexpr std::size_t kTargetMaxBytes = 60 * 1024;  // fits a setting
 constexpr std::size_t kSigningKeyMinBytes = 24;     // as in Standard Webhooks
 constexpr std::uint32_t kTargetBatchMax = 1000;
+constexpr std::uint32_t kConcurrencyMax = 256;
+constexpr std::uint32_t kTimeoutMaxSeconds = 300;
+constexpr std::uint32_t kBrokerTimeoutMinSeconds = 10;  // includes the time to connect
 
 Error invalid_target(std::string reason) {
   return make_error(ErrorCode::InvalidArgument, std::move(reason));
@@ -42,6 +45,18 @@ Result<void> set_url_credentials(std::string_view text, TargetUrl& url) {
   if (!user || !password) return invalid_target("write % as %25 in the URL's credentials");
   (url.type == TargetType::nats && !has_password ? url.token : url.user) = user;
   if (has_password) url.password = password;
+  return {};
+}
+
+Result<void> check_delivery_settings(const Target& target) {
+  if (target.type == TargetType::s3 && (target.concurrency || target.timeout_seconds))
+    return invalid_target("only webhooks and brokers have a concurrency and a timeout");
+  if (target.concurrency == 0U || target.concurrency > kConcurrencyMax)
+    return invalid_target(fmt::format("the concurrency must be 1 to {}", kConcurrencyMax));
+  const std::uint32_t least = target.type == TargetType::webhook ? 1 : kBrokerTimeoutMinSeconds;
+  if (target.timeout_seconds.value_or(least) < least || target.timeout_seconds > kTimeoutMaxSeconds)
+    return invalid_target(
+        fmt::format("the timeout must be {} to {} seconds", least, kTimeoutMaxSeconds));
   return {};
 }
 
@@ -112,6 +127,7 @@ Result<TargetUrl> parse_target_url(std::string_view text) {
 
 Result<void> check_target(const Target& target) {
   PREDA_CHECK(check_target_name(target.name));
+  PREDA_CHECK(check_delivery_settings(target));
   const std::array credentials{std::pair{"user", &target.user},
                                std::pair{"password", &target.password},
                                std::pair{"token", &target.token}};

@@ -55,6 +55,8 @@ TEST(TargetChecks, invalid_names_and_settings_are_rejected) {
                                     {.name = "a", .client_cert_pem = "without a key"},
                                     {.name = "a", .batch = 0},
                                     {.name = "a", .skip_statuses = {200}},
+                                    {.name = "a", .concurrency = 257},
+                                    {.name = "a", .timeout_seconds = 0},
                                     {.name = "a", .type = TargetType::kafka, .batch = 2}};
   for (const Target& target : invalid) EXPECT_FALSE(check_target(target)) << target.encode();
 }

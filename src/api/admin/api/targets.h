@@ -20,10 +20,12 @@ struct TargetSettings {
   std::optional<std::uint32_t> batch{};         // The most records in one request to a webhook.
   // Besides 413, the statuses with which a webhook rejects an event permanently.
   std::optional<std::vector<std::uint32_t>> skip_statuses{};
+  std::optional<std::uint32_t> concurrency{};      // The most messages in flight. 0: the default.
+  std::optional<std::uint32_t> timeout_seconds{};  // For an acknowledgement. 0: the default.
 };
 BOOST_DESCRIBE_STRUCT(TargetSettings, (),
                       (url, format, accounts, user, password, token, signing_secret, ca,
-                       client_cert, client_key, batch, skip_statuses))
+                       client_cert, client_key, batch, skip_statuses, concurrency, timeout_seconds))
 
 struct SetTarget : TargetSettings {
   bool replace = false;  // Changes the target if it exists.
@@ -72,12 +74,14 @@ struct TargetDetails : TargetName {
   std::vector<std::string> credentials{};  // The names of those that are set, such as `token`.
   std::uint32_t batch = 1;
   std::vector<std::uint32_t> skip_statuses{};
+  std::optional<std::uint32_t> concurrency{};      // Absent for the default.
+  std::optional<std::uint32_t> timeout_seconds{};  // Absent for the default.
   std::uint64_t buckets = 0;  // The number of its subscriptions or replication destinations.
   DeliveryState delivery{};   // Of these subscriptions.
 };
 BOOST_DESCRIBE_STRUCT(TargetDetails, (TargetName),
-                      (address, format, accounts, credentials, batch, skip_statuses, buckets,
-                       delivery))
+                      (address, format, accounts, credentials, batch, skip_statuses, concurrency,
+                       timeout_seconds, buckets, delivery))
 
 struct StoredTarget : TargetDetails {
   bool created = false;

@@ -4,6 +4,7 @@
 
 #include "access/bucket/bucket_access.h"
 #include "access/rules/accounts.h"
+#include "events/delivery/brokers/broker_config.h"
 #include "events/delivery/sink.h"
 #include "events/s3_target.h"
 #include "events/target_checks.h"
@@ -64,6 +65,13 @@ Result<std::vector<std::string>> account_ids_of(const std::vector<std::string>& 
   return std::vector<std::string>(ids.begin(), ids.end());
 }
 
+bool needs_adaptive_delivery(const events::Target& target) {
+  if (target.concurrency || target.timeout_seconds) return true;
+  if (target.type != events::TargetType::amqp) return false;
+  const auto config = notify::parse_broker_config(target);
+  return config && !config->exchange_type.empty();
+}
+
 // The client libraries check certificates and their own settings. Nothing connects.
 Result<void> check_with_client(const Environment& env, const events::Target& target) {
   if (target.type == events::TargetType::s3) {
@@ -100,6 +108,10 @@ Result<events::Target> with_settings(events::Target target, const api::TargetSet
   target.client_key_pem = settings.client_key.value_or(target.client_key_pem);
   target.batch = settings.batch.value_or(target.batch);
   target.skip_statuses = settings.skip_statuses.value_or(target.skip_statuses);
+  if (settings.concurrency) target.concurrency = settings.concurrency;
+  if (settings.concurrency == 0U) target.concurrency.reset();
+  if (settings.timeout_seconds) target.timeout_seconds = settings.timeout_seconds;
+  if (settings.timeout_seconds == 0U) target.timeout_seconds.reset();
   PREDA_CHECK(events::check_target(target));
   return target;
 }
@@ -110,6 +122,9 @@ Task<Result<void>> TargetPlan::load(Instant deadline) {
   PREDA_CO_TRY(const auto targets, co_await events::kTarget.list(meta_, deadline));
   stored_.insert(targets.begin(), targets.end());
   planned_ = stored_;
+  delivery_support_ = co_await meta_.require_level(
+      feature::kAdaptiveDelivery, "a concurrency, timeout or exchange type", deadline);
+  if (!delivery_support_ && is_transient(delivery_support_.error())) co_return delivery_support_;
   PREDA_CO_TRY(const meta::pb::FeedList list, co_await meta::fetch_feeds(meta_, deadline));
   for (const meta::pb::Feed& feed : list.feeds()) {
     for (const meta::pb::Subscription& subscription : feed.subscriptions())
@@ -146,6 +161,7 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
     PREDA_TRY(target.accounts, account_ids_of(*settings.accounts, state));
   }
   if (target == before) return false;
+  if (!delivery_support_ && needs_adaptive_delivery(target)) return delivery_support_.error();
   PREDA_CHECK(check_users(target, state));
   if (target.type == events::TargetType::s3 && !s3_support_) return s3_support_.error();
   PREDA_CHECK(check_with_client(env_, target));

@@ -46,6 +46,7 @@ class TargetPlan {
   std::map<std::string, events::Target> stored_;
   std::map<std::string, events::Target> planned_;  // all targets
   std::vector<User> users_;
+  Result<void> delivery_support_;
   Result<void> s3_support_;  // an error below feature::kReplication
 };
 

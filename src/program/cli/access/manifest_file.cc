@@ -288,6 +288,8 @@ wire::TargetSettings read_target(ManifestTable& table, const std::string& name) 
   target.ca = read_target_value(table, "ca_file");
   target.client_cert = read_target_value(table, "client_cert_file");
   target.client_key = read_target_value(table, "client_key_file");
+  target.concurrency = table.number("concurrency");
+  target.timeout_seconds = table.number("timeout_seconds");
   target.batch = table.number("batch");
   target.skip_statuses = table.numbers("skip_statuses");
   if (is_signed == true && !target.signing_secret)

@@ -61,6 +61,8 @@ Result<api::SetTarget> load_target_request(const TargetArguments& given) {
     }
     PREDA_CHECK(unset(kTargetFiles[i].name, value));
   }
+  PREDA_CHECK(unset("concurrency", request.concurrency));
+  PREDA_CHECK(unset("timeout-seconds", request.timeout_seconds));
   PREDA_CHECK(unset("user", request.user));
   PREDA_CHECK(unset("skip-status", request.skip_statuses));
   if (!request.url && !request.replace) return invalid("specify the target's URL");
@@ -124,6 +126,10 @@ void add_target_settings(Command& add, TargetArguments& given) {
   add["--url-file"].excludes("URL");
   add.flag("--unsigned", given.is_unsigned, "Do not sign a webhook's requests")
       .excludes("--signing-secret-file");
+  add.option("--concurrency", given.settings.concurrency,
+             "Keep at most this many messages in flight (default: 32, or 256 for a broker)");
+  add.option("--timeout-seconds", given.settings.timeout_seconds,
+             "Wait this long for the acknowledgement of a message (default: 15)");
   add.option("--batch", given.settings.batch,
              "Send up to this many records in one request to a webhook (default: 1)");
   add.option("--skip-status", given.settings.skip_statuses,
@@ -131,7 +137,8 @@ void add_target_settings(Command& add, TargetArguments& given) {
       .one_per_use()
       .comma_separated();
   add.option("--unset", given.unset, "Remove this setting; repeatable")
-      .one_of({"user", "password", "token", "ca", "client-cert", "client-key", "skip-status"})
+      .one_of({"user", "password", "token", "ca", "client-cert", "client-key", "skip-status",
+               "concurrency", "timeout-seconds"})
       .one_per_use()
       .comma_separated()
       .needs("--replace");

@@ -36,6 +36,8 @@ void print_stored_target(const admin::api::StoredTarget& target) {
   table.add("credentials", target.credentials.empty()
                                ? "none"
                                : fmt::format("{}", fmt::join(target.credentials, ", ")));
+  if (target.concurrency) table.add("concurrency", *target.concurrency);
+  if (target.timeout_seconds) table.add("timeout_seconds", *target.timeout_seconds);
   table.add("arn", target.arn);
   if (!target.minio_arn.empty()) table.add("minio_arn", target.minio_arn);
   if (target.signing_secret) table.add("signing_secret", *target.signing_secret);

@@ -28,7 +28,8 @@ namespace {
 
 constexpr std::size_t kListedSubscriptionsMax = 1000;
 constexpr std::size_t kConcurrentTestsMax = 8;
-constexpr std::size_t kSigningKeyLength = 44;  // a multiple of 4, and so valid base64
+constexpr std::uint32_t kTestTimeoutMaxSeconds = 20;  // within that of the CLI
+constexpr std::size_t kSigningKeyLength = 44;         // a multiple of 4, and so valid base64
 
 struct TargetTests {
   std::function<bool()> is_leader;
@@ -68,6 +69,8 @@ api::TargetDetails target_body(const events::Target& target, std::string_view re
   list_if_set("signing_secret", target.signing_secret);
   list_if_set("ca", target.ca_pem);
   list_if_set("client_cert", target.client_cert_pem);
+  body.concurrency = target.concurrency;
+  body.timeout_seconds = target.timeout_seconds;
   body.batch = target.batch;
   body.skip_statuses = target.skip_statuses;
   for (const api::Subscription& subscription : subscriptions) {
@@ -159,7 +162,10 @@ Task<Result<std::optional<std::string>>> find_target_failure(const TargetCall& c
     co_return failure;
   }
   auto& sinks = call.feature.sinks;
-  PREDA_CO_TRY(auto created, notify::make_sink(call.env, target));
+  events::Target tested = target;
+  if (tested.timeout_seconds > kTestTimeoutMaxSeconds)
+    tested.timeout_seconds = kTestTimeoutMaxSeconds;
+  PREDA_CO_TRY(auto created, notify::make_sink(call.env, tested));
   const auto sink = sinks.insert(sinks.end(), std::move(created));
   notify::Message message = target_test_message(call.env, target);
   const auto receipt = co_await (*sink)->send(std::move(message));

@@ -71,9 +71,13 @@ Result<void> add_parameter(BrokerConfig& config, const boost::urls::param& param
   if (type == TargetType::kafka && parameter.key == "sasl") field = &config.sasl_mechanism;
   if (type == TargetType::amqp && parameter.key == "exchange") field = &config.exchange;
   if (type == TargetType::amqp && parameter.key == "routing_key") field = &config.routing_key;
+  if (type == TargetType::amqp && parameter.key == "exchange_type") field = &config.exchange_type;
   if (field == nullptr) return bad_url(config, "has an unknown parameter");
   if (!field->empty()) return bad_url(config, "repeats the parameter " + parameter.key);
   *field = parameter.value;
+  if (field == &config.exchange_type && *field != "direct" && *field != "fanout" &&
+      *field != "topic" && *field != "headers")
+    return bad_config("the parameter exchange_type must be direct, fanout, topic or headers");
   return {};
 }
 
@@ -158,6 +162,8 @@ Result<BrokerConfig> complete_nats(BrokerConfig config) {
 Result<BrokerConfig> complete_amqp(BrokerConfig config) {
   if (config.exchange.empty() && config.routing_key.empty())
     return bad_url(config, "needs an exchange or a routing key");
+  if (config.exchange.empty() && !config.exchange_type.empty())
+    return bad_url(config, "has an exchange type, but no exchange");
   if (config.target.user.empty() && config.target.client_cert_pem.empty())
     return bad_config("AMQP requires a user and a password, or a client certificate");
   if (config.path.empty()) config.path.push_back('/');

@@ -17,6 +17,7 @@ struct BrokerConfig {
   std::string sasl_mechanism{};     // Kafka; empty without a user
   std::string exchange{};           // AMQP
   std::string routing_key{};        // AMQP
+  std::string exchange_type{};      // AMQP; not empty: the exchange is declared
 };
 
 // Errors do not quote the URL, in which a secret may have been misplaced.
