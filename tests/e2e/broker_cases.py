@@ -1,8 +1,11 @@
 """The tests that every type of broker must pass."""
 
 import concurrent.futures
+import contextlib
 import json
 import pathlib
+import socket
+import ssl
 import threading
 import time
 from typing import Any
@@ -91,6 +94,30 @@ class BrokerTest(OneServerTest):
         port = f":{self.broker.port:04X}"
         states = ("01", "0A")  # established, listening
         return any(int(row[4][9:], 16) for row in rows if port in row[1] and row[3] in states)
+
+    def handshake(self, host: str, certificate: str) -> str | None:
+        """Waits until a TLS server that sends no greeting is trusted. Returns the name in SNI."""
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*(self.broker.dir / f"{certificate}.{end}" for end in ("pem", "key")))
+        names: list[str | None] = []
+        tls.sni_callback = lambda _peer, name, _context: names.append(name)
+        family = socket.AF_INET6 if ":" in host else socket.AF_INET
+        with socket.create_server((host.strip("[]"), 0), family=family) as server:
+            server.settimeout(120)
+            url = self.broker.url(self.destination, host)
+            self.subscribe(url.replace(f":{self.broker.port}", f":{server.getsockname()[1]}"))
+            for _ in range(5):  # a stalled client can time out
+                with server.accept()[0] as peer, contextlib.suppress(OSError):
+                    peer.settimeout(120)
+                    tls.wrap_socket(peer, server_side=True).close()
+                    return names[-1]
+        self.fail("no handshake succeeded")
+
+    def test_the_handshake_names_the_host(self) -> None:
+        self.assertEqual(self.handshake("localhost", "named"), "localhost")
+
+    def test_a_certificate_can_name_an_ipv6_address(self) -> None:
+        self.assertIsNone(self.handshake("[::1]", "broker"))
 
     def test_both_sides_are_authenticated(self) -> None:
         wrong = self.broker.write("wrong", "wrong-secret")

@@ -40,7 +40,8 @@ class Broker(abc.ABC):
         self.issue("ca", None, authority)
         self.issue("other_ca", None, authority)
         self.issue("intermediate", "ca", authority)
-        self.issue("broker", "ca", "subjectAltName=IP:127.0.0.1")
+        self.issue("broker", "ca", "subjectAltName=IP:127.0.0.1,IP:::1")
+        self.issue("named", "ca", "subjectAltName=DNS:localhost")
         self.issue(USER, "intermediate", "extendedKeyUsage=clientAuth")
         self.write("chain.pem", self.text(f"{USER}.pem") + self.text("intermediate.pem"))
 

@@ -94,6 +94,22 @@ class OneNode(OneServerTest):
         self.assertEqual(history(self.receiver, "key"), [1, None])
         self.assertIsNone(self.state().get("last_error"))
 
+    def test_a_failing_key_is_set_aside_and_a_restart_repeats_no_other(self) -> None:
+        self.subscribe("--format=minio", "--concurrency=1", "--timeout-seconds=120")
+        self.receiver.status = lambda request: 500 if b"damaged" in request.body else 200
+        self.put("damaged", "damaged", "a", "b")
+        self.wait_for("the others count", lambda: self.state()["delivered"] == 2)
+        self.assertEqual(self.state()["pending"], 2)
+        self.stop()
+        count = len(self.receiver.accepted())
+        self.receiver.status = 200
+        self.start()
+        self.wait_for_status(is_drained)
+        later = {key_of(each.records[0]) for each in self.receiver.accepted()[count:]}
+        self.assertEqual((later, history(self.receiver, "damaged")), ({"damaged"}, [1, 1]))
+        changed = self.query("target", "add", "hook", "--replace", "--unset=concurrency")
+        self.assertEqual((changed.get("concurrency"), changed["timeout_seconds"]), (None, 120))
+
     def test_a_full_backlog_counts_its_gap(self) -> None:
         self.subscribe()
         self.wait_for_status(is_drained)

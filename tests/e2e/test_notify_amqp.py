@@ -111,6 +111,13 @@ class AmqpTest(broker_cases.BrokerTest):
         self.expect("no exchange 'absent'", self.url.replace("amq.direct", "absent"))
         self.expect("vhost absent not found", self.url.replace("?", "/absent?"))
 
+    def test_an_exchange_with_a_type_is_declared(self) -> None:
+        url = self.url.replace("amq.direct", "declared") + "&exchange_type=fanout"
+        self.expect("no queue is bound", url)
+        with self.broker.channel() as channel:
+            channel.queue_bind(self.destination, "declared", "any")
+        self.expect(None, url)
+
     def test_a_full_queue_is_an_error(self) -> None:
         self.broker.create("full", {"x-max-length": 0, "x-overflow": "reject-publish"})
         self.expect("a queue may be full", self.broker.url("full"))

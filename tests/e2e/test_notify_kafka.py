@@ -51,7 +51,7 @@ class Kafka(Broker):
                 user_{USER}={password};
             {secure}.scram-sha-256.sasl.jaas.config={modules}.scram.ScramLoginModule required;
             {secure}.scram-sha-512.sasl.jaas.config={modules}.scram.ScramLoginModule required;
-            auto.create.topics.enable=false
+            auto.create.topics.enable=true
             initial.broker.registration.timeout.ms=300000
             log.cleaner.enable=false
             num.network.threads=1
@@ -115,6 +115,7 @@ class KafkaTest(broker_cases.BrokerTest):
         self.start(LD_LIBRARY_PATH="")
         self.test_both_sides_are_authenticated()
         self.test_only_the_oversized_message_is_rejected()
+        self.test_a_certificate_can_name_an_ipv6_address()
         error = "needs librdkafka 2.6.1" if kafka.libversion()[1] < 0x02060100 else None
         password = self.broker.write("scram", SCRAM_PASSWORD)
         self.expect(error, f"{self.url}?sasl=scram-sha-256", password_file=password)

@@ -105,7 +105,16 @@ class NatsTest(broker_cases.BrokerTest):
         url, options = f"nats://127.0.0.1:{port}/events", WITHOUT_TLS | WITHOUT_USER
         for token, error in (("wrong", "Authorization Violation"), ("right", "no JetStream")):
             self.expect(error, url, token_file=self.broker.write("token", token), **options)
-        self.expect("Secure Connection", url.replace("nats", "nats+tls"))
+        self.expect("does not offer TLS", url.replace("nats", "nats+tls"))
+
+    def test_tls_is_used_where_it_is_optional(self) -> None:
+        address = f"127.0.0.1:{self.broker.reserve_port()}"
+        tls = {"cert_file": "broker.pem", "key_file": "broker.key", "timeout": 120}
+        config = json.dumps({"listen": address, "tls": tls, "allow_non_tls": True}, indent=1)
+        self.broker.spawn(PROGRAM, "-c", self.broker.write("optional.conf", config), log="other")
+        url = f"nats+tls://{address}/events"
+        self.expect("no JetStream", url)
+        self.expect("certificate", url, ca_file=self.broker.dir / "other_ca.pem")
 
 
 if __name__ == "__main__":

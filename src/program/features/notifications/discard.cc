@@ -102,14 +102,15 @@ class EventDiscarder {
       for (const meta::pb::Subscription& each : feed.subscriptions()) {
         if (each.target() != target_) continue;
         is_subscribed = true;
-        if (each.pending_count() == 0 && !request_.rules) continue;
-        losses.push_back({{feed.bucket(), each.pending_count(), request_.rules && each.has_rules()},
-                          Incarnation{feed.incarnation()},
-                          each.id(),
-                          each.oldest_age_ms(),
-                          feed.next(),
-                          !each.last_error().empty(),
-                          feed.is_bucket_deleted()});
+        if (meta::backlog_of(each) == 0 && !request_.rules) continue;
+        losses.push_back(
+            {{feed.bucket(), meta::backlog_of(each), request_.rules && each.has_rules()},
+             Incarnation{feed.incarnation()},
+             each.id(),
+             each.oldest_age_ms(),
+             feed.next(),
+             !each.last_error().empty(),
+             feed.is_bucket_deleted()});
       }
     }
     // A new bucket with the same name can have another owner, so it needs a second request.
@@ -175,7 +176,7 @@ class EventDiscarder {
     loss.events = 0;
     const meta::WriteDeadline until{deadline_};
     for (auto before = subscription_in(page, loss);
-         before.pending_count() > 0 && before.cursor() < loss.end;) {
+         meta::backlog_of(before) > 0 && meta::backlog_start_of(before) < loss.end;) {
       meta::pb::AdvanceFeed command;
       command.set_incarnation(loss.incarnation.value());
       command.set_subscription(loss.subscription);
@@ -184,8 +185,8 @@ class EventDiscarder {
       PREDA_CO_CHECK(co_await call_.meta.submit(std::move(command), until));
       PREDA_CO_TRY(page, co_await fetch_first_event(loss));
       auto after = subscription_in(page, loss);
-      loss.events +=
-          after.id() == 0 ? before.pending_count() : after.counts().lost() - before.counts().lost();
+      loss.events += after.id() == 0 ? meta::backlog_of(before)
+                                     : after.counts().lost() - before.counts().lost();
       before = std::move(after);
     }
     co_return Result<void>{};

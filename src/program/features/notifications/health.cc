@@ -115,7 +115,7 @@ void describe_subscriptions(const meta::pb::Feed& feed,
     body.bucket_deleted = feed.is_bucket_deleted();
     body.full = feed.is_full();
     body.refuses_when_full = feed.options().refuses_when_full();
-    body.pending = stored.pending_count();
+    body.pending = meta::backlog_of(stored);
     body.oldest_age_ms = stored.oldest_age_ms();
     set_event_counts(body, stored.counts());
     if (stored.last_error().empty()) continue;

@@ -47,7 +47,7 @@ class DispatcherTest : public ::testing::Test {
     if (target.accounts.empty()) target.accounts = {kAccount};
     ASSERT_TRUE(world_.run(events::kTarget.put(service_, target, soon(), target.name)));
   }
-  void subscribe(const std::string& name, const Keys& targets = {"hook"}) {
+  void subscribe(const std::string& name, const Keys& targets = {"hook"}, bool is_tested = false) {
     BucketRecord bucket;
     bucket.name = name;
     bucket.owner = kAccount;
@@ -58,6 +58,7 @@ class DispatcherTest : public ::testing::Test {
     for (const std::string& target : targets) {
       meta::pb::FeedRule& rule = *command.add_rules();
       rule.set_target(target);
+      if (is_tested) command.add_tested_targets(target);
       rule.set_kinds(meta::kind_bit(meta::ChangeKind::put));
     }
     submit(command);
@@ -68,6 +69,12 @@ class DispatcherTest : public ::testing::Test {
   }
   void put_many(int count, const std::string& prefix, const std::string& bucket = "b") {
     for (int i = 0; i < count; ++i) put(prefix + std::to_string(i), bucket);
+  }
+  void use_one_worker(Duration work) {
+    hook_.delay = [this, work, free_at = Instant{}]() mutable {
+      free_at = std::max(free_at, world_.clock.now()) + work;
+      return free_at - world_.clock.now();
+    };
   }
   void fail_bad_keys(unsigned status) {
     hook_.status_for = [status](const std::string& body) {
@@ -83,7 +90,7 @@ class DispatcherTest : public ::testing::Test {
   void expect_held(const std::string& error) {
     world_.run_for(10s);
     EXPECT_NE(stored().last_error().find(error), std::string::npos) << stored().last_error();
-    EXPECT_GT(stored().pending_count(), 0U);
+    EXPECT_GT(meta::backlog_of(stored()), 0U);
   }
   // All keys that the target "hook" has accepted, after `time` has passed.
   Keys accepted_after(Duration time) {
@@ -184,13 +191,83 @@ TEST_F(DispatcherTest, a_failing_event_delays_no_other_key_and_can_be_discarded)
   meta::pb::AdvanceFeed discard;
   discard.set_incarnation(feed().incarnation());
   discard.set_subscription(stored().id());
-  discard.set_cursor(stored().cursor() + 1);
+  discard.set_cursor(meta::backlog_start_of(stored()) + 1);
   discard.set_discards(true);
   submit(discard);
   hook_.respond_with(200);
   EXPECT_EQ(accepted_after(1min).size(), 4200U);
   EXPECT_EQ(stored().counts().delivered(), 4200U);
   EXPECT_EQ(stored().last_error(), "");
+}
+
+TEST_F(DispatcherTest, a_busy_failing_key_is_set_aside_and_a_new_leader_repeats_no_other) {
+  fail_bad_keys(500);
+  for (int i = 0; i < 2100; ++i) put("bad");  // more than a window
+  put_many(20, "k");
+  EXPECT_EQ(accepted_after(10s).size(), 20U);
+  EXPECT_EQ(stored().aside_count(), 2100U);
+  EXPECT_EQ(stored().counts().delivered(), 20U);
+  is_leader_ = false;
+  world_.run_for(5s);
+  is_leader_ = true;
+  put("later");
+  EXPECT_EQ(accepted_after(10s).size(), 21U);
+  hook_.requests.clear();
+  hook_.respond_with(200);
+  EXPECT_EQ(accepted_after(1min), Keys(2100, "bad"));
+  EXPECT_TRUE(std::ranges::is_sorted(hook_.requests, {}, [](const FakeWebhook::Request& each) {
+    return each.headers.get("webhook-id");
+  }));
+  EXPECT_EQ(feed().bytes(), 0U);
+  EXPECT_EQ(stored().last_error(), "");
+}
+
+TEST_F(DispatcherTest, a_failing_test_event_is_dropped_without_a_gap) {
+  hook_.status_for = [](const std::string& body) {
+    return body.find("Records") == std::string::npos ? 500U : 200U;
+  };
+  for (const char* bucket : {"busy", "idle"}) subscribe(bucket, {"hook"}, true);
+  put("k", "busy");
+  EXPECT_EQ(accepted_after(10s), Keys{"k"});
+  EXPECT_EQ(feed("busy").bytes(), 0U);
+  world_.run_for(62min);
+  EXPECT_EQ(feed("idle").bytes(), 0U);
+  EXPECT_EQ(feed("busy").counts().rejected() + feed("idle").counts().rejected(), 0U);
+}
+
+TEST_F(DispatcherTest, a_receiver_with_one_worker_gets_each_event_once) {
+  use_one_worker(1s);
+  put_many(200, "k");
+  EXPECT_EQ(accepted_after(210s).size(), 200U);
+  EXPECT_EQ(stored().counts().delivered(), 200U);
+}
+
+TEST_F(DispatcherTest, delivery_recovers_when_a_fast_receiver_becomes_slow) {
+  put_many(100, "fast");
+  world_.run_for(5s);
+  use_one_worker(1s);
+  put_many(100, "slow");
+  EXPECT_LE(accepted_after(4min).size(), 240U);
+  EXPECT_EQ(stored().counts().delivered(), 200U);
+}
+
+TEST_F(DispatcherTest, concurrency_and_timeout_are_settings) {
+  define({.concurrency = 2, .timeout_seconds = 120});
+  hook_.delay = [] { return 20s; };
+  put_many(10, "k");
+  EXPECT_EQ(accepted_after(70s).size(), 6U);
+  EXPECT_EQ(stored().counts().delivered(), 6U);
+}
+
+TEST_F(DispatcherTest, retry_after_pauses_the_target) {
+  hook_.respond_with(429);
+  hook_.response_headers.add("retry-after", "100");
+  put("k");
+  expect_held("pauses for 100 s");
+  hook_.respond_with(200);
+  put("other");
+  EXPECT_EQ(accepted_after(85s), Keys{});
+  EXPECT_EQ(accepted_after(10s).size(), 2U);
 }
 
 TEST_F(DispatcherTest, many_failing_events_stop_neither_other_buckets_nor_later_keys) {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -14,18 +16,37 @@ namespace predastore::notify {
 
 inline constexpr Backoff kDeliveryBackoff{100ms, 30s};
 
+bool is_test_event(const meta::pb::Change& change);
+
 // The events of one subscription that have been read, but neither acknowledged nor rejected. It
 // releases only the oldest event of each key, and the keys in it do not wait for each other. No
 // I/O.
+//
+// Behind a failing event, the events of its key are parked: only their sequence numbers stay in
+// memory, so that a busy key cannot fill the window.
 class EventWindow {
  public:
   // The events of one message. They stay valid until the batch is returned.
   using Batch = std::vector<const meta::pb::Change*>;
 
+  // From feature::kAdaptiveDelivery. Until then, a failing event holds the stored cursor.
+  void enable_setting_aside() { sets_aside_ = true; }
+
   // The page starts at or before read_position().
   void add(meta::pb::FeedPage page);
-  // The stored cursor has reached `cursor`: by progress, an overflow or an operator's command.
-  void drop_below(std::uint64_t cursor);
+  // No event below `sequence` is pending: after progress, an overflow or an operator's command.
+  void drop_below(std::uint64_t sequence);
+  void observe_cursor(std::uint64_t cursor);
+
+  // Parked events whose turn has come.
+  struct Reload {
+    std::string key;
+    std::vector<std::uint64_t> sequences;
+  };
+  bool needs_reload() const { return !reloadable_.empty(); }
+  Reload plan_reload(std::size_t count_max) const;
+  // The page has those of the events that are still pending.
+  void add(const Reload& reload, meta::pb::FeedPage page);
 
   bool has_unsent() const { return !unsent_.empty(); }
   bool has_due_retry() const { return !due_.empty(); }
@@ -47,11 +68,16 @@ class EventWindow {
   Instant next_retry() const { return delayed_.empty() ? kNever : delayed_.begin()->first; }
   void reset_backoff();
 
-  // All events below it are acknowledged, rejected or dropped.
-  std::uint64_t cursor() const;
+  // The next step of progress, without the ids. The last one also passes events in flight.
+  meta::pb::AdvanceFeed progress(bool is_last = false) const;
+  void on_stored(const meta::pb::AdvanceFeed& progress);
+  std::uint64_t unstored_rows(bool is_last = false) const;
+
+  // All events below it are acknowledged, rejected, dropped, or can be set aside.
+  std::uint64_t cursor(bool is_last = false) const;
   std::uint64_t stored_cursor() const { return stored_cursor_; }
   std::uint64_t read_position() const { return read_position_; }
-  const std::set<std::uint64_t>& rejected() const { return rejected_; }  // from stored_cursor()
+  bool is_empty() const { return events_.empty() && parked_.empty(); }
   bool has_failures() const { return failed_count_ > 0; }
   std::size_t size() const { return events_.size(); }
   std::size_t size_bytes() const { return size_bytes_; }
@@ -66,6 +92,14 @@ class EventWindow {
     bool is_in_flight = false;
   };
 
+  enum class Outcome : std::uint8_t { delivered, rejected };
+  using Parked = std::map<std::string, std::deque<std::uint64_t>, std::less<>>;
+
+  const Event* oldest_of(std::string_view key) const;
+  void insert(meta::pb::Change change);
+  void park_behind(const meta::pb::Change& failed);
+  void unpark_below(Parked::iterator entry, std::uint64_t sequence);
+  void settle(std::uint64_t sequence, Outcome outcome);
   const meta::pb::Change* take(std::uint64_t sequence);
   Event* keep_for_retry(std::uint64_t sequence);
   void erase(std::uint64_t sequence);
@@ -76,12 +110,16 @@ class EventWindow {
   std::set<std::uint64_t> unsent_;
   std::set<std::pair<Instant, std::uint64_t>> due_;
   std::set<std::pair<Instant, std::uint64_t>> delayed_;
-  std::set<std::uint64_t> rejected_;
+  Parked parked_;                     // by key, ascending, and after the key's events in `events_`
+  std::set<std::string> reloadable_;  // the parked keys without an event in `events_`
+  std::map<std::uint64_t, Outcome> settled_;  // until that is stored
+  std::uint64_t dropped_below_ = 0;
   std::uint64_t stored_cursor_ = 0;
   std::uint64_t read_position_ = 0;
   std::size_t size_bytes_ = 0;
   std::size_t failed_count_ = 0;
   bool probes_oldest_ = false;
+  bool sets_aside_ = false;
 };
 
 }  // namespace predastore::notify

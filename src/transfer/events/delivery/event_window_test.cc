@@ -49,6 +49,36 @@ TEST_F(EventWindowTest, a_failing_event_holds_its_key_and_the_cursor_but_no_othe
   EXPECT_FALSE(window_.has_failures());
 }
 
+TEST_F(EventWindowTest, progress_passes_a_failing_key_whose_later_events_are_parked) {
+  window_.enable_setting_aside();
+  read("aab");
+  window_.fail(window_.take_unsent(1), Instant{});
+  window_.acknowledge(window_.take_unsent(9));
+  read("a");
+  EXPECT_EQ(window_.size(), 1U);
+  const meta::pb::AdvanceFeed first = window_.progress();
+  EXPECT_EQ(first.cursor(), 4U);
+  EXPECT_EQ(Numbers(first.delivered().begin(), first.delivered().end()), Numbers{3});
+  window_.release_retries(window_.next_retry());
+  window_.acknowledge(window_.take_retry());  // while the command is in flight
+  window_.on_stored(first);
+  const meta::pb::AdvanceFeed second = window_.progress();
+  EXPECT_EQ(Numbers(second.delivered().begin(), second.delivered().end()), Numbers{1});
+  EXPECT_EQ(window_.plan_reload(9).sequences, (Numbers{2, 4}));
+  window_.drop_below(5);
+  EXPECT_TRUE(window_.is_empty());
+  EXPECT_FALSE(window_.needs_reload());
+}
+
+TEST_F(EventWindowTest, only_the_last_progress_passes_an_event_in_flight) {
+  window_.enable_setting_aside();
+  read("ab");
+  window_.take_unsent(1);
+  window_.acknowledge(window_.take_unsent(1));
+  EXPECT_EQ(window_.progress().cursor(), 1U);
+  EXPECT_EQ(window_.progress(true).cursor(), 3U);
+}
+
 TEST_F(EventWindowTest, a_test_event_is_alone_and_a_batch_has_each_key_once) {
   read("?abac");
   EXPECT_EQ(numbers(window_.take_unsent(9)), Numbers{1});
@@ -58,12 +88,13 @@ TEST_F(EventWindowTest, a_test_event_is_alone_and_a_batch_has_each_key_once) {
 TEST_F(EventWindowTest, only_an_event_that_was_sent_alone_is_rejected) {
   read("ab");
   window_.reject(window_.take_unsent(9));
-  EXPECT_TRUE(window_.rejected().empty());
+  EXPECT_TRUE(window_.progress().rejected().empty());
   window_.acknowledge(window_.take_retry());
   window_.reject(window_.take_retry());
-  EXPECT_EQ(window_.rejected(), std::set<std::uint64_t>{2});
+  ASSERT_EQ(window_.progress().rejected_size(), 1);
+  EXPECT_EQ(window_.progress().rejected(0), 2U);
   window_.drop_below(window_.cursor());
-  EXPECT_TRUE(window_.rejected().empty());
+  EXPECT_TRUE(window_.progress().rejected().empty());
 }
 
 TEST_F(EventWindowTest, a_dropped_event_in_flight_is_neither_overtaken_nor_retried) {

@@ -88,7 +88,9 @@ Task<Result<void>> FeedTrimmer::trim(meta::pb::Feed* feed, std::uint64_t bytes_m
     const meta::WriteDeadline deadline{clock_.now() + kTrimTimeout};
     PREDA_CO_CHECK(co_await meta_.submit(command, deadline));
     PREDA_CO_TRY(const auto page, co_await meta_.fetch(query, deadline.at));
-    const bool was_full_step = page.feed().first() >= feed->first() + meta::kFeedStepRows;
+    const bool was_full_step =
+        page.feed().first() >= feed->first() + meta::kFeedStepRows ||
+        page.feed().counts().lost() >= feed->counts().lost() + meta::kFeedStepRows;
     *feed = page.feed();
     if (!was_full_step) break;
     (void)co_await sleep_for(kTrimPause);

@@ -10,7 +10,9 @@
 
 namespace predastore::notify {
 
-inline constexpr Duration kSendTimeout = 15s;
+inline Duration send_timeout_of(const events::Target& target) {
+  return std::chrono::seconds{target.timeout_seconds.value_or(15)};
+}
 
 struct Message {
   std::string id{};   // ASCII; equal for repeats of a message, and unique otherwise
@@ -28,11 +30,13 @@ struct Receipt {
 class Sink {
  public:
   virtual ~Sink() = default;
-  // Succeeds only when the target has acknowledged or rejected the message, and ends within
-  // kSendTimeout. The caller retries after any error. Errors contain no secret.
+  // Succeeds only when the target has acknowledged or rejected the message. TimedOut if a response
+  // exceeds the target's timeout. The caller retries after any error. Errors contain no secret.
   virtual Task<Result<Receipt>> send(Message message) = 0;
-  // The number of concurrent calls of send(). They never share a key.
+  // The most concurrent calls of send(). They never share a key.
   virtual std::size_t window() const = 0;
+  // The target has requested to get no message before this time.
+  virtual Instant paused_until() const { return {}; }
   // Running and later calls fail promptly. Destroy the sink after they have returned.
   virtual void stop() = 0;
 };

@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kDeliveringFactor = 4;
 constexpr std::size_t kWindowMaxRows = 2048;
 constexpr std::size_t kWindowMinRows = 8;
+constexpr std::size_t kReloadMaxRows = 32;
 constexpr std::size_t kTargetWindowBytes = std::size_t{8} << 20;
 
 constexpr Duration kReadInterval = 20ms;  // at the end of a feed
@@ -60,13 +61,14 @@ Task<void> Subscriber::run() {
     sender_->offer(outbox_);
     update_budget();
     const Instant store_at = std::max(plan_store(now), store_not_before);
-    const Instant read_at = wanted_rows() > 0 ? next_read_ : kNever;
+    const Instant read_at = window_.needs_reload() || wanted_rows() > 0 ? next_read_ : kNever;
     if (store_at <= now) {
       sender_->budget().next_early_store = now + kEarlyStoreInterval;
       const auto stored = co_await store_progress(current_error(), kMetadataTimeout);
       if (!stored) store_not_before = clock_.now() + kStoreInterval;
     } else if (read_at <= now) {
-      const auto read = co_await read_page();
+      auto reading = window_.needs_reload() ? reload_parked() : read_page();
+      const auto read = co_await std::move(reading);
       if (!read) next_read_ = clock_.now() + kStoreInterval;
     } else {
       const Instant wake_at = std::min(std::min(store_at, read_at), window_.next_retry());
@@ -74,7 +76,7 @@ Task<void> Subscriber::run() {
     }
   }
   // Spares the target repeats after a restart.
-  if (window_.cursor() > window_.stored_cursor())
+  if (window_.unstored_rows(/*is_last=*/true) > 0)
     (void)co_await store_progress(stored_error_, kFinalStoreTimeout);
   window_.drop_below(std::numeric_limits<std::uint64_t>::max());
   sender_->budget().window_bytes -= budgeted_bytes_;
@@ -99,8 +101,11 @@ void Subscriber::observe_progress(const meta::pb::Feed& feed,
   *outbox_->feed.mutable_options() = feed.options();
   feed_end_ = std::max(feed_end_, feed.next());
   stored_error_ = stored.last_error();
-  window_.drop_below(stored.pending_count() > 0 ? stored.cursor() : feed.next());
-  if (stored.pending_count() > 0 || budgeted_bytes_ > 0) outbox_->changed.notify_all();
+  const bool has_backlog = meta::backlog_of(stored) > 0;
+  window_.drop_below(has_backlog ? meta::backlog_start_of(stored) : feed.next());
+  window_.observe_cursor(stored.pending_count() > 0 ? stored.cursor() : feed.next());
+  if (stored.aside_count() > 0) enable_setting_aside();
+  if (has_backlog || budgeted_bytes_ > 0) outbox_->changed.notify_all();
 }
 
 void Subscriber::wait_for(const meta::pb::Subscription* predecessor) {
@@ -113,6 +118,8 @@ void Subscriber::on_feed_change() {
   if (!std::exchange(has_feed_changed_, true)) outbox_->changed.notify_all();
 }
 
+void Subscriber::enable_setting_aside() { window_.enable_setting_aside(); }
+
 void Subscriber::update_budget() {
   std::size_t& total_bytes = sender_->budget().window_bytes;
   total_bytes = total_bytes - budgeted_bytes_ + window_.size_bytes();
@@ -121,7 +128,7 @@ void Subscriber::update_budget() {
 
 std::size_t Subscriber::wanted_rows() const {
   if (!has_feed_changed_ && window_.read_position() >= feed_end_) return 0;
-  if (has_predecessor_ || window_.rejected().size() >= meta::kFeedStepRows) return 0;
+  if (has_predecessor_) return 0;
   // While the target is down, one read follows each probe, to find events that it accepts.
   if (window_.size() > 0 && attempts_at_read_ == outbox_->attempt_count &&
       !sender_->obstacle(*outbox_).empty())
@@ -133,8 +140,12 @@ std::size_t Subscriber::wanted_rows() const {
   return window_.size() <= rows_max / 2 ? rows_max / 2 : 0;
 }
 
+bool Subscriber::is_drained() const {
+  return window_.is_empty() && window_.read_position() >= feed_end_;
+}
+
 std::string Subscriber::current_error() const {
-  if (window_.cursor() >= feed_end_) return {};
+  if (is_drained()) return {};
   if (is_predecessor_failing_)
     return "waiting for the events of a deleted bucket with the same name, whose delivery fails";
   if (std::string obstacle = sender_->obstacle(*outbox_); !obstacle.empty())
@@ -145,7 +156,7 @@ std::string Subscriber::current_error() const {
 }
 
 Instant Subscriber::plan_store(Instant now) {
-  const std::uint64_t rows = window_.cursor() - window_.stored_cursor();
+  const std::uint64_t rows = window_.unstored_rows();
   const std::string error = current_error();
   if (rows == 0 && error == stored_error_) return unstored_since_ = kNever;
   unstored_since_ = std::min(unstored_since_, now);
@@ -158,8 +169,8 @@ Instant Subscriber::plan_store(Instant now) {
       outbox_->settled_bytes >= meta::bytes_max_of(outbox_->feed) / 4)
     return now;
   const Instant regular = unstored_since_ + kStoreInterval;
-  const bool is_drained = window_.cursor() >= feed_end_ && !has_feed_changed_;
-  return is_drained ? std::min(regular, sender_->budget().next_early_store) : regular;
+  const bool is_idle = is_drained() && !has_feed_changed_;
+  return is_idle ? std::min(regular, sender_->budget().next_early_store) : regular;
 }
 
 Task<Result<void>> Subscriber::read_page() {
@@ -190,6 +201,24 @@ Task<Result<void>> Subscriber::read_page() {
   co_return Result<void>{};
 }
 
+Task<Result<void>> Subscriber::reload_parked() {
+  const bool has_room =
+      window_.size() < kWindowMaxRows / 2 && sender_->budget().window_bytes < kTargetWindowBytes;
+  const EventWindow::Reload reload = window_.plan_reload(has_room ? kReloadMaxRows : 1);
+  const Instant deadline = clock_.now() + kMetadataTimeout;
+  Semaphore& calls = sender_->budget().metadata_calls;
+  PREDA_CO_CHECK(co_await calls.acquire(1, deadline));
+  const SemaphoreHold hold{calls, 1};
+  if (is_stopping_) co_return ErrorCode::Cancelled;
+  meta::pb::ReadFeed query;
+  query.set_incarnation(outbox_->feed.incarnation());
+  query.set_subscription(outbox_->subscription);
+  query.mutable_sequences()->Add(reload.sequences.begin(), reload.sequences.end());
+  PREDA_CO_TRY(meta::pb::FeedPage page, co_await meta_.fetch(std::move(query), deadline));
+  window_.add(reload, std::move(page));
+  co_return Result<void>{};
+}
+
 Task<Result<void>> Subscriber::store_progress(std::string error, Duration timeout) {
   const bool is_final = is_stopping_;
   const Instant deadline = clock_.now() + timeout;
@@ -197,14 +226,9 @@ Task<Result<void>> Subscriber::store_progress(std::string error, Duration timeou
   PREDA_CO_CHECK(co_await calls.acquire(1, deadline));
   const SemaphoreHold hold{calls, 1};
   if (is_stopping_ && !is_final) co_return ErrorCode::Cancelled;
-  const std::uint64_t cursor =
-      std::min(window_.cursor(), window_.stored_cursor() + meta::kFeedStepRows);
-  meta::pb::AdvanceFeed command;
+  meta::pb::AdvanceFeed command = window_.progress(is_final);
   command.set_incarnation(outbox_->feed.incarnation());
   command.set_subscription(outbox_->subscription);
-  command.set_cursor(cursor);
-  command.mutable_rejected()->Add(window_.rejected().begin(),
-                                  window_.rejected().lower_bound(cursor));
   command.set_last_error(error);
   outbox_->settled_bytes = 0;
   const bool was_failing = !stored_error_.empty();
@@ -212,9 +236,9 @@ Task<Result<void>> Subscriber::store_progress(std::string error, Duration timeou
   // event as the last one that the target has received for a key.
   const meta::WriteDeadline write_deadline{deadline, sender_->leadership()};
   if (!write_deadline.is_wanted()) co_return ErrorCode::NotLeader;
-  PREDA_CO_CHECK(co_await meta_.submit(std::move(command), write_deadline));
+  PREDA_CO_CHECK(co_await meta_.submit(command, write_deadline));
   if (was_failing == error.empty()) log_delivery_state(sender_->name(), outbox_->feed, error);
-  window_.drop_below(cursor);
+  window_.on_stored(command);
   stored_error_ = std::move(error);
   unstored_since_ = kNever;
   co_return Result<void>{};

@@ -22,14 +22,17 @@ class Subscriber {
   // Not null: no event is read until this subscription of a deleted bucket has ended.
   void wait_for(const meta::pb::Subscription* predecessor);
   void on_feed_change();
+  void enable_setting_aside();
 
  private:
   void observe_progress(const meta::pb::Feed& feed, const meta::pb::Subscription& stored);
   void update_budget();
   std::size_t wanted_rows() const;
+  bool is_drained() const;
   std::string current_error() const;
   Instant plan_store(Instant now);
   Task<Result<void>> read_page();
+  Task<Result<void>> reload_parked();
   Task<Result<void>> store_progress(std::string error, Duration timeout);
 
   Clock& clock_;

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::uint64_t kMetadataCallsMax = 8;
 constexpr std::size_t kFailuresUntilDown = 3;
+constexpr Duration kTestEventLifetime = 1h;
 
 Message message_of(const Outbox& outbox, const EventWindow::Batch& batch,
                    events::MessageFormat format) {
@@ -46,7 +47,8 @@ Task<void> TargetSender::run() {
   while (!is_stopping_) {
     const Instant now = env_.clock.now();
     start_attempts();
-    const Instant wake_at = next_probe_ > now ? next_probe_ : kNever;
+    Instant wake_at = next_probe_ > now ? next_probe_ : kNever;
+    if (sink_ != nullptr && sink_->paused_until() > now) wake_at = sink_->paused_until();
     if (std::exchange(needs_refresh_, false)) {
       (void)co_await refresh();  // requested again while events are pending
     } else {
@@ -94,6 +96,8 @@ void TargetSender::configure(Result<std::optional<events::Target>> stored) {
     return;
   }
   sink_ = std::move(*sink);
+  limit_ = {sink_->window(), send_timeout_of(target_)};
+  retries_yield_until_ = {};
   ++generation_;
   failure_count_ = 0;
   changed_.notify_all();
@@ -106,7 +110,7 @@ std::string TargetSender::obstacle(const Outbox& outbox) const {
         "target {} does not allow the bucket's account; add the account to the target, or discard "
         "the events",
         name_);
-  return is_down() ? last_error_ : std::string{};
+  return is_down() || is_paused() ? last_error_ : std::string{};
 }
 
 void TargetSender::offer(const std::shared_ptr<Outbox>& outbox) {
@@ -117,9 +121,12 @@ void TargetSender::offer(const std::shared_ptr<Outbox>& outbox) {
 
 bool TargetSender::is_down() const { return failure_count_ >= kFailuresUntilDown; }
 
-// Events that make the target hang must not occupy all its connections.
+bool TargetSender::is_paused() const { return env_.clock.now() < sink_->paused_until(); }
+
+// Events that make the target hang must not occupy all its connections, or all its time.
 bool TargetSender::may_retry(const Outbox& outbox) const {
-  return outbox.window.has_due_retry() && 2 * retry_count_ < sink_->window();
+  if (!outbox.window.has_due_retry() || 2 * retry_count_ >= limit_.value()) return false;
+  return !outbox.window.has_unsent() || env_.clock.now() >= retries_yield_until_;
 }
 
 // The target may fail only for some buckets, so the others share a second slot without a delay.
@@ -133,8 +140,8 @@ bool TargetSender::may_send(const Outbox& outbox) const {
 }
 
 void TargetSender::start_attempts() {
-  if (sink_ == nullptr || !is_leader_()) return;
-  const std::size_t limit = is_down() ? std::min<std::size_t>(2, sink_->window()) : sink_->window();
+  if (sink_ == nullptr || !is_leader_() || is_paused()) return;
+  const std::size_t limit = is_down() ? std::min<std::size_t>(2, sink_->window()) : limit_.value();
   for (auto next = queue_.begin(); next != queue_.end() && in_flight_count_ < limit;) {
     Outbox& outbox = **next;
     if (!has_ready_event(outbox)) {
@@ -155,8 +162,8 @@ void TargetSender::start_attempts() {
 TargetSender::Attempt TargetSender::take_attempt(std::shared_ptr<Outbox> outbox) {
   EventWindow& window = outbox->window;
   const bool is_retry = is_down() ? !window.has_unsent() : may_retry(*outbox);
-  Attempt attempt{std::move(outbox), sink_, {}, is_retry, is_down()};
-  ++in_flight_count_;
+  Attempt attempt{std::move(outbox), sink_, {}, is_retry, is_down(), env_.clock.now()};
+  attempt.load = ++in_flight_count_;
   ++attempt.outbox->in_flight_count;
   if (is_retry) {
     ++retry_count_;
@@ -195,8 +202,10 @@ Task<void> TargetSender::send(Attempt attempt, Message message) {
 void TargetSender::on_receipt(const Attempt& attempt, const Receipt& receipt) {
   Outbox& outbox = *attempt.outbox;
   failure_count_ = 0;
+  limit_.on_response(attempt.load, env_.clock.now() - attempt.started);
   const std::size_t bytes_before = outbox.window.size_bytes();
   if (receipt.rejection.empty()) {
+    outbox.has_delivered = true;
     outbox.window.acknowledge(attempt.batch);
   } else {
     if (attempt.batch.size() == 1)
@@ -215,11 +224,31 @@ void TargetSender::on_failure(const Attempt& attempt, const Error& error) {
   const Instant now = env_.clock.now();
   last_error_ = error.detail.empty() ? error.to_string() : error.detail;
   attempt.outbox->last_error = last_error_;
-  attempt.outbox->window.fail(attempt.batch, now);
+  if (is_futile_test(attempt)) {
+    telemetry::log_warn(
+        "failed to deliver a test event, and dropped it",
+        {{"target", name_}, {"bucket", attempt.outbox->feed.bucket()}, {"error", last_error_}});
+    attempt.outbox->window.reject(attempt.batch);
+  } else {
+    attempt.outbox->window.fail(attempt.batch, now);
+  }
+  if (error.code == ErrorCode::TimedOut || is_paused()) limit_.on_overload(attempt.load);
+  // First attempts get as much time as this failure has cost.
+  const Instant resumes_at = std::max(now, sink_->paused_until());
+  retries_yield_until_ =
+      std::max(retries_yield_until_, resumes_at + (resumes_at - attempt.started));
   if (!attempt.is_retry) ++failure_count_;
   if (!attempt.is_probe) probe_backoff_.reset();
   // The early probe of a further bucket does not lengthen the delay.
   if (!attempt.is_probe || now >= next_probe_) next_probe_ = now + probe_backoff_.next();
+}
+
+// A test event reports no change, and many receivers fail on a message without records.
+bool TargetSender::is_futile_test(const Attempt& attempt) const {
+  const meta::pb::Change& event = *attempt.batch.front();
+  if (!attempt.is_retry || !is_test_event(event)) return false;
+  const auto age = env_.clock.wall_now().time_since_epoch() - event.time_ms() * 1ms;
+  return attempt.outbox->has_delivered || age >= kTestEventLifetime;
 }
 
 }  // namespace predastore::notify

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "env/sync.h"
+#include "events/delivery/concurrency_limit.h"
 #include "events/delivery/event_window.h"
 #include "events/delivery/sink.h"
 
@@ -26,6 +27,7 @@ struct Outbox {
   std::uint64_t attempt_count = 0;  // that have ended
   std::uint64_t settled_bytes = 0;  // since progress was last stored
   std::size_t in_flight_count = 0;
+  bool has_delivered = false;
   bool has_last_attempt_failed = false;
   bool is_queued = false;
 };
@@ -68,10 +70,13 @@ class TargetSender {
     EventWindow::Batch batch;
     bool is_retry = false;
     bool is_probe = false;
+    Instant started{};
+    std::size_t load = 0;  // as in ConcurrencyLimit
   };
 
   void configure(Result<std::optional<events::Target>> stored);
   bool is_down() const;
+  bool is_paused() const;
   bool may_retry(const Outbox& outbox) const;
   bool may_send(const Outbox& outbox) const;
   void start_attempts();
@@ -79,6 +84,7 @@ class TargetSender {
   Task<void> send(Attempt attempt, Message message);
   void on_receipt(const Attempt& attempt, const Receipt& receipt);
   void on_failure(const Attempt& attempt, const Error& error);
+  bool is_futile_test(const Attempt& attempt) const;
 
   Environment env_;
   meta::SettingsService& meta_;
@@ -97,6 +103,8 @@ class TargetSender {
   bool needs_refresh_ = false;
 
   std::list<std::shared_ptr<Outbox>> queue_;
+  ConcurrencyLimit limit_;
+  Instant retries_yield_until_{};  // to first attempts
   std::size_t in_flight_count_ = 0;
   std::size_t retry_count_ = 0;  // in flight
   // Of first attempts since the last receipt. A failed retry may be the fault of its event.

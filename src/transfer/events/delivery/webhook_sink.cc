@@ -4,14 +4,18 @@
 
 #include <algorithm>
 
+#include "base/parse.h"
 #include "base/text.h"
 #include "digest/hash.h"
 #include "outbound/client.h"
+#include "s3wire/dates.h"
 
 namespace predastore::notify {
 namespace {
 
-constexpr std::size_t kWebhookConnections = 32;
+constexpr std::uint32_t kWebhookConnections = 32;
+constexpr int kRedirectsMax = 2;
+constexpr std::int64_t kPauseMaxSeconds = 600;
 constexpr std::size_t kWebhookResponseMaxBytes = 64 * 1024;
 
 Error invalid_webhook(std::string text) {
@@ -57,10 +61,38 @@ Result<std::string> signing_key_of(const std::string& secret) {
 }
 
 std::string_view advice_for_status(unsigned status) {
-  if (status / 100 == 3) return "; redirects are not followed, so specify the final URL";
+  if (status / 100 == 3) return "; this redirect is not followed, so specify the final URL";
   if (status == 401 || status == 403) return "; check the target's credentials and signing secret";
   if (status == 404 || status == 405) return "; check the path of the target's URL";
   return {};
+}
+
+// Only a redirect that keeps the body, and that sends it and the credentials to the same server.
+std::optional<std::string> redirect_of(const std::string& url, const outbound::Response& response) {
+  if (response.status != 307 && response.status != 308) return std::nullopt;
+  const outbound::Url from = outbound::parse_url(url).value();
+  std::string location{response.headers.get("location")};
+  if (location.starts_with('/') && !location.starts_with("//")) location.insert(0, from.origin);
+  const auto to = outbound::parse_url(location);
+  if (!check_webhook_url(location) || to->is_https != from.is_https ||
+      !http::equal_ignoring_case(to->authority, from.authority))
+    return std::nullopt;
+  return from.origin + to->target;
+}
+
+Duration requested_pause(const outbound::Response& response, WallTime now) {
+  if (response.status != 429 && response.status != 503) return {};
+  const std::string_view value = response.headers.get("retry-after");
+  std::int64_t seconds = response.status == 429 ? 1 : 0;
+  if (const auto delay = parse_integer<std::int64_t>(value)) {
+    seconds = *delay;
+  } else if (const auto date = s3::parse_http_date(value)) {
+    // By the receiver's clock, if it reports one.
+    seconds =
+        *date -
+        s3::parse_http_date(response.headers.get("date")).value_or(now.time_since_epoch() / 1s);
+  }
+  return std::chrono::seconds{std::clamp<std::int64_t>(seconds, 0, kPauseMaxSeconds)};
 }
 
 class WebhookSink final : public Sink {
@@ -70,6 +102,7 @@ class WebhookSink final : public Sink {
     std::vector<std::uint32_t> skip_statuses{};
     std::string authorization{};
     std::string signing_key{};
+    std::size_t window = 0;
   };
 
   WebhookSink(Clock& clock, std::unique_ptr<outbound::Client> client, Settings settings)
@@ -78,12 +111,17 @@ class WebhookSink final : public Sink {
   // Errors omit the response body, which may quote the URL or a credential.
   Task<Result<Receipt>> send(Message message) override {
     outbound::Request request = request_for(std::move(message));
-    PREDA_CO_TRY(const outbound::Response response, co_await client_->send(std::move(request)));
-    // The status decides. Reading the body only keeps the connection usable.
-    (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
-    co_return outcome_of(response);
+    for (int redirects = 0;; ++redirects) {
+      PREDA_CO_TRY(const outbound::Response response, co_await client_->send(request));
+      // The status decides. Reading the body only keeps the connection usable.
+      (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
+      const auto location = redirect_of(request.url, response);
+      if (!location || redirects == kRedirectsMax) co_return outcome_of(response);
+      request.url = *location;
+    }
   }
-  std::size_t window() const override { return kWebhookConnections; }
+  std::size_t window() const override { return settings_.window; }
+  Instant paused_until() const override { return paused_until_; }
   void stop() override { client_->stop(); }
 
  private:
@@ -104,13 +142,17 @@ class WebhookSink final : public Sink {
     return request;
   }
 
-  Result<Receipt> outcome_of(const outbound::Response& response) const {
+  Result<Receipt> outcome_of(const outbound::Response& response) {
     const unsigned status = response.status;
     if (status / 100 == 2) return Receipt{};
     std::string text = fmt::format("the webhook returned HTTP {}", status);
     if (status == 413 || std::ranges::count(settings_.skip_statuses, status) != 0)
       return Receipt{std::move(text)};
     text.append(advice_for_status(status));
+    if (const Duration pause = requested_pause(response, clock_.wall_now()); pause > 0s) {
+      paused_until_ = std::max(paused_until_, clock_.now() + pause);
+      text.append(fmt::format("; delivery pauses for {} s", pause / 1s));
+    }
     if (!response.headers.get("x-amz-request-id").empty())
       text.append(
           "; this looks like an S3 service, so start the URL with s3+https:// or s3+http://");
@@ -120,6 +162,7 @@ class WebhookSink final : public Sink {
   Clock& clock_;
   std::unique_ptr<outbound::Client> client_;
   Settings settings_;
+  Instant paused_until_{};
 };
 
 }  // namespace
@@ -131,9 +174,11 @@ Result<std::unique_ptr<Sink>> make_webhook_sink(Environment env, const events::T
   WebhookSink::Settings settings{.url = target.url, .skip_statuses = target.skip_statuses};
   PREDA_TRY(settings.authorization, authorization_of(target));
   PREDA_TRY(settings.signing_key, signing_key_of(target.signing_secret));
+  settings.window = target.concurrency.value_or(kWebhookConnections);
   outbound::Options options{.ca_pem = target.ca_pem,
-                            .request_timeout = kSendTimeout,
-                            .connections_max = kWebhookConnections,
+                            .idle_timeout = send_timeout_of(target),
+                            .request_timeout = send_timeout_of(target),
+                            .connections_max = settings.window,
                             .allows_address = outbound::is_webhook_address,
                             .client_cert_pem = target.client_cert_pem,
                             .client_key_pem = target.client_key_pem};

@@ -65,6 +65,39 @@ TEST_F(WebhookSinkTest, only_413_and_listed_statuses_reject_an_event) {
   }
 }
 
+TEST_F(WebhookSinkTest, a_redirect_is_followed_only_within_the_server) {
+  hook_.status_for = [this](const std::string&) { return hook_.requests.empty() ? 308U : 200U; };
+  const auto follows = [this](const char* location) {
+    hook_.requests.clear();
+    hook_.response_headers.set("location", location);
+    return send().has_value();
+  };
+  for (const char* location : {"/new/", "http://hook.test:80/new/"}) {
+    EXPECT_TRUE(follows(location));
+    EXPECT_EQ(hook_.requests.back().target, "/new/");
+    EXPECT_EQ(hook_.requests.back().body, "{}");
+  }
+  for (const char* location :
+       {"", "//other.test/", "http://other.test/", "http://hook.test:81/", "https://hook.test/"})
+    EXPECT_FALSE(follows(location)) << location;
+  hook_.respond_with(307);
+  EXPECT_FALSE(follows("/loop"));
+  EXPECT_EQ(hook_.requests.size(), 3U);
+}
+
+TEST_F(WebhookSinkTest, retry_after_is_a_bounded_delay_or_date) {
+  hook_.respond_with(503);
+  hook_.response_headers.set("date", "Sat, 31 Jan 2026 12:00:00 GMT");
+  for (const auto& [value, end] : {std::pair{"7", " 7 s"},
+                                   {"99999999999", " 600 s"},
+                                   {"Sat, 31 Jan 2026 12:01:00 GMT", " 60 s"},
+                                   {"-1", "503"},
+                                   {"soon", "503"}}) {
+    hook_.response_headers.set("retry-after", value);
+    EXPECT_TRUE(send().error().detail.ends_with(end)) << value;
+  }
+}
+
 TEST_F(WebhookSinkTest, invalid_targets_are_rejected) {
   const std::vector<events::Target> targets{
       {.url = "ftp://hook.test/"},    {.url = "http://hook.test/a b"},

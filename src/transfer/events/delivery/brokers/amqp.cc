@@ -1,12 +1,11 @@
 #include <fmt/format.h>
-#include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <sys/time.h>
 
 #include <map>
 
 #include "events/delivery/brokers/amqp_headers.h"
 #include "events/delivery/brokers/broker_sink.h"
+#include "events/delivery/brokers/broker_tls.h"
 #include "events/delivery/brokers/brokers.h"
 
 namespace predastore::notify {
@@ -54,22 +53,24 @@ class AmqpConnection final : public BrokerConnection {
     if (is_connected_ && !blocked_) amqp_connection_close(state_.get(), AMQP_REPLY_SUCCESS);
   }
 
-  Result<void> open(const HostPort& broker, const TlsFiles& tls) override {
+  Result<void> open(const BrokerAddress& broker, const TlsFiles& tls) override {
     state_.reset(amqp_new_connection());
     if (!state_) return broker_error("out of memory");
     amqp_socket_t* socket =
         config_.uses_tls ? amqp_ssl_socket_new(state_.get()) : amqp_tcp_socket_new(state_.get());
     if (socket == nullptr) return broker_error("failed to create a socket");
-    if (config_.uses_tls && !configure_tls(socket, broker.host, tls))
-      return broker_error("failed to load the certificates");
+    if (config_.uses_tls) {
+      // OpenSSL verifies the host. The library's check ignores IP addresses, and reports no cause.
+      amqp_ssl_socket_set_verify_hostname(socket, 0);
+      auto* context = static_cast<SSL_CTX*>(amqp_ssl_socket_get_context(socket));
+      PREDA_CHECK(tls_.configure(context, broker.name.host, tls));
+    }
     const timeval timeout{kBrokerConnectTimeout / 1s, 0};
     amqp_set_handshake_timeout(state_.get(), &timeout);
     amqp_set_rpc_timeout(state_.get(), &timeout);
-    const int status = amqp_socket_open_noblock(socket, broker.host.c_str(), broker.port, &timeout);
-    if (verify_result_ != X509_V_OK) {
-      return broker_error(fmt::format("failed to verify the broker's certificate: {}",
-                                      X509_verify_cert_error_string(verify_result_)));
-    }
+    const int status =
+        amqp_socket_open_noblock(socket, broker.ip.c_str(), broker.name.port, &timeout);
+    PREDA_CHECK(tls_.check_certificate());
     if (status == AMQP_STATUS_SOCKET_ERROR) return broker_error("the broker is unreachable");
     if (status != AMQP_STATUS_OK) return broker_error(amqp_error_string2(status));
     PREDA_CHECK(check_amqp(log_in()));
@@ -78,7 +79,7 @@ class AmqpConnection final : public BrokerConnection {
     amqp_confirm_select(state_.get(), kAmqpChannel);
     PREDA_CHECK(check_amqp(amqp_get_rpc_reply(state_.get())));
     is_connected_ = true;
-    return {};
+    return declare_exchange();
   }
 
   Result<void> step() override {
@@ -106,29 +107,13 @@ class AmqpConnection final : public BrokerConnection {
     std::size_t size_bytes = 0;
   };
 
-  // OpenSSL verifies the host. The library's check ignores IP addresses, and reports no cause.
-  bool configure_tls(amqp_socket_t* socket, const std::string& host, const TlsFiles& tls) {
-    auto* context = static_cast<SSL_CTX*>(amqp_ssl_socket_get_context(socket));
-    amqp_ssl_socket_set_verify_hostname(socket, 0);
-    X509_VERIFY_PARAM* expected = SSL_CTX_get0_param(context);
-    X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    if (X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) != 1 &&
-        X509_VERIFY_PARAM_set1_host(expected, host.c_str(), host.size()) != 1)
-      return false;
-    const auto verify = [](X509_STORE_CTX* store, void* result) {
-      const bool is_valid = X509_verify_cert(store) == 1;
-      *static_cast<int*>(result) = X509_STORE_CTX_get_error(store);
-      return is_valid ? 1 : 0;
-    };
-    SSL_CTX_set_cert_verify_callback(context, verify, &verify_result_);
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    const char* identity = tls.identity_path.c_str();
-    if (!tls.identity_path.empty() &&
-        amqp_ssl_socket_set_key(socket, identity, identity) != AMQP_STATUS_OK)
-      return false;
-    if (tls.ca_path.empty()) return SSL_CTX_set_default_verify_paths(context) == 1;
-    return amqp_ssl_socket_set_cacert(socket, tls.ca_path.c_str()) == AMQP_STATUS_OK;
+  // Only with a specified type: after a wrong guess, the consumer's own declaration would fail.
+  Result<void> declare_exchange() {
+    if (config_.exchange_type.empty()) return {};
+    amqp_exchange_declare(state_.get(), kAmqpChannel, to_amqp(config_.exchange),
+                          to_amqp(config_.exchange_type), /*passive=*/0, /*durable=*/1,
+                          /*auto_delete=*/0, /*internal=*/0, amqp_empty_table);
+    return check_amqp(amqp_get_rpc_reply(state_.get()));
   }
 
   amqp_rpc_reply_t log_in() {
@@ -183,8 +168,12 @@ class AmqpConnection final : public BrokerConnection {
         settle(amqp_basic_ack_t{.delivery_tag = last_tag_, .multiple = 1}, *blocked_);
         return {};
       case AMQP_CONNECTION_UNBLOCKED_METHOD: blocked_.reset(); return {};
-      default: reject_oversized(close_reason(method)); return publish_error(close_reason(method));
+      default: break;
     }
+    std::string reason{close_reason(method)};
+    reject_oversized(reason);
+    if (reason.starts_with("NOT_FOUND")) reason += "; declare it, or add exchange_type to the URL";
+    return publish_error(reason);
   }
 
   template <class Confirmation>
@@ -217,7 +206,7 @@ class AmqpConnection final : public BrokerConnection {
 
   const BrokerConfig& config_;
   const std::shared_ptr<Mailbox> mailbox_;
-  int verify_result_ = X509_V_OK;
+  BrokerTls tls_;
   bool is_connected_ = false;
   std::optional<Error> blocked_;
   std::uint64_t last_tag_ = 0;

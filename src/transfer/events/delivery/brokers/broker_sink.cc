@@ -4,11 +4,13 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <netdb.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/post.hpp>
 #include <cerrno>
 #include <csignal>
@@ -23,9 +25,26 @@
 namespace predastore::notify {
 namespace {
 
-constexpr std::size_t kBrokerWindow = 256;
+constexpr std::uint32_t kBrokerWindow = 256;
 constexpr std::size_t kAbandonedThreadsMax = 8;
 constexpr std::size_t kBrokerErrorMaxBytes = 500;
+
+Result<std::vector<std::string>> resolve_broker(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* first = nullptr;
+  if (const int failure = ::getaddrinfo(host.c_str(), nullptr, &hints, &first); failure != 0)
+    return broker_error(::gai_strerror(failure));
+  const LibraryHandle<addrinfo, ::freeaddrinfo> owned{first};
+  std::vector<std::string> addresses;
+  for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), NI_MAXHOST, nullptr, 0,
+                      NI_NUMERICHOST) == 0)
+      addresses.emplace_back(text.data());
+  }
+  return addresses;
+}
 
 // All that the thread of a connection uses.
 class ConnectionWorker {
@@ -34,31 +53,49 @@ class ConnectionWorker {
                    std::shared_ptr<Mailbox> mailbox)
       : config_(std::move(config)), factory_(factory), mailbox_(std::move(mailbox)) {}
 
-  void run() {
+  // Each `turn` starts with another broker or address, in case the previous one hangs.
+  void run(std::size_t turn) {
     // A signal would interrupt a handshake. The threads of the libraries inherit this mask.
     sigset_t signals;
     ::sigemptyset(&signals);
     for (const int number : {SIGPIPE, SIGHUP, SIGINT, SIGTERM}) ::sigaddset(&signals, number);
     ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
 
-    Result<void> state = connect();
+    Result<void> state = connect(turn);
     while (state && !mailbox_->is_closed()) state = connection_->step();
     if (!state) mailbox_->fail(state.error());
     connection_.reset();
   }
 
  private:
-  Result<void> connect() {
+  Result<void> connect(std::size_t turn) {
     PREDA_TRY(const TlsFiles tls, TlsFiles::open(config_.target));
     std::vector<std::string> failures;
-    for (const HostPort& broker : config_.brokers) {
-      if (mailbox_->is_closed()) break;
-      connection_ = factory_(config_, mailbox_);
-      const Result<void> opened = connection_->open(broker, tls);
+    const std::size_t count = config_.brokers.size();
+    for (std::size_t i = 0; i < count && !mailbox_->is_closed(); ++i) {
+      const HostPort& broker = config_.brokers[(turn + i) % count];
+      const Result<void> opened = connect_to(broker, tls, turn / count);
       if (opened) return {};
       failures.push_back(broker.to_string() + ": " + opened.error().detail);
     }
     return broker_error(fmt::format("failed to connect to {}", fmt::join(failures, "; ")));
+  }
+
+  // librabbitmq would stop at the first address that times out.
+  Result<void> connect_to(const HostPort& broker, const TlsFiles& tls, std::size_t turn) {
+    std::vector<std::string> addresses(1);
+    if (config_.target.type != events::TargetType::kafka) {
+      PREDA_TRY(addresses, resolve_broker(broker.host));
+    }
+    std::vector<std::string> failures;
+    for (std::size_t i = 0; i < addresses.size() && !mailbox_->is_closed(); ++i) {
+      const std::string& ip = addresses[(turn + i) % addresses.size()];
+      connection_ = factory_(config_, mailbox_);
+      const Result<void> opened = connection_->open({broker, ip}, tls);
+      if (opened) return {};
+      failures.push_back(opened.error().detail + (addresses.size() > 1 ? " (" + ip + ")" : ""));
+    }
+    return broker_error(fmt::to_string(fmt::join(failures, ", ")));
   }
 
   const BrokerConfig config_;
@@ -74,7 +111,8 @@ class BrokerSession : public std::enable_shared_from_this<BrokerSession> {
   ~BrokerSession() { abandon_thread(); }
 
   // The result expires when the thread has finished.
-  Result<std::weak_ptr<void>> start(const BrokerConfig& config, BrokerConnectionFactory factory) {
+  Result<std::weak_ptr<void>> start(const BrokerConfig& config, BrokerConnectionFactory factory,
+                                    std::size_t turn) {
     Descriptor event{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
     if (event.get() < 0)
       return broker_error("failed to connect: " + std::system_category().message(errno));
@@ -90,18 +128,18 @@ class BrokerSession : public std::enable_shared_from_this<BrokerSession> {
       return broker_error(fmt::format("failed to start a thread: {}", error.what()));
     }
     const auto worker = std::make_shared<ConnectionWorker>(config, factory, mailbox_);
-    thread_->run([worker] { worker->run(); });
+    thread_->run([worker, turn] { worker->run(turn); });
     return std::weak_ptr<void>{worker};
   }
 
-  Task<Result<Receipt>> send(Message message) {
+  Task<Result<Receipt>> send(Message message, Duration timeout) {
     const auto entry = calls_.try_emplace(mailbox_->submit(std::move(message)), env_.clock).first;
     Call& call = entry->second;
-    co_await call.done.wait_until(env_.clock.now() + kSendTimeout);
+    co_await call.done.wait_until(env_.clock.now() + timeout);
     if (!call.outcome) {
       end(make_error(ErrorCode::TimedOut,
                      fmt::format("the broker did not acknowledge the message within {} seconds",
-                                 kSendTimeout / 1s)));
+                                 timeout / 1s)));
     }
     Result<Receipt> outcome = std::move(*call.outcome);
     calls_.erase(entry);
@@ -158,10 +196,10 @@ class BrokerSink final : public Sink {
 
   Task<Result<Receipt>> send(Message message) override {
     PREDA_CO_TRY(const auto session, open_session());
-    co_return co_await session->send(std::move(message));
+    co_return co_await session->send(std::move(message), send_timeout_of(config_.target));
   }
 
-  std::size_t window() const override { return kBrokerWindow; }
+  std::size_t window() const override { return config_.target.concurrency.value_or(kBrokerWindow); }
 
   void stop() override {
     is_stopped_ = true;
@@ -181,10 +219,8 @@ class BrokerSink final : public Sink {
           "; earlier connections are still closing. If this persists, restart the metadata leader");
     }
     auto session = std::make_shared<BrokerSession>(env_);
-    PREDA_TRY(auto worker, session->start(config_, factory_));
+    PREDA_TRY(auto worker, session->start(config_, factory_, session_count_++));
     workers_.push_back(std::move(worker));
-    // The next connection prefers another broker, in case this one hangs.
-    std::ranges::rotate(config_.brokers, config_.brokers.begin() + 1);
     session_ = std::move(session);
     return session_;
   }
@@ -194,6 +230,7 @@ class BrokerSink final : public Sink {
   const BrokerConnectionFactory factory_;
   std::shared_ptr<BrokerSession> session_;
   std::vector<std::weak_ptr<void>> workers_;
+  std::size_t session_count_ = 0;
   bool is_stopped_ = false;
 };
 

@@ -13,8 +13,8 @@
 
 namespace predastore::notify {
 
-// A target's certificates as anonymous files in memory. librdkafka and libnats drop intermediate
-// certificates unless they read the chain from a path.
+// A target's certificates as anonymous files in memory. librdkafka drops intermediate
+// certificates unless it reads the chain from a path.
 struct TlsFiles {
   static Result<TlsFiles> open(const events::Target& target);
 
@@ -23,15 +23,20 @@ struct TlsFiles {
   std::vector<Descriptor> descriptors{};
 };
 
-// For each step of connecting. It leaves time to try another broker within kSendTimeout.
+// For each step of connecting. It leaves time to try another broker within the default timeout.
 inline constexpr std::chrono::milliseconds kBrokerConnectTimeout = 5s;
 
-// One connection of a client library. It has its own thread, so every call may block, including
+struct BrokerAddress {
+  HostPort name;   // for TLS
+  std::string ip;  // empty for Kafka, whose library resolves names
+};
+
+// One connection to a broker. It has its own thread, so every call may block, including
 // the destructor. An error ends the connection, and fails all messages that it has not completed.
 class BrokerConnection {
  public:
   virtual ~BrokerConnection() = default;
-  virtual Result<void> open(const HostPort& broker, const TlsFiles& tls) = 0;
+  virtual Result<void> open(const BrokerAddress& broker, const TlsFiles& tls) = 0;
   // Publishes the letters of the mailbox, calls Mailbox::wait(), and reports the outcomes.
   virtual Result<void> step() = 0;
 };

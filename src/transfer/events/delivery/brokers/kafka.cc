@@ -7,6 +7,7 @@
 #include <map>
 
 #include "events/delivery/brokers/broker_sink.h"
+#include "events/delivery/brokers/broker_tls.h"
 #include "events/delivery/brokers/brokers.h"
 
 namespace predastore::notify {
@@ -25,13 +26,14 @@ std::map<std::string, std::string> kafka_properties(const BrokerConfig& config,
       {"client.id", "predastore"},
       {"security.protocol", config.uses_tls ? "ssl" : "plaintext"},
       {"acks", "all"},
-      {"partitioner", "murmur2_random"},  // as in the Java client
+      {"allow.auto.create.topics", "false"},  // a mistyped topic must fail
+      {"partitioner", "murmur2_random"},      // as in the Java client
       {"linger.ms", "1"},
       {"socket.nagle.disable", "true"},
       {"socket.keepalive.enable", "true"},
-      // These three report the cause of a failure before kSendTimeout hides it.
+      // These three report the cause of a failure before the target's timeout hides it.
       {"retries", "5"},
-      {"message.timeout.ms", std::to_string((kSendTimeout - 3s) / 1ms)},
+      {"message.timeout.ms", std::to_string((send_timeout_of(config.target) - 3s) / 1ms)},
       {"topic.metadata.propagation.max.ms", "2000"},
   };
   if (!config.sasl_mechanism.empty()) {
@@ -48,6 +50,15 @@ std::map<std::string, std::string> kafka_properties(const BrokerConfig& config,
     properties["ssl.key.location"] = tls.identity_path;
   }
   return properties;
+}
+
+// Keeps OpenSSL's result, except that the library compares "[::1]" with the certificate's names.
+int verify_kafka_certificate(rd_kafka_t*, const char* broker, std::int32_t, int* error, int depth,
+                             const char* der, std::size_t size_bytes, char*, std::size_t, void*) {
+  if (*error == X509_V_ERR_HOSTNAME_MISMATCH && depth == 0 &&
+      certifies_ipv6_broker(as_bytes(std::string_view{der, size_bytes}), broker))
+    *error = X509_V_OK;
+  return *error == X509_V_OK ? 1 : 0;
 }
 
 bool concerns_one_partition(rd_kafka_resp_err_t code) {
@@ -83,7 +94,7 @@ class KafkaConnection final : public BrokerConnection {
   }
 
   // The library selects among all brokers, and connects in the background.
-  Result<void> open(const HostPort&, const TlsFiles& tls) override {
+  Result<void> open(const BrokerAddress&, const TlsFiles& tls) override {
     LibraryHandle<rd_kafka_conf_t, rd_kafka_conf_destroy> conf{rd_kafka_conf_new()};
     std::array<char, 512> error{};
     for (const auto& [name, value] : kafka_properties(config_, tls)) {
@@ -91,6 +102,8 @@ class KafkaConnection final : public BrokerConnection {
           RD_KAFKA_CONF_OK)
         return broker_error("librdkafka rejected the property " + name);
     }
+    if (config_.uses_tls)
+      rd_kafka_conf_set_ssl_cert_verify_cb(conf.get(), verify_kafka_certificate);
     rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});
     rd_kafka_conf_set_events(conf.get(), RD_KAFKA_EVENT_DR | RD_KAFKA_EVENT_ERROR);
     producer_.reset(rd_kafka_new(RD_KAFKA_PRODUCER, conf.get(), error.data(), error.size()));

@@ -16,6 +16,7 @@ class FakeWebhook {
     http::Headers headers;
     std::string body;
     unsigned status = 0;  // 0: no response
+    std::string target;
   };
 
   FakeWebhook(outbound::FakeNetwork& network, Executor executor, Clock& clock, std::string host)
@@ -34,6 +35,7 @@ class FakeWebhook {
 
   std::function<Duration()> delay = [] { return 0s; };  // before a request is recorded
   std::function<unsigned(const std::string& body)> status_for = [](auto&) { return 200U; };
+  http::Headers response_headers;
   std::vector<Request> requests;
 
  private:
@@ -42,8 +44,10 @@ class FakeWebhook {
     co_await sleep_for(clock_, delay());
     const std::string body{bytes->text()};
     http::ResponseHead head;
+    head.headers = response_headers;
     head.status = status_for(body);
-    requests.push_back({exchange->request().headers, body, head.status});
+    requests.push_back(
+        {exchange->request().headers, body, head.status, exchange->request().target});
     const Buffer empty;
     if (head.status != 0) (void)co_await exchange->respond(std::move(head), empty);
   }
