@@ -1,8 +1,11 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "meta/client/client.h"
 #include "meta/setting.h"
@@ -14,7 +17,9 @@ namespace predastore::meta {
 
 namespace pb {
 class ReplicaMark;
+class Replication;
 class ReplicationDestination;
+class ReplicationHandover;
 class ReplicationList;
 }  // namespace pb
 
@@ -36,6 +41,12 @@ enum class ReplicationAction : std::uint8_t {
   resend_all = 5,         // the same for all keys that were replicated
   remove = 6,             // only for a deleted bucket
 };
+
+// What a replica can lack because its destination does not support it.
+enum class Omission : std::uint8_t { tags, storage_class, part_sizes, encryption, redirect };
+inline constexpr std::array kOmissionNames{"tags", "storage_class", "part_sizes", "encryption",
+                                           "redirect"};
+constexpr std::uint32_t bit_of(Omission omission) { return 1U << static_cast<unsigned>(omission); }
 
 inline constexpr std::string_view kReplicationDocument = "replication";
 inline constexpr std::size_t kReplicationRulesMax = 100;
@@ -63,6 +74,21 @@ const ReplicaMark* find_due_mark(const ObjectRecord& record, std::uint32_t desti
                                  std::uint64_t sequence);
 // Whether ScanReplication has work.
 bool needs_scan_step(const pb::ReplicationDestination& destination);
+
+bool has_omitted(const pb::ReplicationDestination& destination, Omission omission);
+
+// The ids in the labels of a bucket's replicas. This cluster writes the last one. Each promotion
+// adds an id, so a former source that returns does not replace the replicas of its successor.
+using ReplicaOrigins = std::vector<std::uint64_t>;
+ReplicaOrigins origins_of(const pb::Replication& replication);
+
+// A standby gets the handover as a comment after the rules, which older releases ignore.
+pb::ReplicationHandover handover_of(const pb::Replication& replication);
+std::string with_handover(std::string document, const pb::ReplicationHandover& handover);
+// Removes the comment. The result has no origins if it is absent or invalid.
+pb::ReplicationHandover take_handover(std::string& document);
+// A source of an older release sends none, and labels its replicas with this incarnation.
+void ensure_handover(std::string& document, Incarnation source, bool has_lifecycle);
 
 // All pages of ListReplications. Empty below feature::kReplication.
 Task<Result<pb::ReplicationList>> fetch_replications(Client& meta, Instant deadline);

@@ -36,6 +36,18 @@ class MetaReplication : public VersionsFixture {
     for (const std::string& each : endpoints) command.add_destinations()->set_endpoint(each);
     return run(meta_.submit(command, kNever));
   }
+  void promote(std::int64_t since_ms, bool has_lifecycle = false, const std::string& pause = {}) {
+    pb::SetReplication command;
+    command.set_bucket("b");
+    *command.add_rules() = rule();
+    command.add_destinations()->set_endpoint("one");
+    pb::ReplicationHandover& handover = *command.mutable_handover();
+    handover.add_origins(7);
+    handover.set_has_lifecycle(has_lifecycle);
+    handover.add_destinations()->set_since_ms(since_ms);
+    handover.mutable_destinations(0)->set_pause_reason(pause);
+    run(meta_.submit(command, kNever)).value();
+  }
   template <class Message>
   Message addressed() const {
     Message message;
@@ -204,6 +216,35 @@ TEST_F(MetaReplication, the_first_matching_rule_selects_new_objects) {
   drain();
   EXPECT_EQ(status("a/b1"), Status::completed);
   for (const char* key : {"a/old", "a/other", "c"}) EXPECT_EQ(status(key), Status::none);
+}
+
+TEST_F(MetaReplication, a_promotion_queues_what_the_source_had_selected) {
+  write("k");
+  write("replica", "", true);
+  const std::int64_t written_ms = get("k")->record.last_modified_ms;
+  promote(written_ms + 1, false, "paused at the source");
+  EXPECT_EQ(destination().pause_reason(), "paused at the source");
+  drain();
+  EXPECT_TRUE(remote_.empty());
+  promote(written_ms);
+  ++id_;
+  EXPECT_EQ(destination().pause_reason(), "");
+  EXPECT_FALSE(expire("k"));
+  drain();
+  EXPECT_EQ(remote_, (std::map<std::string, History>{{"k", {"1"}}}));
+}
+
+TEST_F(MetaReplication, a_promotion_sends_no_marker_that_a_lifecycle_rule_may_have_added) {
+  set_versioning(Versioning::enabled).value();
+  write("k");
+  erase("k");
+  promote(0, true);
+  drain();
+  EXPECT_EQ(remote_["k"], History{"1"});
+  promote(0);
+  ++id_;
+  drain();
+  EXPECT_EQ(remote_["k"].back(), "-");
 }
 
 TEST_F(MetaReplication, a_result_completes_only_what_the_sender_has_read) {

@@ -8,6 +8,7 @@
 #include "meta/queries/queries.h"
 #include "meta/settings.h"
 #include "meta/state/feed_rows.h"
+#include "meta/state/replication_rows.h"
 
 namespace predastore::meta {
 namespace {
@@ -48,6 +49,12 @@ Result<void> add_origin_documents(State& state, pb::OriginBucket& origin) {
     pb::Pair& document = *origin.add_documents();
     document.set_key(std::string{cursor.key().substr(prefix.size())});
     document.set_value(std::string{cursor.value()});
+    if (document.key() != kReplicationDocument) continue;
+    if (const auto replication = find_replication(state.view(), incarnation.value())) {
+      pb::ReplicationHandover handover = handover_of(*replication);
+      handover.set_has_lifecycle(origin.bucket().lifecycle_generation() != 0);
+      document.set_value(with_handover(document.value(), handover));
+    }
   }
   // A view is not a snapshot. The client retries.
   if (state.document_changes(incarnation) != origin.document_changes())

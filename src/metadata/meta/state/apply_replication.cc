@@ -8,6 +8,7 @@ namespace predastore::meta {
 namespace {
 
 constexpr int kStoredDestinationsMax = 4 * kDestinationsMax;  // including removed ones
+constexpr std::size_t kReplicaOriginsMax = 256;
 constexpr const char* kOperatorPause = "an operator paused it";
 constexpr const char* kLineagePause =
     "the destination was restored or its bucket was recreated, so it may lack replicas. Save any "
@@ -24,7 +25,7 @@ bool is_same_destination(const pb::ReplicationDestination& stored,
          stored.endpoint() == wanted.endpoint() && stored.bucket() == wanted.bucket();
 }
 
-std::uint32_t ensure_destination(StateView& view, pb::Replication& replication,
+std::uint32_t ensure_destination(Transaction& txn, pb::Replication& replication,
                                  const pb::ReplicationDestination& wanted) {
   for (const pb::ReplicationDestination& stored : replication.destinations()) {
     if (is_same_destination(stored, wanted)) return stored.id();
@@ -37,12 +38,14 @@ std::uint32_t ensure_destination(StateView& view, pb::Replication& replication,
   added.set_bucket(wanted.bucket());
   added.set_first(1);
   added.set_next(1);
-  added.set_pause_reason(
-      view.get(kCompleted, keys::replication_hold(replication.incarnation())).value_or(""));
+  if (txn.has_reached(feature::kAdaptiveReplication)) added.set_since_ms(txn.time_ms);
+  added.set_pause_reason(txn.state.view()
+                             .get(kCompleted, keys::replication_hold(replication.incarnation()))
+                             .value_or(""));
   return added.id();
 }
 
-Result<pb::ReplicationRules> bind_rules(StateView& view, pb::Replication& replication,
+Result<pb::ReplicationRules> bind_rules(Transaction& txn, pb::Replication& replication,
                                         const pb::SetReplication& command) {
   if (command.rules_size() > static_cast<int>(kReplicationRulesMax) ||
       command.destinations_size() > static_cast<int>(kDestinationsMax))
@@ -53,7 +56,7 @@ Result<pb::ReplicationRules> bind_rules(StateView& view, pb::Replication& replic
     if (rule.destination() >= static_cast<std::uint32_t>(command.destinations_size()))
       return make_error(ErrorCode::InvalidArgument, "a replication rule has no destination");
     const auto& wanted = command.destinations(static_cast<int>(rule.destination()));
-    rule.set_destination(ensure_destination(view, replication, wanted));
+    rule.set_destination(ensure_destination(txn, replication, wanted));
   }
   if (replication.destinations_size() > kStoredDestinationsMax)
     return make_error(Reason::overloaded, "the queues of former destinations are being deleted");
@@ -71,6 +74,63 @@ void adopt_rules(ReplicationQueue& queue, const pb::ReplicationRules& rules) {
     if (rule.sends_existing() && !rule.is_disabled()) scope.set_has_existing(true);
   }
   if (scope.has_existing()) queue.request_scan(scope);
+}
+
+// The queues of a former source describe a state that it no longer has.
+void inherit_origins(Transaction& txn, pb::Replication& replication,
+                     const pb::ReplicationHandover& handover) {
+  for (pb::ReplicationDestination& each : *replication.mutable_destinations())
+    each.set_is_removed(true);
+  txn.state.view().erase(kCompleted, keys::replication_hold(replication.incarnation()));
+  ReplicaOrigins origins{handover.origins().begin(), handover.origins().end()};
+  for (const std::uint64_t own : origins_of(replication)) {
+    if (std::ranges::count(origins, own) == 0) origins.push_back(own);
+  }
+  origins.push_back(replication.incarnation() ^ static_cast<std::uint64_t>(txn.time_ms));
+  // The first origin has labeled the first copy.
+  if (origins.size() > kReplicaOriginsMax)
+    origins.erase(origins.begin() + 1, origins.end() - (kReplicaOriginsMax - 1));
+  replication.mutable_origins()->Assign(origins.begin(), origins.end());
+  replication.set_promoted_ms(txn.time_ms);
+}
+
+// A standby has no marks, so a scan compares the selected versions with the destination. The
+// consent to overwrite ends, because the destination may be ahead of the promoted state.
+void inherit_destination(ReplicationQueue& queue, const pb::ReplicationHandover& handover) {
+  pb::ReplicationDestination& destination = queue.destination();
+  destination.clear_since_ms();
+  for (const pb::ReplicationDestination& former : handover.destinations()) {
+    if (former.target() != destination.target() || former.bucket() != destination.bucket())
+      continue;
+    destination.set_since_ms(former.since_ms());
+    destination.set_pause_reason(former.pause_reason().substr(0, kReplicationErrorMaxBytes));
+    if (former.endpoint() != destination.endpoint()) continue;
+    destination.set_is_checked(former.is_checked());
+    destination.set_lineage(former.lineage());
+  }
+  pb::ScanScope scope;
+  scope.set_has_inherited(true);
+  scope.set_omits_markers(handover.has_lifecycle());
+  queue.request_scan(scope);
+}
+
+// A standby reads the handover again when the bucket's documents change.
+void save_for_standbys(Transaction& txn, pb::Replication replication) {
+  if (txn.has_reached(feature::kAdaptiveReplication) && !replication.is_bucket_deleted()) {
+    const auto before = find_replication(txn.state.view(), replication.incarnation());
+    if (before &&
+        handover_of(*before).SerializeAsString() != handover_of(replication).SerializeAsString())
+      count_document_change(txn, Incarnation{replication.incarnation()});
+  }
+  save_replication(txn, std::move(replication));
+}
+
+void count_omissions(pb::ReplicationDestination& destination, std::uint32_t omissions) {
+  for (int index = 0; index < static_cast<int>(kOmissionNames.size()); ++index) {
+    if ((omissions & bit_of(static_cast<Omission>(index))) == 0) continue;
+    while (destination.omitted_counts_size() <= index) destination.add_omitted_counts(0);
+    destination.set_omitted_counts(index, destination.omitted_counts(index) + 1);
+  }
 }
 
 // A result counts only for the bytes that the sender has read, and completes the mark only if the
@@ -141,6 +201,7 @@ Result<void> settle_item(Transaction& txn, const std::optional<BucketRecord>& bu
   } else if (outcome == ItemOutcome::sent) {
     destination.set_sent_count(destination.sent_count() + 1);
     destination.set_sent_bytes(destination.sent_bytes() + result.sent_bytes());
+    count_omissions(destination, result.omissions());
   }
   return {};
 }
@@ -221,6 +282,8 @@ Result<void> run_replication_action(Transaction& txn, const std::optional<Bucket
     case ReplicationAction::resend_all:
       if (bucket) resend_all(queue);
       destination.clear_lost_delete_count();
+      if (has_omitted(destination, Omission::tags))  // the scan sends them, or counts them again
+        destination.set_omitted_counts(static_cast<int>(Omission::tags), 0);
       return {};
     case ReplicationAction::remove:
       if (bucket) return make_error(Reason::bucket_state);
@@ -236,7 +299,11 @@ Result<void> apply_set_replication(Transaction& txn, pb::SetReplication& command
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   PREDA_CHECK(check_import_epoch(txn, bucket));
   const bool has_rules = !command.rules().empty();
-  if (!has_rules && !bucket.has_replication) return {};
+  // After an undone demotion, the bucket's own queues are still valid.
+  const bool inherits =
+      command.has_handover() &&
+      !(bucket.has_replication && command.handover().incarnation() == bucket.incarnation.value());
+  if (!has_rules && !bucket.has_replication && !inherits) return {};
   if (has_rules && bucket.versioning == Versioning::suspended)
     return make_error(Reason::bucket_state);
   StateView& view = txn.state.view();
@@ -244,7 +311,8 @@ Result<void> apply_set_replication(Transaction& txn, pb::SetReplication& command
   replication.set_incarnation(bucket.incarnation.value());
   replication.set_bucket(bucket.name);
   replication.set_owner(bucket.owner);
-  PREDA_TRY(const pb::ReplicationRules rules, bind_rules(view, replication, command));
+  if (inherits) inherit_origins(txn, replication, command.handover());
+  PREDA_TRY(const pb::ReplicationRules rules, bind_rules(txn, replication, command));
 
   const std::string name{kReplicationDocument};
   std::string rules_key = keys::replication_rules(replication.incarnation());
@@ -262,6 +330,11 @@ Result<void> apply_set_replication(Transaction& txn, pb::SetReplication& command
   for (pb::ReplicationDestination& destination : *replication.mutable_destinations()) {
     ReplicationQueue queue{txn, replication, destination};
     adopt_rules(queue, rules);
+    if (!inherits || destination.is_removed()) continue;
+    inherit_destination(queue, command.handover());
+    if (!destination.pause_reason().empty())
+      view.put(kCompleted, keys::replication_hold(replication.incarnation()),
+               destination.pause_reason());
   }
   save_replication(txn, std::move(replication));
   bucket.has_replication = has_rules;
@@ -294,7 +367,7 @@ Result<void> apply_advance_replication(Transaction& txn, pb::AdvanceReplication&
     if (destination->pause_reason().empty())
       destination->set_pause_reason(command.pause_reason().substr(0, kReplicationErrorMaxBytes));
   }
-  save_replication(txn, *std::move(replication));
+  save_for_standbys(txn, *std::move(replication));
   return {};
 }
 
@@ -313,7 +386,7 @@ Result<void> apply_control_replication(Transaction& txn, pb::ControlReplication&
           [](const auto& each) { return each.is_removed() || each.pause_reason().empty(); }) &&
       was_paused)
     txn.state.view().erase(kCompleted, keys::replication_hold(command.incarnation()));
-  save_replication(txn, *std::move(replication));
+  save_for_standbys(txn, *std::move(replication));
   return {};
 }
 

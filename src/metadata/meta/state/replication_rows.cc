@@ -26,11 +26,13 @@ bool awaits_scan(StateView& view, const BucketRecord& bucket,
                  const pb::ReplicationDestination& destination, const std::string& key,
                  const ObjectRecord& record) {
   const pb::ReplicationScan& scan = destination.scan();
-  if (!destination.next_scan().has_existing() && (!scan.scope().has_existing() || key < scan.key()))
+  const bool is_inherited = key >= scan.key() && is_inherited_version(destination, record);
+  if (!is_inherited && !destination.next_scan().has_existing() &&
+      (!scan.scope().has_existing() || key < scan.key()))
     return false;
   const pb::ReplicationRules rules = load_replication_rules(view, bucket.incarnation.value());
   const pb::ReplicationRule* rule = find_sending_rule(rules, destination.id(), key, record);
-  return rule != nullptr && rule->sends_existing();
+  return rule != nullptr && (is_inherited || rule->sends_existing());
 }
 
 ReplicationStatus status_at(StateView& view, const BucketRecord& bucket,
@@ -158,6 +160,13 @@ const pb::ReplicationRule* find_settings_rule(const pb::ReplicationRules& rules,
     if (rule.destination() == destination && key.starts_with(rule.prefix())) return &rule;
   }
   return nullptr;
+}
+
+bool is_inherited_version(const pb::ReplicationDestination& destination,
+                          const ObjectRecord& record) {
+  return destination.scan().scope().has_inherited() &&
+         record.last_modified_ms >= destination.since_ms() &&
+         !record.user_metadata.contains(kReplicaMetadata);
 }
 
 ReplicationStatus replication_status_of(StateView& view, const BucketRecord& bucket,

@@ -64,6 +64,10 @@ const pb::ReplicationRule* find_settings_rule(const pb::ReplicationRules& rules,
                                               std::uint32_t destination, std::string_view key,
                                               const ObjectRecord& record);
 
+// Whether the scan after a promotion selects this version, if a rule matches it.
+bool is_inherited_version(const pb::ReplicationDestination& destination,
+                          const ObjectRecord& record);
+
 ReplicationStatus replication_status_of(StateView& view, const BucketRecord& bucket,
                                         const std::string& key, const pb::Object& object);
 

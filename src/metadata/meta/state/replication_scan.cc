@@ -125,10 +125,12 @@ class ReplicationScanner {
              (mark->state == ReplicaState::pending && mark->is_deferred);
     }
     // An existing delete marker only hides the versions that this scan sends.
-    if (!scan_.scope().has_existing() || (record.is_delete_marker && !scan_.has_queued()))
-      return false;
+    const pb::ScanScope& scope = scan_.scope();
+    if (record.is_delete_marker && (!scan_.has_queued() || scope.omits_markers())) return false;
     const auto* rule = find_sending_rule(rules_, queue_.destination().id(), key, record);
-    return rule != nullptr && rule->sends_existing();
+    if (rule == nullptr) return false;
+    if (scope.has_existing() && rule->sends_existing()) return true;
+    return is_inherited_version(queue_.destination(), record);
   }
 
   // The version that arrives last becomes current at the destination.

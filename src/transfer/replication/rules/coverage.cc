@@ -66,6 +66,7 @@ struct SurveyStep {
   }
 
   Task<Result<Coverage>> examine() {
+    if (destination.scan().scope().has_inherited()) co_return Coverage::checking;
     meta::ListQuery first{bucket, {}, {}, {}, 1};
     PREDA_CO_TRY(meta::ListPage page, co_await meta.list_objects(first, deadline));
     if (page.objects.empty()) co_return Coverage::empty;

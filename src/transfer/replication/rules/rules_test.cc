@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "events/s3_target.h"
+#include "meta/replication.h"
+#include "meta/replication.pb.h"
 
 namespace predastore::replication {
 namespace {
@@ -32,6 +34,18 @@ s3::S3Result<Configuration> parse_rules(std::string_view rules) {
 }
 
 const std::string kTagXml = "<Tag><Key>a b</Key><Value>1</Value></Tag>";
+
+TEST(ReplicationRules, a_handover_does_not_change_them) {
+  const std::string plain = parse_rules(rule_xml(filtered("")))->xml;
+  std::string served = plain;
+  meta::ensure_handover(served, Incarnation{7}, false);
+  meta::ensure_handover(served, Incarnation{8}, false);
+  EXPECT_EQ(parse_configuration(served).value().xml, plain);
+  EXPECT_EQ(meta::take_handover(served).incarnation(), 7U);
+  EXPECT_EQ(served, plain);
+  served += "<!--predastore-handover ?-->";
+  EXPECT_EQ(meta::take_handover(served).origins_size(), 0);
+}
 
 TEST(ReplicationRules, are_ordered_by_priority) {
   const std::string second = filtered("<And><Prefix>p</Prefix>" + kTagXml + "</And>", 7) +

@@ -77,6 +77,26 @@ Result<Configuration> parse_unless_empty(std::string_view document) {
                     reason.empty() ? "the replication configuration is malformed" : reason);
 }
 
+Task<Result<meta::pb::SetReplication>> compile_rules(meta::Client& meta,
+                                                     const std::string& account_id,
+                                                     const std::string& document,
+                                                     Instant deadline) {
+  PREDA_CO_TRY(const Configuration configuration, parse_unless_empty(document));
+  meta::pb::SetReplication command;
+  command.set_document(configuration.xml);
+  std::map<std::string, std::optional<events::Target>> targets;
+  for (const Rule& rule : configuration.rules) {
+    std::optional<events::Target>& target = targets[rule.target];
+    if (!target) {
+      PREDA_CO_TRY(target, co_await events::fetch_rule_target(meta, rule.target, deadline));
+    }
+    PREDA_CO_TRY(const auto destination, resolve_destination(rule, target, account_id));
+    PREDA_CO_TRY(const int index, add_destination(destination, command));
+    *command.add_rules() = compile_rule(rule, index);
+  }
+  co_return command;
+}
+
 }  // namespace
 
 std::string destination_arn(const events::Target& target) {
@@ -88,21 +108,25 @@ std::string destination_arn(const events::Target& target) {
 
 Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
                                  std::string document, meta::WriteDeadline deadline) {
-  PREDA_CO_TRY(const Configuration configuration, parse_unless_empty(document));
-  meta::pb::SetReplication command;
+  PREDA_CO_TRY(auto command, co_await compile_rules(meta, account_id, document, deadline.at));
   command.set_bucket(std::move(bucket));
-  command.set_document(configuration.xml);
-  std::map<std::string, std::optional<events::Target>> targets;
-  for (const Rule& rule : configuration.rules) {
-    std::optional<events::Target>& target = targets[rule.target];
-    if (!target) {
-      PREDA_CO_TRY(target, co_await events::fetch_rule_target(meta, rule.target, deadline.at));
-    }
-    PREDA_CO_TRY(const auto destination, resolve_destination(rule, target, account_id));
-    PREDA_CO_TRY(const int index, add_destination(destination, command));
-    *command.add_rules() = compile_rule(rule, index);
-  }
   co_return co_await meta.submit(std::move(command), std::move(deadline));
+}
+
+Task<Result<void>> continue_rules(meta::Client& meta, std::string bucket, std::string account_id,
+                                  std::string document, meta::WriteDeadline deadline) {
+  const meta::pb::ReplicationHandover handover = meta::take_handover(document);
+  const auto compiled = co_await compile_rules(meta, account_id, document, deadline.at);
+  if (!compiled && compiled.error().code != ErrorCode::InvalidArgument) co_return compiled.error();
+  meta::pb::SetReplication command;
+  if (compiled) command = *compiled;
+  command.set_bucket(std::move(bucket));
+  PREDA_CO_TRY(const bool inherits,
+               co_await meta.has_reached(feature::kAdaptiveReplication, deadline.at));
+  if (inherits && !handover.origins().empty()) *command.mutable_handover() = handover;
+  PREDA_CO_CHECK(co_await meta.submit(std::move(command), std::move(deadline)));
+  if (!compiled) co_return compiled.error();
+  co_return Result<void>{};
 }
 
 Result<meta::pb::ReplicationRules> rules_for(std::string_view document,

@@ -17,6 +17,11 @@ std::string destination_arn(const events::Target& target);
 Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
                                  std::string document, meta::WriteDeadline deadline);
 
+// The same in a promotion, for the document that the source has served to its standby. Even if the
+// rules are rejected, later ones recognize the source's replicas.
+Task<Result<void>> continue_rules(meta::Client& meta, std::string bucket, std::string account_id,
+                                  std::string document, meta::WriteDeadline deadline);
+
 // The enabled rules of a stored document for one of its destinations.
 Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
                                              const meta::pb::ReplicationDestination& destination);
