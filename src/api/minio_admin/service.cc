@@ -53,6 +53,13 @@ const IdentityRoute* find_identity_route(const s3::MinioAdminRequest& request) {
 
 // MinIO's response. Clients of a later version take it as the signal to repeat the request with v3.
 s3::MinioAdminResponse unknown_route(const s3::MinioAdminRequest& request) {
+  if (request.route.starts_with(kVersionPrefix) &&
+      request.route.find("-remote-target") != std::string::npos)
+    return {501,
+            "Predastore does not support `mc replicate`. Define the destination with `predastore "
+            "target add`, and the rules with `aws s3api put-bucket-replication`. `predastore "
+            "replication status` shows the progress",
+            "NotImplemented"};
   return {
       426,
       fmt::format("Predastore does not implement {} {} of MinIO's admin API. It supports users, "

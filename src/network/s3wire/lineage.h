@@ -9,4 +9,8 @@ namespace predastore::s3 {
 inline constexpr const char* kLineageHeader = "x-predastore-lineage";
 inline constexpr std::size_t kLineageChars = 32;
 
+// A request that stores a replica has this header. Older senders have only the user agent.
+inline constexpr const char* kReplicaHeader = "x-predastore-replica";
+inline constexpr const char* kReplicationAgent = "predastore-replication";
+
 }  // namespace predastore::s3

@@ -47,6 +47,9 @@ S3Result<void> reject_minio_extensions(const AccessRequest& request) {
         operation.level == Level::object
             ? parameter.name == "lambdaArn"
             : std::ranges::find(kMinioParameters, parameter.name) != kMinioParameters.end();
+    if (is_extension && parameter.name.starts_with("replication-"))
+      return unsupported_extension(parameter.name,
+                                   "Use `predastore replication` and `predastore target add`.");
     if (is_extension) return unsupported_extension(parameter.name);
   }
   if ((operation.name == "CreateMultipartUpload" || operation.name == "PostObject") &&

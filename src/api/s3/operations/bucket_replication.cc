@@ -57,7 +57,9 @@ Task<S3Result<Reply>> put_bucket_replication(Call& call) {
 Task<S3Result<Reply>> delete_bucket_replication(Call& call) {
   PREDA_CO_CHECK(co_await store_replication_rules(call, ""));
   Reply reply;
-  reply.status = 204;
+  // minio-go, and so mc, reports AWS's status as an error.
+  if (call.headers().get("user-agent").find(" minio-go/") == std::string_view::npos)
+    reply.status = 204;
   co_return reply;
 }
 

@@ -11,6 +11,7 @@ namespace predastore::s3 {
 Task<S3Result<Reply>> create_multipart_upload(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
   PREDA_CO_TRY(ObjectHeaders headers, new_object_headers(call));
+  PREDA_CO_CHECK(co_await check_replica_label(call, headers));
   PREDA_CO_TRY(UploadChecksum checksum, upload_checksum(call.headers()));
   PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
 

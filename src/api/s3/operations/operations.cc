@@ -9,6 +9,7 @@
 #include "s3wire/encoded_words.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/header_syntax.h"
+#include "s3wire/lineage.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/versioning.h"
 
@@ -102,6 +103,18 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
 
 S3Result<ObjectHeaders> new_object_headers(const Call& call) {
   return object_headers(call.headers(), {.decodes_words = !call.permit.has_minio_profile()});
+}
+
+// A sender is rejected instead of losing its label, because its replica could otherwise circle.
+Task<S3Result<void>> check_replica_label(Call& call, ObjectHeaders& headers) {
+  if (!headers.user_metadata.contains(kReplicaMetadata)) co_return S3Result<void>{};
+  PREDA_CO_TRY(const BucketRecord bucket, co_await find_bucket(call));
+  if (!bucket.has_replication) co_return S3Result<void>{};
+  if (call.headers().find(kReplicaHeader) != nullptr ||
+      call.headers().get("user-agent") == kReplicationAgent)
+    co_return call.permit.require({"s3:ReplicateObject", call.permit.bucket(), call.key()});
+  headers.user_metadata.erase(kReplicaMetadata);
+  co_return S3Result<void>{};
 }
 
 object::PutRequest put_request(Call& call, object::NewEncryption encryption) {

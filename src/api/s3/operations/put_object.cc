@@ -15,6 +15,9 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
   PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
   PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
   PREDA_CO_TRY(ObjectHeaders headers, new_object_headers(call));
+  if (!headers.user_metadata.empty()) {
+    PREDA_CO_CHECK(co_await check_replica_label(call, headers));
+  }
   if (!call.request.announces_body()) co_return S3Code::MissingContentLength;
   PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
   PREDA_CO_CHECK(check_retained_body(call, lock));
