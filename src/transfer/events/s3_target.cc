@@ -22,8 +22,11 @@ Result<void> set_s3_parameter(std::string_view value, S3Address& address) {
     address.region = value;
   else if (name == "addressing" && (value == "path" || value == "virtual"))
     address.is_virtual_hosted = value == "virtual";
+  else if (name == "encryption" && value == "optional")
+    address.accepts_plaintext = true;
   else
-    return invalid_s3_address("the URL's query can have region=NAME and addressing=path|virtual");
+    return invalid_s3_address(
+        "the URL's query can have region=NAME, addressing=path|virtual and encryption=optional");
   return {};
 }
 

@@ -121,7 +121,7 @@ Result<void> check_target(const Target& target) {
   }
   if (!target.password.empty() && target.user.empty())
     return invalid_target("a password requires a user");
-  if (!target.token.empty() && !target.user.empty())
+  if (!target.token.empty() && !target.user.empty() && target.type != TargetType::s3)
     return invalid_target("a target has either a token or a user. Unset one of them");
   if (target.client_cert_pem.empty() != target.client_key_pem.empty())
     return invalid_target("specify the client certificate and its key together");

@@ -10,9 +10,9 @@ struct TargetSettings {
   std::optional<std::string> format{};  // One of: aws, minio.
   // Names or ids of the accounts whose buckets may use the target, or `*`.
   std::optional<std::vector<std::string>> accounts{};
-  std::optional<std::string> user{};      // For s3, the access key.
-  std::optional<std::string> password{};  // For s3, the secret key.
-  std::optional<std::string> token{};     // A webhook's Authorization header, or a NATS token.
+  std::optional<std::string> user{};            // For s3, the access key.
+  std::optional<std::string> password{};        // For s3, the secret key.
+  std::optional<std::string> token{};           // An Authorization header, or a NATS or S3 token.
   std::optional<std::string> signing_secret{};  // Of a webhook: `whsec_` and a key in base64.
   std::optional<std::string> ca{};              // PEM. Only NATS then also trusts system CAs.
   std::optional<std::string> client_cert{};     // PEM.
@@ -107,9 +107,10 @@ struct NotificationStatus : DeliveryState {
 BOOST_DESCRIBE_STRUCT(NotificationStatus, (DeliveryState), (subscriptions, full_buckets))
 
 struct TestTarget {
-  bool leader_only = false;  // Any other node returns 503 and sends nothing.
+  bool leader_only = false;             // Any other node returns 503 and sends nothing.
+  std::optional<std::string> bucket{};  // For an s3 target that covers several buckets.
 };
-BOOST_DESCRIBE_STRUCT(TestTarget, (), (leader_only))
+BOOST_DESCRIBE_STRUCT(TestTarget, (), (leader_only, bucket))
 
 struct TargetTest {
   bool delivered = false;
@@ -117,8 +118,9 @@ struct TargetTest {
   std::string node{};   // The name of the sender.
   bool leader = false;  // The sender is the node that delivers events.
   std::uint64_t duration_ms = 0;
+  std::vector<std::string> warnings{};  // For s3: what replicas would lack.
 };
-BOOST_DESCRIBE_STRUCT(TargetTest, (), (delivered, error, node, leader, duration_ms))
+BOOST_DESCRIBE_STRUCT(TargetTest, (), (delivered, error, node, leader, duration_ms, warnings))
 
 struct RemoveTarget {
   bool force = false;  // Also removes its rules and discards its pending events.

@@ -117,6 +117,10 @@ Task<Result<void>> TargetPlan::load(Instant deadline) {
   }
   s3_support_ = co_await meta_.require_level(feature::kReplication, "an s3 target", deadline);
   if (!s3_support_ && is_transient(s3_support_.error())) co_return s3_support_;
+  s3_options_support_ = co_await meta_.require_level(
+      feature::kAdaptiveReplication, "a session token or encryption=optional", deadline);
+  if (!s3_options_support_ && is_transient(s3_options_support_.error()))
+    co_return s3_options_support_;
   PREDA_CO_TRY(const auto replications, co_await meta::fetch_replications(meta_, deadline));
   for (const meta::pb::Replication& source : replications.replications()) {
     for (const meta::pb::ReplicationDestination& each : source.destinations()) {
@@ -147,6 +151,9 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
   }
   if (target == before) return false;
   PREDA_CHECK(check_users(target, state));
+  const auto address = events::parse_s3_address(target.url);
+  if (address && (address->accepts_plaintext || !target.token.empty()) && !s3_options_support_)
+    return s3_options_support_.error();
   if (target.type == events::TargetType::s3 && !s3_support_) return s3_support_.error();
   PREDA_CHECK(check_with_client(env_, target));
   planned_[name] = std::move(target);

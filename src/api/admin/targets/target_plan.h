@@ -46,7 +46,8 @@ class TargetPlan {
   std::map<std::string, events::Target> stored_;
   std::map<std::string, events::Target> planned_;  // all targets
   std::vector<User> users_;
-  Result<void> s3_support_;  // an error below feature::kReplication
+  Result<void> s3_support_;          // an error below feature::kReplication
+  Result<void> s3_options_support_;  // the same for feature::kAdaptiveReplication
 };
 
 }  // namespace predastore::admin

@@ -23,7 +23,7 @@ constexpr auto kTargetFiles = std::to_array<TargetFile>({
     {"password", &api::TargetSettings::password,
      "Read the password or S3 secret key from this file"},
     {"token", &api::TargetSettings::token,
-     "Read a webhook's Authorization header, or a NATS token, from this file"},
+     "Read a webhook's Authorization header, a NATS token or an S3 session token from this file"},
     {"signing-secret", &api::TargetSettings::signing_secret,
      "Sign a webhook's requests with the whsec_ secret in this file (default: generate one)"},
     {"ca", &api::TargetSettings::ca, "Trust the CAs in this PEM file instead of the system's"},
@@ -75,22 +75,25 @@ int target_add(const ClusterChoice& cluster, const std::string& name,
 }
 
 // The other nodes return 503, so the request moves on until it reaches the leader.
-std::optional<RawReply> test_at_leader(const ClusterChoice& cluster, const std::string& name) {
+std::optional<RawReply> test_at_leader(const ClusterChoice& cluster, const std::string& name,
+                                       api::TestTarget request) {
+  request.leader_only = true;
   auto config = config_of_cluster(cluster.config_file, cluster.directory);
   if (!config) return std::nullopt;
   ProductionHost host{1};
   config->nodes = load_known_nodes(host, *config);
-  const auto response = call_admin(host, *config, api::kTestTarget, {name}, {.leader_only = true});
+  const auto response = call_admin(host, *config, api::kTestTarget, {name}, request);
   if (!response || response->status != 200) return std::nullopt;
   return RawReply{kExitOk, printable_json(response->body)};
 }
 
-int target_test(const ClusterChoice& cluster, const std::string& name) {
+int target_test(const ClusterChoice& cluster, const std::string& name,
+                const api::TestTarget& request) {
   Reply<api::TargetTest> reply;
-  if (const auto raw = test_at_leader(cluster, name))
+  if (const auto raw = test_at_leader(cluster, name, request))
     reply = {*raw, decode_response<api::TargetTest>(raw->json)};
   else
-    reply = call_cluster(cluster, api::kTestTarget, {name});
+    reply = call_cluster(cluster, api::kTestTarget, {name}, request);
   const int code = reply.print(cluster, print_target_test);
   return code == kExitOk && !reply.body.delivered ? kExitFailed : code;
 }
@@ -151,7 +154,10 @@ void add_target_commands(Command& root) {
   auto& given = add.state<TargetArguments>();
   add.runs(target_add, name, given);
   add_target_settings(add, given);
-  add_named("test", "Send a test message to a target").runs(target_test, name);
+  ClusterCommand test = add_named("test", "Send a test message or test objects to a target");
+  auto& tested = test.state<api::TestTarget>();
+  test.runs(target_test, name, tested);
+  test.option("--bucket", tested.bucket, "Copy to this bucket, if an s3 target covers several");
   ClusterCommand{group, "ls", "List the targets and their backlogs"}.sends(api::kListTargets,
                                                                            print_targets);
 

@@ -69,6 +69,7 @@ void print_target_test(const admin::api::TargetTest& test) {
   else
     fmt::print(stderr, "error: failed to deliver a test message from node {}: {}\n", test.node,
                test.error.value_or(""));
+  for (const std::string& warning : test.warnings) fmt::print(stderr, "warning: {}\n", warning);
   if (!test.leader)
     fmt::print(stderr, "warning: events are sent by the metadata leader, which was unreachable\n");
 }

@@ -20,7 +20,7 @@
 #include "features/notifications/startup.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
-#include "replication/push/destination.h"
+#include "replication/push/target_probe.h"
 #include "replication/rules/store.h"
 
 namespace predastore::features {
@@ -149,12 +149,15 @@ notify::Message target_test_message(const Environment& env, const events::Target
 }
 
 Task<Result<std::optional<std::string>>> find_target_failure(const TargetCall& call,
-                                                             const events::Target& target) {
+                                                             const events::Target& target,
+                                                             std::string bucket,
+                                                             std::vector<std::string>* warnings) {
   std::optional<std::string> failure;
   if (target.type == events::TargetType::s3) {
     ++call.feature.probe_count;
-    const Result<void> probed = co_await push::probe_target(call.env, target);
+    const Result<void> probed = co_await push::probe_target(call.env, target, bucket, warnings);
     --call.feature.probe_count;
+    for (std::string& each : *warnings) each = ascii_error(each);
     if (!probed) failure = ascii_error(probed.error().detail);
     co_return failure;
   }
@@ -181,8 +184,11 @@ Task<Result<api::TargetTest>> test_target(const TargetCall& call, api::TestTarge
   if (!target) co_return unknown_target(name);
   if (call.feature.sinks.size() + call.feature.probe_count >= kConcurrentTestsMax)
     co_return make_error(ErrorCode::Conflict, "too many tests are running. Try again later");
+  if (request.bucket && target->type != events::TargetType::s3)
+    co_return make_error(ErrorCode::InvalidArgument, "only an s3 target has buckets");
+  const std::string bucket = request.bucket.value_or("");
   const Instant start = call.env.clock.now();
-  PREDA_CO_TRY(body.error, co_await find_target_failure(call, *target));
+  PREDA_CO_TRY(body.error, co_await find_target_failure(call, *target, bucket, &body.warnings));
   body.duration_ms = static_cast<std::uint64_t>((call.env.clock.now() - start) / 1ms);
   body.delivered = !body.error;
   co_return body;
