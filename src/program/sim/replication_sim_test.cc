@@ -50,6 +50,7 @@ class ReplicaSite : public ApiCluster {
   bool hangs = false;          // instead of closing its connection
   std::optional<http::RequestHead> delayed;
   bool ignores_encryption = false;
+  bool stores_plaintext = false;  // although it confirms encryption
   std::size_t request_count = 0;
 
  private:
@@ -65,7 +66,8 @@ class ReplicaSite : public ApiCluster {
     co_await sleep_for(gateway->host.clock, faults_.between(Duration{1ms}, Duration{100ms}));
     if (faults_.chance(lost_share)) co_return;
     co_await serve(gateway, exchange);
-    if (ignores_encryption) exchange->response->headers.set("x-amz-server-side-encryption", "");
+    if (ignores_encryption || (stores_plaintext && exchange->request().method == "HEAD"))
+      exchange->response->headers.set("x-amz-server-side-encryption", "");
     if (faults_.chance(lost_share)) exchange->response.reset();
   }
 
@@ -285,8 +287,8 @@ TEST_F(ReplicatingCluster, a_new_version_does_not_destroy_a_replica_between_two_
   EXPECT_EQ(worst_state(), "failing");
 }
 
-TEST_F(ReplicatingCluster, a_destination_that_ignores_encryption_is_paused) {
-  replicas_.ignores_encryption = true;
+TEST_F(ReplicatingCluster, a_destination_that_only_claims_to_encrypt_is_paused) {
+  replicas_.stores_plaintext = true;
   add_rules();
   http::Headers headers;
   headers.add("x-amz-server-side-encryption", "AES256");
@@ -296,6 +298,41 @@ TEST_F(ReplicatingCluster, a_destination_that_ignores_encryption_is_paused) {
   }
   EXPECT_EQ(worst_state(), "paused");
   EXPECT_EQ(replica_of("plain/second"), "404");
+}
+
+TEST_F(ReplicatingCluster, unconfirmed_encryption_needs_the_option_and_holds_back_nothing_else) {
+  replicas_.ignores_encryption = true;
+  add_rules();
+  http::Headers headers;
+  headers.add("x-amz-server-side-encryption", "AES256");
+  source_.request("PUT", "/plain/encrypted", "secret", headers);
+  source_.pass(4s);
+  source_.request("PUT", "/plain/other", "data");
+  source_.pass(4s);
+  EXPECT_EQ(worst_state(), "incomplete");
+  EXPECT_EQ(replica_of("plain/encrypted"), "404");
+  EXPECT_EQ(replica_of("plain/other"), "data");
+
+  admin::api::SetTarget target;
+  target.url = "s3+https://replicas.test/copy-*?encryption=optional";
+  target.replace = true;
+  ASSERT_TRUE(call_admin(source_.door(), admin::api::kSetTarget, target, "/v1/targets/dr"));
+  ASSERT_TRUE(call_admin(source_.door(), admin::api::kChangeReplication,
+                         admin::api::ChangeReplication{}, "/v1/replication/buckets/plain/retry"));
+  drain();
+  EXPECT_EQ(replica_of("plain/encrypted"), "secret");
+  const auto status = call_admin(source_.door(), admin::api::kListReplication);
+  EXPECT_EQ(status->destinations.at(0).omitted.at(0).feature, "encryption");
+}
+
+TEST_F(ReplicatingCluster, a_series_of_versions_takes_one_request_each) {
+  add_rules();
+  drain();
+  const std::size_t before = replicas_.request_count;
+  for (int i = 0; i < 100; ++i) source_.request("PUT", "/versioned/hot", std::to_string(i));
+  drain();
+  EXPECT_LT(replicas_.request_count - before, 150U);
+  EXPECT_EQ(histories(replicas_, "copy-versioned"), histories(source_, "versioned"));
 }
 
 TEST_F(ReplicatingCluster, the_rate_limit_holds_for_all_destinations_together) {

@@ -99,6 +99,11 @@ function State({ row }: { row: Destination }) {
         {row.failed > 0 && <Badge tone="danger">{formatCount(row.failed)} failed</Badge>}
         {row.skipped > 0 && <Badge tone="warning">{formatCount(row.skipped)} skipped</Badge>}
         {row.lost_deletes > 0 && <Badge tone="warning">{plural(row.lost_deletes, "delete")} not sent</Badge>}
+        {row.omitted.map(({ feature, changes }) => (
+          <Badge key={feature} tone="info">
+            {formatCount(changes)} without {feature.replace("_", " ")}
+          </Badge>
+        ))}
       </div>
       {scan && (
         <>

@@ -16,6 +16,13 @@ struct ReplicationScan {
 };
 BOOST_DESCRIBE_STRUCT(ReplicationScan, (), (versions_seen, versions_total))
 
+// A feature that replicas lack, because the destination does not support it.
+struct ReplicationOmission {
+  std::string feature{};      // One of: tags, storage_class, part_sizes, encryption, redirect.
+  std::uint64_t changes = 0;  // That were sent without it.
+};
+BOOST_DESCRIBE_STRUCT(ReplicationOmission, (), (feature, changes))
+
 // The replication of one bucket to one bucket of a target.
 struct ReplicationDestination {
   std::string bucket{};
@@ -39,11 +46,12 @@ struct ReplicationDestination {
   // that were written before them. `unmatched`: no object has the prefix of an enabled rule.
   std::optional<std::string> coverage{};
   bool degraded = false;  // It is paused, keeps failing or lags, which degrades the cluster.
+  std::vector<ReplicationOmission> omitted{};
 };
 BOOST_DESCRIBE_STRUCT(ReplicationDestination, (),
                       (bucket, target, destination_bucket, state, bucket_deleted, pending,
                        pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes, scan,
-                       pause_reason, last_error, failing_since_ms, coverage, degraded))
+                       pause_reason, last_error, failing_since_ms, coverage, degraded, omitted))
 
 struct ReplicationOverview {
   std::int64_t time_ms = 0;                            // Since 1970.
@@ -112,8 +120,10 @@ struct ReplicaComparison {
   std::uint64_t unselected = 0;  // Not compared, because no rule or scan has selected them.
   std::vector<ReplicaDifference> differences{};
   std::optional<std::string> token{};  // Absent on the last page.
+  std::uint64_t adapted = 0;           // Counted as equal, but without their tags or encryption.
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (equal, pending, unselected, differences, token))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (),
+                      (equal, pending, unselected, differences, token, adapted))
 
 struct ReplicationRate {
   std::optional<std::uint64_t> bytes_per_second{};  // Required. Of the cluster. 0: no limit.

@@ -26,10 +26,11 @@ struct VerifiedDestination {
   std::uint64_t unselected = 0;
   std::vector<api::ReplicaDifference> differences{};
   bool truncated = false;
+  std::uint64_t adapted = 0;
 };
 BOOST_DESCRIBE_STRUCT(VerifiedDestination, (),
                       (target, destination_bucket, equal, pending, missing, different, skipped,
-                       extra, unselected, differences, truncated))
+                       extra, unselected, differences, truncated, adapted))
 
 struct VerifiedReplication {
   std::vector<VerifiedDestination> destinations{};
@@ -64,6 +65,11 @@ void print_destination_notes(const api::ReplicationDestination& each) {
     note(fmt::format("scanned {} of {} versions; more may be pending", each.scan->versions_seen,
                      each.scan->versions_total));
   if (const std::string text = coverage_note(each); !text.empty()) note(text);
+  for (api::ReplicationOmission omitted : each.omitted) {
+    std::ranges::replace(omitted.feature, '_', ' ');
+    note(fmt::format("omitted the {} of {} change{}: not supported by the destination",
+                     omitted.feature, omitted.changes, omitted.changes == 1 ? "" : "s"));
+  }
   if (each.lost_deletes > 0)
     note(
         fmt::format("{} deletions were dropped. `predastore replication verify` lists the extra "
@@ -128,6 +134,7 @@ int replication_status(const ClusterChoice& cluster, const std::string& name) {
 
 void add_comparison(const api::ReplicaComparison& page, bool is_json, VerifiedDestination& sum) {
   sum.equal += page.equal;
+  sum.adapted += page.adapted;
   sum.pending += page.pending;
   sum.unselected += page.unselected;
   Table table{Column{"", 9}};
@@ -169,6 +176,9 @@ int compare_destination(const ClusterChoice& cluster, const std::string& name,
         "unselected\n",
         name, sum.target, sum.destination_bucket, sum.equal, sum.pending, sum.missing,
         sum.different, sum.skipped, sum.extra, sum.unselected);
+  if (!cluster.is_json() && sum.adapted > 0)
+    fmt::print("equal, except for tags or encryption that the destination lacks: {}\n",
+               sum.adapted);
   return kExitOk;
 }
 

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "meta/client/requests.h"
+#include "meta/replication.h"
 #include "meta/replication.pb.h"
 #include "replication/rules/coverage.h"
 
@@ -197,6 +198,10 @@ Described describe_destination(const meta::pb::Replication& replication,
     const std::uint64_t seen = stored.scan().versions_seen();
     body.scan = {seen, std::max<std::uint64_t>(seen, replication.version_count())};
   }
+  for (std::size_t i = 0; i < meta::kOmissionNames.size(); ++i) {
+    if (has_omitted(stored, static_cast<meta::Omission>(i)))
+      body.omitted.push_back({meta::kOmissionNames[i], stored.omitted_counts(static_cast<int>(i))});
+  }
   if (!stored.pause_reason().empty()) body.pause_reason = ascii_error(stored.pause_reason());
   if (!stored.last_error().empty()) {
     body.last_error = ascii_error(stored.last_error());
@@ -204,8 +209,8 @@ Described describe_destination(const meta::pb::Replication& replication,
   }
   body.state = destination_state(body);
   // The first copy of existing objects delays new ones.
-  const bool lags =
-      body.lag_ms >= kReplicationLagWarningMs && !stored.scan().scope().has_existing();
+  const bool lags = body.lag_ms >= kReplicationLagWarningMs &&
+                    !stored.scan().scope().has_existing() && !stored.scan().scope().has_inherited();
   body.degraded = body.pause_reason || lags ||
                   now_ms - body.failing_since_ms.value_or(now_ms) > kReplicationFailingMs;
   return body;

@@ -275,9 +275,13 @@ Task<Result<Response>> verify_replication(const ReplicationCall& call,
   PREDA_CO_TRY(auto selected, co_await select_destinations(call, request));
   PREDA_CO_CHECK(narrow_to_one_destination(selected));
   const meta::pb::Replication& replication = selected.front().replication;
-  push::VerifyRequest page{replication.bucket(), Incarnation{replication.incarnation()},
+  push::VerifyRequest page{replication.bucket(),
+                           Incarnation{replication.incarnation()},
                            access::owning_account(*state, replication.owner()),
-                           selected.front().destination.id(), request.token.value_or("")};
+                           selected.front().destination.id(),
+                           request.token.value_or(""),
+                           meta::origins_of(replication),
+                           replication.promoted_ms()};
   if (call.feature.comparison_count >= kConcurrentComparisonsMax)
     co_return make_error(ErrorCode::Conflict, "too many comparisons are running. Try again later");
   ++call.feature.comparison_count;
@@ -286,7 +290,8 @@ Task<Result<Response>> verify_replication(const ReplicationCall& call,
   if (!found && found.error().code == ErrorCode::Io)
     co_return admin::error_response(500, found.error().detail);
   if (!found) co_return found.error();
-  api::ReplicaComparison body{found->equal, found->pending, found->unselected, {}, found->token};
+  api::ReplicaComparison body{found->equal, found->pending, found->unselected,
+                              {},           found->token,   found->adapted};
   for (const push::Difference& each : found->differences)
     body.differences.push_back({each.key, each.kind, ascii_error(each.detail)});
   co_return admin::to_response(Result<api::ReplicaComparison>{std::move(body)});

@@ -26,48 +26,22 @@ bool may_lead_back(const s3client::Response& rules, const std::string& source_bu
   return false;
 }
 
-// A key that is limited to some buckets is denied, but only after its signature was accepted.
-Task<Result<void>> probe_keys(const RemoteBucket& remote) {
-  s3client::Client& client = *remote.service().client;
-  const Request list_buckets;
-  s3client::RetryBudget budget = client.new_budget();
-  budget.failures = 1;  // no second attempt after a timeout
-  const Result<s3client::Response> response = co_await client.send(list_buckets, budget);
-  if (!response) co_return client.failure(list_buckets, response.error());
-  if (response->error.code == "AccessDenied" ||
-      response->body.text().find("<ListAllMyBucketsResult") != std::string_view::npos)
-    co_return Result<void>{};
-  co_return client.failure(
-      list_buckets, make_error(ErrorCode::Unavailable,
-                               status_text(*response) + " (check the target's URL and keys)"));
-}
-
-Task<Result<void>> probe_bucket(const RemoteBucket& remote) {
-  PREDA_CO_CHECK(co_await remote.ping());
-  Request request = remote.request("POST", "predastore-probe");
-  request.query["uploads"];
-  PREDA_CO_TRY(const s3client::Response created, co_await remote.call(request));
-  request.method = "DELETE";
-  request.query.clear();
-  PREDA_CO_TRY(request.query["uploadId"], s3client::parse_upload_id(created.body.text()));
-  PREDA_CO_CHECK(co_await remote.call(request));
-  co_return Result<void>{};
-}
-
 }  // namespace
 
-ServiceSpec service_of(const events::Target& target, const events::S3Address& address) {
-  return {.endpoint = address.endpoint,
-          .region = address.region,
-          .access_key_id = target.user,
-          .secret_access_key = target.password,
-          .ca_pem = target.ca_pem,
-          .is_virtual_hosted = address.is_virtual_hosted};
+TargetService service_of(const events::Target& target, const events::S3Address& address) {
+  return {{.endpoint = address.endpoint,
+           .region = address.region,
+           .access_key_id = target.user,
+           .secret_access_key = target.password,
+           .session_token = target.token,
+           .ca_pem = target.ca_pem,
+           .is_virtual_hosted = address.is_virtual_hosted},
+          address.accepts_plaintext};
 }
 
-Task<Result<ServiceSpec>> fetch_service(meta::SettingsService& meta,
-                                        const meta::pb::ReplicationDestination& destination,
-                                        const std::string& account_id, Instant deadline) {
+Task<Result<TargetService>> fetch_service(meta::SettingsService& meta,
+                                          const meta::pb::ReplicationDestination& destination,
+                                          const std::string& account_id, Instant deadline) {
   const auto refusal = [&destination](const char* problem) {
     return make_error(ErrorCode::Unauthorized,
                       fmt::format("the target {} {}. Restore it with `predastore target add`, or "
@@ -103,12 +77,14 @@ Task<Result<void>> check_versioning(const RemoteBucket& remote) {
 Task<Result<bool>> is_lost_by_restore(meta::SettingsService& meta, KeyTimes times,
                                       Instant deadline) {
   if (times.replica_ms <= times.local_ms) co_return false;
+  if (times.local_ms < times.promoted_ms) co_return true;
   PREDA_CO_TRY(const auto restored_ms, co_await meta::settings::kRecoveredMs.get(meta, deadline));
   co_return times.replica_ms < restored_ms.value_or(0);
 }
 
 // The texts name no key, because the other data may be another tenant's.
-Task<Result<std::string>> find_objection(const RemoteBucket& remote, const BucketRecord& source) {
+Task<Result<std::string>> find_objection(const RemoteBucket& remote, const BucketRecord& source,
+                                         const meta::ReplicaOrigins& origins) {
   const Result<s3client::Response> rules = co_await remote.fetch_setting("replication");
   if (!rules && rules.error().code == ErrorCode::Unavailable) co_return rules.error();
   if (rules && may_lead_back(*rules, source.name))
@@ -121,11 +97,11 @@ Task<Result<std::string>> find_objection(const RemoteBucket& remote, const Bucke
   PREDA_CO_TRY(const copy::SourcePage page, co_await remote.list(start, kSampledObjects));
   for (const copy::SourceVersion& listed : page.versions) {
     const bool is_folder = listed.size_bytes == 0 && listed.key.ends_with('/');
-    if (is_folder || leaves_bucket(listed.key)) continue;
+    if (is_folder || listed.key.starts_with(kProbeKeyPrefix) || leaves_bucket(listed.key)) continue;
     const Result<RemoteObject> found = co_await remote.head(listed.key);
     // HEAD rejects an SSE-C object, which is never a replica.
     if (!found && found.error().code != ErrorCode::InvalidArgument) co_return found.error();
-    const ReplicaLabels labels{source.incarnation, listed.key};
+    const ReplicaLabels labels{origins, listed.key};
     if (found && (!found->exists || labels.is_own(*found) || may_be_unlabeled_replica(*found)))
       continue;
     co_return fmt::format(
@@ -135,15 +111,6 @@ Task<Result<std::string>> find_objection(const RemoteBucket& remote, const Bucke
         source.name);
   }
   co_return std::string{};
-}
-
-Task<Result<void>> probe_target(Environment env, events::Target target) {
-  PREDA_CO_TRY(const events::S3Address address, events::parse_s3_address(target.url));
-  ServicePool services{env, kOperatorIdleTimeout};
-  PREDA_CO_TRY(const RemoteBucket remote,
-               services.open(service_of(target, address), address.bucket));
-  if (address.is_prefix) co_return co_await probe_keys(remote);
-  co_return co_await probe_bucket(remote);
 }
 
 }  // namespace predastore::push

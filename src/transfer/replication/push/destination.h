@@ -13,30 +13,34 @@ namespace predastore::push {
 
 inline constexpr Duration kMetadataTimeout = 10s;
 
-ServiceSpec service_of(const events::Target& target, const events::S3Address& address);
+inline constexpr std::string_view kProbeKeyPrefix = "predastore-probe-";  // of `target test`
+
+struct TargetService {
+  ServiceSpec spec{};
+  bool accepts_plaintext = false;
+};
+TargetService service_of(const events::Target& target, const events::S3Address& address);
 
 // Unauthorized unless the target, as it is defined now, lets the account use the destination.
-Task<Result<ServiceSpec>> fetch_service(meta::SettingsService& meta,
-                                        const meta::pb::ReplicationDestination& destination,
-                                        const std::string& account_id, Instant deadline);
+Task<Result<TargetService>> fetch_service(meta::SettingsService& meta,
+                                          const meta::pb::ReplicationDestination& destination,
+                                          const std::string& account_id, Instant deadline);
 
 // Without versioning, the next version or a delete marker would destroy a completed replica.
 Task<Result<void>> check_versioning(const RemoteBucket& remote);
 
-// Whether a replica is newer than the local state of its key because the metadata was restored.
+// Whether a replica is newer than the local state of its key because of a restore or a promotion.
 struct KeyTimes {
   std::int64_t local_ms = 0;
   std::int64_t replica_ms = 0;
+  std::int64_t promoted_ms = 0;  // only for a replica of the former source
 };
 Task<Result<bool>> is_lost_by_restore(meta::SettingsService& meta, KeyTimes times,
                                       Instant deadline);
 
 // Looks for a cycle, and samples the objects for other data. Returns the reason to pause, or an
 // empty text.
-Task<Result<std::string>> find_objection(const RemoteBucket& remote, const BucketRecord& source);
-
-// Tests the address and the keys of a target of the type s3. If the target names one bucket, this
-// also lists it, and starts and aborts an upload. It stores no object.
-Task<Result<void>> probe_target(Environment env, events::Target target);
+Task<Result<std::string>> find_objection(const RemoteBucket& remote, const BucketRecord& source,
+                                         const meta::ReplicaOrigins& origins);
 
 }  // namespace predastore::push

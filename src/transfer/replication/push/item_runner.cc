@@ -13,12 +13,11 @@
 #include "meta/records.pb.h"
 #include "meta/replication.h"
 #include "replication/push/decisions.h"
+#include "replication/push/delivery.h"
 #include "replication/push/destination.h"
 #include "replication/push/dispatcher.h"
 #include "replication/push/messages.h"
-#include "replication/push/replica_writer.h"
 #include "s3wire/object_lock.h"
-#include "s3wire/tagging.h"
 
 namespace predastore::push {
 namespace {
@@ -47,16 +46,18 @@ std::string normalized_path(std::string_view key) {
 // One item, from the HEAD of its key to the report.
 class ItemRun {
  public:
-  ItemRun(copy::OrderScope& scope, const copy::VersionTask& task, RemoteBucket remote)
+  ItemRun(copy::OrderScope& scope, const copy::VersionTask& task, RemoteBucket remote,
+          DestinationArgument destination)
       : scope_(scope),
         task_(task),
         key_(task.version.key),
         remote_(std::move(remote)),
         incarnation_(scope.context().incarnation),
-        labels_(incarnation_, key_) {}
+        destination_(std::move(destination)),
+        labels_(destination_.origins, key_),
+        place_{scope.local().env, remote_, key_, [&scope] { return scope.check_wanted(); }} {}
 
   Task<Result<copy::TaskResult>> run() {
-    PREDA_CO_CHECK(decode_json(scope_.context().argument, destination_));
     PREDA_CO_CHECK(decode_json(task_.argument, item_));
     PREDA_CO_TRY(const s3client::Gate::Permit permit, co_await remote_.service().items.enter());
     Result<Outcome> outcome = make_error(ErrorCode::Unsupported, copy::kUnknownTask);
@@ -85,8 +86,8 @@ class ItemRun {
         local ? "failed to read the object in this cluster: " + local->to_string() : error.detail);
     return !local && error.code == ErrorCode::NoSpace ? Outcome::full : Outcome::failed;
   }
-  Outcome skip(const char* reason) {
-    report_.error = reason;
+  Outcome skip(std::string reason) {
+    report_.error = std::move(reason);
     return Outcome::skipped;
   }
 
@@ -104,8 +105,10 @@ class ItemRun {
 
     PREDA_CO_TRY(const bool omits_head, co_await can_omit_head(record));
     if (omits_head) {
-      const RemoteObject absent{.is_from_s3 = true};
-      Result<Outcome> created = co_await upload(**reader, absent);
+      const RemoteObject expected{.exists = !item_.may_exist,
+                                  .is_from_s3 = true,
+                                  .etag = item_.may_exist ? "" : item_.previous_etag};
+      Result<Outcome> created = co_await upload(**reader, expected);
       if (created || created.error().code == ErrorCode::Unavailable) co_return created;
     }
     PREDA_CO_TRY(const RemoteObject current, co_await remote_.head(key_));
@@ -151,15 +154,19 @@ class ItemRun {
   }
 
   // In a first copy, most keys are absent, and If-None-Match protects the others. It does not
-  // detect a noncurrent replica behind a delete marker.
+  // detect a noncurrent replica behind a delete marker. In a series of versions, If-Match names the
+  // preceding one, which must have another ETag for a repeated request to fail.
   Task<Result<bool>> can_omit_head(const ObjectRecord& record) {
     const bool is_safe =
         destination_.enforces_conditions && remote_.service().has_conditional_writes;
     const bool is_worthwhile =
-        item_.may_exist && mark_->state == ReplicaState::pending &&
-        mark_->replica_version_id.empty() && record.size_bytes <= kSpeculativePutMaxBytes &&
-        copy::part_count_of(record.etag) == 0 && !record.encryption.is_encrypted();
+        mark_->state == ReplicaState::pending && mark_->replica_version_id.empty() &&
+        record.size_bytes <= kSpeculativePutMaxBytes && copy::part_count_of(record.etag) == 0 &&
+        !record.encryption.is_encrypted();
     if (!is_safe || !is_worthwhile) co_return false;
+    if (!item_.may_exist)
+      co_return !record.is_null_version() && !item_.previous_etag.empty() &&
+          item_.previous_etag != record.etag;
     if (record.version_id.empty()) co_return true;
     PREDA_CO_TRY(const auto latest, co_await find_latest());
     const bool is_current = latest && latest->version_id == record.version_id;
@@ -189,7 +196,7 @@ class ItemRun {
   Occupant classify(const RemoteObject& found) const {
     if (!found.exists) return Occupant::none;
     if (labels_.is_own(found)) return Occupant::own_replica;
-    if (ReplicaLabels{incarnation_, normalized_path(key_)}.is_own(found))
+    if (ReplicaLabels{destination_.origins, normalized_path(key_)}.is_own(found))
       return Occupant::replica_of_other_key;
     if (!found.label.empty()) return Occupant::replica_of_other_bucket;
     const bool is_folder = is_bare_folder(key_, found);
@@ -206,7 +213,7 @@ class ItemRun {
 
   Task<Result<Outcome>> skip_misnamed(const RemoteObject& found) {
     if (decide(Intent::remove_misnamed, found) == Verdict::proceed) {
-      ReplicaWriter writer{scope_, remote_, key_, found};
+      ReplicaWriter writer{place_, found};
       PREDA_CO_CHECK(co_await writer.remove());
     }
     co_return skip("the destination drops the leading slash of the key. Rename the object");
@@ -233,39 +240,49 @@ class ItemRun {
     if (!current.exists || !current.version_id.empty()) co_return Result<void>{};
     if (task_.action == Action::send && task_.version.version_id != kNullVersionId)
       co_return co_await check_versioning(remote_);
-    const KeyTimes times{changed_ms, labels_.time_ms_of(current)};
+    const KeyTimes times{changed_ms, labels_.time_ms_of(current),
+                         labels_.is_inherited(current) ? destination_.promoted_ms : 0};
     PREDA_CO_TRY(const bool is_lost, from_source(co_await is_lost_by_restore(
                                          scope_.local().meta, times, scope_.deadline())));
     if (!is_lost || destination_.accepts_other_data) co_return Result<void>{};
     co_return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format("the replica is newer than the restored metadata, and may be the only copy. "
-                    "Copy it back, or run `predastore replication resume {} --overwrite`",
-                    scope_.context().bucket));
+        fmt::format(
+            "the replica is newer than the restored or promoted state, and may be the only copy. "
+            "Copy it back, or run `predastore replication resume {} --overwrite`",
+            scope_.context().bucket));
   }
 
   Task<Result<Outcome>> upload(object::ObjectReader& reader, const RemoteObject& current) {
-    PREDA_ASSERT(mark_ && decide(Intent::write, current) == Verdict::proceed);
+    PREDA_ASSERT(mark_);
     const ObjectRecord& record = reader.record();
+    const ReplicaOptions options{labels_.label_of(record), task_.version.storage_class,
+                                 item_.kms_key_id, now_ms()};
     if (record.encryption.is_encrypted()) {
+      PREDA_CO_TRY(const bool is_confirmed,
+                   co_await delivery_.confirms_encryption(record, options));
+      if (!is_confirmed && !destination_.accepts_plaintext)
+        co_return skip(fmt::format("{}. Then run `predastore replication retry {}`",
+                                   kUnconfirmedEncryption, scope_.context().bucket));
       PREDA_CO_TRY(crypto::Secret key,
                    from_source(co_await copy::unwrap_data_key(scope_, record.encryption)));
       PREDA_CO_CHECK(from_source(reader.unlock(std::move(key))));
     }
-    const ReplicaOptions options{labels_.label_of(record), task_.version.storage_class,
-                                 item_.kms_key_id, now_ms()};
-    Fields headers = replica_headers(record, options);
-    ReplicaWriter writer{scope_, remote_, key_, current};
-    const auto response = co_await writer.upload(reader, std::move(headers));
-    if (writer.may_arrive_late()) report_.may_arrive_late = true;
+    LocalContent content{scope_, reader};
+    const auto response = co_await delivery_.upload(content, options, current);
     if (!response) co_return response.error();
     report_.sent_bytes = record.size_bytes;
     mark_->replica_version_id = version_id_in(*response);
+    if (!key_.ends_with('/')) {
+      PREDA_CO_CHECK(co_await delivery_.check_upload(record, mark_->replica_version_id));
+    }
     // Servers ignore the features that they lack, and some drop the data of a "folder".
     const bool is_plain = !record.encryption.is_encrypted() && record.lock == ObjectLock{} &&
                           !key_.ends_with('/') && !key_.starts_with('/');
-    if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos)
+    if (is_plain && response->headers.get("etag").find(record.etag) != std::string_view::npos) {
+      if (!mark_->replica_version_id.empty()) report_.added_etag = record.etag;
       co_return Outcome::sent;
+    }
     PREDA_CO_TRY(const RemoteObject stored, co_await remote_.head(key_));
     PREDA_CO_TRY(const bool is_misnamed, co_await has_other_name(stored));
     if (is_misnamed) co_return co_await skip_misnamed(stored);
@@ -281,21 +298,19 @@ class ItemRun {
   // For a replica whose bytes were sent earlier.
   Task<Result<Outcome>> complete(const ObjectRecord& record, const RemoteObject& replica) {
     mark_->replica_version_id = replica.version_id;
-    const s3::Tags tags = s3::tags_of(record);
-    PREDA_CO_TRY(const Fields present, co_await remote_.fetch_tags(key_, replica.version_id));
-    if (present != tags) {
-      const std::string document = tags.empty() ? std::string{} : s3::tagging_xml(tags);
-      PREDA_CO_CHECK(co_await set_detail(replica, "tagging", document));
-    }
+    PREDA_CO_CHECK(co_await delivery_.update_tags(record, replica.version_id));
     co_return co_await protect(record, replica);
   }
 
   Task<Result<Outcome>> protect(const ObjectRecord& record, const RemoteObject& replica) {
     if (is_bare_folder(key_, replica)) co_return Outcome::sent;
-    if (record.encryption.is_encrypted() && !replica.is_encrypted) {
+    const bool lacks_encryption = record.encryption.is_encrypted() && !replica.is_encrypted;
+    if (lacks_encryption) delivery_.omit(meta::Omission::encryption);
+    if (lacks_encryption && !destination_.accepts_plaintext) {
       report_.error = fmt::format(
           "the destination has stored {} without encryption. Enable encryption there, delete the "
-          "replicas of encrypted objects, and resume",
+          "replicas of encrypted objects, and resume. Or add encryption=optional to the query of "
+          "the target's URL",
           s3client::printable(key_));
       co_return Outcome::unsafe;
     }
@@ -314,12 +329,8 @@ class ItemRun {
   Task<Result<void>> set_detail(const RemoteObject& replica, const char* subresource,
                                 std::string document) {
     PREDA_CO_CHECK(scope_.check_wanted());
-    Request request =
-        remote_.request(document.empty() ? "DELETE" : "PUT", key_, replica.version_id);
-    request.query[subresource];
-    request.body = Buffer::take(std::move(document));
-    PREDA_CO_CHECK(co_await remote_.call(request));
-    co_return Result<void>{};
+    co_return co_await remote_.set_detail(key_, replica.version_id, subresource,
+                                          std::move(document));
   }
 
   // An item that was pending in a restored backup may have been sent after that backup.
@@ -412,7 +423,7 @@ class ItemRun {
                              "the deletion waits for failed or pending objects, because one of "
                              "them may be this object under a new name");
     }
-    ReplicaWriter writer{scope_, remote_, key_, current};
+    ReplicaWriter writer{place_, current};
     const Result<void> removed = co_await writer.remove();
     if (writer.may_arrive_late()) report_.may_arrive_late = true;
     if (!removed) co_return removed.error();
@@ -469,11 +480,13 @@ class ItemRun {
   const std::string& key_;
   RemoteBucket remote_;
   Incarnation incarnation_;
-  ReplicaLabels labels_;
   DestinationArgument destination_;
+  ReplicaLabels labels_;
+  RemoteKey place_;
   ItemArgument item_;
   std::optional<ReplicaMark> mark_;
   ItemReport report_;
+  Delivery delivery_{place_, destination_, report_};
 };
 
 class ItemRunner final : public copy::TaskRunner {
@@ -484,7 +497,10 @@ class ItemRunner final : public copy::TaskRunner {
                                      const copy::VersionTask* task) override {
     const copy::OrderContext& context = scope->context();
     PREDA_CO_TRY(RemoteBucket remote, services_.open(context.source, context.source_bucket.name));
-    ItemRun item{*scope, *task, std::move(remote)};
+    DestinationArgument destination;
+    PREDA_CO_CHECK(decode_json(context.argument, destination));
+    if (destination.origins.empty()) destination.origins.push_back(context.incarnation);
+    ItemRun item{*scope, *task, std::move(remote), std::move(destination)};
     co_return co_await item.run();
   }
   void sweep() override { services_.sweep(); }

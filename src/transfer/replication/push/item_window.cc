@@ -84,12 +84,14 @@ std::vector<WindowItem> ItemWindow::take(SizeClass size) {
   return items;
 }
 
-void ItemWindow::finish(const WindowItem& item, meta::pb::ReplicationResult result) {
+void ItemWindow::finish(const WindowItem& item, meta::pb::ReplicationResult result,
+                        std::string added_etag) {
   if (item.kind == WindowItem::Kind::recheck) return release(item.stored.key());
   Key& key = keys_.at(item.stored.key());
   result.set_sequence(item.stored.sequence());
   result.set_key(item.stored.key());
   results_.push_back(result);
+  if (!key.waiting.empty()) key.waiting.front().previous_etag = std::move(added_etag);
   if (item.stored.version_id() == kNullVersionId)
     drop_superseded(key, result.mark().data_sequence());
   if (result.outcome() != static_cast<std::uint32_t>(meta::ItemOutcome::failed)) return;

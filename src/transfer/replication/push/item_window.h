@@ -24,6 +24,7 @@ struct WindowItem {
   meta::pb::ReplicationItem stored{};
   Kind kind = Kind::queued;
   bool may_be_last_name = false;  // a deletion that must fail if it would destroy a replica
+  std::string previous_etag{};    // of the version that the preceding item has just added
 };
 
 // The items of one destination between their read and the storage of their results. It releases
@@ -42,7 +43,8 @@ class ItemWindow {
   // The items of one order. Each goes to finish() or abandon().
   std::vector<WindowItem> take(SizeClass size);
   // After a failure, the later items of the key fail too.
-  void finish(const WindowItem& item, meta::pb::ReplicationResult result);
+  void finish(const WindowItem& item, meta::pb::ReplicationResult result,
+              std::string added_etag = {});
   // Also rewinds, because the item must be read again before its successors.
   void abandon(const std::vector<WindowItem>& items);
   // Forgets the items that were not taken, and reads the queue from its start.

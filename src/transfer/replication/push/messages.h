@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "copy/orders/order.h"
 
@@ -18,8 +19,16 @@ struct DestinationArgument {
   std::uint32_t id = 0;
   bool accepts_other_data = false;
   bool enforces_conditions = false;  // some services ignore If-None-Match
+  // From feature level 20.
+  bool may_omit = false;  // the leader stores omissions
+  bool accepts_plaintext = false;
+  bool needs_equal_parts = false;
+  std::vector<std::uint64_t> origins{};  // empty: the bucket's incarnation
+  std::int64_t promoted_ms = 0;
 };
-BOOST_DESCRIBE_STRUCT(DestinationArgument, (), (id, accepts_other_data, enforces_conditions))
+BOOST_DESCRIBE_STRUCT(DestinationArgument, (),
+                      (id, accepts_other_data, enforces_conditions, may_omit, accepts_plaintext,
+                       needs_equal_parts, origins, promoted_ms))
 
 // VersionTask::argument.
 struct ItemArgument {
@@ -27,8 +36,10 @@ struct ItemArgument {
   bool may_exist = false;
   std::string kms_key_id{};
   bool may_be_last_name = false;
+  std::string previous_etag{};  // ItemReport::added_etag of the key's preceding item
 };
-BOOST_DESCRIBE_STRUCT(ItemArgument, (), (sequence, may_exist, kms_key_id, may_be_last_name))
+BOOST_DESCRIBE_STRUCT(ItemArgument, (),
+                      (sequence, may_exist, kms_key_id, may_be_last_name, previous_etag))
 
 // TaskResult::detail.
 struct ItemReport {
@@ -36,7 +47,10 @@ struct ItemReport {
   std::string mark{};  // a pb::ReplicaMark in base64
   std::uint64_t sent_bytes = 0;
   bool may_arrive_late = false;  // the outcome of a write was unknown
+  std::uint32_t omissions = 0;   // a bit for each meta::Omission
+  std::string added_etag{};      // if the item has added a version at the destination
 };
-BOOST_DESCRIBE_STRUCT(ItemReport, (), (error, mark, sent_bytes, may_arrive_late))
+BOOST_DESCRIBE_STRUCT(ItemReport, (),
+                      (error, mark, sent_bytes, may_arrive_late, omissions, added_etag))
 
 }  // namespace predastore::push

@@ -12,7 +12,7 @@ constexpr Duration kWorkersRefreshInterval = 1s;
 copy::VersionTask task_of(const WindowItem& item) {
   const meta::pb::ReplicationItem& stored = item.stored;
   const ItemArgument argument{stored.sequence(), stored.may_exist(), stored.kms_key_id(),
-                              item.may_be_last_name};
+                              item.may_be_last_name, item.previous_etag};
   return {.action = item.kind == WindowItem::Kind::recheck ? Action::recheck : Action::send,
           .version = {.key = stored.key(),
                       .version_id = stored.version_id(),

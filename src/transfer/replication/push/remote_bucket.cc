@@ -6,6 +6,7 @@
 #include "copy/orders/order_scope.h"
 #include "copy/source/diagnosis.h"
 #include "copy/source/documents.h"
+#include "model/storage_class.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/lineage.h"
 #include "s3wire/object_headers.h"
@@ -31,12 +32,15 @@ Error rejection_in(const s3client::Response& response) {
   };
   if (response.status == 507 || code.ends_with("QuotaExceeded"))
     return error(ErrorCode::NoSpace, ". The destination is full: free space or raise its quota");
-  if (s3source::is_unimplemented(response)) return error(ErrorCode::Unsupported);
+  if (is_unsupported(response)) return error(ErrorCode::Unsupported);
   if (is_retryable(response) || response.status >= 500) return error(ErrorCode::Unavailable);
   if (code == "NoSuchBucket")
     return error(ErrorCode::NotFound, ". Check the bucket's name, or create it at the destination");
   if (code == "InvalidStorageClass")
     return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
+  if (code == "ExpiredToken" || code == "InvalidToken")
+    return error(ErrorCode::Unauthorized,
+                 ". Renew the keys and the token with `predastore target add NAME --replace`");
   if (code == "RequestTimeTooSkewed")
     return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
   if (response.status / 100 == 3 || !demanded_region(response).empty()) {
@@ -74,6 +78,7 @@ RemoteObject object_in(const s3client::Response& response) {
   object.user_metadata.erase(kReplicaMetadata);
   if (const auto lock = s3::parse_lock_headers(headers)) object.lock = *lock;
   object.is_encrypted = !headers.get(s3::kEncryptionHeader).empty();
+  object.storage_class = headers.get(kStorageClassHeader);
   const std::string_view status = headers.get("x-amz-replication-status");
   object.awaits_replication = status == "PENDING" || status == "FAILED";
   return object;
@@ -88,7 +93,11 @@ Error invalid_document() {
 }  // namespace
 
 Service::Service(Clock& clock, ServiceSpec its_spec, std::unique_ptr<s3client::Client> its_client)
-    : spec(std::move(its_spec)), client(std::move(its_client)), items(clock, kServiceItemsMax) {}
+    : spec(std::move(its_spec)),
+      client(std::move(its_client)),
+      items(clock, kServiceItemsMax),
+      encryption_checks(clock, 1),
+      capabilities(clock) {}
 
 Request RemoteBucket::request(const char* method, const std::string& key,
                               const std::string& version_id) const {
@@ -117,8 +126,9 @@ Task<Result<s3client::Response>> RemoteBucket::send(const Request& request) cons
 
 Task<Result<s3client::Response>> RemoteBucket::call(const Request& request) const {
   PREDA_CO_TRY(s3client::Response response, co_await send(request));
-  if (!response.is_success()) co_return service_->client->failure(request, rejection_in(response));
-  co_return response;
+  if (response.is_success()) co_return response;
+  service_->capabilities.learn(request, response);
+  co_return service_->client->failure(request, rejection_in(response));
 }
 
 Task<Result<RemoteObject>> RemoteBucket::head_version(std::string key,
@@ -144,12 +154,20 @@ Task<Result<Fields>> RemoteBucket::fetch_tags(std::string key, std::string versi
   Request sent = request("GET", key, version_id);
   sent.query["tagging"];
   PREDA_CO_TRY(const s3client::Response response, co_await send(sent));
-  if (s3source::is_unimplemented(response) || response.error.code == "NoSuchTagSet")
-    co_return Fields{};
+  if (response.error.code == "NoSuchTagSet") co_return Fields{};
   if (!response.is_success()) co_return service_->client->failure(sent, rejection_in(response));
   Result<Fields> tags = s3source::parse_source_tags(response.body.text());
   if (!tags) co_return service_->client->failure(sent, invalid_document());
   co_return tags;
+}
+
+Task<Result<void>> RemoteBucket::set_detail(std::string key, std::string version_id,
+                                            const char* subresource, std::string document) const {
+  Request sent = request(document.empty() ? "DELETE" : "PUT", key, version_id);
+  sent.query[subresource];
+  sent.body = Buffer::take(std::move(document));
+  PREDA_CO_CHECK(co_await call(sent));
+  co_return Result<void>{};
 }
 
 Task<Result<s3client::Response>> RemoteBucket::fetch_setting(const char* subresource) const {
@@ -191,6 +209,17 @@ Task<Result<void>> RemoteBucket::ping() const {
   co_return Result<void>{};
 }
 
+// A key that is limited to some buckets is denied, but only after its signature was accepted.
+Task<Result<void>> RemoteBucket::check_keys() const {
+  const Request list_buckets;
+  PREDA_CO_TRY(const s3client::Response response, co_await send(list_buckets));
+  if (response.error.code == "AccessDenied" ||
+      response.body.text().find("<ListAllMyBucketsResult") != std::string_view::npos)
+    co_return Result<void>{};
+  const Error cause = response.is_success() ? invalid_document() : rejection_in(response);
+  co_return service_->client->failure(list_buckets, cause);
+}
+
 Task<Result<std::string>> RemoteBucket::fetch_lineage() const {
   Request sent = request("HEAD", {});
   sent.headers.emplace(s3::kLineageHeader, "true");
@@ -211,7 +240,7 @@ Result<RemoteBucket> ServicePool::open(const ServiceSpec& spec, std::string buck
     if (service->spec == spec) return RemoteBucket{service, std::move(bucket)};
   }
   PREDA_TRY(s3client::ClientOptions options, s3source::client_options(spec));
-  options.user_agent = "predastore-replication";
+  options.user_agent = s3::kReplicationAgent;
   options.retry_timeout = kRequestRetryTime;
   options.http.idle_timeout = idle_timeout_;
   options.http.connections_max = kServiceConnectionsMax;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "copy/source/request.h"
+#include "replication/push/capabilities.h"
 #include "replication/push/replica.h"
 #include "s3client/client.h"
 
@@ -20,7 +21,9 @@ struct Service {
 
   ServiceSpec spec;
   std::unique_ptr<s3client::Client> client;
-  s3client::Gate items;  // limits those that are being sent
+  s3client::Gate items;              // limits those that are being sent
+  s3client::Gate encryption_checks;  // one at a time
+  Capabilities capabilities;
   bool has_conditional_writes = true;
 };
 
@@ -41,6 +44,13 @@ class RemoteBucket {
   Service& service() const { return *service_; }
   const std::string& name() const { return name_; }
 
+  Support support_of(const Capabilities::Header& header) const {
+    return service_->capabilities.of(name_, header);
+  }
+  void set_support(const Capabilities::Header& header, Support support) const {
+    service_->capabilities.set(name_, header, support);
+  }
+
   // For the bucket, if the key is empty.
   Request request(const char* method, const std::string& key,
                   const std::string& version_id = {}) const;
@@ -52,7 +62,11 @@ class RemoteBucket {
   Task<Result<RemoteObject>> head_version(std::string key, std::string version_id) const;
   // Whether the service says that no object can have this key. A HEAD has no error code.
   Task<Result<bool>> rejects_key(std::string key) const;
+  // Unsupported if the service has no tags.
   Task<Result<Fields>> fetch_tags(std::string key, std::string version_id) const;
+  // Replaces the tags, the retention or the legal hold. An empty document deletes the tags.
+  Task<Result<void>> set_detail(std::string key, std::string version_id, const char* subresource,
+                                std::string document) const;
   Task<Result<s3client::Response>> fetch_setting(const char* subresource) const;
   // Uses the token and the prefix of `after`.
   Task<Result<copy::SourcePage>> list(copy::ListMarker after, unsigned keys_max) const;
@@ -60,6 +74,8 @@ class RemoteBucket {
   Task<Result<std::vector<copy::SourceVersion>>> list_versions(std::string key) const;
   // Succeeds if the bucket exists, and the keys may list it.
   Task<Result<void>> ping() const;
+  // Succeeds if the service accepts the keys. It needs no bucket.
+  Task<Result<void>> check_keys() const;
   // The value of s3::kLineageHeader. Empty for other services than Predastore.
   Task<Result<std::string>> fetch_lineage() const;
 

@@ -66,6 +66,24 @@ TEST_F(ScriptedDestination, a_failed_head_reports_its_cause) {
   EXPECT_THAT(head().error().detail, ::testing::HasSubstr("the bucket is in eu-west-1"));
 }
 
+TEST_F(ScriptedDestination, only_an_unsupported_header_counts_as_rejected) {
+  const auto support_after = [this](const char* bucket, unsigned status, std::string message) {
+    script_ = [=](const auto&) {
+      return Reply{status, {}, "<Error><Code>Any</Code><Message>" + message + "</Message></Error>"};
+    };
+    const auto remote = services_.open({"http://s3.test", "", "id", "secret"}, bucket);
+    Request request = remote->request("PUT", "key");
+    request.headers.emplace(kTaggingHeader, "a=b");
+    EXPECT_FALSE(world_.run(remote->call(request)));
+    return remote->support_of({kTaggingHeader, "c=d"});
+  };
+  EXPECT_EQ(support_after("at-r2", 501, "Header 'x-amz-tagging' not implemented"),
+            Support::rejected);
+  EXPECT_EQ(support_after("at-b2", 400, "Unsupported header 'x-amz-tagging'"), Support::rejected);
+  EXPECT_EQ(support_after("invalid", 400, "The header 'x-amz-tagging' is wrong"), Support::unknown);
+  EXPECT_EQ(support_after("echo", 501, "Header 'x-amz-a' with 'x-amz-tagging'"), Support::unknown);
+}
+
 TEST_F(ScriptedDestination, head_describes_the_stored_bytes_of_a_compressed_object) {
   script_ = [](const http::RequestHead& request) {
     if (request.headers.get("accept-encoding") == "identity")

@@ -61,42 +61,54 @@ std::string labeled_position(const ObjectRecord& record) {
 }  // namespace
 
 // With the key in the origin, a server that stores a//b as a/b cannot make one replace the other.
-ReplicaLabels::ReplicaLabels(Incarnation bucket, std::string_view key) {
-  Encoder name;
-  name.be(bucket.value()).string(key);
-  origin_ = to_hex(as_bytes(digest::sha256(name.str()).substr(0, kOriginBytes))) + "-";
+ReplicaLabels::ReplicaLabels(const meta::ReplicaOrigins& origins, std::string_view key) {
+  PREDA_ASSERT(!origins.empty());
+  for (const std::uint64_t origin : origins) {
+    Encoder name;
+    name.be(origin).string(key);
+    origins_.push_back(to_hex(as_bytes(digest::sha256(name.str()).substr(0, kOriginBytes))) + "-");
+  }
 }
 
 std::string ReplicaLabels::label_of(const ObjectRecord& record) const {
   if (!has_room_for_label(metadata_of(record))) return {};
-  return origin_ + labeled_position(record);
+  return origins_.back() + labeled_position(record);
+}
+
+std::string ReplicaLabels::position_of(const RemoteObject& remote) const {
+  for (const std::string& origin : origins_) {
+    if (remote.label.starts_with(origin)) return remote.label.substr(origin.size());
+  }
+  return {};
 }
 
 bool ReplicaLabels::is_own(const RemoteObject& remote) const {
-  return remote.label.starts_with(origin_);
+  return !position_of(remote).empty();
+}
+
+bool ReplicaLabels::is_inherited(const RemoteObject& remote) const {
+  return is_own(remote) && !remote.label.starts_with(origins_.back());
 }
 
 bool ReplicaLabels::is_replica_of(const RemoteObject& remote, const ObjectRecord& record) const {
-  if (!remote.exists || remote.size_bytes != record.size_bytes || remote.label != label_of(record))
-    return false;
-  return !remote.label.empty() ||
-         (remote.etag == record.etag && remote.user_metadata == metadata_of(record));
+  if (!remote.exists || remote.size_bytes != record.size_bytes) return false;
+  const Fields metadata = metadata_of(record);
+  if (has_room_for_label(metadata)) return position_of(remote) == labeled_position(record);
+  return remote.label.empty() && remote.etag == record.etag && remote.user_metadata == metadata;
 }
 
 bool ReplicaLabels::is_newer(const RemoteObject& remote, const ObjectRecord& record) const {
-  return !record.version_id.empty() && is_own(remote) &&
-         remote.label > origin_ + labeled_position(record);
+  return !record.version_id.empty() && position_of(remote) > labeled_position(record);
 }
 
 bool ReplicaLabels::is_newer_than_marker(const RemoteObject& remote,
                                          std::string_view version_id) const {
   const auto position = meta::position::from_id(version_id);
-  return position && is_own(remote) && remote.label > origin_ + to_hex(as_bytes(*position));
+  return position && position_of(remote) > to_hex(as_bytes(*position));
 }
 
 std::int64_t ReplicaLabels::time_ms_of(const RemoteObject& remote) const {
-  if (!is_own(remote)) return 0;
-  const auto position = meta::position::from_id(remote.label.substr(origin_.size()));
+  const auto position = meta::position::from_id(position_of(remote));
   return position ? meta::position::time_ms_of(*position) : 0;
 }
 

@@ -4,7 +4,9 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "meta/replication.h"
 #include "model/layout.h"
 
 // How a version appears at a destination. See docs/internals/replication.md.
@@ -25,6 +27,7 @@ struct RemoteObject {
   ObjectLock lock{};
   bool is_encrypted = false;
   bool awaits_replication = false;
+  std::string storage_class{};
   friend bool operator==(const RemoteObject&, const RemoteObject&) = default;
 };
 
@@ -32,10 +35,11 @@ struct RemoteObject {
 //   hex(origin:8) "-" hex(position:16)
 class ReplicaLabels {
  public:
-  ReplicaLabels(Incarnation bucket, std::string_view key);
+  ReplicaLabels(const meta::ReplicaOrigins& origins, std::string_view key);
 
   std::string label_of(const ObjectRecord& record) const;  // empty if the metadata has no room
   bool is_own(const RemoteObject& remote) const;
+  bool is_inherited(const RemoteObject& remote) const;  // own, but sent before a promotion
   bool is_replica_of(const RemoteObject& remote, const ObjectRecord& record) const;
   // Whether it is the replica of a later version. Objects without versions have no order.
   bool is_newer(const RemoteObject& remote, const ObjectRecord& record) const;
@@ -45,7 +49,9 @@ class ReplicaLabels {
   std::int64_t time_ms_of(const RemoteObject& remote) const;
 
  private:
-  std::string origin_;
+  std::string position_of(const RemoteObject& remote) const;  // empty unless it is own
+
+  std::vector<std::string> origins_;
 };
 
 // Whether the object could be a replica whose metadata had no room for the label.

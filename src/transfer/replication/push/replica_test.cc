@@ -6,14 +6,14 @@ namespace predastore::push {
 namespace {
 
 TEST(Replica, the_label_has_a_fixed_format_and_names_bucket_key_and_version) {
-  const ReplicaLabels labels{Incarnation{7}, "a/b"};
+  const ReplicaLabels labels{meta::ReplicaOrigins{7}, "a/b"};
   ObjectRecord record;
   record.etag = "etag";
   record.last_modified_ms = 0x1234;
   const RemoteObject replica{.exists = true, .label = labels.label_of(record)};
   EXPECT_EQ(replica.label, "64610a7bf7da9a54-000000001234f13f6b807e8e62591020");
-  EXPECT_FALSE((ReplicaLabels{Incarnation{8}, "a/b"}.is_own(replica)));
-  EXPECT_FALSE((ReplicaLabels{Incarnation{7}, "a//b"}.is_own(replica)));
+  EXPECT_FALSE((ReplicaLabels{meta::ReplicaOrigins{8}, "a/b"}.is_own(replica)));
+  EXPECT_FALSE((ReplicaLabels{meta::ReplicaOrigins{7}, "a//b"}.is_own(replica)));
 
   record.version_id = "null";
   record.headers[kTaggingHeader] = "a=b";
@@ -22,8 +22,22 @@ TEST(Replica, the_label_has_a_fixed_format_and_names_bucket_key_and_version) {
   EXPECT_FALSE(labels.is_replica_of(replica, record));
 }
 
+TEST(Replica, a_promoted_bucket_recognizes_its_source_but_not_the_reverse) {
+  const ReplicaLabels source{meta::ReplicaOrigins{7}, "key"};
+  const ReplicaLabels promoted{meta::ReplicaOrigins{7, 8}, "key"};
+  ObjectRecord record;
+  record.last_modified_ms = 1000;
+  const RemoteObject before{.exists = true, .label = source.label_of(record)};
+  const RemoteObject after{.exists = true, .label = promoted.label_of(record)};
+  EXPECT_TRUE(promoted.is_replica_of(before, record));
+  EXPECT_EQ(promoted.time_ms_of(before), 1000);
+  EXPECT_TRUE(promoted.is_inherited(before));
+  EXPECT_FALSE(promoted.is_inherited(after));
+  EXPECT_FALSE(source.is_own(after));
+}
+
 TEST(Replica, without_room_for_the_label_the_content_identifies_it) {
-  const ReplicaLabels labels{Incarnation{7}, "key"};
+  const ReplicaLabels labels{meta::ReplicaOrigins{7}, "key"};
   ObjectRecord record;
   record.etag = "etag";
   RemoteObject remote{.exists = true, .etag = "etag"};

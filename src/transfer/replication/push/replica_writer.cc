@@ -1,18 +1,16 @@
 #include "replication/push/replica_writer.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "base/text.h"
 #include "copy/source/part_layout.h"
-#include "digest/hash.h"
+#include "s3wire/lineage.h"
 #include "s3wire/object_headers.h"
 
 namespace predastore::push {
 namespace {
 
-constexpr std::uint64_t kLocalReadBytes = std::uint64_t{2} << 20;
 constexpr std::size_t kParallelParts = 4;
 constexpr int kCommitAttemptsMax = 3;
 constexpr Backoff kWriteBackoff{100ms, 1s};
@@ -22,65 +20,17 @@ bool has_unknown_outcome(const Error& error) {
   return error.code == ErrorCode::Unavailable && !copy::as_source_error(error);
 }
 
-// Reads a range of a local version on demand.
-class LocalRange final : public copy::SourceBody, private object::BodySink {
- public:
-  LocalRange(object::ObjectReader& reader, std::uint64_t first_byte, std::uint64_t size_bytes)
-      : reader_(reader), next_(first_byte), end_(first_byte + size_bytes) {}
-
-  Task<Result<Buffer>> read(std::size_t max_bytes) override {
-    if (unread_.empty() && next_ < end_) {
-      const ByteRange range{next_, std::min(end_, next_ + kLocalReadBytes) - 1};
-      PREDA_CO_CHECK(co_await reader_.send(range, *this));
-      next_ = range.last + 1;
-      unread_ = std::exchange(received_, {}).flatten();
-    }
-    const std::size_t size_bytes = std::min(max_bytes, unread_.size());
-    co_return std::exchange(unread_, unread_.slice(size_bytes)).slice(0, size_bytes);
-  }
-
- private:
-  Task<Result<void>> write(Buffer bytes) override {
-    received_.append(std::move(bytes));
-    co_return Result<void>{};
-  }
-
-  object::ObjectReader& reader_;
-  std::uint64_t next_;
-  std::uint64_t end_;
-  BufferChain received_;
-  Buffer unread_;
-};
-
-// Applies the rate limit, and aborts the request once the order is cancelled.
-class PartBody final : public outbound::Body {
- public:
-  PartBody(copy::OrderScope& scope, object::ObjectReader& reader, std::uint64_t first_byte,
-           std::uint64_t size_bytes)
-      : scope_(scope), range_(reader, first_byte, size_bytes) {}
-
-  Task<Result<Buffer>> read(std::size_t max_bytes) override {
-    PREDA_CO_TRY(Buffer piece, co_await scope_.read(range_, max_bytes));
-    PREDA_CO_CHECK(scope_.check_wanted());
-    co_return piece;
-  }
-
- private:
-  copy::OrderScope& scope_;
-  LocalRange range_;
-};
-
 }  // namespace
 
-ReplicaWriter::ReplicaWriter(copy::OrderScope& scope, const RemoteBucket& remote, std::string key,
-                             RemoteObject seen)
-    : scope_(scope), remote_(remote), key_(std::move(key)), seen_(std::move(seen)) {}
+ReplicaWriter::ReplicaWriter(const RemoteKey& place, RemoteObject seen)
+    : place_(place), remote_(place.remote), key_(place.key), seen_(std::move(seen)) {}
 
-Task<Result<s3client::Response>> ReplicaWriter::upload(object::ObjectReader& reader,
-                                                       Fields headers) {
-  PREDA_ASSERT(reader_ == nullptr && !leaves_bucket(key_));
-  reader_ = &reader;
-  const ObjectRecord& record = reader.record();
+Task<Result<s3client::Response>> ReplicaWriter::upload(Content& content, Fields headers,
+                                                       PartSizes sizes) {
+  PREDA_ASSERT(content_ == nullptr && !leaves_bucket(key_));
+  content_ = &content;
+  headers.emplace(s3::kReplicaHeader, "true");
+  const ObjectRecord& record = content.record();
   std::vector<copy::SourcePart> layout(std::max<std::size_t>(1, record.parts.size()));
   for (std::size_t i = 0; i < record.parts.size(); ++i)
     layout[i].size_bytes = record.parts[i].size_bytes;
@@ -95,12 +45,15 @@ Task<Result<s3client::Response>> ReplicaWriter::upload(object::ObjectReader& rea
     request.headers = std::move(headers);
     co_return co_await commit(std::move(request), &parts_.front());
   }
-  Result<s3client::Response> stored = co_await upload_parts(headers);
   // R2 rejects unequal parts. Other parts change the ETag, so they are the second choice.
   const std::vector<copy::SourcePart> uniform = copy::uniform_parts(layout);
-  if (stored || stored.error().code != ErrorCode::InvalidArgument || upload_id_.empty() ||
-      uniform == layout)
-    co_return stored;
+  if (sizes == PartSizes::original || uniform == layout) {
+    Result<s3client::Response> stored = co_await upload_parts(headers);
+    if (stored || stored.error().code != ErrorCode::InvalidArgument || upload_id_.empty() ||
+        uniform == layout)
+      co_return stored;
+  }
+  has_changed_parts_ = true;
   parts_ = std::vector<Part>(uniform.begin(), uniform.end());
   co_return co_await upload_parts(std::move(headers));
 }
@@ -130,7 +83,7 @@ Task<Result<s3client::Response>> ReplicaWriter::upload_parts(Fields headers) {
 Task<Result<s3client::Response>> ReplicaWriter::fill_and_complete() {
   next_part_ = 0;
   part_etags_.resize(parts_.size());
-  const Environment& env = scope_.local().env;
+  const Environment& env = place_.env;
   TaskGroup senders{env.executor, env.clock};
   for (std::size_t i = 0; i < kParallelParts; ++i) senders.spawn(send_next_parts());
   PREDA_CO_CHECK(co_await senders.join());
@@ -153,7 +106,7 @@ Task<Result<void>> ReplicaWriter::send_next_parts() {
 }
 
 Task<Result<void>> ReplicaWriter::send_part(std::size_t index) {
-  const Environment& env = scope_.local().env;
+  const Environment& env = place_.env;
   Request request = remote_.request("PUT", key_);
   request.query["partNumber"] = std::to_string(index + 1);
   request.query["uploadId"] = upload_id_;
@@ -172,7 +125,7 @@ Task<Result<void>> ReplicaWriter::send_part(std::size_t index) {
 // The condition keeps a request that arrives late from replacing a newer replica. If the server
 // rejects a condition that holds, the request is repeated without it.
 Task<Result<s3client::Response>> ReplicaWriter::commit(Request request, Part* body) {
-  const Environment& env = scope_.local().env;
+  const Environment& env = place_.env;
   const char* const condition = seen_.exists ? "if-match" : "if-none-match";
   if (remote_.service().has_conditional_writes)
     request.headers[condition] = seen_.exists ? s3::quoted_etag(seen_.etag) : "*";
@@ -187,8 +140,9 @@ Task<Result<s3client::Response>> ReplicaWriter::commit(Request request, Part* bo
     if (response && was_unsupported) remote_.service().has_conditional_writes = false;
     if (response) co_return response;
     const ErrorCode code = response.error().code;
-    const bool may_be_condition = code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
-                                  code == ErrorCode::Unsupported;
+    const bool may_be_condition =
+        code == ErrorCode::Conflict || code == ErrorCode::NotFound ||
+        (code == ErrorCode::Unsupported && !remote_.service().capabilities.rejects_any(request));
     if (has_unknown_outcome(response.error())) {
       may_arrive_late_ = true;
       co_await sleep_for(env.clock, backoff.next(env.random));
@@ -204,31 +158,17 @@ Task<Result<s3client::Response>> ReplicaWriter::commit(Request request, Part* bo
 
 // The MD5 is that of the client's upload, so the destination verifies the bytes end to end.
 Task<Result<s3client::Response>> ReplicaWriter::attempt(Request request, Part* body) {
-  std::optional<PartBody> stream;
+  std::unique_ptr<outbound::Body> stream;
   if (body != nullptr && body->size_bytes > 0) {
     if (body->md5.empty()) {
-      PREDA_CO_CHECK(co_await compute_md5(body));
+      PREDA_CO_TRY(body->md5, co_await content_->compute_md5(*body));
     }
     request.headers["content-md5"] = to_base64(as_bytes(body->md5));
-    request.upload = {&stream.emplace(scope_, *reader_, body->first_byte, body->size_bytes),
-                      body->size_bytes};
+    stream = content_->open(*body);
+    request.upload = {stream.get(), body->size_bytes};
   }
-  PREDA_CO_CHECK(scope_.check_wanted());
+  PREDA_CO_CHECK(place_.check_wanted());
   co_return co_await remote_.call(request);
-}
-
-Task<Result<void>> ReplicaWriter::compute_md5(Part* part) {
-  LocalRange range{*reader_, part->first_byte, part->size_bytes};
-  digest::Md5 md5;
-  for (;;) {
-    PREDA_CO_CHECK(scope_.check_wanted());
-    PREDA_CO_TRY(const Buffer piece, copy::from_source(co_await range.read(kLocalReadBytes)));
-    if (piece.empty()) break;
-    const auto hash = [&md5, &piece] { md5.update(piece.text()); };
-    co_await run_blocking(scope_.local().env.blocking, hash);
-  }
-  part->md5 = md5.finish();
-  co_return Result<void>{};
 }
 
 Task<Result<void>> ReplicaWriter::check_unchanged() {

@@ -1,13 +1,24 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
-#include "copy/orders/order_scope.h"
+#include "replication/push/content.h"
 #include "replication/push/remote_bucket.h"
 
 namespace predastore::push {
+
+// One key at a destination, and the task that changes it.
+struct RemoteKey {
+  Environment env;
+  const RemoteBucket& remote;
+  std::string key;
+  std::function<Result<void>()> check_wanted;  // before each write
+};
+
+enum class PartSizes : std::uint8_t { original, equal };
 
 // Replaces or deletes the current object of one key at the destination. It repeats a write only
 // after HEAD has shown that the key is unchanged. Conflict: the key has changed, possibly through
@@ -15,14 +26,14 @@ namespace predastore::push {
 class ReplicaWriter {
  public:
   // `seen` is the current object.
-  ReplicaWriter(copy::OrderScope& scope, const RemoteBucket& remote, std::string key,
-                RemoteObject seen);
+  ReplicaWriter(const RemoteKey& place, RemoteObject seen);
 
-  // Keeps the part sizes if it can. Returns the response that has committed it.
-  Task<Result<s3client::Response>> upload(object::ObjectReader& reader, Fields headers);
+  // Falls back to equal parts. Returns the response that has committed the object.
+  Task<Result<s3client::Response>> upload(Content& content, Fields headers, PartSizes sizes);
   Task<Result<void>> remove();
 
   bool may_arrive_late() const { return may_arrive_late_; }
+  bool has_changed_parts() const { return has_changed_parts_; }
 
  private:
   struct Part : copy::SourcePart {
@@ -36,19 +47,19 @@ class ReplicaWriter {
   Task<Result<void>> send_part(std::size_t index);
   Task<Result<s3client::Response>> commit(Request request, Part* body);
   Task<Result<s3client::Response>> attempt(Request request, Part* body);
-  Task<Result<void>> compute_md5(Part* part);
   Task<Result<void>> check_unchanged();
 
-  copy::OrderScope& scope_;
+  const RemoteKey& place_;
   const RemoteBucket& remote_;
-  std::string key_;
+  const std::string& key_;
   RemoteObject seen_;
-  object::ObjectReader* reader_ = nullptr;
+  Content* content_ = nullptr;
   std::vector<Part> parts_;
   std::vector<std::string> part_etags_;
   std::size_t next_part_ = 0;
   std::string upload_id_;
   bool may_arrive_late_ = false;
+  bool has_changed_parts_ = false;
 };
 
 }  // namespace predastore::push

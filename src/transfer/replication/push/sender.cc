@@ -46,6 +46,7 @@ meta::pb::ReplicationResult result_of(Outcome outcome, const ItemReport& report)
   result.set_outcome(static_cast<std::uint32_t>(stored));
   result.set_error(fit_error(report.error));
   result.set_sent_bytes(report.sent_bytes);
+  result.set_omissions(report.omissions);
   return result;
 }
 
@@ -69,6 +70,8 @@ Sender::Sender(SenderContext& context, const meta::pb::Replication& replication,
       incarnation_(replication.incarnation()),
       bucket_(replication.bucket()),
       account_id_(replication.owner()),
+      origins_(meta::origins_of(replication)),
+      promoted_ms_(replication.promoted_ms()),
       stored_(destination),
       changed_(context.env.clock),
       flights_(context.env, context.workers, window_, changed_, destination.target()),
@@ -192,7 +195,8 @@ bool Sender::record(const WindowItem& item, const copy::TaskResult& ended) {
     const Instant soon = now() + retry_backoff_.first;
     next_retry_ = stored_.failed_count() == 0 ? soon : std::min(next_retry_, soon);
   }
-  window_.finish(item, result_of(ended.outcome, report));
+  if (!may_omit_) report.omissions = 0;
+  window_.finish(item, result_of(ended.outcome, report), report.added_etag);
   return true;
 }
 
@@ -255,7 +259,6 @@ Task<Result<void>> Sender::probe() {
   if (!source || source->incarnation != incarnation_) {
     source = BucketRecord{};  // it was deleted, and only its deletes are left
     source->name = bucket_;
-    source->incarnation = incarnation_;
   }
   PREDA_CO_TRY(const bool is_allowed, co_await load_service());
   if (!is_allowed) co_return Result<void>{};
@@ -285,18 +288,18 @@ Task<Result<std::string>> Sender::examine(const BucketRecord& source) {
   // The HeadBucket that follows suffices for an idle destination, and costs less than a listing.
   if (permits_head_ && !has_work() && error_.empty() && stored_.is_checked())
     co_return std::string{};
-  PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_, stored_.bucket()));
+  PREDA_CO_TRY(const RemoteBucket remote, context_.services.open(service_.spec, stored_.bucket()));
   PREDA_CO_CHECK(co_await remote.ping());
   if (source.was_versioned()) {
     PREDA_CO_CHECK(co_await check_versioning(remote));
   }
   if (stored_.is_checked() || stored_.accepts_other_data()) co_return std::string{};
-  co_return co_await find_objection(remote, source);
+  co_return co_await find_objection(remote, source, origins_);
 }
 
 // False if an outage has started. Storing a changed lineage pauses the destination.
 Task<Result<bool>> Sender::check_lineage() {
-  const Result<RemoteBucket> remote = context_.services.open(service_, stored_.bucket());
+  const Result<RemoteBucket> remote = context_.services.open(service_.spec, stored_.bucket());
   if (!remote) {
     begin_outage(remote.error().detail, SenderEvent::probe_failed);
     co_return false;
@@ -322,6 +325,10 @@ Task<Result<bool>> Sender::check_lineage() {
 
 // False if the target does not allow the destination.
 Task<Result<bool>> Sender::load_service() {
+  if (!may_omit_) {
+    PREDA_CO_TRY(may_omit_, co_await context_.meta.has_reached(feature::kAdaptiveReplication,
+                                                               now() + kMetadataTimeout));
+  }
   auto service =
       co_await fetch_service(context_.meta, stored_, account_id_, now() + kMetadataTimeout);
   if (service) {
@@ -445,10 +452,18 @@ std::string Sender::current_error() const {
 }
 
 copy::OrderContext Sender::order_context() const {
-  const DestinationArgument argument{stored_.id(), stored_.accepts_other_data(), is_predastore_};
+  const DestinationArgument argument{
+      .id = stored_.id(),
+      .accepts_other_data = stored_.accepts_other_data(),
+      .enforces_conditions = is_predastore_,
+      .may_omit = may_omit_,
+      .accepts_plaintext = service_.accepts_plaintext,
+      .needs_equal_parts = has_omitted(stored_, meta::Omission::part_sizes),
+      .origins = origins_,
+      .promoted_ms = promoted_ms_};
   return {.bucket = bucket_,
           .incarnation = incarnation_.value(),
-          .source = service_,
+          .source = service_.spec,
           .source_bucket = {stored_.bucket()},
           .argument = encode_json(argument)};
 }

@@ -7,9 +7,9 @@
 
 #include "env/backoff.h"
 #include "replication/push/decisions.h"
+#include "replication/push/destination.h"
 #include "replication/push/late_writes.h"
 #include "replication/push/order_flights.h"
-#include "replication/push/remote_bucket.h"
 
 namespace predastore::push {
 
@@ -75,8 +75,12 @@ class Sender {
   const Incarnation incarnation_;
   const std::string bucket_;
   const std::string account_id_;
+  // A promotion changes these two, and replaces all destinations.
+  const meta::ReplicaOrigins origins_;
+  const std::int64_t promoted_ms_;
   meta::pb::ReplicationDestination stored_;
-  ServiceSpec service_;
+  TargetService service_;
+  bool may_omit_ = false;  // the cluster can store omissions
 
   Signal changed_;
   ItemWindow window_;

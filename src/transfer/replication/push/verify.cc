@@ -1,6 +1,7 @@
 #include "replication/push/verify.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/text.h"
@@ -25,11 +26,21 @@ Result<T> from_destination(Result<T> result) {
   return result;
 }
 
+// What the replicas of a destination may lack.
+struct AcceptedOmissions {
+  bool tags = false;
+  bool encryption = false;
+};
+
 class PageComparison {
  public:
   PageComparison(Environment env, meta::MetaService& meta, const VerifyRequest& request,
-                 RemoteBucket remote)
-      : env_(env), meta_(meta), request_(request), remote_(std::move(remote)) {}
+                 RemoteBucket remote, AcceptedOmissions accepted)
+      : env_(env),
+        meta_(meta),
+        request_(request),
+        remote_(std::move(remote)),
+        accepted_(accepted) {}
 
   Task<Result<Comparison>> compare_local_page(std::string marker) {
     PREDA_CO_CHECK(from_destination(co_await remote_.ping()));
@@ -109,9 +120,10 @@ class PageComparison {
       Result<RemoteObject> replica = co_await remote_.head(key);
       if (!replica && replica.error().code == ErrorCode::Unavailable)
         co_return from_destination(std::move(replica)).error();
-      const ReplicaLabels labels{request_.incarnation, key};
+      const ReplicaLabels labels{request_.origins, key};
       if (replica && !labels.is_replica_of(*replica, record))
         times.replica_ms = labels.time_ms_of(*replica);
+      if (replica && labels.is_inherited(*replica)) times.promoted_ms = request_.promoted_ms;
     }
     PREDA_CO_TRY(const bool is_lost, co_await is_lost_by_restore(meta_, times, deadline()));
     if (is_lost) {
@@ -128,14 +140,44 @@ class PageComparison {
     Difference difference{key, replica.exists ? "different" : "missing",
                           describe_difference(key, record, replica)};
     if (!difference.detail.empty() || is_bare_folder(key, replica)) co_return difference;
-    PREDA_CO_TRY(const Fields tags, co_await remote_.fetch_tags(key, replica.version_id));
-    if (tags != s3::tags_of(record)) difference.detail = "the tags differ";
+    PREDA_CO_TRY(const bool is_hidden, co_await is_unlisted(key));
+    Result<Fields> tags = co_await remote_.fetch_tags(key, replica.version_id);
+    const bool has_no_tagging = !tags && tags.error().code == ErrorCode::Unsupported;
+    if (has_no_tagging) tags = Fields{};
+    if (!tags) co_return tags.error();
+    const bool has_other_tags = *tags != s3::tags_of(record);
+    if (is_hidden)
+      difference.detail =
+          "the destination does not list it, because a parent folder has the name of an object. "
+          "Rename one of them";
+    else if (has_other_tags && !(tags->empty() && (has_no_tagging || accepted_.tags)))
+      difference.detail = "the tags differ";
+    else if (has_other_tags || (record.encryption.is_encrypted() && !replica.is_encrypted))
+      ++found_.adapted;
     co_return difference;
+  }
+
+  // MinIO serves f/g beside f, but does not list it, so a copy of the bucket would omit it.
+  Task<Result<bool>> is_unlisted(const std::string& key) {
+    for (auto end = key.find('/', 1); end < key.size() - 1; end = key.find('/', end + 1)) {
+      const std::string parent = key.substr(0, end);
+      if (leaves_bucket(parent) || parent.ends_with('/')) break;
+      if (!is_object_.contains(parent)) {
+        const Result<RemoteObject> found = co_await remote_.head(parent);
+        if (!found && found.error().code == ErrorCode::Unavailable) co_return found.error();
+        is_object_[parent] = found && (found->exists || found->is_delete_marker);
+      }
+      if (!is_object_[parent]) continue;
+      const copy::ListMarker below{.prefix = parent + "/"};
+      PREDA_CO_TRY(const auto page, co_await remote_.list(below, 2));
+      if (page.versions.empty() && !page.next) co_return true;
+    }
+    co_return false;
   }
 
   const char* describe_difference(const std::string& key, const ObjectRecord& record,
                                   const RemoteObject& replica) const {
-    const ReplicaLabels labels{request_.incarnation, key};
+    const ReplicaLabels labels{request_.origins, key};
     if (replica.is_delete_marker) return "the destination has a delete marker";
     if (!replica.exists) return "the destination has no object with this key";
     if (record.size_bytes == 0 && is_bare_folder(key, replica)) return "";
@@ -143,7 +185,7 @@ class PageComparison {
       return labels.time_ms_of(replica) > record.last_modified_ms
                  ? kLaterReplica
                  : "the destination has another object";
-    if (record.encryption.is_encrypted() && !replica.is_encrypted)
+    if (record.encryption.is_encrypted() && !replica.is_encrypted && !accepted_.encryption)
       return "the replica is not encrypted";
     const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
     if (missing_lock(record.lock, replica.lock, now_ms) != ObjectLock{}) return "the lock differs";
@@ -159,7 +201,7 @@ class PageComparison {
     Result<RemoteObject> replica = co_await remote_.head(key);
     if (!replica && replica.error().code == ErrorCode::Unavailable)
       co_return from_destination(std::move(replica)).error();
-    if (replica && ReplicaLabels{request_.incarnation, key}.is_own(*replica))
+    if (replica && ReplicaLabels{request_.origins, key}.is_own(*replica))
       found_.differences.push_back({key, "extra", "the object does not exist here"});
     co_return Result<void>{};
   }
@@ -180,6 +222,8 @@ class PageComparison {
   meta::MetaService& meta_;
   const VerifyRequest& request_;
   RemoteBucket remote_;
+  AcceptedOmissions accepted_;
+  std::map<std::string, bool> is_object_;  // at the destination, by the name of a folder
   std::vector<std::string> keys_;
   Comparison found_;
 };
@@ -201,11 +245,13 @@ Task<Result<Comparison>> verify_page(Environment env, meta::MetaService* meta,
   PREDA_CO_TRY(const auto page, co_await meta->fetch(query, deadline));
   if (!page.has_destination())
     co_return make_error(ErrorCode::NotFound, "the bucket no longer has this destination");
-  PREDA_CO_TRY(const ServiceSpec spec,
+  PREDA_CO_TRY(const TargetService service,
                co_await fetch_service(*meta, page.destination(), request.account_id, deadline));
   ServicePool services{env, kOperatorIdleTimeout};
-  PREDA_CO_TRY(RemoteBucket remote, services.open(spec, page.destination().bucket()));
-  PageComparison comparison{env, *meta, request, std::move(remote)};
+  PREDA_CO_TRY(RemoteBucket remote, services.open(service.spec, page.destination().bucket()));
+  const AcceptedOmissions accepted{has_omitted(page.destination(), meta::Omission::tags),
+                                   service.accepts_plaintext};
+  PageComparison comparison{env, *meta, request, std::move(remote), accepted};
   if (side == kLocalSide) co_return co_await comparison.compare_local_page(*marker);
   co_return co_await comparison.compare_remote_page(*marker);
 }

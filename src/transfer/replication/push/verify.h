@@ -7,6 +7,7 @@
 
 #include "env/environment.h"
 #include "meta/meta_service.h"
+#include "meta/replication.h"
 
 namespace predastore::push {
 
@@ -16,6 +17,8 @@ struct VerifyRequest {
   std::string account_id{};  // of the bucket's owner
   std::uint32_t destination = 0;
   std::string token{};  // empty for the first page
+  meta::ReplicaOrigins origins{};
+  std::int64_t promoted_ms = 0;
 };
 
 struct Difference {
@@ -30,6 +33,7 @@ struct Comparison {
   std::vector<Difference> differences{};
   std::optional<std::string> token{};  // absent on the last page
   std::uint64_t unselected = 0;        // by the rules, or not yet by a scan
+  std::uint64_t adapted = 0;           // equal, except for omitted tags or encryption
 };
 
 // Compares one page of current objects with their replicas, and changes nothing. The last pages
