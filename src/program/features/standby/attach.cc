@@ -42,7 +42,7 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
       {host.env, host.meta, shared.key_service, &host.identities, &sources},
       {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
   context.mirror.region = host.options.config.region;
-  context.mirror.install_replication = replication::install_rules;
+  context.mirror.install_replication = replication::continue_rules;
   copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
                                    host.meta};
   workers.message = rpc::MessageType::standby_order;

@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "access/bucket/bucket_access.h"
+#include "base/parse.h"
 #include "copy/settings/translation.h"
 #include "meta/feed.h"
+#include "meta/lifecycle.h"
+#include "meta/replication.h"
 #include "meta/standby.h"
 #include "s3wire/names.h"
 #include "standby/mirror/bucket_installer.h"
@@ -179,6 +182,12 @@ Task<Result<std::string>> mirror_settings(MirrorContext context, BucketRecord bu
                                           Origin* origin, OriginBucket source, MirrorTimes times) {
   PREDA_CO_TRY(OriginSettings sent, co_await origin->fetch_settings(source));
   if (sent.digest != source.settings_digest) times.advance_to_now(context);
+  const auto rules = sent.values.find(std::string{meta::kReplicationDocument});
+  if (rules != sent.values.end()) {
+    const Incarnation incarnation{parse_integer<std::uint64_t>(source.incarnation).value_or(0)};
+    meta::ensure_handover(rules->second, incarnation,
+                          sent.values.contains(meta::kLifecycleDocument));
+  }
   PREDA_CO_TRY(BucketState state, accept_bucket_state(std::move(sent.values), bucket.name));
   state.owner = std::move(source.owner);
   if (source.region != bucket.region)
