@@ -46,7 +46,7 @@ class Pair:
         ca = ("--ca-file", store.ca_file) if store.ca_file else ()
         self.run("target", "add", self.target, url, *ca, "--replace")
 
-    def start(self, through: Store | None = None) -> None:
+    def start(self, through: Store | None = None, existing: str = "Enabled") -> None:
         self.set_target(through or self.remote)
         enabled = "<Status>Enabled</Status>"
         self.local.configure(
@@ -54,7 +54,7 @@ class Pair:
             "replication",
             f"<ReplicationConfiguration><Role/><Rule>{enabled}<Priority>1</Priority><Filter/>"
             f"<DeleteMarkerReplication>{enabled}</DeleteMarkerReplication>"
-            f"<ExistingObjectReplication>{enabled}</ExistingObjectReplication>"
+            f"<ExistingObjectReplication><Status>{existing}</Status></ExistingObjectReplication>"
             f"<Destination><Bucket>arn:aws:s3:::{self.target}</Bucket></Destination>"
             "</Rule></ReplicationConfiguration>",
         )
@@ -87,6 +87,11 @@ class Pair:
 
         what = f"the replication has {text} {wanted}"
         return matching(harness.wait_for(what, poll, TIMEOUT, until=matching))[0]
+
+    def omitted(self, **wanted: object) -> dict[str, int]:
+        """Waits until nothing is pending."""
+        status = self.wait(state="current", **wanted)
+        return {each["feature"]: each["changes"] for each in status["omitted"]}
 
     def differences(self) -> dict[str, str]:
         done = self.run("replication", "verify", self.name, "--json", check=False)

@@ -150,6 +150,39 @@ class Replication(OneServerTest):
         own = browser.request("GET", "v1/replication/buckets/theirs").json()
         self.assertEqual((own["usable_arns"], own["destinations"]), ([], []))
 
+    def test_only_a_permitted_sender_exempts_an_object(self) -> None:
+        put_rules(self.s3, "data", rule("dr"))
+        label = {"predastore-source": "elsewhere"}
+        self.put("copied back", Metadata=label)
+        self.wait_until(state="current", sent=1)
+
+        def send(name: str, *actions: str) -> str:
+            """As a sender of an older release."""
+            s3 = self.client("s3", self.user(name, statement("Allow", actions)))
+            agent = {"User-Agent": "predastore-replication"}
+            s3.meta.events.register(
+                "before-send", lambda request, **_: request.headers.update(agent)
+            )
+            return outcome(lambda: s3.put_object(Bucket="data", Key=name, Metadata=label))
+
+        self.assertEqual(send("writer", "s3:PutObject"), DENIED)
+        self.assertEqual(send("sender", "s3:PutObject", "s3:ReplicateObject"), "ok")
+        self.assertEqual((self.status_of("sender"), self.replicas()), ("REPLICA", ["copied back"]))
+
+    def test_a_target_with_temporary_keys(self) -> None:
+        user = self.user("sender", statement("Allow", "s3:*"))
+        session = self.client("sts", user).get_session_token()["Credentials"]
+        (self.base / "token").write_text(session["SessionToken"])
+        url = target_url(self.client("s3", session), "co*")
+        self.cli("target", "add", "temporary", url, "--token-file", self.base / "token")
+        self.assertIn("--bucket", self.cli("target", "test", "temporary").stderr)
+        self.assert_fails("does not cover", "target", "test", "temporary", "--bucket", "data")
+        self.cli("target", "test", "temporary", "--bucket", "copy")
+        put_rules(self.s3, "data", rule("temporary/copy"))
+        self.put("key")
+        self.wait_until(state="current", sent=1)
+        self.assertEqual(self.replicas(), ["key"])
+
     def test_targets(self) -> None:
         self.assertEqual(self.target["arn"], "arn:aws:s3:::dr")
         self.assertNotIn(ROOT["SecretAccessKey"], str(self.query("target", "ls")))

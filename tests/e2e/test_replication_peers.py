@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Replication to a real MinIO and a real SeaweedFS."""
+"""Replication to a real MinIO, SeaweedFS and Garage, and to the limits of AWS, R2 and B2."""
 
 import base64
 import hashlib
 import unittest
 from typing import Any
 
+import cloud_limits
 import harness
 import minio_server
 import peer_servers
@@ -13,6 +14,7 @@ from containers import HAS_MICROMAMBA
 from harness import MIB, Pattern
 from replication_pair import Pair
 from s3_store import Store
+from source_proxy import SourceProxy
 from standby_lab import Site, SiteTest
 
 SSE = "x-amz-server-side-encryption"
@@ -24,6 +26,8 @@ HEADERS = {
     "x-amz-meta-colour": "dark blue",
 }
 TAGS = b"<Tagging><TagSet><Tag><Key>stage</Key><Value>later</Value></Tag></TagSet></Tagging>"
+TAGGED = {"x-amz-tagging": "stage=first"}
+COLD = {"x-amz-storage-class": "STANDARD_IA"}
 
 
 class Cases:
@@ -114,6 +118,8 @@ class Cases:
                 self.assertEqual(pair.replica(key), key.encode())
             differences = pair.differences()
             differences.pop("c", None)  # SeaweedFS answers its HEAD with 404 once c/d exists.
+            if isinstance(self, Minio):  # It does not list c/d beside c.
+                self.assertEqual(differences.pop("c/d"), "different")
             self.assertEqual(set(differences.values()), {"skipped"})
 
 
@@ -125,6 +131,15 @@ class Minio(Cases.AnyPeer):
         server = minio_server.MinioServer(has_tls=True)
         cls.addClassCleanup(server.close)
         cls.remote = server.store
+
+    def test_a_storage_class_that_it_rejects_is_omitted(self) -> None:
+        pair = self.pair("classes", versioning="Enabled")
+        pair.start()
+        (warning,) = self.source.query("target", "test", pair.name)["warnings"]
+        self.assertIn("lacks the storage class", warning)
+        pair.put("cold", b"data", COLD | TAGGED)
+        self.assertEqual(pair.omitted(sent=1), {"storage_class": 1})
+        pair.assert_equal()
 
     def test_rejected_and_renamed_keys_leave_nothing_behind(self) -> None:
         pair = self.pair("names")
@@ -181,6 +196,74 @@ class SeaweedFs(Cases.AnyPeer):
         for key in aliases:
             pair.delete(key)
         pair.assert_equal()
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
+class Garage(SiteTest):
+    def test_the_region_is_found_and_dropped_features_are_reported(self):
+        pair = Pair(self.site(), self.enterContext(peer_servers.Garage()).store, "data")
+        pair.start()
+        self.assertIn("does not store tags", pair.run("target", "test", pair.name).stderr)
+        pair.put("tagged", b"data", TAGGED | COLD)
+        pair.local.put_parts(pair.name, "parts", PARTS, HEADERS)
+        self.assertEqual(pair.omitted(sent=2), {"tags": 1, "storage_class": 1})
+        pair.local.call("PUT", pair.name, "parts", query={"tagging": ""}, body=TAGS)
+        self.assertEqual(pair.omitted(sent=3)["tags"], 2)
+        self.assertTrue(pair.replica("parts") == b"".join(PARTS.values()))
+        self.assertIn("lacks: 2", pair.run("replication", "verify", pair.name).stdout)
+        listing = pair.remote.call("GET", pair.copy, query={"list-type": "2"})
+        self.assertNotIn(b"predastore-probe", listing.body)
+
+
+@unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
+class Clouds(SiteTest):
+    """A proxy adds a provider's limits to MinIO."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.source = cls.shared_site()
+        cls.minio = minio_server.MinioServer()
+        cls.addClassCleanup(cls.minio.close)
+
+    def started(self, name, limits):
+        self.proxy = SourceProxy(self.minio.store, self.source)
+        self.addCleanup(self.proxy.close)
+        self.enterContext(self.proxy.applying(limits))
+        pair = Pair(self.source, self.minio.store, name)
+        pair.start(self.proxy.store)
+        return pair
+
+    def test_aws_demands_its_region_and_its_endpoint(self):
+        pair = self.started("aws", cloud_limits.aws)
+        pair.run("target", "test", pair.name)
+        pair.put("key", b"data", TAGGED)
+        self.assertEqual(pair.omitted(sent=1), {})
+        pair.assert_equal()
+        with self.proxy.applying(cloud_limits.aws_at_other_endpoint):
+            tested = pair.run("target", "test", pair.name, check=False)
+        self.assertEqual(tested.returncode, 1)
+        self.assertIn("the bucket is in eu-west-1", tested.stderr)
+
+    def test_r2_and_b2_get_objects_without_tags(self):
+        for name, limits in ("at-r2", cloud_limits.R2()), ("at-b2", cloud_limits.b2):
+            pair = self.started(name, limits)
+            self.assertIn("does not store tags", pair.run("target", "test", name).stderr)
+            pair.put("key", b"data", TAGGED | {"x-amz-website-redirect-location": "/other"})
+            self.assertEqual(pair.omitted(sent=1), {"tags": 1, "redirect": 1})
+            pair.local.call("PUT", name, "key", query={"tagging": ""}, body=TAGS)
+            self.assertEqual(pair.omitted(sent=2)["tags"], 2)
+            self.assertIn("omitted the tags", pair.run("replication", "status", name).stdout)
+            pair.assert_equal()
+
+    def test_r2_rejects_unequal_parts_only_for_the_first_object(self):
+        limits = cloud_limits.R2()
+        pair = self.started("unequal", limits)
+        parts = {1: PARTS[1], 2: PARTS[1] + b"longer"}
+        for count, key in enumerate(("first", "second"), 1):
+            pair.local.put_parts(pair.name, key, parts)
+            self.assertEqual(pair.omitted(sent=count), {"part_sizes": count})
+            self.assertTrue(pair.replica(key) == parts[1] + parts[2])
+        self.assertEqual(limits.rejected_keys, {"first"})
 
 
 if __name__ == "__main__":
