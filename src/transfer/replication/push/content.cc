@@ -3,42 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "copy/versions/local_range.h"
 #include "digest/hash.h"
 
 namespace predastore::push {
 namespace {
 
 constexpr std::uint64_t kLocalReadBytes = std::uint64_t{2} << 20;
-
-// Reads a range of a local version on demand.
-class LocalRange final : public copy::SourceBody, private object::BodySink {
- public:
-  LocalRange(object::ObjectReader& reader, std::uint64_t first_byte, std::uint64_t size_bytes)
-      : reader_(reader), next_(first_byte), end_(first_byte + size_bytes) {}
-
-  Task<Result<Buffer>> read(std::size_t max_bytes) override {
-    if (unread_.empty() && next_ < end_) {
-      const ByteRange range{next_, std::min(end_, next_ + kLocalReadBytes) - 1};
-      PREDA_CO_CHECK(co_await reader_.send(range, *this));
-      next_ = range.last + 1;
-      unread_ = std::exchange(received_, {}).flatten();
-    }
-    const std::size_t size_bytes = std::min(max_bytes, unread_.size());
-    co_return std::exchange(unread_, unread_.slice(size_bytes)).slice(0, size_bytes);
-  }
-
- private:
-  Task<Result<void>> write(Buffer bytes) override {
-    received_.append(std::move(bytes));
-    co_return Result<void>{};
-  }
-
-  object::ObjectReader& reader_;
-  std::uint64_t next_;
-  std::uint64_t end_;
-  BufferChain received_;
-  Buffer unread_;
-};
 
 // Applies the rate limit, and aborts the request once the order is cancelled.
 class PartBody final : public outbound::Body {
@@ -55,7 +26,7 @@ class PartBody final : public outbound::Body {
 
  private:
   copy::OrderScope& scope_;
-  LocalRange range_;
+  copy::LocalRange range_;
 };
 
 }  // namespace
@@ -65,7 +36,7 @@ std::unique_ptr<outbound::Body> LocalContent::open(copy::SourcePart range) {
 }
 
 Task<Result<std::string>> LocalContent::compute_md5(copy::SourcePart range) {
-  LocalRange bytes{reader_, range.first_byte, range.size_bytes};
+  copy::LocalRange bytes{reader_, range.first_byte, range.size_bytes};
   digest::Md5 md5;
   for (;;) {
     PREDA_CO_CHECK(scope_.check_wanted());
