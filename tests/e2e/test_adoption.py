@@ -3,6 +3,7 @@
 
 import re
 import shutil
+import subprocess
 import unittest
 
 import harness
@@ -61,6 +62,33 @@ class Adoption(unittest.TestCase):
         self.assertEqual(machines.path(1, "etc/ca.key").stat().st_uid, 0)
         machines.start(1)
         self.verify(1)
+
+    def test_a_rolled_back_system_disk_regains_its_drives_and_master_keys(self):
+        machines = self.install(1, drives="ab")
+        machines.stop(1)
+        subprocess.run(["tar", "cSf", "snapshot", "etc", "lib"], cwd=machines.path(1), check=True)
+        machines.start(1)
+        machines.erase(1, "mnt/c")
+        machines.run(1, "drive", "add", "/mnt/c")
+        machines.run(1, "kms", "key", "create", "newer")
+        self.ledger.put(machines.boto3(1), "data", "newer", Pattern(3, 200 * KIB),
+                        ServerSideEncryption="aws:kms", SSEKMSKeyId="newer")
+        saved = machines.path(1, "mnt/a/metadata/node/predastore.toml")
+        wait_for("the drive is saved", lambda: "/mnt/c" in saved.read_text())
+        machines.wait_healthy()
+        machines.stop(1)
+        machines.erase(1, "etc", "lib")
+        subprocess.run(["tar", "xf", "snapshot"], cwd=machines.path(1), check=True)
+
+        machines.spawn(1)
+        config = machines.path(1, "etc/predastore.toml")
+        wait_for("the server configures the drive, or rejects its metadata",
+                 lambda: "/mnt/c" in config.read_text() or machines.servers[1].poll())
+        machines.stop(1)
+        machines.run(1, "recover", "--yes")
+        machines.start(1)
+        self.ledger.verify(machines.boto3(1))
+        self.assertIn("/mnt/c", saved.read_text())
 
     def test_a_node_needs_a_certificate_and_all_nodes_can_change_their_ca(self):
         machines = self.install(3, drives="ab")

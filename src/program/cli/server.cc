@@ -7,12 +7,13 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <sstream>
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
+#include "cli/drives/newer_files.h"
 #include "cli/drives/start_checks.h"
-#include "cli/drives/start_plan.h"
 #include "cli/joining/console_notice.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
@@ -28,17 +29,43 @@ namespace {
 
 constexpr std::uint64_t kLogFileMaxBytes = 64 * 1024 * 1024;
 
+Result<void> take_saved_copy(const std::string& path, const std::string& text) {
+  const Result<void> written = [&] {
+    const auto stored = node::load_text(path);
+    if (!stored) return write_new_file(path, text, true);
+    // The temporary file of replace_file() is not private.
+    return path.ends_with(".key") ? drives::rewrite_file(path, *stored, text)
+                                  : replace_file(path, text);
+  }();
+  if (!written)
+    return make_error(
+        written.error().code,
+        written.error().detail +
+            ". The drives have a newer configuration: run `predastore recover` as root");
+  if (!path.ends_with(drives::kPreviousConfigFile))
+    fmt::print(stderr, "{} was older than its saved copy: updated it\n", path);
+  return {};
+}
+
 // Changes nothing unless the drives pass all checks.
 Result<node::Config> survey_drives(node::Config config, const std::string& text) {
   DriveSurvey survey;
-  PREDA_TRY(const std::string newest, with_newest_drives(survey, text, config));
-  if (newest != text) config = node::check_config(newest, config.path).config.value();
+  PREDA_TRY(const NewerFiles newer, find_newer_files(survey, text, config));
+  const bool is_outdated = newer.config_text != text;
+  if (is_outdated) config = node::check_config(newer.config_text, config.path).config.value();
   PREDA_CHECK(survey.check(config));
-  if (newest != text) {
+  if (is_outdated || !newer.others.empty()) {
     PREDA_CHECK(check_not_running(survey, config));
+  }
+  if (is_outdated) {
     PREDA_CHECK(check_has_metadata(survey, config));
-    PREDA_CHECK(replace_file(config.path, newest));
-    fmt::print(stderr, "{} was older than its saved copy: updated the drives\n", config.path);
+  }
+  for (const auto& [name, contents] : newer.others) {
+    PREDA_CHECK(
+        take_saved_copy(std::filesystem::path{config.path}.replace_filename(name), contents));
+  }
+  if (is_outdated) {
+    PREDA_CHECK(take_saved_copy(config.path, newer.config_text));
   }
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = find_read_only_reason(survey, config);
@@ -134,6 +161,8 @@ int serve(const std::string& config_file, const node::StartupOptions& startup,
     return kExitConfig;
   }
   PREDA_TRY_EXIT(kExitFailed, auto config, survey_drives(*std::move(check.config), text));
+  if (::access(config.key_file.c_str(), F_OK) != 0 && errno == ENOENT)
+    fmt::print(stderr, "{} is missing. If it is lost, run `predastore recover`\n", config.key_file);
   config.startup = startup;
   return serve(std::move(config), log_file);
 }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/members/members_file.h"
-#include "digest/crc.h"
 #include "drives/mount_points.h"
 #include "telemetry/log.h"
 
@@ -26,12 +25,6 @@ Result<void> check_still_at(const DriveId& id, const std::string& directory) {
   const auto identity = load_drive_identity(directory);
   if (identity && identity->drive == id) return {};
   return make_error(ErrorCode::Io, "drive.id is unreadable or names another drive");
-}
-
-std::uint64_t startup_checksum(const StartupFiles& files) {
-  std::string all = files.home;
-  for (const auto& [name, text] : files.contents) all.append(name).append(text);
-  return digest::crc32(as_bytes(all));
 }
 
 // A stolen drive must not admit a machine to a cluster. With `server DIR`, the keys are on a data
@@ -164,6 +157,9 @@ Task<void> NodeSaver::save() {
     auto store = [id = target.id, directory = target.directory, map, files, gets_files, keys,
                   is_start = completed_ == 0]() -> Result<void> {
       PREDA_CHECK(check_still_at(id, directory));
+      if (files && gets_files && is_start) {
+        PREDA_CHECK(keep_previous_config(*files, directory));
+      }
       if (files && gets_files) {
         PREDA_CHECK(save_files(*files, directory, keys));
       }

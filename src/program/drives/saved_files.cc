@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "digest/crc.h"
 #include "drives/mount_points.h"
 #include "env/open_path.h"
 
@@ -150,6 +151,19 @@ Result<StartupFiles> load_saved_files(const std::string& drive) {
   PREDA_TRY(StartupFiles files, load_home_files(drive + kSavedDirectory));
   PREDA_TRY(files.home, read_exactly(drive + kSavedDirectory + "/" + kHomePathFile));
   return files;
+}
+
+std::uint64_t startup_checksum(const StartupFiles& files) {
+  std::string all = files.home;
+  for (const auto& [name, text] : files.contents) all.append(name).append(text);
+  return digest::crc32(as_bytes(all));
+}
+
+Result<void> keep_previous_config(const StartupFiles& files, const std::string& drive) {
+  const std::string directory = drive + kSavedDirectory;
+  const auto saved = read_exactly(directory + "/" + kHomeConfigFile);
+  if (!saved || *saved == files.contents.at(kHomeConfigFile)) return {};
+  return store_private_file(directory, kPreviousConfigFile, *saved);
 }
 
 Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 namespace predastore::drives {
 
 inline constexpr const char* kHomeConfigFile = "predastore.toml";
+inline constexpr const char* kPreviousConfigFile = "predastore.toml.previous";
 inline constexpr const char* kMembersFile = "predastore.toml.members";
 inline constexpr const char* kHomePathFile = "home";              // only among the saved files
 inline constexpr const char* kSavedDirectory = "/metadata/node";  // beneath a drive
@@ -39,6 +41,11 @@ struct SavedKeys {
 // no permission to read are left out.
 Result<StartupFiles> load_home_files(const std::string& home);
 Result<StartupFiles> load_saved_files(const std::string& drive);
+
+std::uint64_t startup_checksum(const StartupFiles& files);  // for DriveMap::files_checksum
+
+// Copies a saved configuration that differs from `files`: a rollback can look like an edit.
+Result<void> keep_previous_config(const StartupFiles& files, const std::string& drive);
 
 // Both write only the files that differ, and can be repeated after a crash. A restore never
 // overwrites a file.

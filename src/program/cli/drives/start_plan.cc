@@ -3,22 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <utility>
 
 #include "cli/drives/drive_matching.h"
+#include "cli/drives/newer_files.h"
 #include "drives/drive_sections.h"
 #include "drives/new_drive.h"
 
 namespace predastore::cli {
 namespace {
-
-// Drives inside the home directory move with it.
-bool is_in_home(const node::Config& config, const std::string& directory) {
-  const std::filesystem::path file{drives::absolute_path(config.path)};
-  return drives::is_beneath(drives::absolute_path(directory), file.parent_path().string());
-}
 
 class StartPlanner {
  public:
@@ -247,36 +241,6 @@ class StartPlanner {
 Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
                                             const std::vector<std::string>& directories) {
   return StartPlanner{survey, directories}.run();
-}
-
-Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
-                                       const node::Config& config) {
-  survey.read_all(config);
-  std::vector<std::string> directories{config.data_dir};
-  for (const node::DriveEntry& drive : node::drives_of(config))
-    directories.push_back(drive.directory);
-  const shard::DriveMap* own = nullptr;
-  for (const std::string& directory : directories) {
-    const std::optional<shard::DriveMap>& map = survey.at(directory).map;
-    if (!map || map->node != config.node_id || !is_in_home(config, directory)) continue;
-    if (own == nullptr || map->generation > own->generation) own = &*map;
-  }
-  const DirectoryContents* const newest = survey.newest_saved_files(config.node_id);
-  if (own == nullptr || newest == nullptr || !newest->map || !newest->saved_files) return text;
-  if (newest->map->generation <= own->generation ||
-      newest->map->files_checksum == own->files_checksum)
-    return text;
-  // The configuration was written after that map if it names a drive that the map does not have.
-  for (const node::DriveEntry& drive : config.drives) {
-    if (!is_in_home(config, drive.directory) &&
-        !own->drives.contains(drives::absolute_path(drive.directory)))
-      return text;
-  }
-  PREDA_TRY(const node::Config saved, parse_startup_files(*newest->saved_files));
-  const bool is_same = std::ranges::equal(saved.drives, config.drives, {}, &node::DriveEntry::place,
-                                          &node::DriveEntry::place);
-  if (is_same || saved.drives.empty()) return text;
-  return drives::with_only_drives(std::move(text), config, saved.drives);
 }
 
 }  // namespace predastore::cli

@@ -22,9 +22,4 @@ struct StartPlan {
 Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
                                             const std::vector<std::string>& directories);
 
-// If the disk with the configuration was rolled back past a drive change: `text` with the drives of
-// the newest saved configuration. Otherwise `text`.
-Result<std::string> with_newest_drives(DriveSurvey& survey, std::string text,
-                                       const node::Config& config);
-
 }  // namespace predastore::cli

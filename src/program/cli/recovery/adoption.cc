@@ -14,6 +14,7 @@
 
 #include "base/host_port.h"
 #include "base/text.h"
+#include "cli/drives/newer_files.h"
 #include "cli/drives/start_checks.h"
 #include "cli/installed.h"
 #include "cli/joining/host_check.h"
@@ -59,6 +60,7 @@ class AdoptionPlanner {
     is_interrupted_ = survey_.at(files_.home).names.contains(kAdoptionMark);
     PREDA_CHECK(load_configuration());
     const std::string original = text_;
+    PREDA_TRY(NewerFiles newer, undo_rollback());
     if (is_lost_ || !options_.drives.empty()) {
       PREDA_TRY(text_, with_found_drives(survey_, found_, text_, config_, path_));
     }
@@ -67,6 +69,7 @@ class AdoptionPlanner {
     load_members(config_.data_dir);
     PREDA_CHECK(check_drives());
     PREDA_CHECK(add_certificates());
+    files_.contents.merge(newer.others);  // a newly issued certificate wins
     plan_.is_needed = is_lost_ || is_interrupted_ || text_ != original || !files_.contents.empty();
     if (plan_.is_needed) {
       PREDA_CHECK(check_writable_now());
@@ -179,6 +182,16 @@ class AdoptionPlanner {
     text_ = saved_.at(drives::kHomeConfigFile);
     PREDA_TRY(config_, parse_startup_files(*found_.saved));
     return {};
+  }
+
+  Result<NewerFiles> undo_rollback() {
+    if (is_lost_) return NewerFiles{};
+    PREDA_TRY(NewerFiles newer, find_newer_files(survey_, text_, config_));
+    if (newer.config_text != text_ || !newer.others.empty())
+      plan_.lines.push_back(files_.home + " was rolled back; it is updated from the drives");
+    text_ = newer.config_text;
+    PREDA_CHECK(parse());
+    return newer;
   }
 
   Result<void> generate_configuration() {

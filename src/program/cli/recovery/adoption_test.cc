@@ -13,6 +13,7 @@
 #include "cluster/members/members_file.h"
 #include "crypto/self_renewal.h"
 #include "drives/drive_edit.h"
+#include "drives/drive_sections.h"
 
 namespace predastore::cli {
 namespace {
@@ -47,6 +48,8 @@ class AdoptionTest : public ::testing::Test {
   void save(drives::SavedKeys keys = {}) {
     shard::DriveMap map;
     map.node = config_.node_id;
+    map.generation = ++generation_;
+    map.files_checksum = drives::startup_checksum(files_);
     for (const node::DriveEntry& drive : config_.drives) {
       DriveId& id = map.drives[drive.directory];
       id.bytes.fill(static_cast<std::byte>(map.drives.size()));
@@ -65,6 +68,22 @@ class AdoptionTest : public ::testing::Test {
     files_.contents[drives::kMembersFile] = cluster::encode_known_members(
         {config_.cluster_id, {}, {config_.nodes.front(), entry_at({"127.0.0.2"}, "n2")}});
     save();
+  }
+  // `etc` and `lib` return to a time before the drive `c` and a new node key.
+  void roll_back(drives::SavedKeys keys = {}) {
+    fs::copy(at("lib"), at("snapshot"), fs::copy_options::recursive);
+    std::string& config = files_.contents.at(drives::kHomeConfigFile);
+    config = drives::with_drive(config, config_, at("c"), 0).value() + "# newer\n";
+    config_ = parse_startup_files(files_).value();
+    const auto pair =
+        load_authority(at("backup")).value().issue(config_.node_id, {"localhost"}).value();
+    files_.contents["node.pem"] = pair.cert_pem;
+    files_.contents["node.key"] = pair.key_pem;
+    save(keys);
+    fs::remove_all(at("lib"));
+    fs::rename(at("snapshot"), at("lib"));
+    fs::copy(at("backup"), at("etc"));
+    options_.drives.clear();
   }
   std::string at(const std::string& name) const { return base_ + "/" + name; }
   std::string text(const std::string& name) const { return load_text(at(name)).value(); }
@@ -87,6 +106,7 @@ class AdoptionTest : public ::testing::Test {
   }
 
   std::string base_;
+  std::uint64_t generation_ = 0;
   drives::StartupFiles files_;
   node::Config config_;
   AdoptionOptions options_;
@@ -212,6 +232,32 @@ TEST_F(AdoptionTest, drives_without_a_configuration_get_the_defaults) {
   EXPECT_EQ(adopted().drives.size(), 3U);
   EXPECT_EQ(adopted().root_key_file, "");
   EXPECT_FALSE(fs::exists(at("lib/meta")));
+}
+
+TEST_F(AdoptionTest, a_rolled_back_system_disk_gets_the_newer_files) {
+  roll_back();
+  options_.drives = {at("c")};
+  ASSERT_EQ(run(), "");
+  for (const auto& [name, contents] : files_.contents) EXPECT_EQ(text("etc/" + name), contents);
+  EXPECT_EQ(text("etc/predastore.toml.previous"), text("backup/predastore.toml"));
+  EXPECT_FALSE(plan_adoption(options_).value().is_needed);
+}
+
+TEST_F(AdoptionTest, a_newer_certificate_does_not_return_without_its_key) {
+  roll_back({.has_cluster_access = false});
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(adopted().drives.size(), 4U);
+  EXPECT_EQ(text("etc/node.pem"), text("backup/node.pem"));
+}
+
+TEST_F(AdoptionTest, an_edit_after_a_rollback_stays_and_the_drives_return) {
+  roll_back();
+  std::ofstream{at("etc/predastore.toml"), std::ios::app} << "# edited\n";
+  ASSERT_EQ(run(), "");
+  EXPECT_EQ(adopted().drives.size(), 4U);
+  EXPECT_THAT(text("etc/predastore.toml"), HasSubstr("# edited"));
+  ASSERT_TRUE(drives::keep_previous_config(drives::load_home_files(at("etc")).value(), at("a")));
+  EXPECT_THAT(text("a/metadata/node/predastore.toml.previous"), HasSubstr("# newer"));
 }
 
 TEST_F(AdoptionTest, a_withheld_node_key_is_deleted_from_the_drives) {
