@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Readers of the change feed on three nodes: permissions, gaps, failures, the CLI and mc."""
 
+import base64
+import hashlib
+import http.client
 import json
 import os
 import signal
@@ -13,6 +16,7 @@ from feed_clients import changes, keys_of, listen, next_message, request_changes
 from harness import wait_for
 from iam_clients import allow, client
 from notification_lab import Receiver, add_target, put_rules, rule
+from one_server import ROOT, OneServerTest
 from s3_store import Store
 
 TIMEOUT = 120
@@ -237,6 +241,34 @@ class ChangeFeed(harness.ClusterTest):
         self.assertNotIn('"error"', watched())
         subprocess.check_output([*mc, "admin", "user", "disable", "root", "app"], env=env)
         wait_for("mc reports the end", lambda: '"error"' in watched(), TIMEOUT)
+
+
+class EncryptedObjects(OneServerTest):
+    def test_a_listener_gets_no_value_that_head_object_refuses(self):
+        self.start(PREDASTORE_TRUSTED_PROXIES="127.0.0.1")
+        root = Store(self.endpoint(), ROOT["AccessKeyId"], ROOT["SecretAccessKey"])
+        self.s3.delete_public_access_block(Bucket="data")
+        resources = ["arn:aws:s3:::data", "arn:aws:s3:::data/*"]
+        public = allow([*READ, "s3:GetObject"], Principal="*", Resource=resources)
+        root.configure("data", "policy", public)
+        anonymous = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
+        self.addCleanup(anonymous.close)
+        anonymous.request("GET", "/data?events=s3:ObjectCreated:*&ping=3600")
+        response = anonymous.getresponse()
+        self.assertEqual(response.status, 200)
+        sse, mark = "x-amz-server-side-encryption", "X-Amz-Meta-Mm-Source-Mtime"
+        customer = {
+            "x-forwarded-proto": "https",
+            f"{sse}-customer-algorithm": "AES256",
+            f"{sse}-customer-key": base64.b64encode(bytes(32)).decode(),
+            f"{sse}-customer-key-md5": base64.b64encode(hashlib.md5(bytes(32)).digest()).decode(),
+        }
+        metadata = {mark: "a", "X-Amz-Meta-Note": "b", "content-type": "a/b"}
+        seen = []
+        for encryption in {sse: "AES256"}, {sse: "aws:kms"}, customer:
+            root.put("data", "key", b"x", metadata | encryption)
+            seen.append(next_message(map(json.loads, response))["s3"]["object"].get("userMetadata"))
+        self.assertEqual(seen, [metadata, None, {mark: "1970-01-01T00:00:00Z"}])
 
 
 if __name__ == "__main__":

@@ -14,6 +14,10 @@ constexpr std::string_view kListVersionsAction = "s3:ListBucketVersions";
 // The time by which `mc mirror --active-active` recognizes its copies. Without it, they circulate.
 constexpr std::string_view kMirrorMark = "mm-source-mtime";
 
+bool has_encryption(const meta::pb::Change& change, EncryptionMode mode) {
+  return static_cast<EncryptionMode>(change.details().encryption_mode()) == mode;
+}
+
 }  // namespace
 
 S3Result<void> check_feed_request(Call& call) {
@@ -99,6 +103,8 @@ bool ReaderAccess::redact(meta::pb::Change& change) {
 // By the tags, owner and ACL that the version had at the change.
 bool ReaderAccess::may_read(const meta::pb::Change& change) {
   if (!change.has_details()) return false;
+  // As for HeadObject, no policy makes such an object public.
+  if (has_encryption(change, EncryptionMode::sse_kms) && signer_.is_anonymous()) return false;
   ObjectRecord record;
   for (const meta::pb::Pair& header : change.details().headers())
     record.headers.emplace(header.key(), header.value());
@@ -111,15 +117,15 @@ void ReaderAccess::redact_metadata(meta::pb::Change& change) {
   const std::string user_agent = change.cause().user_agent();
   change.clear_cause();
   if (is_readable) change.mutable_cause()->set_user_agent(user_agent);
-  // As for HeadObject.
-  const auto mode = static_cast<EncryptionMode>(change.details().encryption_mode());
-  const bool needs_key =
-      mode == EncryptionMode::sse_c || (mode == EncryptionMode::sse_kms && signer_.is_anonymous());
-  if (is_readable && !needs_key) return;
+  if (is_readable && !has_encryption(change, EncryptionMode::sse_c)) return;
   change.clear_details();
   change.clear_content_type();
   for (const meta::pb::Pair& entry : std::exchange(*change.mutable_user_metadata(), {})) {
-    if (is_readable && entry.key() == kMirrorMark) *change.add_user_metadata() = entry;
+    if (!is_readable || entry.key() != kMirrorMark) continue;
+    // Reading the value needs the customer's key, and mc only checks that there is one.
+    meta::pb::Pair& mark = *change.add_user_metadata();
+    mark.set_key(entry.key());
+    mark.set_value("1970-01-01T00:00:00Z");
   }
 }
 
