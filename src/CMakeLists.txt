@@ -76,7 +76,7 @@ predastore_folder(journal COLD USES backup cluster kms meta raft rpc erasure rin
 
 predastore_group(transfer)
 predastore_folder(events USES access meta outbound s3wire http model telemetry env digest base
-                  LINKS Boost::json library::pugixml library::rdkafka library::rabbitmq)
+                  LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq)
 predastore_folder(copy COLD USES events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
                   crypto telemetry env digest base
                   LINKS Boost::json library::pugixml)

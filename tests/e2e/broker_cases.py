@@ -23,6 +23,7 @@ class BrokerTest(OneServerTest):
     broker_class: type[Broker]
     wrong_password_error: str
     missing_destination_error: str
+    greeting = b""  # what the broker sends before the TLS handshake
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -96,7 +97,7 @@ class BrokerTest(OneServerTest):
         return any(int(row[4][9:], 16) for row in rows if port in row[1] and row[3] in states)
 
     def handshake(self, host: str, certificate: str) -> str | None:
-        """Waits until a TLS server that sends no greeting is trusted. Returns the name in SNI."""
+        """Waits until a TLS server is trusted. Returns the name in SNI."""
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(*(self.broker.dir / f"{certificate}.{end}" for end in ("pem", "key")))
         names: list[str | None] = []
@@ -109,6 +110,7 @@ class BrokerTest(OneServerTest):
             for _ in range(5):  # a stalled client can time out
                 with server.accept()[0] as peer, contextlib.suppress(OSError):
                     peer.settimeout(120)
+                    peer.sendall(self.greeting)
                     tls.wrap_socket(peer, server_side=True).close()
                     return names[-1]
         self.fail("no handshake succeeded")

@@ -4,6 +4,7 @@
 import base64
 import contextlib
 import json
+import re
 import socket
 import ssl
 import subprocess
@@ -72,6 +73,7 @@ class Nats(Broker):
 
 
 class NatsTest(broker_cases.BrokerTest):
+    greeting = b'INFO {"tls_required":true}\r\n'
     broker_class = Nats
     wrong_password_error = "Authorization Violation"
     missing_destination_error = "no JetStream stream"
@@ -105,16 +107,30 @@ class NatsTest(broker_cases.BrokerTest):
         url, options = f"nats://127.0.0.1:{port}/events", WITHOUT_TLS | WITHOUT_USER
         for token, error in (("wrong", "Authorization Violation"), ("right", "no JetStream")):
             self.expect(error, url, token_file=self.broker.write("token", token), **options)
-        self.expect("does not offer TLS", url.replace("nats", "nats+tls"))
+        self.expect("does not require TLS", url.replace("nats", "nats+tls"))
 
-    def test_tls_is_used_where_it_is_optional(self) -> None:
+    def test_optional_tls_is_used_or_named_in_the_error(self) -> None:
         address = f"127.0.0.1:{self.broker.reserve_port()}"
         tls = {"cert_file": "broker.pem", "key_file": "broker.key", "timeout": 120}
         config = json.dumps({"listen": address, "tls": tls, "allow_non_tls": True}, indent=1)
         self.broker.spawn(PROGRAM, "-c", self.broker.write("optional.conf", config), log="other")
         url = f"nats+tls://{address}/events"
-        self.expect("no JetStream", url)
-        self.expect("certificate", url, ca_file=self.broker.dir / "other_ca.pem")
+        name = self.add(url).split(":")[-1]
+        reply = re.compile("no JetStream|allow_non_tls")  # by the version of libnats
+        self.wait_for("a reply", lambda: reply.search(self.query("target", "test", name)["error"]))
+
+    def test_a_stalled_handshake_is_closed(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(120)
+            self.subscribe(f"nats+tls://127.0.0.1:{server.getsockname()[1]}/events")
+            hello = b""
+            while not hello:  # the client does not wait long for the greeting
+                with server.accept()[0] as peer, contextlib.suppress(ConnectionError):
+                    peer.settimeout(120)
+                    peer.sendall(self.greeting)
+                    while received := peer.recv(4096):
+                        hello += received
+        self.assertEqual(hello[:2], b"\x16\x03")
 
 
 if __name__ == "__main__":

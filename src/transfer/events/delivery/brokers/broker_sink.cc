@@ -84,7 +84,7 @@ class ConnectionWorker {
   // librabbitmq would stop at the first address that times out.
   Result<void> connect_to(const HostPort& broker, const TlsFiles& tls, std::size_t turn) {
     std::vector<std::string> addresses(1);
-    if (config_.target.type != events::TargetType::kafka) {
+    if (config_.target.type == events::TargetType::amqp) {
       PREDA_TRY(addresses, resolve_broker(broker.host));
     }
     std::vector<std::string> failures;

@@ -13,8 +13,8 @@
 
 namespace predastore::notify {
 
-// A target's certificates as anonymous files in memory. librdkafka drops intermediate
-// certificates unless it reads the chain from a path.
+// A target's certificates as anonymous files in memory. librdkafka and libnats drop intermediate
+// certificates unless they read the chain from a path.
 struct TlsFiles {
   static Result<TlsFiles> open(const events::Target& target);
 
@@ -28,7 +28,7 @@ inline constexpr std::chrono::milliseconds kBrokerConnectTimeout = 5s;
 
 struct BrokerAddress {
   HostPort name;   // for TLS
-  std::string ip;  // empty for Kafka, whose library resolves names
+  std::string ip;  // only for AMQP; the other libraries try each address
 };
 
 // One connection to a broker. It has its own thread, so every call may block, including

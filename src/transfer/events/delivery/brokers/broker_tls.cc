@@ -2,9 +2,17 @@
 
 #include <fmt/format.h>
 #include <openssl/x509v3.h>
+#include <sys/socket.h>
 
 namespace predastore::notify {
 namespace {
+
+thread_local HandshakeGuard* current_handshake_guard = nullptr;
+
+void set_server_name(const SSL* session, void* name) {
+  SSL_ctrl(const_cast<SSL*>(session), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
+           name);
+}
 
 bool load_tls_files(SSL_CTX* context, const TlsFiles& files) {
   const char* identity = files.identity_path.c_str();
@@ -39,8 +47,7 @@ Result<void> BrokerTls::configure(SSL_CTX* context, const std::string& host,
   SSL_CTX_set_ex_data(context, 0, server_name_.empty() ? nullptr : server_name_.data());
   SSL_CTX_set_info_callback(context, [](const SSL* session, int event, int) {
     if (event != SSL_CB_HANDSHAKE_START) return;
-    SSL_ctrl(const_cast<SSL*>(session), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
-             SSL_CTX_get_ex_data(SSL_get_SSL_CTX(session), 0));
+    set_server_name(session, SSL_CTX_get_ex_data(SSL_get_SSL_CTX(session), 0));
   });
   if (!load_tls_files(context, files)) return broker_error("failed to load the certificates");
   return {};
@@ -50,6 +57,35 @@ Result<void> BrokerTls::check_certificate() const {
   if (verify_result_ == X509_V_OK) return {};
   return broker_error(fmt::format("failed to verify the broker's certificate: {}",
                                   X509_verify_cert_error_string(verify_result_)));
+}
+
+HandshakeGuard::HandshakeGuard(const std::string& host) {
+  // OpenSSL calls this for every new session of the process.
+  const auto on_new = [](void* session, void*, CRYPTO_EX_DATA*, int, long, void*) {
+    if (current_handshake_guard != nullptr)
+      SSL_set_info_callback(static_cast<SSL*>(session), on_progress);
+  };
+  [[maybe_unused]] static const int kIndex =
+      SSL_get_ex_new_index(0, nullptr, on_new, nullptr, nullptr);
+  const LibraryHandle<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> ip{a2i_IPADDRESS(host.c_str())};
+  if (!ip) server_name_ = host;
+  current_handshake_guard = this;
+}
+
+HandshakeGuard::~HandshakeGuard() { current_handshake_guard = nullptr; }
+
+void HandshakeGuard::on_progress(const SSL* session, int event, int result) {
+  HandshakeGuard* guard = current_handshake_guard;
+  if (guard == nullptr) return;
+  if (event == SSL_CB_CONNECT_EXIT)
+    guard->has_stalled_ = result <= 0 && BIO_should_retry(SSL_get_rbio(session)) != 0;
+  if (event != SSL_CB_HANDSHAKE_START) return;
+  guard->has_started_ = true;
+  set_server_name(session, guard->server_name_.empty() ? nullptr : guard->server_name_.data());
+  // These limits affect only the handshake: afterwards, the socket does not block.
+  const timeval limit{kBrokerConnectTimeout / 1s, 0};
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
+    ::setsockopt(SSL_get_fd(session), SOL_SOCKET, option, &limit, sizeof limit);
 }
 
 bool certifies_ipv6_broker(ByteSpan certificate_der, std::string_view broker) {

@@ -11,7 +11,6 @@
 #include "env/sync.h"
 #include "events/delivery/brokers/broker_config.h"
 #include "events/delivery/brokers/jetstream_reply.h"
-#include "events/delivery/brokers/nats_frame.h"
 
 namespace predastore::notify {
 namespace {
@@ -35,27 +34,18 @@ TEST(BrokerUrl, omitted_parts_have_defaults) {
   EXPECT_EQ(amqp.routing_key, "b+c&");
 }
 
+TEST(BrokerUrl, an_exchange_type_must_be_known) {
+  EXPECT_TRUE(parse_broker_config(broker_target("amqp://a?exchange=e&exchange_type=topic")));
+  EXPECT_FALSE(parse_broker_config(broker_target("amqp://a?exchange=e&exchange_type=other")));
+}
+
 TEST(BrokerUrl, an_invalid_url_is_rejected_and_not_quoted) {
-  for (const char* url : {"kafka:///t",
-                          "kafka://a",
-                          "kafka://a/t/u",
-                          "kafka://a,b/t",
-                          "kafkas://a/t",
-                          "kafka://a:0/t",
-                          "kafka://u:hidden@a/t",
-                          "kafka://a/t?password=hidden",
-                          "kafka://a/t?sasl=hidden",
-                          "kafka://a/t?broker=",
-                          "nats://a/",
-                          "nats://a/b.*",
-                          "nats://a/b..c",
-                          "nats://a/b%0D%0APUB",
-                          "nats://a/b%00",
-                          "nats://a/b?sasl=plain",
-                          "amqp://a",
-                          "amqp://a?exchange=e&exchange_type=hidden",
-                          "amqp://a?exchange=b&exchange=c",
-                          "amqp://a?routing_key=b.#"}) {
+  for (const char* url :
+       {"kafka:///t", "kafka://a", "kafka://a/t/u", "kafka://a,b/t", "kafkas://a/t",
+        "kafka://a:0/t", "kafka://u:hidden@a/t", "kafka://a/t?password=hidden",
+        "kafka://a/t?sasl=hidden", "kafka://a/t?broker=", "nats://a/", "nats://a/b.*",
+        "nats://a/b..c", "nats://a/b%0D%0APUB", "nats://a/b%00", "nats://a/b?sasl=plain",
+        "amqp://a", "amqp://a?exchange=b&exchange=c", "amqp://a?routing_key=b.#"}) {
     const auto config = parse_broker_config(broker_target(url));
     ASSERT_FALSE(config) << url;
     EXPECT_THAT(config.error().detail, ::testing::Not(::testing::HasSubstr("hidden")));
@@ -80,19 +70,6 @@ TEST(JetStreamReply, only_a_stream_acknowledges_and_only_size_rejects) {
   EXPECT_NE(parse_jetstream_reply(R"({"error":{"err_code":10054}})").value().rejection, "");
   for (const char* reply : {"", "ok", "{}", R"({"error":{"err_code":10077},"stream":"s","seq":0})"})
     EXPECT_FALSE(parse_jetstream_reply(reply)) << reply;
-}
-
-TEST(NatsFrames, a_frame_is_taken_only_when_it_is_complete_and_valid) {
-  std::string input;
-  for (const char c : std::string_view{"HMSG a.7 1 reply 3 5\r\nh\r\n{}\r\n"}) {
-    EXPECT_FALSE(take_nats_frame(input).value());
-    input += c;
-  }
-  const NatsFrame frame = take_nats_frame(input).value().value();
-  EXPECT_EQ(frame.subject + '|' + frame.headers + '|' + frame.body + input, "a.7|h\r\n|{}");
-  for (std::string invalid : {"HTTP/1.1 400\r\n", "MSG a\r\n", "MSG a 1 99999999\r\n",
-                              "HMSG a 1 3 2\r\n", "MSG a 1 1\r\nabc"})
-    EXPECT_FALSE(take_nats_frame(invalid)) << invalid;
 }
 
 // The port refuses connections until the test listens.

@@ -1,169 +1,201 @@
-// A JetStream publish is a request whose reply is the acknowledgement. libnats is not used: its TLS
-// handshake has no timeout, and before 3.9 it lacks SNI and the TLS-first handshake.
+// A JetStream publish is a request whose reply is the acknowledgement. js_PublishAsync() is not
+// used, because its callback can run after its context is destroyed.
 #include <fmt/format.h>
-#include <openssl/rand.h>
+#include <nats/nats.h>
 
-#include <array>
+#include <boost/json/serialize.hpp>
+#include <charconv>
 
-#include "base/json/codec.h"
-#include "base/parse.h"
-#include "base/text.h"
-#include "events/delivery/brokers/broker_socket.h"
+#include "events/delivery/brokers/broker_sink.h"
+#include "events/delivery/brokers/broker_tls.h"
 #include "events/delivery/brokers/brokers.h"
 #include "events/delivery/brokers/jetstream_reply.h"
-#include "events/delivery/brokers/nats_frame.h"
 
 namespace predastore::notify {
-
-struct NatsInfo {
-  bool tls_required = false;
-  bool tls_available = false;
-  bool headers = false;
-  std::uint64_t max_payload = 0;
-};
-BOOST_DESCRIBE_STRUCT(NatsInfo, (), (tls_required, tls_available, headers, max_payload))
-
-struct NatsLogin {
-  std::string name = "predastore";
-  bool verbose = false;
-  std::uint32_t protocol = 1;  // the server then reports the account's size limit
-  bool headers = true;
-  bool no_responders = true;
-  bool tls_required = false;
-  std::optional<std::string> user{};
-  std::optional<std::string> pass{};
-  std::optional<std::string> auth_token{};
-};
-BOOST_DESCRIBE_STRUCT(NatsLogin, (),
-                      (name, verbose, protocol, headers, no_responders, tls_required, user, pass,
-                       auth_token))
-
 namespace {
 
-// A server that is silent for this long expects TLS before its greeting (handshake_first).
-constexpr Duration kNatsGreetingWait = 2s;
+using NatsMessage = LibraryHandle<natsMsg, natsMsg_Destroy>;
+
+Result<void> check_nats(natsStatus status) {
+  if (status == NATS_OK) return {};
+  if (status == NATS_NO_SERVER) return broker_error("the server is unreachable");
+  natsStatus last = NATS_OK;
+  const char* detail = nats_GetLastError(&last);
+  std::string_view text = last == status && detail != nullptr ? detail : natsStatus_GetText(status);
+  // Omit the prefix "(FILE:LINE): ".
+  if (const std::size_t end = text.find("): "); text.starts_with('(') && end != text.npos)
+    text.remove_prefix(end + 3);
+  if (text == "Expected 'PONG', got ''")
+    text = "the server did not complete the login; check whether it requires a client certificate";
+  return broker_error(text);
+}
+
+// libnats copies credentials into a JSON string without escaping them.
+std::string escape_credential(std::string_view text) {
+  const std::string quoted = boost::json::serialize(boost::json::string_view{text});
+  return quoted.substr(1, quoted.size() - 2);
+}
+
+// Runs on a thread of the library, which can outlive the connection.
+struct NatsReplyHandler {
+  std::shared_ptr<Mailbox> mailbox;
+  std::string subject;
+
+  static void on_reply(natsConnection*, natsSubscription*, natsMsg* reply, void* closure) {
+    const NatsMessage owned{reply};
+    const auto& self = *static_cast<NatsReplyHandler*>(closure);
+    std::string_view suffix = natsMsg_GetSubject(reply);
+    suffix.remove_prefix(suffix.rfind('.') + 1);
+    Mailbox::Ticket ticket = 0;
+    if (std::from_chars(suffix.data(), suffix.data() + suffix.size(), ticket).ec == std::errc{})
+      self.mailbox->complete(ticket, self.outcome_of(reply));
+  }
+
+  static void on_closed(void* closure) {
+    const std::unique_ptr<NatsReplyHandler> self{static_cast<NatsReplyHandler*>(closure)};
+    self->mailbox->wake();
+  }
+
+  Result<Receipt> outcome_of(natsMsg* reply) const {
+    if (natsMsg_IsNoResponders(reply)) {
+      return broker_error(fmt::format(
+          "no JetStream stream is available for the subject {}; check that one exists", subject));
+    }
+    const auto size = static_cast<std::size_t>(natsMsg_GetDataLength(reply));
+    return parse_jetstream_reply({natsMsg_GetData(reply), size});
+  }
+};
 
 class NatsConnection final : public BrokerConnection {
  public:
   NatsConnection(const BrokerConfig& config, std::shared_ptr<Mailbox> mailbox)
-      : config_(config), mailbox_(std::move(mailbox)), socket_(*mailbox_) {}
+      : config_(config), mailbox_(std::move(mailbox)) {}
 
   Result<void> open(const BrokerAddress& broker, const TlsFiles& tls) override {
-    PREDA_CHECK(socket_.connect(broker));
-    const bool is_tls_first = config_.uses_tls && !socket_.wait_for_input(kNatsGreetingWait);
-    if (is_tls_first) {
-      PREDA_CHECK(socket_.start_tls(broker.name.host, tls));
+    natsOptions* options = nullptr;
+    PREDA_CHECK(check_nats(natsOptions_Create(&options)));
+    const LibraryHandle<natsOptions, natsOptions_Destroy> owned{options};
+    PREDA_CHECK(configure(options, broker.name));
+    if (config_.uses_tls) {
+      PREDA_CHECK(configure_tls(options, broker.name, tls));
     }
-    PREDA_TRY(const NatsFrame greeting, wait_for_frame());
-    if (greeting.kind != NatsFrame::Kind::info || !decode_json(greeting.body, info_))
-      return broker_error("the server sent no NATS greeting");
-    if (!info_.headers) return broker_error("the server must support headers, as from NATS 2.2");
-    const bool uses_tls = config_.uses_tls || info_.tls_required;
-    if (uses_tls && !is_tls_first) {
-      if (!info_.tls_required && !info_.tls_available)
-        return broker_error("the server does not offer TLS");
-      input_.clear();  // not authenticated
-      PREDA_CHECK(socket_.start_tls(broker.name.host, tls));
-    }
-    return log_in(uses_tls);
+    PREDA_CHECK(connect(options, broker.name.host));
+    return subscribe();
   }
 
   Result<void> step() override {
-    const Result<void> done = exchange();
-    if (done) return {};
-    return broker_error(
-        fmt::format("failed to publish to the subject {}: {}", config_.path, done.error().detail));
-  }
-
- private:
-  Result<void> log_in(bool uses_tls) {
-    const events::Target& target = config_.target;
-    NatsLogin login{.tls_required = uses_tls};
-    if (!target.token.empty()) login.auth_token = target.token;
-    if (!target.user.empty()) login.user = target.user;
-    if (!target.password.empty()) login.pass = target.password;
-    // Unique, so that the reply to another connection cannot acknowledge a message of this one.
-    std::array<unsigned char, 12> id{};
-    if (RAND_bytes(id.data(), sizeof id) != 1) return broker_error("failed to generate an id");
-    inbox_ = fmt::format("_INBOX.{}.", to_hex(std::as_bytes(std::span{id})));
-    PREDA_CHECK(write(fmt::format("CONNECT {}\r\nPING\r\n", encode_json(login))));
-    for (;;) {
-      PREDA_TRY(const NatsFrame frame, wait_for_frame());
-      if (frame.kind == NatsFrame::Kind::pong) return write(fmt::format("SUB {}* 1\r\n", inbox_));
-      PREDA_CHECK(handle(frame));
+    for (const Mailbox::Letter& letter : mailbox_->take_letters()) {
+      if (const Result<void> sent = publish(letter); !sent)
+        return publish_error(sent.error().detail);
     }
-  }
-
-  Result<void> exchange() {
-    std::string requests;
-    for (const Mailbox::Letter& letter : mailbox_->take_letters()) append_request(letter, requests);
-    PREDA_CHECK(write(requests));
-    for (;;) {
-      PREDA_TRY(const auto frame, take_nats_frame(input_));
-      if (!frame) break;
-      PREDA_CHECK(handle(*frame));
-    }
-    mailbox_->wait(socket_.descriptor());
-    return receive();
-  }
-
-  void append_request(const Mailbox::Letter& letter, std::string& out) {
-    const auto headers = fmt::format("NATS/1.0\r\nNats-Msg-Id: {}\r\n\r\n", letter.message.id);
-    const std::size_t size_bytes = headers.size() + letter.message.body.size();
-    if (info_.max_payload != 0 && size_bytes > info_.max_payload)
-      return mailbox_->complete(letter.ticket, too_large_receipt());
-    out += fmt::format("HPUB {} {}{} {} {}\r\n{}{}\r\n", config_.path, inbox_, letter.ticket,
-                       headers.size(), size_bytes, headers, letter.message.body);
-  }
-
-  Result<void> handle(const NatsFrame& frame) {
-    switch (frame.kind) {
-      case NatsFrame::Kind::ping: return write("PONG\r\n");
-      case NatsFrame::Kind::info: return decode_json(frame.body, info_);
-      case NatsFrame::Kind::error:
-        if (!frame.body.starts_with("'Permissions Violation")) return broker_error(frame.body);
-        return broker_error("the user needs permission to publish, and to subscribe to _INBOX.>");
-      case NatsFrame::Kind::message:
-        if (!frame.subject.starts_with(inbox_)) return {};
-        if (const auto ticket = parse_integer<Mailbox::Ticket>(frame.subject.substr(inbox_.size())))
-          mailbox_->complete(*ticket, outcome_of(frame));
-        return {};
-      default: return {};
-    }
-  }
-
-  Result<Receipt> outcome_of(const NatsFrame& reply) const {
-    if (!reply.headers.starts_with("NATS/1.0 503")) return parse_jetstream_reply(reply.body);
-    return broker_error(
-        fmt::format("no JetStream stream is available for the subject {}; check that one exists",
-                    config_.path));
-  }
-
-  Result<NatsFrame> wait_for_frame() {
-    for (;;) {
-      PREDA_TRY(auto frame, take_nats_frame(input_));
-      if (frame) return *std::move(frame);
-      PREDA_CHECK(socket_.wait_for_input(kBrokerConnectTimeout));
-      PREDA_CHECK(receive());
-    }
-  }
-
-  Result<void> receive() {
-    PREDA_TRY(const std::string bytes, socket_.read());
-    input_ += bytes;
+    mailbox_->wait();
+    // The server reports a missing permission for the connection, and sends no reply.
+    const char* unused = nullptr;
+    if (natsConnection_GetLastError(connection_.get(), &unused) == NATS_NOT_PERMITTED)
+      return publish_error("the user needs permission to publish, and to subscribe to _INBOX.>");
+    if (natsConnection_IsClosed(connection_.get())) return publish_error("the connection was lost");
     return {};
   }
 
-  Result<void> write(std::string_view bytes) {
-    return socket_.write(bytes, send_timeout_of(config_.target));
+ private:
+  Result<void> connect(natsOptions* options, const std::string& host) {
+    // Also for nats://, because the library starts TLS if the server requires it.
+    HandshakeGuard guard{host};
+    natsConnection* connection = nullptr;
+    natsStatus status = natsConnection_Connect(&connection, options);
+    if (status == NATS_TIMEOUT && config_.uses_tls && !guard.has_started()) {
+#if NATS_VERSION_NUMBER >= 0x030900
+      PREDA_CHECK(check_nats(natsOptions_TLSHandshakeFirst(options)));
+      status = natsConnection_Connect(&connection, options);
+#else
+      return broker_error(
+          "the server sent no greeting; if it has handshake_first, set that to auto");
+#endif
+    }
+    connection_.reset(connection);
+    if (status == NATS_SSL_ERROR && guard.has_stalled())
+      return broker_error("the TLS handshake timed out");
+    if (status == NATS_SECURE_CONNECTION_WANTED)
+      return broker_error(
+          "the server does not require TLS; enable TLS there, without allow_non_tls");
+    return check_nats(status);
+  }
+
+  Result<void> configure(natsOptions* options, const HostPort& broker) const {
+    const std::string url = "nats://" + broker.to_string();
+    PREDA_CHECK(check_nats(natsOptions_SetURL(options, url.c_str())));
+    PREDA_CHECK(check_nats(natsOptions_SetName(options, "predastore")));
+    PREDA_CHECK(check_nats(natsOptions_SetAllowReconnect(options, false)));
+    PREDA_CHECK(check_nats(natsOptions_SetTimeout(options, kBrokerConnectTimeout.count())));
+    PREDA_CHECK(
+        check_nats(natsOptions_SetWriteDeadline(options, send_timeout_of(config_.target) / 1ms)));
+    PREDA_CHECK(check_nats(natsOptions_SetPingInterval(options, 30s / 1ms)));
+    // The default handler writes to stderr.
+    const auto ignore = [](natsConnection*, natsSubscription*, natsStatus, void*) {};
+    PREDA_CHECK(check_nats(natsOptions_SetErrorHandler(options, ignore, nullptr)));
+    const events::Target& target = config_.target;
+    if (!target.token.empty())
+      return check_nats(natsOptions_SetToken(options, escape_credential(target.token).c_str()));
+    if (target.user.empty()) return {};
+    return check_nats(natsOptions_SetUserInfo(options, escape_credential(target.user).c_str(),
+                                              escape_credential(target.password).c_str()));
+  }
+
+  static Result<void> configure_tls(natsOptions* options, const HostPort& broker,
+                                    const TlsFiles& tls) {
+    PREDA_CHECK(check_nats(natsOptions_SetSecure(options, true)));
+    PREDA_CHECK(check_nats(natsOptions_SetExpectedHostname(options, broker.host.c_str())));
+    if (!tls.ca_path.empty()) {
+      PREDA_CHECK(check_nats(natsOptions_LoadCATrustedCertificates(options, tls.ca_path.c_str())));
+    }
+    if (tls.identity_path.empty()) return {};
+    const char* identity = tls.identity_path.c_str();
+    return check_nats(natsOptions_LoadCertificatesChain(options, identity, identity));
+  }
+
+  Result<void> subscribe() {
+    natsInbox* inbox = nullptr;
+    PREDA_CHECK(check_nats(natsInbox_Create(&inbox)));
+    inbox_ = inbox;
+    natsInbox_Destroy(inbox);
+    auto handler = std::make_unique<NatsReplyHandler>(NatsReplyHandler{mailbox_, config_.path});
+    natsSubscription* replies = nullptr;
+    PREDA_CHECK(
+        check_nats(natsConnection_Subscribe(&replies, connection_.get(), (inbox_ + ".*").c_str(),
+                                            NatsReplyHandler::on_reply, handler.get())));
+    replies_.reset(replies);
+    PREDA_CHECK(check_nats(
+        natsSubscription_SetOnCompleteCB(replies, NatsReplyHandler::on_closed, handler.get())));
+    std::ignore = handler.release();  // on_closed() deletes it
+    return {};
+  }
+
+  Result<void> publish(const Mailbox::Letter& letter) {
+    const std::string reply_to = fmt::format("{}.{}", inbox_, letter.ticket);
+    const std::string& body = letter.message.body;
+    natsMsg* request = nullptr;
+    PREDA_CHECK(check_nats(natsMsg_Create(&request, config_.path.c_str(), reply_to.c_str(),
+                                          body.data(), static_cast<int>(body.size()))));
+    const NatsMessage owned{request};
+    PREDA_CHECK(check_nats(natsMsgHeader_Set(request, "Nats-Msg-Id", letter.message.id.c_str())));
+    const natsStatus status = natsConnection_PublishMsg(connection_.get(), request);
+    // Without a limit from the server, the library considers every message too large.
+    if (status != NATS_MAX_PAYLOAD || natsConnection_GetMaxPayload(connection_.get()) <= 0)
+      return check_nats(status);
+    mailbox_->complete(letter.ticket, too_large_receipt());
+    return {};
+  }
+
+  Error publish_error(std::string_view cause) const {
+    return broker_error(
+        fmt::format("failed to publish to the subject {}: {}", config_.path, cause));
   }
 
   const BrokerConfig& config_;
   const std::shared_ptr<Mailbox> mailbox_;
-  BrokerSocket socket_;
-  NatsInfo info_;
-  std::string inbox_;  // the prefix of reply subjects
-  std::string input_;
+  std::string inbox_;
+  LibraryHandle<natsConnection, natsConnection_Destroy> connection_;
+  LibraryHandle<natsSubscription, natsSubscription_Destroy> replies_;
 };
 
 }  // namespace
