@@ -150,10 +150,11 @@ void store_attributes(Versions& versions, const std::string& key, const StoredVe
     versions.update(key, version, ChangeKind::legal_hold);
 }
 
-ObjectLock stricter_lock(ObjectLock lock, const ObjectLock& later) {
+ObjectLock stricter_lock(ObjectLock lock, const ObjectLock& later, std::int64_t safe_time_ms) {
   if (later.legal_hold == LegalHold::on) lock.legal_hold = LegalHold::on;
   if (later.retention.until_ms >= lock.retention.until_ms ||
-      later.retention.mode == RetentionMode::compliance)
+      (later.retention.mode == RetentionMode::compliance &&
+       later.retention.is_active_at(safe_time_ms)))
     lock.retention = later.retention;
   return lock;
 }
@@ -236,7 +237,8 @@ Result<pb::DeleteResults> apply_rewind_attributes(Transaction& txn, pb::RewindAt
         if (version.record.is_retained()) return make_error(Reason::no_version);
         const AttributeState before = attributes_of(version.record);
         AttributeState state = attributes_at(version.record, retained.rewound_to_ms());
-        if (command.keeps_later_locks()) state.lock = stricter_lock(state.lock, before.lock);
+        const ObjectLock latest = attributes_at(version.record, kLatestMs).lock;
+        state.lock = stricter_lock(state.lock, latest, txn.safe_time_ms());
         set_attributes(version.record, state);
         store_attributes(versions, key, version, before);
         return {};

@@ -292,6 +292,24 @@ TEST_F(Retained, rewinds_return_tags_and_locks_and_a_promotion_keeps_later_holds
   EXPECT_EQ(attributes("live"), "a=1049 held");
 }
 
+TEST_F(Retained, a_rewind_weakens_no_lock) {
+  enable_versioning();
+  run(meta_.set_bucket_lock("b", {}, as_follower())).value();
+  const std::int64_t until_ms = meta_.time_ms + meta::kTestDayMs;
+  const ObjectLock earlier{{RetentionMode::governance, until_ms}};
+  const ObjectLock stricter{{RetentionMode::compliance, until_ms + 1000}, LegalHold::on};
+  for (const char* key : {"extended", "lapsed"}) {
+    write(key, 1);
+    follow(key, {10, "", earlier}).value();
+  }
+  follow("extended", {20, "", stricter}).value();
+  follow("lapsed", {20, "", {{RetentionMode::compliance, 30}}}).value();
+  meta_.pass(kKeepMs);
+  rewind(15).value();
+  EXPECT_EQ(get("extended")->record.lock, stricter);
+  EXPECT_EQ(get("lapsed")->record.lock, earlier);
+}
+
 TEST_F(Retained, a_rewind_ignores_the_history_of_an_earlier_standby) {
   write("returned", 1);
   remove("returned", 20);

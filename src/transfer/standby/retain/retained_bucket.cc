@@ -64,11 +64,8 @@ Task<Result<RetainedBucket::Outcomes>> RetainedBucket::expire(Versions versions,
   return submit_all(std::move(command), std::move(versions));
 }
 
-Task<Result<RetainedBucket::Outcomes>> RetainedBucket::rewind_attributes(Versions versions,
-                                                                         bool keeps_later_locks) {
-  meta::pb::RewindAttributes command;
-  command.set_keeps_later_locks(keeps_later_locks);
-  return submit_all(std::move(command), std::move(versions));
+Task<Result<RetainedBucket::Outcomes>> RetainedBucket::rewind_attributes(Versions versions) {
+  return submit_all(meta::pb::RewindAttributes{}, std::move(versions));
 }
 
 Task<Result<void>> RetainedBucket::set_rewind(std::int64_t to_ms, bool is_finished) {

@@ -28,7 +28,7 @@ class RetainedBucket {
   // Retains the live versions, and makes the retained ones live.
   Task<Result<Outcomes>> move(Versions versions, std::string key_prefix);
   Task<Result<Outcomes>> expire(Versions versions, meta::pb::ExpiryTerms terms);
-  Task<Result<Outcomes>> rewind_attributes(Versions versions, bool keeps_later_locks);
+  Task<Result<Outcomes>> rewind_attributes(Versions versions);
   Task<Result<void>> set_rewind(std::int64_t to_ms, bool is_finished);
 
   Instant deadline() const { return clock_.now() + 10s; }

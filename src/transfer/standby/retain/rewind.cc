@@ -14,7 +14,6 @@ namespace {
 struct RewindOptions {
   std::int64_t to_ms = 0;
   bool uses_index = false;
-  bool keeps_later_locks = false;
 };
 
 bool is_indexed(const meta::RetainedSummary& state, std::int64_t time_ms) {
@@ -120,8 +119,7 @@ class BucketRewind {
       // AlreadyExists: a later version with that id is live.
       if (!outcome && outcome.error().code != ErrorCode::AlreadyExists) co_return outcome;
     }
-    PREDA_CO_TRY(const auto updated, co_await retained_.rewind_attributes(
-                                         std::move(with_history), options_.keeps_later_locks));
+    PREDA_CO_TRY(const auto updated, co_await retained_.rewind_attributes(std::move(with_history)));
     for (const Result<void>& outcome : updated) {
       if (!outcome) co_return outcome;
     }
@@ -161,10 +159,7 @@ Task<Result<void>> end_rewind(const RewindContext* context, BucketRecord bucket)
 Task<Result<void>> rewind_for_promotion(const RewindContext* context, BucketRecord bucket,
                                         std::int64_t to_ms) {
   PREDA_CO_TRY(const auto state, co_await fetch_rewind_state(context, bucket.name));
-  BucketRewind rewind{
-      *context,
-      bucket,
-      {.to_ms = to_ms, .uses_index = is_indexed(state, to_ms), .keeps_later_locks = true}};
+  BucketRewind rewind{*context, bucket, {.to_ms = to_ms, .uses_index = is_indexed(state, to_ms)}};
   co_return co_await rewind.rewind();
 }
 

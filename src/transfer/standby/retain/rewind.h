@@ -40,7 +40,7 @@ Task<Result<void>> end_rewind(const RewindContext* context, BucketRecord bucket)
 // These two are for a bucket that is not rewound to another time. If its index of changes covers
 // `to_ms`, they read no older version.
 
-// As rewind_bucket(), but it keeps the legal holds and longer retentions that were set later.
+// Has the result of rewind_bucket().
 Task<Result<void>> rewind_for_promotion(const RewindContext* context, BucketRecord bucket,
                                         std::int64_t to_ms);
 // Changes nothing. After an error, `effect` has the counts so far.
