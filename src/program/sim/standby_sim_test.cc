@@ -411,6 +411,23 @@ TEST_F(StandbyPair, a_promotion_returns_no_object_to_a_bucket_with_a_later_grant
   EXPECT_EQ(std::ranges::count(status().problems, "objects", &admin::api::StandbyProblem::key), 1);
 }
 
+TEST_F(StandbyPair, a_forced_promotion_returns_no_object_to_a_withheld_bucket) {
+  put("/flat/k", "confidential");
+  start(20'000);
+  catch_up();
+  put("/flat/slow", std::string(6'000'000, 's'));
+  standby_.pass(2s);
+  erase("/flat/k");
+  await([](const Status& seen) { return seen.retained_versions == 1; });
+  publish("");
+  await_withheld_reads();
+  source_.set_reachable(false);
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPromoteStandby, {.force = true}));
+  await([](const Status& seen) { return seen.state == "promoted"; });
+  EXPECT_FALSE(has_arrived("/flat/k"));
+  EXPECT_EQ(std::ranges::count(status().problems, "objects", &admin::api::StandbyProblem::key), 1);
+}
+
 TEST_F(StandbyPair, constant_changes_of_a_policy_do_not_stop_the_time) {
   start();
   catch_up();

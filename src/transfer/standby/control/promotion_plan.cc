@@ -51,9 +51,7 @@ Task<Result<bool>> PromotionPlanner::may_expose(const BucketRecord* bucket,
   const bool uncovers = effect.hidden_versions > 0 && bucket->was_versioned();
   if (!uncovers && effect.returning_versions + effect.changed_attributes == 0) co_return false;
   PREDA_CO_TRY(const std::int64_t owned_ms, co_await fetch_owned_since(context_, *bucket));
-  if (owned_ms > plan->to_ms) co_return true;
-  // The operator has accepted this risk with --force.
-  if (snapshot_.withheld.buckets.contains(bucket->name)) co_return false;
+  if (owned_ms > plan->to_ms || snapshot_.withheld.buckets.contains(bucket->name)) co_return true;
 
   const WithheldReads past{.unordered_periods = snapshot_.withheld.unordered_periods};
   const std::int64_t ordered_ms = past.ordered_until(plan->to_ms);
