@@ -12,6 +12,9 @@ constexpr const char* kUnrewoundNote =
     "are in their latest state, which the source may never have had: access changed around the "
     "complete time, so earlier objects could get new readers. Run the applications' own checks, "
     "and look for missing objects with `predastore standby deleted`";
+constexpr const char* kPartlyRewoundNote =
+    "may be missing, because a failed promotion had started to rewind them. Find them with "
+    "`predastore standby deleted`, and restore them before they expire";
 
 }  // namespace
 
@@ -41,6 +44,19 @@ Task<Result<void>> PromotionPlanner::execute(const BucketRecord* bucket) const {
   }
   if (plan.effect == RewindEffect{}) co_return Result<void>{};
   co_return co_await rewind_for_promotion(&rewinder_, *bucket, plan.to_ms);
+}
+
+// A stop must also open a bucket whose versions cannot move.
+Task<Result<void>> PromotionPlanner::undo(const BucketRecord* bucket) const {
+  const auto state = snapshot_.retained.find(bucket->name);
+  const bool has_started = state != snapshot_.retained.end() && state->second.rewound_to_ms != 0;
+  if (!has_started || snapshot_.spec->rewound_to_ms != 0) co_return Result<void>{};
+  const Result<void> undone = co_await end_rewind(&rewinder_, *bucket);
+  if (undone) co_return undone;
+  MirrorNotes notes;
+  notes.push_back({bucket->name, "objects", kPartlyRewoundNote});
+  MirrorStore store{context_};
+  co_return co_await store.put_notes(kDeletionsNotes + bucket->name, std::move(notes));
 }
 
 // Grants stay at their latest state, because all buckets share the identities, and no revocation

@@ -25,6 +25,8 @@ class PromotionPlanner {
   Task<Result<void>> fill(const BucketRecord* bucket, PromotionPlan* plan) const;
   // Stores the plan's notes, and rewinds the bucket. It can be repeated.
   Task<Result<void>> execute(const BucketRecord* bucket) const;
+  // For a stop after a failed promotion: returns the bucket to its latest state, or stores a note.
+  Task<Result<void>> undo(const BucketRecord* bucket) const;
 
  private:
   Task<Result<bool>> may_expose(const BucketRecord* bucket, const PromotionPlan* plan) const;

@@ -164,6 +164,7 @@ class OperationRun {
     } else {
       PREDA_CO_CHECK(co_await drop_identities(context_));
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::revoke_access));
+      PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::undo_promotion));
       PREDA_CO_CHECK(co_await control_.wait(kAccessCacheAge));
       PREDA_CO_CHECK(co_await for_each_bucket(&OperationRun::open));
     }
@@ -272,6 +273,8 @@ class OperationRun {
     }
     co_return co_await open(bucket);
   }
+
+  Task<Result<void>> undo_promotion(BucketRecord* bucket) { return planner_.undo(bucket); }
 
   // Without a promotion, the source must not decide who can write to the open bucket.
   Task<Result<void>> revoke_access(BucketRecord* bucket) {

@@ -223,6 +223,17 @@ TEST_F(Retained, an_interrupted_rewind_can_be_repeated) {
   EXPECT_EQ(live(), before);
 }
 
+TEST_F(Retained, an_interrupted_promotion_can_be_undone) {
+  write("k", 10);
+  write("k", 20);
+  rewind_.step = [](std::uint64_t) -> Task<Result<void>> { co_return ErrorCode::Cancelled; };
+  EXPECT_FALSE(run(rewind_for_promotion(&rewind_, bucket(), 15)));
+  EXPECT_EQ(live(), "");
+  rewind_.step = nullptr;
+  run(end_rewind(&rewind_, bucket())).value();
+  EXPECT_EQ(live(), " k=20");
+}
+
 TEST_F(Retained, a_backdated_replacement_cannot_precede_what_it_replaces) {
   write("k", 20);
   write("k", 5);
