@@ -556,6 +556,24 @@ class PromotedFromMinio(ProxiedStandby):
         self.standby.run("promote", "--yes")
         self.assertEqual(self.keys("opened"), [])
 
+    def test_a_bucket_that_changes_during_every_listing_is_reported(self):
+        minio = MinioServer()
+        self.addCleanup(minio.close)
+        for bucket in "busy", "quiet":
+            minio.store.create_bucket(bucket)
+        self.follow(minio.store, "--wait")
+
+        def write(request, _):
+            if request.bucket == "busy" and request.is_listing:
+                minio.store.put("busy", os.urandom(8).hex(), b"x")
+
+        with self.proxy.applying(write):
+            self.standby.catch_up()
+            self.standby.run("promote", "--force", "--yes")
+        problems = self.standby.query("problems")["problems"]
+        inexact = [each["bucket"] for each in problems if each["kind"] == "inexact"]
+        self.assertEqual(inexact, ["busy"])
+
 
 if __name__ == "__main__":
     harness.main()

@@ -133,7 +133,8 @@ struct InexactKeys {
   std::vector<std::string> listed{};
   bool has_more = false;
 
-  bool empty() const { return listed.empty() && !has_more; }
+  bool empty() const { return count() == 0; }
+  std::uint64_t count() const { return listed.size() + (has_more ? 1 : 0); }
   friend bool operator==(const InexactKeys&, const InexactKeys&) = default;
 };
 BOOST_DESCRIBE_STRUCT(InexactKeys, (), (listed, has_more))

@@ -65,7 +65,7 @@ struct StandbyBucket {
   std::uint64_t retained_bytes = 0;
   std::string error{};  // Why the bucket cannot continue. It is retried.
   std::optional<StandbyVerification> verification{};
-  // After a promotion, and in its dry run: the listed keys that may lack their state of that time.
+  // After a promotion, and in its dry run: the number of problems of the kind `inexact`.
   std::uint64_t inexact = 0;
   std::optional<StandbyPromotion> promotion{};  // Only in the dry run of a promotion.
 };

@@ -263,7 +263,7 @@ std::string promotion_advice(const api::StandbyStatus& status) {
         "reports. Remove lock files of that time, for example with `restic unlock`.\n";
   if (status.undelete_after_ms && status.retained_versions > 0)
     text += fmt::format(
-        "Any later arrivals are deleted in {}. To keep them, run\n"
+        "Any later arrivals are deleted in {}. To keep the newest of each key, run\n"
         "`predastore standby restore BUCKET --at {} --into later/`.\n",
         keep_deleted_text(status.keep_deleted_seconds), s3::iso8601(status.time_ms));
   if (has_different_times(status)) text += kDifferentTimes;

@@ -56,7 +56,7 @@ Task<Result<void>> add_promotion_preview(const standby::MirrorContext* context,
                                                     !filled};
     for (const auto& problem : list_bucket_problems(*decided, bucket.bucket).problems) {
       if (problem.kind != "inexact") continue;
-      if (!problem.key.empty()) ++bucket.inexact;
+      ++bucket.inexact;
       problems.push_back(problem);
     }
   }

@@ -121,7 +121,7 @@ api::StandbyBucket describe_standby_bucket(const standby::Snapshot& snapshot,
                             .bytes_copied = progress.bytes_copied,
                             .failed = progress.failed.count(),
                             .skipped = snapshot.skipped(progress).count(),
-                            .inexact = inexact_keys(snapshot, progress).listed.size()};
+                            .inexact = inexact_keys(snapshot, progress).count()};
   if (is_standby_following(snapshot)) bucket.error = progress.error;
   if (const auto& pass = progress.pass; pass && pass->source_versions.value_or(0) > 0)
     bucket.percent = std::min(100.0, 100.0 * static_cast<double>(pass->versions) /
@@ -197,9 +197,9 @@ api::StandbyProblemPage list_bucket_problems(const standby::Snapshot& snapshot,
   const standby::InexactKeys inexact = inexact_keys(snapshot, progress);
   api::StandbyProblemPage page{.truncated = progress.failed.unlisted + skipped.unlisted > 0};
   if (inexact.has_more)
-    page.problems.push_back(
-        {bucket, "inexact", "", "",
-         "more keys than those listed may lack their state of the complete time"});
+    page.problems.push_back({bucket, "inexact", "", "",
+                             "keys that are not listed may lack their state of the complete time. "
+                             "Run the applications' own checks"});
   for (const std::string& key : inexact.listed)
     page.problems.push_back({bucket, "inexact", key, "",
                              "may be missing or of another time, because it changed again before "

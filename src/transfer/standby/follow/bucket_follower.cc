@@ -209,8 +209,12 @@ Task<Result<void>> BucketFollower::prepare_listing() {
 // An object can move behind the cursor of a pass, so the next pass confirms its time.
 void BucketFollower::conclude_listing(const PassProgress& pass) {
   const std::int64_t previous_ms = std::exchange(progress_.round_ms, pass.started_ms);
-  if (progress_.failed.count() == 0)
-    bucket_.publish(pass.changes == 0 ? pass.started_ms : previous_ms);
+  const std::int64_t complete_ms = pass.changes == 0 ? pass.started_ms : previous_ms;
+  if (progress_.failed.count() == 0 && complete_ms > progress_.complete_until_ms) {
+    bucket_.publish(complete_ms);
+    // Listings do not show the state that a changing bucket had at one time.
+    progress_.inexact = {.has_more = pass.changes > 0};
+  }
   if (pass.changes > 0) idle_backoff_.reset();
   idle_until_ = context_.now() + idle_backoff_.next();
 }
