@@ -223,6 +223,17 @@ TEST_F(Retained, an_interrupted_rewind_can_be_repeated) {
   EXPECT_EQ(live(), before);
 }
 
+TEST_F(Retained, an_interrupted_promotion_can_be_undone) {
+  write("k", 10);
+  write("k", 20);
+  rewind_.step = [](std::uint64_t) -> Task<Result<void>> { co_return ErrorCode::Cancelled; };
+  EXPECT_FALSE(run(rewind_for_promotion(&rewind_, bucket(), 15)));
+  EXPECT_EQ(live(), "");
+  rewind_.step = nullptr;
+  run(end_rewind(&rewind_, bucket())).value();
+  EXPECT_EQ(live(), " k=20");
+}
+
 TEST_F(Retained, a_backdated_replacement_cannot_precede_what_it_replaces) {
   write("k", 20);
   write("k", 5);
@@ -290,6 +301,24 @@ TEST_F(Retained, rewinds_return_tags_and_locks_and_a_promotion_keeps_later_holds
   follow("live", {3000, "a=late", {{}, LegalHold::on}}).value();
   run(rewind_for_promotion(&rewind_, bucket(), 2500)).value();
   EXPECT_EQ(attributes("live"), "a=1049 held");
+}
+
+TEST_F(Retained, a_rewind_weakens_no_lock) {
+  enable_versioning();
+  run(meta_.set_bucket_lock("b", {}, as_follower())).value();
+  const std::int64_t until_ms = meta_.time_ms + meta::kTestDayMs;
+  const ObjectLock earlier{{RetentionMode::governance, until_ms}};
+  const ObjectLock stricter{{RetentionMode::compliance, until_ms + 1000}, LegalHold::on};
+  for (const char* key : {"extended", "lapsed"}) {
+    write(key, 1);
+    follow(key, {10, "", earlier}).value();
+  }
+  follow("extended", {20, "", stricter}).value();
+  follow("lapsed", {20, "", {{RetentionMode::compliance, 30}}}).value();
+  meta_.pass(kKeepMs);
+  rewind(15).value();
+  EXPECT_EQ(get("extended")->record.lock, stricter);
+  EXPECT_EQ(get("lapsed")->record.lock, earlier);
 }
 
 TEST_F(Retained, a_rewind_ignores_the_history_of_an_earlier_standby) {
