@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -7,6 +9,7 @@
 #include "s3/listing.h"
 #include "s3/operations/operations.h"
 #include "s3/time_slice.h"
+#include "s3wire/version_digest.h"
 #include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
@@ -78,6 +81,17 @@ Task<std::vector<std::string>> describe_entries(Call& call, const std::vector<En
   co_return details;
 }
 
+Task<std::vector<std::string>> digest_entries(Call& call, const meta::VersionPage& page) {
+  std::vector<std::string> details;
+  TimeSlice slice{call.services.env.clock};
+  for (const meta::ListedVersion& each : page.versions) {
+    if (slice.is_over()) co_await slice.pause();
+    details.push_back(
+        fmt::format("<{0}>{1}</{0}>", origin::kDigestElement, origin::version_digest(each.record)));
+  }
+  co_return details;
+}
+
 Task<S3Result<meta::ListPage>> read_page(Call& call, meta::ListQuery query) {
   if (query.max_entries == 0) {
     // Nothing is asked for but whether the bucket is there.
@@ -122,8 +136,11 @@ Task<S3Result<Reply>> list_object_versions(Call& call) {
   if (!page.versions.empty()) {
     PREDA_CO_CHECK(call.permit.confirm(page.versions.front().record.incarnation));
   }
-  if (lists_metadata(call))
+  if (lists_metadata(call)) {
     listing.objects.entry_details = co_await describe_entries(call, page.versions);
+  } else if (call.permit.identity().is_standby_key) {
+    listing.objects.entry_details = co_await digest_entries(call, page);
+  }
   co_return xml_reply(version_listing_xml(listing, page, call.permit.owners()));
 }
 

@@ -92,6 +92,7 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
   // Oldest first. A local version that is out of order is copied again.
   std::vector<Rank> ranks;
   std::vector<bool> is_present;
+  std::vector<bool> is_identical;
   Rank lower = 0;
   std::size_t gap_begin = 0;
   for (auto version = source.rbegin(); version != source.rend(); ++version) {
@@ -99,6 +100,8 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
     const Rank rank = found ? rank_of(found.mapped()->position) : 0;
     const bool is_in_order = rank > lower && rank - lower > ranks.size() - gap_begin;
     is_present.push_back(is_in_order && is_same_listing(found.mapped()->version, *version));
+    is_identical.push_back(is_present.back() && !version->digest.empty() &&
+                           version->digest == found.mapped()->version.digest);
     const bool keeps_rank =
         is_present.back() || (is_in_order && is_placeholder(found.mapped()->version, *version));
     if (found && version->is_delete_marker && !found.mapped()->version.is_delete_marker)
@@ -122,6 +125,7 @@ std::vector<VersionTask> plan_key(const std::vector<SourceVersion>& source,
   const auto add = [&](Action action, std::size_t newest_first) {
     const std::string position = position_of(ranks[source.size() - 1 - newest_first]);
     tasks.push_back({action, source[newest_first], to_hex(as_bytes(position))});
+    tasks.back().version.is_identical = is_identical[source.size() - 1 - newest_first];
   };
   for (std::size_t i = 0; i < source.size(); ++i) {
     if (!is_present[source.size() - 1 - i]) add(Action::copy, i);

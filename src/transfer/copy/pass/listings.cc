@@ -7,6 +7,7 @@
 
 #include "digest/hash.h"
 #include "meta/state/position.h"
+#include "s3wire/version_digest.h"
 
 namespace predastore::copy {
 namespace {
@@ -22,7 +23,8 @@ LocalVersion local_version_of(meta::ListedVersion listed) {
            .last_modified_ms = record.last_modified_ms,
            .etag = std::move(record.etag),
            .size_bytes = record.size_bytes,
-           .is_delete_marker = record.is_delete_marker},
+           .is_delete_marker = record.is_delete_marker,
+           .digest = s3::origin::version_digest(record)},
           std::move(record.position)};
 }
 

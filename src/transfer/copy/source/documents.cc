@@ -12,6 +12,7 @@
 #include "s3wire/dates.h"
 #include "s3wire/query.h"
 #include "s3wire/range.h"
+#include "s3wire/version_digest.h"
 
 namespace predastore::copy::s3source {
 namespace {
@@ -68,6 +69,7 @@ Result<SourceVersion> parse_listed_version(pugi::xml_node entry, bool is_encoded
   version.size_bytes = *size_bytes;
   version.etag = unquoted_etag(entry.child_value("ETag"));
   version.storage_class = entry.child_value("StorageClass");
+  version.digest = entry.child_value(s3::origin::kDigestElement);
   version.is_restored = !entry.child("RestoreStatus").child("RestoreExpiryDate").empty();
   return version;
 }

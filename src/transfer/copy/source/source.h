@@ -24,6 +24,9 @@ struct SourceVersion {
   std::string storage_class{};
   bool is_delete_marker = false;
   bool is_restored = false;  // readable even if its storage class is GLACIER or DEEP_ARCHIVE
+  // Orders omit these two.
+  std::string digest{};       // see s3wire/version_digest.h; only from an origin
+  bool is_identical = false;  // the local version has the same digest
 };
 BOOST_DESCRIBE_STRUCT(SourceVersion, (),
                       (key, version_id, last_modified_ms, etag, size_bytes, storage_class,

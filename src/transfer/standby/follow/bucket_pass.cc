@@ -131,6 +131,10 @@ bool BucketPass::begin(copy::VersionTask& task) {
   if (task.action == copy::Action::check &&
       suspects_.contains(suspect_digest(task.version.key, task.version.version_id)))
     task.action = copy::Action::verify;
+  // The first pass of a former source finds almost every version here.
+  if (task.action == copy::Action::check && task.version.is_identical &&
+      bucket_.progress.checked_ms == 0)
+    return false;
   task.sync = copy::SyncRequest{.expected = std::exchange(task.action, copy::Action::sync),
                                 .after_ms = bucket_.floor_ms(),
                                 .removed_ms = 0};

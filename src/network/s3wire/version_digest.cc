@@ -1,0 +1,26 @@
+#include "s3wire/version_digest.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text.h"
+#include "digest/hash.h"
+#include "model/storage_class.h"
+
+namespace predastore::s3::origin {
+
+// The encoding need not be stable: a digest that differs only causes a HEAD.
+std::string version_digest(const ObjectRecord& record) {
+  constexpr std::size_t kDigestChars = 32;
+  auto headers = record.headers;
+  headers.erase(kStorageClassHeader);
+  headers.try_emplace("content-type", "binary/octet-stream");  // a copy omits the default
+  const ObjectLock& lock = record.lock;
+  const bool has_id = record.version_selector() != kNullVersionId;
+  const std::string text = fmt::format(
+      "{} {} {} {} {} {}", headers, record.user_metadata, static_cast<int>(lock.retention.mode),
+      lock.retention.until_ms, static_cast<int>(lock.legal_hold), has_id ? record.position : "");
+  return to_hex(digest::sha256(text)).substr(0, kDigestChars);
+}
+
+}  // namespace predastore::s3::origin
