@@ -227,13 +227,20 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
   AttributeState state{.tagging = command.state().tagging()};
   PREDA_TRY(state.lock, from_message(command.state().lock()));
   PREDA_CHECK(check_new_lock(bucket, state.lock));
-  const auto retention =
-      change_retention(before.lock.retention, state.lock.retention, txn.safe_time_ms(), true);
-  // A former source keeps a compliance retention that its successor never received.
-  if (!retention && version.record.appeared_ms >= txn.system.rejoined_ms())
-    return retention.error();
+  // A former source keeps the protection that its successor may never have received.
+  const bool is_inherited = version.record.appeared_ms < txn.system.rejoined_ms();
+  const bool keeps_lock =
+      is_inherited && (version.record.is_diverged ||
+                       txn.state.view().has(kTopology, keys::setting(kMayDiverge.name)));
+  const ObjectLock at_source = state.lock;
+  const auto retention = change_retention(before.lock.retention, state.lock.retention,
+                                          txn.safe_time_ms(), !keeps_lock);
+  if (!retention && !is_inherited) return retention.error();
   state.lock.retention = retention ? *retention : before.lock.retention;
-  if (state == before) return {};
+  if (keeps_lock && before.lock.legal_hold == LegalHold::on) state.lock.legal_hold = LegalHold::on;
+  const bool is_diverged = keeps_lock && state.lock != at_source;
+  if (std::exchange(version.record.is_diverged, is_diverged) == is_diverged && state == before)
+    return {};
   state.from_ms = command.state().from_ms();
   index_version(txn, bucket, command.key(), version.record, false);
   append_attributes(version.record, std::move(state),

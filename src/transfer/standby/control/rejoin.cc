@@ -1,6 +1,7 @@
 #include "standby/control/rejoin.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "meta/service/answers.h"
 #include "s3wire/dates.h"
 #include "s3wire/settings/settings.h"
+#include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/retain/retained_bucket.h"
 
@@ -61,19 +63,40 @@ bool is_rejoining(const Succession& succession, const Spec& spec, const std::str
   return selects(succession.buckets) && selects(spec.buckets);
 }
 
+Task<Result<std::string>> describe_removed_identities(MirrorContext context,
+                                                      const NamedValues* source) {
+  constexpr std::size_t kNamedMax = 50;
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  PREDA_CO_TRY(const auto declared,
+               co_await meta::settings::kDeclaredRootKey.get(context.meta, context.deadline()));
+  const IdentityPlan plan = plan_demotion(*local, declared.value_or(""), kLatestMs);
+  std::vector<std::string> names;
+  std::size_t count = 0;
+  for (const auto& [name, value] : plan.rows) {
+    if (source->contains(name) || local->find(name)->stored.has_account()) continue;
+    if (++count <= kNamedMax) names.push_back(name);
+  }
+  if (count == 0) co_return std::string{};
+  if (count > kNamedMax) names.push_back(fmt::format("and {} more", count - kNamedMax));
+  co_return fmt::format(", which removes {}", fmt::join(names, ", "));
+}
+
 Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession, bool is_confirmed,
-                         meta::StandbyDocuments& documents) {
+                         std::string_view identity_changes, meta::StandbyDocuments& documents) {
   const bool may_diverge = succession.demotion != demotion.id;
   if (may_diverge && !is_confirmed)
     return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format("the source may lack data of this cluster: its copy was {} when it was "
-                    "promoted. Versions that it lacks leave their buckets here, and are kept as "
-                    "diverged until you purge them. Its settings and identities replace those "
-                    "here, and incomplete uploads are aborted. Confirm with --yes",
-                    succession.complete_until_ms == 0
-                        ? "incomplete"
-                        : "complete until " + s3::iso8601(succession.complete_until_ms)));
+        fmt::format(
+            "the source may lack data of this cluster: its copy was {} when it was "
+            "promoted. Versions that it lacks leave their buckets here, and are kept as "
+            "diverged until you purge them. Its settings and identities replace those "
+            "here{}. Legal holds and retentions that it lacks stay, and `predastore standby "
+            "verify` lists them. Incomplete uploads are aborted. Confirm with --yes",
+            succession.complete_until_ms == 0
+                ? "incomplete"
+                : "complete until " + s3::iso8601(succession.complete_until_ms),
+            identity_changes));
   documents.values.emplace_back(kRejoin.key(), encode_json(Rejoin{succession}));
   if (may_diverge) documents.values.emplace_back(meta::kMayDiverge.key(), "1");
   return {};

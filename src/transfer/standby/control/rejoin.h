@@ -13,7 +13,10 @@ bool is_rejoining(const Succession& succession, const Spec& spec, const std::str
 // The documents that `start` stores with the spec. Unless confirmed, InvalidArgument with a preview
 // if this cluster may have versions that its successor lacks.
 Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession, bool is_confirmed,
-                         meta::StandbyDocuments& documents);
+                         std::string_view identity_changes, meta::StandbyDocuments& documents);
+// The text for `identity_changes`. They cannot stay, because the source may have revoked them.
+Task<Result<std::string>> describe_removed_identities(MirrorContext context,
+                                                      const NamedValues* source);
 
 // Before the first follower: hands the buckets and identities to the standby. It can be repeated.
 Task<Result<void>> prepare_rejoin(MirrorContext context, const Spec* spec,

@@ -24,9 +24,10 @@ constexpr std::size_t kBlockingBucketsMax = 50;  // in one error
 constexpr copy::SourceOptions kProbeOptions{.connections_max = 2, .retry_timeout = 4s};
 
 struct ProbedSource {
-  std::optional<Overview> overview{};  // absent for a source without a feed
-  std::set<std::string> buckets{};     // the selected ones that it has
-  Succession succession{};             // only for a demoted cluster
+  std::optional<Overview> overview{};       // absent for a source without a feed
+  std::set<std::string> buckets{};          // the selected ones that it has
+  Succession succession{};                  // only for a demoted cluster
+  std::optional<NamedValues> identities{};  // likewise
 };
 
 Error start_conflict(std::string detail) {
@@ -104,6 +105,12 @@ Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, con
     for (const OriginBucket& bucket : found.overview->buckets) found.buckets.insert(bucket.name);
     if (snapshot->demotion && !snapshot->spec) {
       PREDA_CO_TRY(found.succession, co_await origin->fetch_succession());
+      // Only for the preview. Without TLS, they are neither sent nor followed.
+      const OriginIdentities none;
+      if (found.succession.has_identities) {
+        auto fetched = co_await origin->fetch_identities(none, true);
+        if (fetched) found.identities = std::move(fetched->records);
+      }
     }
     co_return found;
   }
@@ -200,7 +207,7 @@ Task<Result<void>> check_local_buckets(const ControlContext* context,
 }
 
 // For a demoted cluster. Removes the buckets that keep their data from `source->buckets`.
-Task<Result<void>> add_rejoin(const copy::ControlContext* local, const Snapshot* snapshot,
+Task<Result<void>> add_rejoin(const MirrorContext* local, const Snapshot* snapshot,
                               const Spec* spec, bool is_confirmed, ProbedSource* source,
                               meta::StandbyDocuments* with) {
   if (snapshot->spec) {
@@ -217,7 +224,11 @@ Task<Result<void>> add_rejoin(const copy::ControlContext* local, const Snapshot*
   std::erase_if(source->buckets, [&](const std::string& name) {
     return is_rejoining(source->succession, *spec, name);
   });
-  co_return plan_rejoin(*snapshot->demotion, source->succession, is_confirmed, *with);
+  std::string removed;
+  if (source->identities && spec->follows_identities) {
+    PREDA_CO_TRY(removed, co_await describe_removed_identities(*local, &*source->identities));
+  }
+  co_return plan_rejoin(*snapshot->demotion, source->succession, is_confirmed, removed, *with);
 }
 
 }  // namespace
@@ -236,8 +247,8 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
                              snapshot.demotion ? encode_json(*snapshot.demotion) : "");
   if (snapshot.demotion) {
     with.values = with.expected;  // it outlasts the erased prefix
-    PREDA_CO_CHECK(
-        co_await add_rejoin(&local, &snapshot, &spec, wanted.accepts_divergence, &source, &with));
+    PREDA_CO_CHECK(co_await add_rejoin(&context->mirror, &snapshot, &spec,
+                                       wanted.accepts_divergence, &source, &with));
   }
   PREDA_CO_CHECK(co_await check_local_buckets(context, &source.buckets, &snapshot));
 
