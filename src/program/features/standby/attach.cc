@@ -40,15 +40,16 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   };
   auto& worker = registry.create<copy::Worker>(store_of(host), "standby-worker");
   auto& sources = registry.create<copy::SourceLeases>(host.env);
-  auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
-      {host.env, host.meta, shared.key_service, &host.identities, &sources},
-      {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs}});
-  context.mirror.check_replication = replication::check_rules;
-  context.mirror.region = host.options.config.region;
-  context.mirror.install_replication = replication::install_rules;
   copy::OrderSender::Parts workers{host.options.config.node_id, worker, host.client, host.peers,
                                    host.meta};
   workers.message = rpc::MessageType::standby_order;
+  auto& context = registry.create<standby::ControlContext>(standby::ControlContext{
+      {host.env, host.meta, shared.key_service, &host.identities, &sources},
+      {host.env, host.meta, host.identities, shared.key_service, shared.keys, host.bucket_rs},
+      workers});
+  context.mirror.check_replication = replication::check_rules;
+  context.mirror.region = host.options.config.region;
+  context.mirror.install_replication = replication::install_rules;
 
   registry.task(worker);
   registry.task(registry.create<standby::Reporter>(host.env, workers, host.is_leader));

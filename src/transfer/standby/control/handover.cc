@@ -14,6 +14,7 @@ namespace {
 
 // Together they stay below the 25 s for which the CLI waits.
 constexpr Duration kHandoverCallTimeout = 4s;
+constexpr Duration kDetourTimeout = 6s;  // includes a probe of this node's route
 constexpr Duration kDrainTimeout = 8s;
 constexpr Duration kQuietPeriod = 2s;
 constexpr Duration kDrainPollInterval = 100ms;
@@ -29,11 +30,41 @@ bool has_same_buckets(const Overview& before, const Overview& after) {
   });
 }
 
+// Sends each request from the first other node that reaches the source.
+class Detour final : public copy::Relay {
+ public:
+  explicit Detour(const ControlContext& context)
+      : context_(context), sender_(context.mirror.env, context.workers) {}
+
+  // Returns whether another node is up.
+  Task<bool> open() {
+    const Result<void> refreshed = co_await sender_.refresh();
+    const auto up = co_await context_.workers.nodes.up(context_.mirror.env.clock.now() + 1s);
+    other_count_ = up.size() - up.count(context_.workers.self);
+    co_return refreshed&& other_count_ > 0;
+  }
+  bool is_needed(const copy::SourceSpec& /*source*/) override { return true; }
+  Task<Result<std::string>> send(const Call& call) override {
+    for (std::size_t attempt = 1;; ++attempt) {
+      Result<std::string> response = co_await sender_.relay()->send(call);
+      if (response || attempt >= other_count_) co_return response;
+    }
+  }
+
+ private:
+  const ControlContext& context_;
+  copy::OrderSender sender_;
+  std::size_t other_count_ = 0;
+};
+
 // One request for a promotion.
 class Handover {
  public:
-  Handover(const MirrorContext& context, request::Promote wanted)
-      : context_(context), clock_(context.env.clock), wanted_(std::move(wanted)) {}
+  Handover(const ControlContext& context, request::Promote wanted)
+      : context_(context.mirror),
+        clock_(context_.env.clock),
+        wanted_(std::move(wanted)),
+        detour_(context) {}
 
   Task<Result<SourceRole>> run(bool is_preview) {
     PREDA_CO_CHECK(co_await refresh());
@@ -83,27 +114,37 @@ class Handover {
   }
 
   template <class T>
-  Task<Result<T>> call_source(Task<Result<T>> call) {
+  Task<Result<T>> call_source(Task<Result<T>> call, Duration timeout = kHandoverCallTimeout) {
     const Clock::TimerId timer =
-        clock_.call_at(clock_.now() + kHandoverCallTimeout, [this] { origin_->stop(); });
+        clock_.call_at(clock_.now() + timeout, [this] { origin_->stop(); });
     Result<T> response = co_await std::move(call);
     clock_.cancel(timer);
     co_return response;
   }
 
-  Task<std::optional<Overview>> fetch_overview() {
-    auto fetched = co_await call_source(origin_->fetch_overview(snapshot_.spec->buckets));
+  Task<std::optional<Overview>> fetch_overview(Duration timeout = kHandoverCallTimeout) {
+    auto fetched = co_await call_source(origin_->fetch_overview(snapshot_.spec->buckets), timeout);
     std::optional<Overview> overview;
     if (fetched) overview = *std::move(fetched);
     if (overview && overview->cluster.id != snapshot_.state.source_cluster) overview.reset();
     co_return overview;
   }
 
-  Task<Result<void>> examine_source() {
-    auto origin = make_origin(context_.env, snapshot_.spec->source, kHandoverOptions);
-    if (!origin) co_return Result<void>{};
+  Task<std::optional<Overview>> connect(copy::Relay* relay, Duration timeout) {
+    copy::SourceOptions options = kHandoverOptions;
+    options.relay = relay;
+    auto origin = make_origin(context_.env, snapshot_.spec->source, options);
+    if (!origin) co_return std::nullopt;
     origin_ = *std::move(origin);
-    const std::optional<Overview> first = co_await fetch_overview();
+    co_return co_await fetch_overview(timeout);
+  }
+
+  Task<Result<void>> examine_source() {
+    std::optional<Overview> first = co_await connect(nullptr, kHandoverCallTimeout);
+    if (!first) {
+      const bool has_detour = co_await detour_.open();
+      if (has_detour) first = co_await connect(&detour_, kDetourTimeout);
+    }
     if (!first) co_return co_await check_source_is_lost();
     demotion_ = first->cluster.demotion.value_or("");
     if (first->cluster.recovery != snapshot_.state.source_recovery) co_return Result<void>{};
@@ -118,7 +159,7 @@ class Handover {
     co_return Result<void>{};
   }
 
-  // This node alone may lack a route. The follower then keeps storing the times of its overviews.
+  // The detour may have missed the only route. The follower then keeps storing later times.
   Task<Result<void>> check_source_is_lost() {
     if (!is_following() || wanted_.accepts_incomplete) co_return Result<void>{};
     const std::int64_t failed_ms = context_.now_ms();
@@ -134,7 +175,10 @@ class Handover {
     co_await sleep_for(clock_, kQuietPeriod);
     const std::optional<Overview> second = co_await fetch_overview();
     PREDA_CO_CHECK(co_await refresh());
-    if (!second) co_return Result<void>{};
+    if (!second && wanted_.accepts_incomplete) co_return Result<void>{};
+    if (!second)
+      co_return handover_conflict(
+          "the source stopped responding during the check. Repeat the command");
     const bool is_idle = has_same_buckets(*first, *second) && has_copied_all(snapshot_, *second);
     role_ = is_idle ? SourceRole::idle : SourceRole::writing;
     co_return Result<void>{};
@@ -190,6 +234,7 @@ class Handover {
   const MirrorContext& context_;
   Clock& clock_;
   request::Promote wanted_;
+  Detour detour_;
   Snapshot snapshot_;
   std::unique_ptr<Origin> origin_;
   SourceRole role_ = SourceRole::unknown;
@@ -213,7 +258,7 @@ bool has_copied_all(const Snapshot& snapshot, const Overview& overview) {
 
 Task<Result<SourceRole>> request_promotion(const ControlContext* context, request::Promote wanted,
                                            bool is_preview) {
-  Handover handover{context->mirror, std::move(wanted)};
+  Handover handover{*context, std::move(wanted)};
   co_return co_await handover.run(is_preview);
 }
 

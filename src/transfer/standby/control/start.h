@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "copy/control.h"
+#include "copy/orders/order_sender.h"
 #include "standby/control/requests.h"
 #include "standby/mirror/mirror.h"
 
@@ -14,6 +15,7 @@ namespace predastore::standby {
 struct ControlContext {
   copy::ControlContext local;
   MirrorContext mirror;
+  copy::OrderSender::Parts workers;
 };
 
 struct StartRequest {
