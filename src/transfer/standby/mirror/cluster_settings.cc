@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "meta/settings.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/store.h"
 
 namespace predastore::standby {
 namespace {
@@ -31,12 +33,30 @@ Task<MirrorNotes> note_missing_key(const MirrorContext* context) {
   co_return notes;
 }
 
+// For a source that is not known to encrypt.
+Task<Result<MirrorNotes>> note_unknown_encryption(const MirrorContext* context) {
+  MirrorStore documents{*context};
+  Store store{context->meta};
+  PREDA_CO_TRY(const History history, co_await documents.fetch_history(kClusterHistory));
+  PREDA_CO_TRY(const State state, co_await store.state(context->deadline()));
+  PREDA_CO_TRY(const auto here,
+               co_await meta::settings::kEncryptsByDefault.get(context->meta, context->deadline()));
+  MirrorNotes notes;
+  if (state.has_feed && here != 1 && history.state_at(0).values[kEncryptsValue] != "0")
+    notes.push_back({"", "default encryption",
+                     "is off here, and the source has not reported its own. If it encrypts, run "
+                     "`predastore cluster set --encryption on` here"});
+  co_return notes;
+}
+
 }  // namespace
 
 Task<Result<void>> record_cluster_settings(MirrorContext context, const Overview* overview,
                                            MirrorTimes times) {
   NamedValues values;
-  values[kEncryptsValue] = overview->cluster.encrypts.value_or(false) ? "1" : "0";
+  values[kEncryptsValue] = "unknown";
+  if (const auto encrypts = overview->cluster.encrypts)
+    values[kEncryptsValue] = *encrypts ? "1" : "0";
   MirrorStore store{context};
   co_return co_await store.record(kClusterHistory, std::move(values), times);
 }
@@ -44,7 +64,7 @@ Task<Result<void>> record_cluster_settings(MirrorContext context, const Overview
 Task<Result<MirrorNotes>> preview_cluster_settings(MirrorContext context,
                                                    std::int64_t rewound_to_ms) {
   PREDA_CO_TRY(const bool encrypts, co_await source_encrypts(&context, rewound_to_ms));
-  if (!encrypts) co_return MirrorNotes{};
+  if (!encrypts) co_return co_await note_unknown_encryption(&context);
   co_return co_await note_missing_key(&context);
 }
 

@@ -233,7 +233,7 @@ class Answer {
     PREDA_CO_TRY(const std::string chain, co_await setting(kChain.key()));
     cluster.chain = split_at_commas(chain);
     PREDA_CO_TRY(const auto encrypts, co_await setting(meta::settings::kEncryptsByDefault.key()));
-    if (encrypts == "1") cluster.encrypts = true;
+    cluster.encrypts = encrypts == "1";
     pb::ListSettings keys_request;
     keys_request.set_prefix(std::string{meta::settings::kMasterKeyName});
     keys_request.set_max_entries(kMasterKeysMax);
