@@ -2,8 +2,10 @@
 #include <gmock/gmock.h>
 
 #include "admin/api/retained.h"
+#include "base/text.h"
+#include "digest/hash.h"
 #include "s3wire/dates.h"
-#include "sim/testing/import_source.h"
+#include "sim/testing/standby_pair.h"
 
 namespace predastore::sim {
 namespace {
@@ -22,8 +24,10 @@ class SwitchingSite : public ApiCluster {
   SwitchingSite& operator=(const SwitchingSite&) = delete;
 
   void connect() {
-    network_.serve(host_, door()->host.process.executor(),
-                   [this](http::Exchange& exchange) { return serve(door(), &exchange); });
+    network_.serve(host_, door()->host.process.executor(), [this](http::Exchange& exchange) {
+      targets.push_back(exchange.request().target);
+      return serve(door(), &exchange);
+    });
   }
   // Requests in flight end first, because the fake network does not notice a crash.
   void disconnect() {
@@ -32,6 +36,9 @@ class SwitchingSite : public ApiCluster {
   }
   void crash() {
     disconnect();
+    restart();
+  }
+  void restart() {
     machines().kill(0, Cluster::Death::power);
     recover();
     connect();
@@ -40,6 +47,12 @@ class SwitchingSite : public ApiCluster {
   // Returns the error, or an empty text.
   template <class Request, class Response>
   std::string send(admin::api::Endpoint<Request, Response> endpoint, const Request& body = {}) {
+    if (const auto delay = std::exchange(crashes_after, std::nullopt)) {
+      disconnect();
+      door().calls().spawn(dispatch(door(), endpoint, encode_json(body)));
+      pass(*delay);
+      restart();
+    }
     const auto response = call_admin(door(), endpoint, body);
     return response ? "" : response.error().detail;
   }
@@ -66,7 +79,18 @@ class SwitchingSite : public ApiCluster {
     return status().complete_until_ms.value_or(0);
   }
 
+  std::vector<std::string> targets;       // of the other site's requests
+  std::optional<Duration> crashes_after;  // the start of the next command, which is then repeated
+
  private:
+  template <class Endpoint>
+  static Task<void> dispatch(Door door, Endpoint endpoint, std::string body) {
+    admin::Dispatcher& dispatcher = door.program().dispatcher();
+    auto call = dispatcher.dispatch(dispatcher.find_route(endpoint.method, endpoint.path), {},
+                                    std::move(body));
+    (void)co_await std::move(call);
+  }
+
   outbound::FakeNetwork& network_;
   std::string host_;
 };
@@ -104,7 +128,12 @@ class Switchover : public ::testing::Test {
     first_.pass(random_.between(Duration{0ms}, Duration{1500ms}));
     (random_.chance(0.5) ? first_ : second_).crash();
   }
-  void switch_over(const std::function<void()>& after_step = [] {}) {
+  // With a delay, a site crashes that long into each step, and one after it.
+  void switch_over(std::optional<Duration> delay = {}) {
+    const auto after_step = [&] {
+      if (delay) crash_a_site();
+    };
+    source_->crashes_after = standby_->crashes_after = delay;
     ASSERT_EQ(source_->send(admin::api::kDemoteStandby), "");
     after_step();
     ASSERT_EQ(write_to_both(), 0);
@@ -117,6 +146,7 @@ class Switchover : public ::testing::Test {
     for (const auto& [path, body] : acknowledged_)
       EXPECT_EQ(source_->request("GET", path).body, body) << path;
     ASSERT_EQ(write_to_both(), 1);
+    standby_->crashes_after = delay;
     ASSERT_EQ(standby_->follow(*source_), "");
     after_step();
     ASSERT_EQ(write_to_both(), 1);
@@ -152,12 +182,69 @@ TEST_F(Switchover, ten_with_crashes_lose_no_write_and_never_open_both_sites) {
   for (int round = 0; round < 10; ++round) {
     SCOPED_TRACE(round);
     for (int i = 0; i < 4; ++i) ASSERT_EQ(write_to_both(), 1);
-    ASSERT_NO_FATAL_FAILURE(switch_over([this] { crash_a_site(); }));
+    ASSERT_NO_FATAL_FAILURE(switch_over(250us * (1 << round)));
     for (const auto& bucket : standby_->status().buckets) {
       EXPECT_LT(bucket.bytes_copied, 100U);
       EXPECT_EQ(bucket.diverged, 0U);
     }
   }
+}
+
+TEST_F(Switchover, the_way_back_requests_no_unchanged_version) {
+  const http::Headers headers{{"x-amz-tagging", "a=b"}, {"x-amz-meta-c", "d"}};
+  ASSERT_EQ(first_.request("PUT", "/old/large", "x", headers).status, 200U);
+  ASSERT_NO_FATAL_FAILURE(switch_over());
+  EXPECT_THAT(second_.targets, ::testing::Contains(::testing::HasSubstr("versions")));
+  for (const std::string& target : second_.targets)
+    EXPECT_EQ(target.find("/large"), std::string::npos) << target;
+}
+
+TEST_F(Switchover, the_way_back_keeps_a_later_hold_and_names_a_later_key) {
+  const auto configure = [](SwitchingSite& site, const std::string& part, const std::string& xml) {
+    const http::Headers headers{{"content-md5", to_base64(digest::md5(xml))}};
+    EXPECT_EQ(site.request("PUT", "/locked/k?" + part, xml, headers).status, 200U);
+  };
+  const auto read = [this](const std::string& part) {
+    return first_.request("GET", "/locked/k?" + part).body;
+  };
+  const std::string hold = "<LegalHold><Status>ON</Status></LegalHold>";
+  const http::Headers locked{{"x-amz-bucket-object-lock-enabled", "true"}};
+  ASSERT_EQ(first_.request("PUT", "/locked", "", locked).status, 200U);
+  ASSERT_EQ(first_.request("PUT", "/locked/k", "x").status, 200U);
+  second_.catch_up();
+  first_.disconnect();
+  configure(first_, "legal-hold", hold);
+  const auto key = call_admin(first_.door(), admin::api::kCreateKey, {.root = true}).value();
+  ASSERT_EQ(second_.send(admin::api::kPromoteStandby), "");
+  ASSERT_TRUE(second_.reaches("promoted"));
+  ASSERT_EQ(first_.send(admin::api::kDemoteStandby), "");
+  EXPECT_THAT(first_.follow(second_), ::testing::HasSubstr(key.access_key_id));
+  ASSERT_EQ(first_.follow(second_, true), "");
+  first_.catch_up();
+  first_.pass(2s);
+  configure(second_, "tagging",
+            "<Tagging><TagSet><Tag><Key>a</Key><Value>later</Value></Tag></TagSet></Tagging>");
+  first_.catch_up();
+  EXPECT_THAT(read("tagging"), ::testing::HasSubstr("later"));
+  EXPECT_THAT(read("legal-hold"), ::testing::HasSubstr(">ON<"));
+
+  configure(second_, "legal-hold", hold);
+  first_.catch_up();
+  configure(second_, "legal-hold", "<LegalHold><Status>OFF</Status></LegalHold>");
+  first_.catch_up();
+  EXPECT_THAT(read("legal-hold"), ::testing::HasSubstr(">OFF<"));
+}
+
+TEST_F(ThreeNodeStandby, a_node_without_a_route_does_not_take_the_source_for_lost) {
+  start();
+  catch_up();
+  ASSERT_TRUE(call_admin(standby_.door(), admin::api::kPauseStandby));
+  put("/flat/uncopied");
+  const Door door = standby_.door();
+  network_.cut_off(&door->host.clock);
+  const auto promoted = call_admin(door, admin::api::kPromoteStandby);
+  ASSERT_FALSE(promoted);
+  EXPECT_THAT(promoted.error().detail, ::testing::HasSubstr("uncopied or continuing"));
 }
 
 TEST_F(Switchover, a_demotion_is_undone_only_while_the_standby_follows) {
