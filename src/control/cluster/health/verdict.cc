@@ -236,6 +236,13 @@ void explain_nodes(const ClusterReport& report, Verdict& verdict) {
   }
 }
 
+void explain_missing_state(const ClusterReport& report, Verdict& verdict) {
+  if (report.rollback.empty())
+    verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
+  else
+    verdict.add_reason({.advice = &kRollbackAdvice}, report.rollback);
+}
+
 void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
   explain_nodes(report, verdict);
   explain_self_reports(report, verdict);
@@ -254,10 +261,7 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
             ring_node_count(report) < report.nodes.size()
                 ? ". Nodes outside the ring need `ring assign`"
                 : ""));
-  if (!report.state && !report.rollback.empty())
-    verdict.add_reason({.advice = &kRollbackAdvice}, report.rollback);
-  else if (!report.state)
-    verdict.add_reason({ProblemKind::no_quorum}, "the metadata has no leader with a quorum");
+  if (!report.state) explain_missing_state(report, verdict);
   if (data_spare < 0)
     verdict.add_reason({ProblemKind::data_unavailable},
                        "some data has too few shards on nodes that are up");
