@@ -14,6 +14,7 @@ from replication_rules import DISABLED, ENABLED, put_rules, rule, target_url
 
 DATA = "arn:aws:s3:::data"
 READS = "s3:GetObject*"
+TARGET_ACTIONS = ("s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload")
 
 
 class Replication(OneServerTest):
@@ -156,9 +157,10 @@ class Replication(OneServerTest):
         self.put("copied back", Metadata=label)
         self.wait_until(state="current", sent=1)
 
-        def send(name: str, *actions: str) -> str:
+        def send(name: str, *actions: str, denied: str = "s3:DeleteBucket") -> str:
             """As a sender of an older release."""
-            s3 = self.client("s3", self.user(name, statement("Allow", actions)))
+            user = self.user(name, statement("Allow", actions), statement("Deny", denied))
+            s3 = self.client("s3", user)
             agent = {"User-Agent": "predastore-replication"}
             s3.meta.events.register(
                 "before-send", lambda request, **_: request.headers.update(agent)
@@ -167,7 +169,27 @@ class Replication(OneServerTest):
 
         self.assertEqual(send("writer", "s3:PutObject"), DENIED)
         self.assertEqual(send("sender", "s3:PutObject", "s3:ReplicateObject"), "ok")
-        self.assertEqual((self.status_of("sender"), self.replicas()), ("REPLICA", ["copied back"]))
+        self.assertEqual(send("released", *TARGET_ACTIONS), "ok")
+        self.assertEqual(send("denied", *TARGET_ACTIONS, denied="s3:ReplicateObject"), DENIED)
+        self.assertEqual({self.status_of("sender"), self.status_of("released")}, {"REPLICA"})
+        self.assertEqual(self.replicas(), ["copied back"])
+
+    def test_two_buckets_replicate_to_each_other_with_the_documented_permissions(self) -> None:
+        sender = self.client("s3", self.user("sender", statement("Allow", TARGET_ACTIONS)))
+        directions = {"data": "copy", "copy": "data"}
+        for source, destination in directions.items():
+            self.cli("target", "add", destination, target_url(sender, destination))
+            put_rules(self.s3, source, rule(destination))
+            self.cli("replication", "resume", source, "--overwrite")
+        for source in directions:
+            self.s3.put_object(Bucket=source, Key=source)
+        self.wait_for_report(
+            "replication status",
+            lambda status: [each["sent"] for each in status["destinations"]] == [1, 1],
+        )
+        for source, destination in directions.items():
+            replica = self.s3.head_object(Bucket=destination, Key=source)
+            self.assertEqual(replica["ReplicationStatus"], "REPLICA")
 
     def test_a_target_with_temporary_keys(self) -> None:
         user = self.user("sender", statement("Allow", "s3:*"))

@@ -309,6 +309,19 @@ S3Result<void> Permit::require_replication(std::string_view target, const std::s
   return {};
 }
 
+// A target's key need not have s3:ReplicateObject, but it cannot work without reading and listing.
+S3Result<void> Permit::require_sender() {
+  if (!state_->is_enabled()) return {};
+  const BucketAction replicate{"s3:ReplicateObject", *bucket_, object_key()};
+  const Decision::Reason reason = decide(replicate, {}).reason;
+  const bool may_be_denied =
+      reason == Decision::Reason::explicit_deny || reason == Decision::Reason::too_complex;
+  if (!may_be_denied && may_list(*bucket_, object_key()) &&
+      decide({"s3:GetObject", *bucket_, object_key()}, {}).is_allowed())
+    return {};
+  return require(replicate);
+}
+
 bool Permit::may_list(const access::BucketAccess& listed, std::string_view prefix) {
   return !state_->is_enabled() ||
          decide({"s3:ListBucket", listed}, {.prefix = prefix}).is_allowed();

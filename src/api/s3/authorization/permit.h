@@ -38,6 +38,8 @@ class Permit {
   S3Result<void> require_target(std::string_view name);
   // Whether the caller may read all versions below a prefix, and send them to a target.
   S3Result<void> require_replication(std::string_view target, const std::string& prefix);
+  // Whether the caller may store the request's object as a replica, which is not sent on.
+  S3Result<void> require_sender();
   bool may_list(const access::BucketAccess& listed, std::string_view prefix);
   // Whether a response may reveal what `action` would return about the confirmed object.
   bool may_read(std::string_view action);

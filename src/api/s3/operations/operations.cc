@@ -112,7 +112,7 @@ Task<S3Result<void>> check_replica_label(Call& call, ObjectHeaders& headers) {
   if (!bucket.has_replication) co_return S3Result<void>{};
   if (call.headers().find(kReplicaHeader) != nullptr ||
       call.headers().get("user-agent") == kReplicationAgent)
-    co_return call.permit.require({"s3:ReplicateObject", call.permit.bucket(), call.key()});
+    co_return call.permit.require_sender();
   headers.user_metadata.erase(kReplicaMetadata);
   co_return S3Result<void>{};
 }

@@ -20,8 +20,7 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
 // object_headers() of the request. Under the MinIO profile, metadata is stored as sent.
 S3Result<ObjectHeaders> new_object_headers(const Call& call);
 // The label of a replica exempts it from the bucket's replication rules. If there are any, this
-// removes the label from a client's upload, and requires s3:ReplicateObject of a replicating
-// cluster.
+// removes the label from a client's upload, and authorizes a replicating cluster.
 Task<S3Result<void>> check_replica_label(Call& call, ObjectHeaders& headers);
 // A write of the request's object, whose access is decided again before it commits.
 object::PutRequest put_request(Call& call, object::NewEncryption encryption);
