@@ -20,7 +20,7 @@ std::string version_digest(const ObjectRecord& record) {
   const std::string text = fmt::format(
       "{} {} {} {} {} {}", headers, record.user_metadata, static_cast<int>(lock.retention.mode),
       lock.retention.until_ms, static_cast<int>(lock.legal_hold), has_id ? record.position : "");
-  return to_hex(digest::sha256(text)).substr(0, kDigestChars);
+  return to_hex(as_bytes(digest::sha256(text))).substr(0, kDigestChars);
 }
 
 }  // namespace predastore::s3::origin

@@ -201,7 +201,7 @@ TEST_F(Switchover, the_way_back_requests_no_unchanged_version) {
 
 TEST_F(Switchover, the_way_back_keeps_a_later_hold_and_names_a_later_key) {
   const auto configure = [](SwitchingSite& site, const std::string& part, const std::string& xml) {
-    const http::Headers headers{{"content-md5", to_base64(digest::md5(xml))}};
+    const http::Headers headers{{"content-md5", to_base64(as_bytes(digest::md5(xml)))}};
     EXPECT_EQ(site.request("PUT", "/locked/k?" + part, xml, headers).status, 200U);
   };
   const auto read = [this](const std::string& part) {

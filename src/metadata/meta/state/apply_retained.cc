@@ -233,14 +233,16 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
       is_inherited && (version.record.is_diverged ||
                        txn.state.view().has(kTopology, keys::setting(kMayDiverge.name)));
   const ObjectLock at_source = state.lock;
+  const bool lasts_as_long = at_source.retention.until_ms >= before.lock.retention.until_ms;
   const auto retention = change_retention(before.lock.retention, state.lock.retention,
-                                          txn.safe_time_ms(), !keeps_lock);
+                                          txn.safe_time_ms(), !keeps_lock || lasts_as_long);
   if (!retention && !is_inherited) return retention.error();
   state.lock.retention = retention ? *retention : before.lock.retention;
   if (keeps_lock && before.lock.legal_hold == LegalHold::on) state.lock.legal_hold = LegalHold::on;
   const bool is_diverged = keeps_lock && state.lock != at_source;
-  if (std::exchange(version.record.is_diverged, is_diverged) == is_diverged && state == before)
-    return {};
+  if (std::exchange(version.record.is_diverged, is_diverged) != is_diverged && state == before)
+    versions.update(command.key(), version, ChangeKind::legal_hold);
+  if (state == before) return {};
   state.from_ms = command.state().from_ms();
   index_version(txn, bucket, command.key(), version.record, false);
   append_attributes(version.record, std::move(state),

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/identity/record.h"
 #include "copy/control.h"
 #include "meta/client/requests.h"
 #include "meta/service/answers.h"

@@ -272,6 +272,7 @@ class VersionPair {
   LocalCopy local_copy() const {
     if (!present_ || !content_difference().empty()) return LocalCopy::other_or_none;
     if (needs_repair()) return LocalCopy::unreadable;
+    if (local_->is_diverged) return LocalCopy::other_attributes;  // an equal lock ends that
     return attribute_difference().empty() ? LocalCopy::equal : LocalCopy::other_attributes;
   }
 
