@@ -188,7 +188,9 @@ Task<Result<bool>> update_tags_and_lock(OrderScope& scope, object::ObjectName na
   const bool is_equal =
       local.headers == details.headers && local.user_metadata == details.user_metadata;
   // The tags may be those of another write. A standby has already compared the metadata.
-  if (!is_equal && local.is_null_version() && !scope.context().is_standby) co_return false;
+  // A lock implies versioning, so no write can have replaced a version that has one.
+  const bool is_replaceable = local.is_null_version() && local.lock == ObjectLock{};
+  if (!is_equal && is_replaceable && !scope.context().is_standby) co_return false;
   if (has_other_tags) {
     PREDA_CO_CHECK(co_await meta.set_tagging(name.bucket, name.key, tagging, scope.write_deadline(),
                                              name.version_id));
