@@ -60,6 +60,24 @@ TEST_F(StandbyPair, an_outage_holds_new_changes_and_does_not_restart_a_transfer)
   EXPECT_EQ(status().buckets.at(0).bytes_copied - before, 600'000U);
 }
 
+TEST_F(StandbyPair, a_feed_request_that_fails_in_an_outage_does_not_restart_a_transfer) {
+  start(20'000);
+  catch_up();
+  put("/flat/large", std::string(600'000, 'l'));
+  standby_.pass(3s);
+  bool is_down = false;
+  source_.admits = [&is_down](const std::string& target) {
+    if (target.find("=changes") != std::string::npos) is_down = true;
+    return !is_down;
+  };
+  put("/flat/small", "s");
+  standby_.pass(15s);
+  source_.admits = nullptr;
+  EXPECT_TRUE(is_down);
+  expect_equal();
+  EXPECT_EQ(status().buckets.at(0).bytes_copied, 600'001U);
+}
+
 TEST_F(StandbyPair, a_backlog_of_larger_objects_does_not_delay_a_small_one) {
   start(50'000);
   catch_up();

@@ -63,8 +63,16 @@ Task<Result<Response>> Requester::send(const Request& request) {
 
 Task<Result<Response>> Requester::send(const Request& request, RetryBudget& budget) {
   Result<Response> response = co_await send_by_any_route(request, budget);
-  while (options_.held_from != nullptr && *options_.held_from <= clock_.now() && !is_stopped())
+  const auto is_held = [this] {
+    return options_.held_from != nullptr && *options_.held_from <= clock_.now() && !is_stopped();
+  };
+  while (is_held()) {
     co_await sleep_for(clock_, kHeldResponsePollInterval);
+    if (is_held() || is_stopped() || (response && !is_retryable(*response))) continue;
+    // The outage is over, and its error would cancel the transfers that have outlasted it.
+    budget = new_budget();
+    response = co_await send_by_any_route(request, budget);
+  }
   if (is_stopped()) co_return s3client::stopped_error();
   if (!response) {
     const bool uses_tls = client_->options().endpoint.is_https;
@@ -105,9 +113,12 @@ Task<Result<Response>> Requester::send_by_relay(const Request& request, RetryBud
 
 Task<Result<std::string>> Requester::forward(std::string encoded) {
   PREDA_CO_TRY(const Request request, decode_relayed_request(encoded));
+  // The budget is spent, because a wait for Retry-After would look like a missing route.
   RetryBudget budget = new_budget();
-  budget.deadline = clock_.now();  // allows one retry; the other node decides about more
-  const Result<Response> response = co_await send_request(*client_, request, budget);
+  budget.deadline = clock_.now() - options_.retry_timeout;
+  budget.failures = 1;
+  Result<Response> response = co_await send_request(*client_, request, budget);
+  if (!response) response = co_await send_request(*client_, request, budget);  // a stale connection
   if (!response) co_return response.error();
   if (!has_reached_source(response)) co_return failure(request, *response);
   co_return encode_relayed(*response);

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "copy/source/relay.h"
 #include "copy/source/source.h"
 #include "env/host.h"
 #include "env/run_task.h"
@@ -89,6 +90,13 @@ TEST_F(ScriptedSource, reads_tags_while_the_body_holds_the_only_connection) {
   // HEAD has no tag count here.
   EXPECT_EQ(run(source->describe(bucket, version))->headers, opened->details.headers);
   EXPECT_LE(server->stats().accepted, 2U);
+}
+
+TEST_F(ScriptedSource, forwards_a_throttled_response_without_a_retry) {
+  script = [](const http::RequestHead&) { return ScriptedReply{503, {{"retry-after", "5"}}}; };
+  const auto encoded = run(source->forward(encode_relayed(Request{})));
+  EXPECT_EQ(decode_relayed_response(encoded.value()).value().status, 503U);
+  EXPECT_EQ(targets.size(), 1U);
 }
 
 TEST_F(ScriptedSource, rejects_the_tags_of_a_later_write) {

@@ -38,8 +38,8 @@ constexpr std::array kSourceAccessDocuments{access::kPolicyDocument, access::kAc
 constexpr Duration kSpecPollInterval = 500ms;
 constexpr Duration kFollowerRestartDelay = 2s;
 
-// Starts and stops the follower and the verifier as the spec requires. It never waits for the
-// source, so a promotion does not either.
+// Starts and stops the follower and the verifier as the spec requires. It waits for the source
+// only in SourceRoutes::recheck(), which can delay a promotion by about 2 s.
 class Supervisor {
  public:
   Supervisor(MirrorContext mirror, copy::OrderSender::Parts workers, jobs::JobControl& control)

@@ -15,6 +15,9 @@ namespace {
 constexpr Duration kOverviewInterval = 200ms;
 constexpr Duration kOverviewRetryTimeout = 5s;
 constexpr Duration kOverviewValidity = 5s;
+// Long enough that a failure in an outage is held, and repeated afterwards. It also bounds the time
+// for which a dead connection stalls a feed.
+constexpr Duration kFeedRetryTimeout = kOverviewValidity + 3s;
 constexpr Duration kHeldOrdersTimeout = 1min;
 constexpr Duration kBucketListInterval = 5s;  // without an overview
 constexpr Duration kIdleSaveInterval = 750ms;
@@ -33,7 +36,9 @@ Result<std::unique_ptr<Follower>> Follower::create(const MirrorContext& mirror, 
   PREDA_TRY(auto origin,
             make_origin(mirror.env, spec.source,
                         {.retry_timeout = kOverviewRetryTimeout, .relay = sender.relay()}));
-  PREDA_TRY(auto held_origin, make_origin(mirror.env, spec.source, held_source_options(sender)));
+  copy::SourceOptions held = held_source_options(sender);
+  held.retry_timeout = kFeedRetryTimeout;
+  PREDA_TRY(auto held_origin, make_origin(mirror.env, spec.source, held));
   PREDA_TRY(auto source, copy::make_source(mirror.env, spec.source, {.relay = sender.relay()}));
   return std::make_unique<Follower>(mirror, store, sender, spec, std::move(origin),
                                     std::move(held_origin), std::move(source));
@@ -106,6 +111,7 @@ Task<Result<void>> Follower::poll() {
   for (bool is_first = true; !stopping_.is_stopping(); is_first = false) {
     const Instant begin = context_.now();
     PREDA_CO_CHECK(co_await await_overview());
+    const Instant valid_until = context_.now() + kOverviewValidity;  // the next steps can stall
     // After the overview, so that no write that follows a pause starts a task.
     PREDA_CO_TRY(auto spec, co_await store_.spec(mirror.deadline()));
     if (!spec || !can_continue(*spec)) break;
@@ -118,7 +124,7 @@ Task<Result<void>> Follower::poll() {
       PREDA_CO_CHECK(co_await follow_wake_ups());
     }
     if (stopping_.is_stopping()) break;
-    context_.sender.hold_from(context_.now() + kOverviewValidity);
+    context_.sender.hold_from(valid_until);
     if (has_feed_ && identities_due_ <= begin) {
       identities_due_ = kNever;
       // New buckets need the accounts of their owners. No overview could end a hold meanwhile.
