@@ -20,6 +20,14 @@ Task<Result<void>> Departure::complete(std::vector<NodeId> others, Instant deadl
     co_await sleep_for(clock_, 5 * kDeparturePoll);
     flushed = co_await call_leader(request, deadline);
   }
+  if (flushed) {
+    const Instant until = std::min(deadline, clock_.now() + kDepartureSurveyTimeout);
+    const auto responses = co_await parts_.client.survey(others, until);
+    const auto is_absent = [&responses](NodeId node) { return !responses.at(node).has_value(); };
+    // The others accepted writes during the waits for an absent node, and this stop may end their
+    // quorum.
+    if (std::erase_if(others, is_absent) > 0) (void)co_await call_leader(request, deadline);
+  }
   needs_flush_ = false;
   if (flushed) co_await wait_for_others(std::move(others), deadline);
   co_return flushed;

@@ -334,6 +334,22 @@ TEST_F(SimulatedJournal, a_drained_node_leaves_only_after_the_replacing_checkpoi
   EXPECT_TRUE(change(repair::ShapeVerb::remove));
 }
 
+TEST_F(SimulatedJournal, a_stop_includes_the_writes_during_its_wait_for_an_absent_node) {
+  start_with_bucket(3);
+  gateway_ = leader();
+  ASSERT_TRUE(put("data", "early"));
+  cluster_->kill((gateway_ + 1) % 3, Cluster::Death::power);
+  node(gateway_).drain();
+  const Instant started = scheduler_.now();
+  ASSERT_FALSE(try_run(cluster_->life(gateway_)->host.process,
+                       node(gateway_).complete_journal(started + 6s), started + 200ms));
+  create_bucket("late", tunables_.rs);
+  const std::uint64_t index = node(gateway_).state().applied_index();
+  const journal::Departure& departure = node(gateway_).features().journal->departure();
+  scheduler_.run([&] { return !departure.needs_flush(); }, started + 7s);
+  EXPECT_GE(health().index, index);
+}
+
 TEST_F(SimulatedJournal, an_idle_cluster_writes_nothing) {
   start_with_bucket(3);
   pass(90s);
