@@ -350,6 +350,20 @@ TEST_F(SimulatedJournal, a_stop_includes_the_writes_during_its_wait_for_an_absen
   EXPECT_GE(health().index, index);
 }
 
+TEST_F(SimulatedJournal, an_unreachable_node_leaves_only_after_the_replacing_checkpoint) {
+  start_with_bucket(3);
+  gateway_ = leader();
+  const std::size_t absent = (gateway_ + 1) % 3;
+  const auto is_released = [&] {
+    journal::Departure& departure = node(gateway_).features().journal->departure();
+    return run(departure.check_released({cluster_->node_of(absent)}, soon())).has_value();
+  };
+  const std::int64_t before_ms = health().checkpoint_ms;
+  cluster_->kill(absent, Cluster::Death::power);
+  ASSERT_TRUE(holds_within(45s, is_released));
+  EXPECT_GT(health().checkpoint_ms, before_ms);
+}
+
 TEST_F(SimulatedJournal, an_idle_cluster_writes_nothing) {
   start_with_bucket(3);
   pass(90s);

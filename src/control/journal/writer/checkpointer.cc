@@ -60,10 +60,15 @@ Result<void> Checkpointer::check_released(DriveAddress leaving) {
             std::ranges::count(view.holders, drive, &Holder::address) == 0);
   };
   const bool is_current = tenure_ && tenure_ == parts_.appender.tenure();
-  // The view lacks the drives of a node that is down, whose files are unavailable anyway.
-  if (is_current &&
-      (leaving.drive == 0 ? std::ranges::all_of(view.drives, is_released) : is_released(leaving)))
-    return {};
+  if (is_current && leaving.drive != 0) {
+    if (is_released(leaving)) return {};
+  } else if (is_current && std::ranges::count(view.drives, leaving.node, &DriveAddress::node) > 0) {
+    if (std::ranges::all_of(view.drives, is_released)) return {};
+  } else if (is_current && audit_.survey_changes == parts_.survey.change_count()) {
+    // The node did not respond, so the audit has judged the chain without its files.
+    if (tenure_->is_restorable && !audit_.weakened_since) return {};
+    if (audit_.weakened_since) audit_.weakened_since = env_.clock.now() - kRestartAllowance;
+  }
   parts_.survey.wake();  // it may not know yet that the drive leaves
   std::string text = "a metadata checkpoint must first replace its journal files";
   const auto& error = is_current ? tenure_->checkpoint_error : parts_.appender.failure();
