@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A single node whose disks are about to go: read-only file systems, a clean stop, a removed drive
 and damaged metadata."""
+import os
 import shutil
 
 import disks
@@ -108,6 +109,16 @@ class FailingDisk(DirectoryTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertGreater(self.expect_status()["journal"]["checkpoint_ms"], before)
         self.expect_log("a drive is leaving")
+
+    def test_fsck_as_root_leaves_only_files_of_the_owner(self):
+        self.install("a")
+        self.end(self.process)
+        self.base.chmod(0o755)
+        for path in self.disk.rglob("*"):
+            os.chown(path, 65534, 65534)
+        done = self.run_admin("fsck")
+        self.assertEqual(done.returncode, 0, done)
+        self.assertEqual({path.stat().st_uid for path in self.disk.rglob("*")}, {65534})
 
     def test_a_damaged_only_replica_names_the_recovery(self):
         self.install("a")

@@ -16,7 +16,7 @@ import sandbox
 from harness import ADMIN_BELOW, BINARY, CLUSTER_BELOW
 from outcomes import timing
 
-# An orderly end takes 2 s at most, and containers are given 10: this is for a busy machine.
+# An orderly end usually takes 2 s, and containers are given 10: this is for a busy machine.
 ENDS_WITHIN = 8
 
 
@@ -130,6 +130,13 @@ class Container(unittest.TestCase):
 class Hosts(harness.ClusterTest):
     def config(self, number=1):
         return self.cluster.dir / f"n{number}" / "predastore.toml"
+
+    def test_nodes_that_stop_together_do_not_time_out(self):
+        self.addCleanup(self.cluster.start_all)
+        self.cluster.stop()
+        for number in (1, 2, 3):
+            with timing():
+                self.cluster.expect_not_logged("shutdown timed out", number)
 
     def test_a_node_without_a_majority_ends_in_time(self):
         self.cluster.stop()

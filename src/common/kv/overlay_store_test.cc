@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <random>
@@ -68,6 +69,8 @@ TEST_F(StoreOverlay, shows_tables_blobs_and_the_wal_and_changes_no_file) {
   for (int i = 0; i < 3; ++i) change(*store);
   store.reset();
   const auto before = file_sizes();
+  ASSERT_TRUE(
+      std::ranges::any_of(before, [](const auto& file) { return file.first.ends_with(".blob"); }));
   store = open_overlay(open_rocks_read_only(options_).value());
   compare_during_changes(*store);
   ASSERT_TRUE(store->flush());
