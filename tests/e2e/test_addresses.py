@@ -117,6 +117,19 @@ class Addresses(DeclaredServerTest):
         self.assertEqual(run_restore(self.config(1), "--yes").returncode, 0)
         self.run_at(11, 12, 13)
 
+    def test_a_restore_names_a_stopped_member_that_only_the_checkpoint_has(self):
+        self.run_at(11, 12)
+        wait_for_recovery_point(self.expect_status)
+        self.stop_all()
+        shutil.rmtree(self.base / "v1/data/meta")
+        for path in list(self.base.glob("v1/**/*.members")):
+            path.unlink()
+        done = run_restore(self.config(1), "--yes")
+        self.assertIn("127.0.0.12 at 127.0.0.12:7700, which only the metadata", done.stdout)
+        self.assertFalse((self.base / "v1/data/meta/replica").exists())
+        done = run_restore(self.config(1), "--yes", "--without-node", "127.0.0.12")
+        self.assertEqual(done.returncode, 0)
+
 
 if __name__ == "__main__":
     harness.main()

@@ -107,6 +107,17 @@ void collect_keys(const BackupDecoder::Block& block, BackupCheck& check) {
   }
 }
 
+void collect_nodes(const BackupDecoder::Block& block, BackupCheck& check) {
+  if (block.family != meta::family_names()[meta::kTopology]) return;
+  const std::string node_key = meta::keys::node(NodeId{});
+  for (const auto& [key, value] : block.records) {
+    if (key.size() != node_key.size() || key.front() != node_key.front()) continue;
+    meta::pb::Node message;
+    if (!message.ParseFromString(value)) continue;
+    if (auto node = meta::from_message(message)) check.nodes.push_back(*std::move(node));
+  }
+}
+
 // The nodes that voted, this one apart, and that make replicas by themselves when they have none.
 std::vector<NodeRecord> returning_voters(const cluster::LocalNode& local,
                                          const std::vector<NodeRecord>& nodes) {
@@ -290,6 +301,7 @@ Task<Result<BackupCheck>> check_backup(BackupInput* input) {
     if (!block) break;
     PREDA_CO_CHECK(count_objects(*block, check));
     collect_keys(*block, check);
+    collect_nodes(*block, check);
   }
   check.record_count = reader->record_count();
   check.size_bytes = reader->size_bytes();

@@ -28,6 +28,7 @@ struct BackupCheck {
   std::uint64_t noncurrent_versions = 0;
   std::uint64_t delete_markers = 0;
   std::uint64_t size_bytes = 0;
+  std::vector<NodeRecord> nodes;  // including removed ones
   std::vector<kms::MasterKey> master_keys;
   std::set<kms::VersionName> wrapping_versions;  // the versions that its bucket keys need
 };

@@ -7,6 +7,7 @@
 
 #include "journal/compare/comparison.h"
 #include "journal/format/segment.h"
+#include "journal/restore/recorded_members.h"
 #include "meta/state/entry_summary.h"
 
 namespace predastore::journal {
@@ -56,8 +57,10 @@ Task<Result<VerifiedPlan>> DriveRestore::verify_plan(RestorePlan plan) {
   if (verified.checkpoint.head.index != plan.chain.checkpoint.name.last)
     co_return make_error(ErrorCode::Corruption, "the checkpoint does not match its file name");
   verified.recovery_point_ms = static_cast<std::int64_t>(verified.checkpoint.head.made_ms);
+  verified.nodes = verified.checkpoint.nodes;
   for (const Piece& segment : plan.chain.segments) {
     PREDA_CO_TRY(const auto entries, co_await read_commands(segment, &plan));
+    for (const raft::CommittedEntry& entry : entries) follow_members(entry.command, verified.nodes);
     if (!entries.empty())
       verified.recovery_point_ms = meta::summarize_entry(entries.back().command).time_ms;
   }

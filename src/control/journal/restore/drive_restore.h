@@ -16,6 +16,7 @@ struct VerifiedPlan {
   backup::BackupCheck checkpoint{};
   std::int64_t recovery_point_ms = 0;  // the time of the last entry, or of the checkpoint
   std::uint64_t last_history = 0;      // see backup::StateSource
+  std::vector<NodeRecord> nodes{};     // at the recovery point
 };
 
 // Restores the metadata from a checkpoint and the journal. Holds one piece at a time.

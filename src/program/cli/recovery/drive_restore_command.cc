@@ -18,6 +18,7 @@
 #include "drives/new_drive.h"
 #include "env/run_task.h"
 #include "journal/restore/drive_restore.h"
+#include "journal/restore/recorded_members.h"
 #include "node/local_node.h"
 
 namespace predastore::cli {
@@ -88,6 +89,8 @@ class DriveRestoreCommand {
       print_field("warning", fmt::format("{} has {} unreadable journal files",
                                          scan.drives.at(drive), files.size()));
     if (!verified) co_return verified.error();
+    PREDA_CO_CHECK(
+        journal::check_members_searched(verified->nodes, node_.searched(), options_.lost_nodes));
     print_plan(*verified);
     if (options_.is_dry_run) co_return Result<void>{};
     PREDA_CO_CHECK(journal::check_replaceable(sources, verified->plan.last_index,

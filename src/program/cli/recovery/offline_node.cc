@@ -58,7 +58,8 @@ Task<Result<journal::Sources>> OfflineNode::open() {
   for (const std::string& name : options_.lost_nodes) {
     const auto found =
         std::ranges::find(scan_.nodes, name, [](const auto& each) { return each.second; });
-    if (found == scan_.nodes.end() || found->first == config_.node_id)
+    if (found == scan_.nodes.end()) continue;  // the checkpoint may have this name
+    if (found->first == config_.node_id)
       co_return make_error(ErrorCode::InvalidArgument,
                            fmt::format("--without-node {}: no other node has this name", name));
     scan_.optional_nodes.insert(found->first);

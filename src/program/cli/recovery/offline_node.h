@@ -23,6 +23,7 @@ class OfflineNode {
   Task<Result<journal::Sources>> open();
   Task<void> close();
 
+  const journal::ScanOptions& searched() const { return scan_; }
   journal::FragmentClient& fragments() { return *fragments_; }
   Task<Result<crypto::Secret>> unwrap(journal::WrappedJournalKey key);
 
