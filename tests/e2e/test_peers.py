@@ -22,11 +22,12 @@ POD = """
 
 
 @unittest.skipIf(os.geteuid() != 0, "namespaces need root")
-class Peers(DeclaredServerTest):
+class PodTest(DeclaredServerTest):
     def setUp(self):
         super().setUp()
         self.pods = {}
         self.replicas = 3
+        self.domain = "s3.test"
         self.secret = "0123456789abcdef" * 2
         self.ledger = Ledger()
         (self.base / "nsswitch.conf").write_text("hosts: files\n")
@@ -42,12 +43,13 @@ class Peers(DeclaredServerTest):
         audit = {"PREDASTORE_AUDIT_LOG": f"volume-{i}/audit.log"} if i == 1 else {}
         return command, ROOT_KEY | audit | {
             "PREDASTORE_DIR": f"volume-{i}", "PREDASTORE_LISTEN": ":9000",
-            "PREDASTORE_PEERS": f"pod-{{1...{self.replicas}}}.s3.test",
+            "PREDASTORE_PEERS": f"pod-{{1...{self.replicas}}}.{self.domain}",
             "PREDASTORE_CLUSTER_SECRET": self.secret, "PREDASTORE_BUCKETS": "files"}
 
     def start(self, *numbers):
         (self.base / "hosts").write_text("".join(
-            f"{self.network.addresses[i]} pod-{i}.s3.test\n" for i in {*self.pods, *numbers}))
+            f"{self.network.addresses[i]} pod-{i}.{self.domain}\n"
+            for i in {*self.pods, *numbers}))
         for i in numbers:
             self.pods[i] = self.spawn(*self.in_pod(i, "server"), f"pod-{i}")
 
@@ -95,6 +97,8 @@ class Peers(DeclaredServerTest):
             chunk["shards_to_spare"] > 0
             for chunk in self.query("bucket", "placement", bucket, key).get("chunks", [])))
 
+
+class Peers(PodTest):
     def test_the_first_node_is_rebuilt_and_never_founds_a_second_cluster(self):
         self.start(1, 2)
         self.assert_waits(1)
