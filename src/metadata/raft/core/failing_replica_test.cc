@@ -159,6 +159,54 @@ TEST(RaftFaults, what_a_deposed_leader_says_after_a_snapshot_is_no_loss) {
   EXPECT_EQ(core.term(), 4u);
 }
 
+Output append_in_term_3(Core& core, std::uint64_t index, std::uint64_t index_term,
+                        std::vector<Entry> entries = {}) {
+  Message message = heartbeat(3, index, index_term);
+  message.kind = MessageKind::append;
+  message.entries = std::move(entries);
+  core.receive(std::move(message), kStart);
+  EXPECT_TRUE(core.has_output());
+  return core.take_output();
+}
+
+TEST(RaftFaults, a_leader_that_contradicts_a_committed_entry_is_reported_and_changes_nothing) {
+  Core core = follower(2, {1, 2, 2});
+  Message commit = heartbeat(2, 2, 2);
+  commit.commit = 2;
+  core.receive(commit, kStart);
+  ASSERT_EQ(core.commit_index(), 2U);
+  EXPECT_EQ(append_in_term_3(core, 2, 3).conflicting_leader, kPeer);
+  const Output output = append_in_term_3(core, 1, 1, {{2, 3, "other"}});
+  EXPECT_EQ(output.conflicting_leader, kPeer);
+  EXPECT_TRUE(output.entries.empty());
+  EXPECT_TRUE(output.messages.empty());
+  EXPECT_EQ(core.log().term_at(3), 2U);
+
+  EXPECT_FALSE(append_in_term_3(core, 2, 2, {{3, 3, "uncommitted"}}).conflicting_leader);
+  EXPECT_EQ(core.log().term_at(3), 3U);
+}
+
+TEST(RaftFaults, a_deposed_leader_that_contradicts_a_snapshot_is_not_reported) {
+  Core core = follower(3, {1});
+  ASSERT_TRUE(core.install({3, 1, {0, raft::testing::voters_up_to(3)}}, kStart));
+  EXPECT_FALSE(append_in_term_3(core, 3, 2).conflicting_leader);
+}
+
+TEST(RaftFaults, a_second_leader_of_the_same_term_is_reported) {
+  CoreCluster cluster(3, 1);
+  cluster.settle();
+  const VoterId leader = cluster.leader().value();
+  Core& core = *cluster.at(leader).core;
+  Message message = heartbeat(core.term(), 0, 0);
+  message.to = leader;
+  message.from = leader == kPeer ? kThird : kPeer;
+  core.receive(message, kStart);
+  EXPECT_EQ(core.take_output().conflicting_leader, message.from);
+  ++message.term;
+  core.receive(message, kStart);
+  EXPECT_FALSE(core.take_output().conflicting_leader);
+}
+
 TEST(RaftFaults, who_is_being_given_a_state_does_not_win_the_votes_it_has_asked_for) {
   Core core = follower(1, {1});
   const Instant now = kStart + 100ms;

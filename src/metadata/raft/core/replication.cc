@@ -77,8 +77,9 @@ bool Core::begin_leader_message(const Message& message, Instant now) {
 
 void Core::receive_append(Message message, Instant now) {
   if (!begin_leader_message(message, now)) return;
+  // The base may come from a snapshot that was committed after this leader was deposed.
   const auto contradicts = [this](std::uint64_t index, std::uint64_t term) {
-    return index <= commit_index_ && log_.term_at(index).value_or(term) != term;
+    return index > log_.base_index() && index <= commit_index_ && log_.term_at(index) != term;
   };
   bool has_conflict = contradicts(message.index, message.index_term);
   std::uint64_t expected = message.index;

@@ -364,6 +364,7 @@ class Explorer {
         reset_configuration = voter.core->configuration_at(output.reset->index);
         voter.memory_log = reset;
       }
+      if (output.conflicting_leader) violate("a leader contradicts a replica");
       if (output.lost_index.has_value()) violate("a loss is reported, and nothing was lost");
       if (output.needed_snapshot.has_value()) voter.needed = output.needed_snapshot;
       if (!output.entries.empty()) {
