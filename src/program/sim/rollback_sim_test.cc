@@ -150,13 +150,14 @@ class SimulatedRollback : public ObjectCluster {
   }
   Result<void> check_sweep() { return run(node(gateway_).admin_services().check_sweep(soon())); }
 
-  Result<RecoveryPlan> recover_on(std::size_t machine, bool accepts_loss = false) {
+  Result<RecoveryPlan> recover_on(std::size_t machine, bool accepts_loss = false,
+                                  Duration pause = 3s) {
     cluster_->kill(machine, Cluster::Death::process);
     commands_.push_back(
         std::make_unique<RecoverCommand>(scheduler_, *cluster_, machine, tunables_.drive_count));
     Result<RecoveryPlan> plan = commands_.back()->run(accepts_loss, soon() + 300s);
     cluster_->start(machine);
-    pass(3s);
+    pass(pause);
     return plan;
   }
   // Returns whether the command has reported a loss, which the operator has then accepted.
@@ -227,6 +228,25 @@ TEST_F(SimulatedRollback, every_node_reports_it_also_after_the_leader_fails) {
     EXPECT_FALSE(put("data", "more"));
     EXPECT_THAT(verdict().reasons, ::testing::Contains(HasSubstr("was rolled back")));
   }
+}
+
+TEST_F(SimulatedRollback, an_accepted_loss_survives_crashes_during_the_first_start) {
+  prepare({1, 1, 0});
+  ASSERT_FALSE(start_all());
+  ASSERT_TRUE(recover_on(0, true, 0s));
+  for (int round = 0; round < 20; ++round) {
+    const Instant deadline = scheduler_.now() + 10s;
+    while (!cluster_->is_up(0) || !node(0).members().gate().is_open()) {
+      ASSERT_TRUE(scheduler_.now() < deadline) << "round " << round;
+      pass(200us);
+    }
+    pass(round * 200us);
+    cluster_->kill(0, Cluster::Death::process);
+    cluster_->start(0);
+  }
+  ASSERT_TRUE(serves());
+  pass(3s);
+  EXPECT_FALSE(check_sweep()) << "the cutoff was not stored";
 }
 
 TEST_F(SimulatedRollback, a_node_that_is_down_delays_the_start_by_seconds) {

@@ -19,6 +19,7 @@ constexpr Duration kAbsentNodeWait = 2s;
 constexpr Duration kAbsentNodePoll = 100ms;
 constexpr Duration kGuardTimeout = 5s;
 constexpr Duration kComparisonInterval = 10min;
+constexpr std::uint64_t kRecoverySearchEntries = 256;
 constexpr meta::Setting<meta::JournalCutoff> kCutoff{meta::settings::kJournalCutoffName};
 
 }  // namespace
@@ -62,7 +63,7 @@ Task<Result<void>> RollbackGuard::compare() {
     gate_.open();
     co_return Result<void>{};
   }
-  co_await find_recovery();
+  if (!gate_.is_open()) co_await find_recovery();
   if (!wait_until_) wait_until_ = node_clock_.now() + kAbsentNodeWait;
   const std::vector<NodeRecord> members = co_await meta::nodes_known_to(parts_.state);
   const Evidence evidence = co_await collect(cluster::member_ids(members));
@@ -101,11 +102,20 @@ Task<Result<void>> RollbackGuard::compare() {
   co_return Result<void>{};
 }
 
-// Until the gate first opens, the entry of a recovery is the last one with a command.
+// If the node stopped before it had stored the cutoff, other entries follow that of the recovery.
 Task<void> RollbackGuard::find_recovery() {
-  const auto entries = co_await parts_.replica.read_applied(parts_.state.applied_index(), 1);
-  const auto found = entries ? meta::find_cutoff(entries->front().command) : std::nullopt;
-  if (found && found->is_recovery) parts_.appender.set_unstored_cutoff(found->cutoff);
+  const auto mark =
+      co_await meta::setting_known_to(parts_.state, meta::settings::kIsRecovered.name);
+  const std::uint64_t last = parts_.state.applied_index();
+  const std::uint64_t count = std::min(last, mark && !mark->empty() ? kRecoverySearchEntries : 1);
+  for (std::uint64_t index = last; index > last - count; --index) {
+    const auto entries = co_await parts_.replica.read_applied(index, 1);
+    if (!entries) break;
+    const auto found = meta::find_cutoff(entries->front().command);
+    if (!found) continue;
+    if (found->is_recovery) parts_.appender.set_unstored_cutoff(found->cutoff);
+    break;
+  }
 }
 
 Task<RollbackGuard::Evidence> RollbackGuard::collect(std::vector<NodeId> nodes) {

@@ -73,10 +73,14 @@ const NodeMetadata* find_newest(const Sources& sources) {
       nodes, {}, [&sources](const NodeMetadata* node) { return rank_of(sources, *node->replica); });
 }
 
+// The one with the newest replica: a node whose replica lags serves through the others.
 const NodeMetadata* find_serving(const Sources& sources) {
+  const auto index_of = [](const NodeMetadata& node) {
+    return node.replica ? node.replica->index : 0;
+  };
   const NodeMetadata* found = nullptr;
   for (const NodeMetadata& peer : sources.scan.peers) {
-    if (peer.is_serving && (found == nullptr || !found->replica)) found = &peer;
+    if (peer.is_serving && (found == nullptr || index_of(peer) > index_of(*found))) found = &peer;
   }
   return found;
 }
@@ -138,6 +142,9 @@ Result<RecoveryPlan> plan_return(const Sources& sources, const NodeMetadata& ser
   if (accepts_loss) plan.loss = "any changes that only the replica of this node has";
   if (accepts_loss || !sources.local_damage.empty() || !sources.start_obstacle.empty())
     plan.step = RecoveryStep::rejoin;
+  // Indexes cannot show that a shorter log has diverged.
+  if (own && plan.step == RecoveryStep::start)
+    plan.finding += ". If this node has reported conflicting entries, add --accept-loss";
   return plan;
 }
 
@@ -200,13 +207,21 @@ Result<RecoveryPlan> plan_from_journal(const Sources& sources, const NodeMetadat
   return plan;
 }
 
-Error diverged_error(const NodeMetadata& node, const PieceName& missing) {
+Error diverged_error(const NodeMetadata& node, const PieceName& missing, HistoryId newest) {
+  // After a restore to an earlier time, the abandoned history has the highest index.
+  const std::string later = newest <= missing.history
+                                ? ""
+                                : fmt::format(
+                                      ". The cluster has since continued in a later history; for "
+                                      "that one, pass --history {}",
+                                      newest.value());
   return make_error(
       ErrorCode::Conflict,
       fmt::format("the metadata has diverged, and only one side can be kept. For {}, run "
                   "`predastore meta restore --from-drives --history {}`. For {}, run `predastore "
-                  "recover --accept-loss` on that node",
-                  describe_journal(missing), missing.history.value(), describe_replica(node)));
+                  "recover --accept-loss` on that node{}",
+                  describe_journal(missing), missing.history.value(), describe_replica(node),
+                  later));
 }
 
 }  // namespace
@@ -257,7 +272,8 @@ Result<void> check_replaceable(const Sources& sources, std::uint64_t last_index,
     const bool has_run_since = missing && missing->time_ms != 0 &&
                                (std::cmp_greater(replica.time_ms, missing->time_ms) ||
                                 missing->history != sources.scan.catalog.newest_history());
-    if (has_run_since) return diverged_error(*node, *missing);
+    if (has_run_since)
+      return diverged_error(*node, *missing, sources.scan.catalog.newest_history());
     if (missing && replica.index < last_index) continue;
     const std::string subject = node == &sources.local
                                     ? "a replica already exists"
@@ -285,6 +301,12 @@ meta::JournalCutoff cutoff_for_recovery(const Sources& sources, WallTime now, bo
                              accepts_loss};
   // `cluster set --sweep on` must still find what the previous recovery has left behind.
   if (accepts_loss && own.cutoff && !own.cutoff->is_loss_accepted) cutoff.index = 0;
+  if (accepts_loss || missing_from(sources, own)) return cutoff;
+  // Any later entries were abandoned before, and must not prove a rollback again.
+  for (const auto& [name, piece] : sources.scan.catalog.pieces()) {
+    if (name.last > own.index)
+      cutoff.time_ms = std::max(cutoff.time_ms, static_cast<std::int64_t>(name.time_ms));
+  }
   return cutoff;
 }
 

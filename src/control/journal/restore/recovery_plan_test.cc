@@ -82,6 +82,31 @@ TEST_F(RecoveryChoice, a_repeated_command_keeps_the_result_of_the_first) {
   EXPECT_EQ(step(), RecoveryStep::start);
 }
 
+TEST_F(RecoveryChoice, a_serving_node_that_lags_proves_no_divergence) {
+  set_replica(1, 20);
+  set_replica(2, 12);
+  set_replica(3, 25);
+  node(2).is_serving = node(3).is_serving = true;
+  EXPECT_EQ(step(), RecoveryStep::start);
+}
+
+TEST_F(RecoveryChoice, names_a_later_history_that_is_shorter) {
+  set_replica(1, 5).cutoff = meta::JournalCutoff{.is_loss_accepted = true};
+  history_ = HistoryId{2};
+  add_checkpoint(12);
+  EXPECT_THAT(plan().error().detail, HasSubstr("--history 2"));
+}
+
+TEST_F(RecoveryChoice, a_second_recovery_keeps_an_accepted_loss) {
+  set_replica(1, 15).cutoff = meta::JournalCutoff{1, 15, 15, true};
+  ASSERT_EQ(step(), RecoveryStep::recover);
+  const meta::JournalCutoff cutoff = cutoff_for_recovery(sources_, WallTime{}, false);
+  EXPECT_FALSE(find_missing(catalog_, cutoff, 17));
+  EXPECT_TRUE(find_abandoned(catalog_, cutoff));
+  add({.last = 30, .first = 21, .time_ms = 30});
+  EXPECT_TRUE(find_missing(catalog_, cutoff, 17));
+}
+
 TEST_F(RecoveryChoice, a_cutoff_hides_only_an_accepted_loss) {
   meta::JournalCutoff cutoff{1, 15, 15, false};
   EXPECT_TRUE(find_missing(catalog_, cutoff, 500));
