@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Master keys in the transit engine of a real Vault server."""
 
+import os
 import pathlib
+from unittest import mock
 
 import botocore.exceptions
 
@@ -146,6 +148,21 @@ class Vault(KmsTest):
         harness.wait_for("the journal is readable", lambda: "recovery point" in dry_run(), 120)
         with self.vault.sealed():
             harness.wait_for("the key is needed", lambda: "Vault is sealed" in dry_run(), 120)
+
+        # A container has variables instead of the section.
+        config = self.cluster.config(1).with_name("container.toml")
+        config.write_text(self.cluster.config(1).read_text().split("[vault]\naddress")[0])
+        variables = {
+            "PREDASTORE_VAULT_ADDRESS": self.vault.address,
+            "PREDASTORE_VAULT_TOKEN_FILE": str(self.token_file(1)),
+            "PREDASTORE_VAULT_CA_FILE": str(self.vault.ca_file),
+        }
+        with mock.patch.dict(os.environ, variables):
+            harness.wait_for(
+                "the variables are used",
+                lambda: "recovery point" in run_restore(config, "--dry-run").stdout,
+                120,
+            )
 
     def test_a_periodic_token_is_renewed(self) -> None:
         token = self.vault.write_token(self.token_file(3), period="45s")

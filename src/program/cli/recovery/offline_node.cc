@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/kms/backup_keys.h"
 #include "cli/recovery/member_search.h"
+#include "cli/server/encryption_settings.h"
 #include "crypto/key_wrap.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/saved_files.h"
@@ -146,9 +147,14 @@ Task<Result<void>> OfflineNode::connect() {
 
 Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key) {
   if (key.provider == kms::kVaultProvider) {
-    if (node::vault_options_of(config_).address.empty())
-      co_return make_error(ErrorCode::NotFound, config_.path + " has no [vault] section");
-    kms::VaultProvider vault{env_, node::vault_options_of(config_)};
+    node::Config config = config_;
+    Variables variables = Variables::of_process();
+    PREDA_CO_CHECK(load_encryption_settings(variables, config.startup));
+    if (node::vault_options_of(config).address.empty())
+      co_return make_error(
+          ErrorCode::NotFound,
+          config.path + " has no [vault] section, and PREDASTORE_VAULT_ADDRESS is not set");
+    kms::VaultProvider vault{env_, node::vault_options_of(config)};
     const kms::KeyVersion version{key.version, key.provider, key.reference};
     auto unwrapped = co_await vault.unwrap(version, key.wrapped, journal::kWrappingContext,
                                            env_.clock.now() + 30s);
