@@ -1,5 +1,6 @@
 """A private podman for one test class, with its store in memory."""
 import functools
+import json
 import os
 import pathlib
 import resource
@@ -85,6 +86,13 @@ def load_image(directory, is_for_minio=False):
     archive = next(directory.glob(pattern), None) or output(
         SCRIPTS / "package", "--build", harness.BUILD.resolve(), "--out", directory, "--fast", kind)
     return podman("load", "--quiet", "--input", archive).split()[-1]
+
+
+def status(container):
+    """Returns the JSON of `predastore status`, also if the cluster is unhealthy."""
+    command = ["podman", "exec", container, "predastore", "status", "--output=json"]
+    done = subprocess.run(command, capture_output=True, timeout=120, check=False)
+    return json.loads(done.stdout or "{}")
 
 
 def http_get(url, timeout=10):

@@ -7,6 +7,7 @@ import json
 import pathlib
 import random
 import re
+import shutil
 import tempfile
 import threading
 import unittest
@@ -17,9 +18,11 @@ import hosts
 import outcomes
 from kube.control_plane import NAMESPACE, ControlPlane
 from kube.kubelet import Kubelet
+from lost_metadata import wait_for_recovery_point
 
 CHART = harness.ROOT / "packaging/helm/predastore"
 NAME = "store-predastore"
+STATEFUL_SET = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/{NAME}"
 KEY, SECRET, CLUSTER_SECRET = "admin", "test-secret", "0123456789abcdef" * 2
 
 
@@ -94,6 +97,50 @@ class Kubernetes(unittest.TestCase):
         self.deploy("install", auth=auth)
         self.verify()
 
+    def test_one_pod_recovers_the_metadata_while_the_others_run(self):
+        auth = {"rootAccessKey": KEY, "rootSecretKey": SECRET, "clusterSecret": CLUSTER_SECRET}
+        self.deploy("install", auth=auth, buckets=["first"])
+        self.wait_for_status("any 1 node")
+        self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB))
+        wait_for_recovery_point(lambda: containers.status(self.pod(0).uid))
+        self.api.helm("uninstall", "store")
+        self.wait_for("no pod is left", lambda: not self.api.get("pods")["items"])
+        for pod in self.kubelet.pods.values():
+            shutil.rmtree(self.kubelet.base / pod.claim / "data/meta")
+        self.api.helm("install", "store", CHART, "--values=-", input=json.dumps({"auth": auth}))
+        self.wait_for("all pods run", lambda: len(self.kubelet.pods) == 6 and all(
+            containers.http_get(f"http://{self.pod(n).address}:9000/-/live") is not None
+            for n in range(3)))
+        others = [self.pod(1), self.pod(2)]
+
+        self.api.request("DELETE", f"{STATEFUL_SET}?propagationPolicy=Orphan")
+        self.wait_for("the pods are orphans", lambda: not self.api.get(STATEFUL_SET))
+        self.assertIn("To proceed, add --yes", self.run_recovery_pod())
+        self.run_recovery_pod("--yes")
+        self.api.request("DELETE", f"pods/{NAME}-0")
+        self.upgrade()
+        self.verify()
+        self.assertEqual([self.pod(1), self.pod(2)], others)
+
+    def run_recovery_pod(self, *flags):
+        """Does what `kubectl replace --force` does with the guide's patch. Returns the log."""
+        guide = (harness.ROOT / "docs/guides/kubernetes.md").read_text()
+        patch = json.loads(re.search("--patch '([^']+)'", guide)[1])["spec"]
+        container, = patch.pop("containers")
+        container["args"] += flags
+        path = f"pods/{NAME}-0"
+        copy = self.api.get(path)
+        copy["spec"] |= patch
+        copy["spec"]["containers"][0] |= container
+        del copy["metadata"]["resourceVersion"]
+        self.api.request("DELETE", path)
+        self.wait_for("the pod is deleted", lambda: not self.api.get(path))
+        uid = json.loads(self.api.request("POST", "pods", copy))["metadata"]["uid"]
+        pods = self.kubelet.pods
+        self.wait_for("the command ends", lambda: uid in pods and pods[uid].exit_code is not None)
+        self.assertEqual(pods[uid].exit_code, 0, pods[uid].logs())
+        return containers.podman("logs", uid)
+
     def deploy(self, *command, **values):
         harness.log("helm", *command, *values)
         self.api.helm(*command, "store", CHART, "--values=-", input=json.dumps(values))
@@ -103,7 +150,7 @@ class Kubernetes(unittest.TestCase):
         self.deploy("upgrade", "--reuse-values", **values)
 
     def is_rolled_out(self):
-        found = self.api.get(f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/{NAME}")
+        found = self.api.get(STATEFUL_SET)
         status = found["status"]
         counts = {status.get(key) for key in ("replicas", "readyReplicas", "updatedReplicas")}
         return (status.get("observedGeneration") == found["metadata"]["generation"]

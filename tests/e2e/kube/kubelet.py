@@ -73,12 +73,20 @@ class Pod:
         self.container, = self.spec["containers"]
         self.address = kubelet.network.addresses[host]
         self.is_deleted = False
+        self.exit_code = None  # only of a pod that is never restarted
 
     def run(self):
-        self.api.request("POST", f"pods/{self.name}/binding",
-                         {"metadata": {"name": self.name}, "target": {"name": "substitute"}})
+        if "nodeName" not in self.spec:
+            self.api.request("POST", f"pods/{self.name}/binding",
+                             {"metadata": {"name": self.name}, "target": {"name": "substitute"}})
         self.start()
         self.report(is_ready=False)
+        if self.spec["restartPolicy"] == "Never":
+            exit_code = int(podman("wait", self.uid))
+            phase = "Failed" if exit_code else "Succeeded"
+            self.api.request("PATCH", f"pods/{self.name}/status", {"status": {"phase": phase}})
+            self.exit_code = exit_code
+            return
         self.probe()
         if self.is_deleted:
             time.sleep(self.container["lifecycle"]["preStop"]["sleep"]["seconds"])
