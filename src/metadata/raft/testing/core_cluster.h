@@ -120,6 +120,7 @@ class CoreCluster {
       replica.memory_log = replica.incoming;
     }
     ASSERT_FALSE(output.lost_index.has_value()) << "node " << id.value() << " lost nothing";
+    ASSERT_FALSE(output.conflicting_leader.has_value());
     if (output.needed_snapshot.has_value()) replica.needed = output.needed_snapshot;
     if (!output.entries.empty()) {
       replica.memory_log.resize(output.entries.front().index - 1);
