@@ -1829,7 +1829,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/buckets/{bucket}/purge:
     post:
-      operationId: promoteStandby5
+      operationId: promoteStandby6
       summary: "Permanently delete a page of retained versions"
       description: "Versions with a compliance retention stay, and so do those that a running standby still keeps."
       x-audience: operators
@@ -1847,8 +1847,8 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/buckets/{bucket}/restore:
     post:
-      operationId: promoteStandby4
-      summary: "Restore a page of retained versions after the standby has ended"
+      operationId: promoteStandby5
+      summary: "Restore a page of retained versions to another bucket or, after the standby has ended, in place"
       description: "The newest selected version of each key becomes a new object, unless the key has one."
       x-audience: operators
       x-action: predastore:PromoteStandby
@@ -1862,6 +1862,19 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RestoredObjects" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/standby/demote:
+    post:
+      operationId: promoteStandby3
+      summary: "At the source, reject all writes, so that a promotion loses none"
+      x-audience: operators
+      x-action: predastore:PromoteStandby
+      x-sessions: never
+      x-feature-level: 20
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/StandbyStatus" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/keep-deleted:
     put:
@@ -1921,7 +1934,7 @@ paths:
     post:
       operationId: promoteStandby2
       summary: "Take over from the source"
-      description: "The request has ended when the state is `promoted`."
+      description: "The request has ended when the state is `promoted`. At a demoted cluster, undo the demotion."
       x-audience: operators
       x-action: predastore:PromoteStandby
       x-sessions: never
@@ -1977,7 +1990,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/standby/stop:
     post:
-      operationId: promoteStandby3
+      operationId: promoteStandby4
       summary: "End the standby, and keep its objects"
       description: "The request has ended when the state is `stopped`."
       x-audience: operators
@@ -2550,6 +2563,7 @@ components:
         capacity_bytes: { type: integer, minimum: 0 }
         removal_error: { type: string, description: "Why its removal has not finished." }
         scrub: { $ref: "#/components/schemas/Scrub", description: "Absent while the drive is offline." }
+        journal_wait: { type: string, description: "Why the metadata journal still needs it." }
     DriveList:
       type: object
       required: [drives]
@@ -3429,7 +3443,7 @@ components:
         to: { type: string, description: "Rewind to this time first. ISO 8601 with a time zone." }
         force: { type: boolean, description: "Accept an incomplete copy, or grants newer than its objects." }
         dry_run: { type: boolean, description: "Only check the request." }
-        no_undelete: { type: boolean, description: "Do not undo the deletions after the complete time." }
+        no_undelete: { type: boolean, description: "Keep the changes after the complete time, as `--latest` does." }
     PurgeRetained:
       type: object
       additionalProperties: false
@@ -3496,13 +3510,14 @@ components:
     ReplicaComparison:
       type: object
       description: "One page of a comparison of current objects."
-      required: [equal, pending, unselected, differences]
+      required: [equal, pending, unselected, differences, adapted]
       properties:
         equal: { type: integer, minimum: 0 }
         pending: { type: integer, minimum: 0, description: "Not compared, because they await replication." }
         unselected: { type: integer, minimum: 0, description: "Not compared, because no rule or scan has selected them." }
         differences: { type: array, items: { $ref: "#/components/schemas/ReplicaDifference" } }
         token: { type: string, description: "Absent on the last page." }
+        adapted: { type: integer, minimum: 0, description: "Counted as equal, but without their tags or encryption." }
     ReplicaDifference:
       type: object
       required: [key, kind, detail]
@@ -3513,7 +3528,7 @@ components:
     ReplicationDestination:
       type: object
       description: "The replication of one bucket to one bucket of a target."
-      required: [bucket, target, destination_bucket, state, bucket_deleted, pending, pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes, degraded]
+      required: [bucket, target, destination_bucket, state, bucket_deleted, pending, pending_bytes, lag_ms, failed, skipped, sent, sent_bytes, lost_deletes, degraded, omitted]
       properties:
         bucket: { type: string }
         target: { type: string }
@@ -3534,6 +3549,14 @@ components:
         failing_since_ms: { type: integer, description: "Since 1970." }
         coverage: { type: string, enum: ["checking", "complete", "empty", "unmatched", "not_sent"], description: "`not_sent`: the rules select objects that were written before them. `unmatched`: no object has the prefix of an enabled rule." }
         degraded: { type: boolean, description: "It is paused, keeps failing or lags, which degrades the cluster." }
+        omitted: { type: array, items: { $ref: "#/components/schemas/ReplicationOmission" } }
+    ReplicationOmission:
+      type: object
+      description: "A feature that replicas lack, because the destination does not support it."
+      required: [feature, changes]
+      properties:
+        feature: { type: string, enum: ["tags", "storage_class", "part_sizes", "encryption", "redirect"] }
+        changes: { type: integer, minimum: 0, description: "That were sent without it." }
     ReplicationOverview:
       type: object
       required: [time_ms, bytes_per_second, destinations, truncated]
@@ -3578,6 +3601,7 @@ components:
         id: { type: integer, minimum: 0, description: "This version of the selected key, instead of the newest." }
         into: { type: string, description: "A prefix for the keys of the restored objects." }
         force: { type: boolean, description: "Restore even if the bucket has had another owner." }
+        to_bucket: { type: string, description: "Copy the versions to this local bucket. They stay retained, and the standby keeps running." }
     RestoredObjects:
       type: object
       required: [restored, existing, failed]
@@ -3589,7 +3613,7 @@ components:
     RetainedVersion:
       type: object
       description: "A version that the source of a standby has deleted or replaced, or that a rewind has hidden."
-      required: [id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms, has_legal_hold]
+      required: [id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms, has_legal_hold, is_diverged]
       properties:
         id: { type: integer, minimum: 0 }
         key: { type: string }
@@ -3601,6 +3625,7 @@ components:
         removed_ms: { type: integer, description: "Absent if the source has not removed it." }
         retain_until_ms: { type: integer, description: "Of its Object Lock." }
         has_legal_hold: { type: boolean }
+        is_diverged: { type: boolean, description: "The promoted site may never have had it. Only a purge deletes it." }
     RetainedVersions:
       type: object
       required: [versions]
@@ -3776,6 +3801,7 @@ components:
         encryption: { type: boolean, description: "Requires a master key. From feature level 10." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
         minio_profile: { type: boolean, description: "From feature level 14." }
+        accept_loss: { type: boolean, description: "Turns the sweep on although the journal has changes that the metadata lacks." }
     SetSharedSettings:
       type: object
       additionalProperties: false
@@ -3798,13 +3824,15 @@ components:
         accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
         user: { type: string, description: "For s3, the access key." }
         password: { type: string, description: "For s3, the secret key." }
-        token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
+        token: { type: string, description: "An Authorization header, or a NATS or S3 token." }
         signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
         ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
         client_cert: { type: string, description: "PEM." }
         client_key: { type: string, description: "PEM." }
         batch: { type: integer, minimum: 0, description: "The most records in one request to a webhook." }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 }, description: "Besides 413, the statuses with which a webhook rejects an event permanently." }
+        concurrency: { type: integer, minimum: 0, description: "The most messages in flight. 0: the default." }
+        timeout_seconds: { type: integer, minimum: 0, description: "For an acknowledgement. 0: the default." }
         replace: { type: boolean, description: "Changes the target if it exists." }
     ShardCounts:
       type: object
@@ -3880,7 +3908,7 @@ components:
         sum: { type: string, description: "A checksum of the change." }
     StandbyBucket:
       type: object
-      required: [bucket, phase, versions_copied, bytes_copied, failed, skipped, retained_versions, retained_bytes, error]
+      required: [bucket, phase, versions_copied, bytes_copied, failed, skipped, retained_versions, retained_bytes, error, inexact, diverged]
       properties:
         bucket: { type: string }
         phase: { type: string, enum: ["copying", "following", "listing", "deleted"], description: "A bucket is `listing` while it compares listings, and `deleted` if the source no longer has it." }
@@ -3894,6 +3922,9 @@ components:
         retained_bytes: { type: integer, minimum: 0 }
         error: { type: string, description: "Why the bucket cannot continue. It is retried." }
         verification: { $ref: "#/components/schemas/StandbyVerification" }
+        inexact: { type: integer, minimum: 0, description: "After a promotion, and in its dry run: the number of problems of the kind `inexact`." }
+        promotion: { $ref: "#/components/schemas/StandbyPromotion", description: "Only in the dry run of a promotion." }
+        diverged: { type: integer, minimum: 0, description: "Retained versions that the promoted site may never have had." }
     StandbyContact:
       type: object
       description: "A cluster that follows this one, by its last report."
@@ -3916,16 +3947,28 @@ components:
       required: [bucket, kind, key, version_id, detail]
       properties:
         bucket: { type: string, description: "Empty for an identity." }
-        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "identity", "bucket"] }
+        kind: { type: string, enum: ["skipped", "failed", "changed", "content", "setting", "identity", "bucket", "inexact", "diverged"] }
         key: { type: string, description: "The object key, or the name of the setting or identity." }
         version_id: { type: string }
         detail: { type: string }
+        rules: { type: string, description: "The source's XML, if a promotion has dropped rules of it." }
     StandbyProblemPage:
       type: object
       required: [problems, truncated]
       properties:
         problems: { type: array, items: { $ref: "#/components/schemas/StandbyProblem" } }
         truncated: { type: boolean, description: "Further problems exist." }
+    StandbyPromotion:
+      type: object
+      description: "How a promotion would return a bucket to its complete time. Versions include delete markers."
+      required: [to_ms, hidden_versions, hidden_bytes, returning_versions, changed_attributes, truncated]
+      properties:
+        to_ms: { type: integer }
+        hidden_versions: { type: integer, minimum: 0, description: "Written later. They become retained versions." }
+        hidden_bytes: { type: integer, minimum: 0 }
+        returning_versions: { type: integer, minimum: 0, description: "Deleted or replaced later." }
+        changed_attributes: { type: integer, minimum: 0, description: "Versions whose tags or lock changed later." }
+        truncated: { type: boolean, description: "Counting timed out, so these are lower bounds." }
     StandbyRetention:
       type: object
       additionalProperties: false
@@ -3944,7 +3987,7 @@ components:
       type: object
       required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems, degraded, standbys]
       properties:
-        state: { type: string, enum: ["none", "copying", "following", "failing", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped"] }
+        state: { type: string, enum: ["none", "copying", "following", "failing", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped", "demoted"] }
         time_ms: { type: integer, description: "The clock of the responding node." }
         endpoint: { type: string }
         all_buckets: { type: boolean, description: "It also follows the source's new buckets." }
@@ -3957,7 +4000,7 @@ components:
         complete_until_ms: { type: integer, description: "Every key that is not skipped has the source's state of this time, or a later one. Absent while the first copy is incomplete, and while a rewind is being made or undone." }
         earliest_rewind_ms: { type: integer }
         rewound_to_ms: { type: integer }
-        undelete_after_ms: { type: integer, description: "A promotion undoes, or has undone, the deletions after this time. Absent if it undoes none." }
+        undelete_after_ms: { type: integer, description: "The earliest complete time to which a promotion returns, or has returned, a bucket." }
         pause_reason: { type: string }
         error: { type: string, description: "Why it cannot continue. It is retried." }
         bytes_per_second: { type: integer, minimum: 0, description: "Read from the source in the last seconds." }
@@ -3970,6 +4013,9 @@ components:
         problems: { type: array, items: { $ref: "#/components/schemas/StandbyProblem" }, description: "At most 200." }
         degraded: { type: boolean, description: "This standby is paused, failing or lagging." }
         standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
+        demoted_ms: { type: integer, description: "Only in the state `demoted`." }
+        successor: { type: string, description: "The standby that has announced its promotion since." }
+        source_role: { type: string, description: "Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted." }
     StandbyVerification:
       type: object
       description: "The last comparison of a bucket with its source."
@@ -4011,6 +4057,7 @@ components:
         identities: { type: boolean, description: "By default, if the source is a Predastore cluster." }
         keep_deleted_seconds: { type: integer, minimum: 0, description: "By default 30 days." }
         limits: { $ref: "#/components/schemas/StandbyLimits" }
+        accept_divergence: { type: boolean, description: "The source may lack versions of this demoted cluster." }
     Status:
       type: object
       required: [cluster_id, state, reasons, warnings, readable, failures_left, drive_failures_left, may_fail, repair_pending, garbage_pending, objects, ring_epoch, write_epoch, rs, leader, term, nodes_up, nodes, tasks, problems, muted, failing_paths, failing_tasks, capacity, node, conversion_pending, misplaced_chunks, standbys]
@@ -4081,6 +4128,8 @@ components:
         credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
         batch: { type: integer, minimum: 0 }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
+        concurrency: { type: integer, minimum: 0, description: "Absent for the default." }
+        timeout_seconds: { type: integer, minimum: 0, description: "Absent for the default." }
         buckets: { type: integer, minimum: 0, description: "The number of its subscriptions or replication destinations." }
         delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
         created: { type: boolean }
@@ -4118,6 +4167,8 @@ components:
         credentials: { type: array, items: { type: string }, description: "The names of those that are set, such as `token`." }
         batch: { type: integer, minimum: 0 }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 } }
+        concurrency: { type: integer, minimum: 0, description: "Absent for the default." }
+        timeout_seconds: { type: integer, minimum: 0, description: "Absent for the default." }
         buckets: { type: integer, minimum: 0, description: "The number of its subscriptions or replication destinations." }
         delivery: { $ref: "#/components/schemas/DeliveryState", description: "Of these subscriptions." }
     TargetList:
@@ -4145,22 +4196,25 @@ components:
         accounts: { type: array, items: { type: string }, description: "Names or ids of the accounts whose buckets may use the target, or `*`." }
         user: { type: string, description: "For s3, the access key." }
         password: { type: string, description: "For s3, the secret key." }
-        token: { type: string, description: "A webhook's Authorization header, or a NATS token." }
+        token: { type: string, description: "An Authorization header, or a NATS or S3 token." }
         signing_secret: { type: string, description: "Of a webhook: `whsec_` and a key in base64." }
         ca: { type: string, description: "PEM. Only NATS then also trusts system CAs." }
         client_cert: { type: string, description: "PEM." }
         client_key: { type: string, description: "PEM." }
         batch: { type: integer, minimum: 0, description: "The most records in one request to a webhook." }
         skip_statuses: { type: array, items: { type: integer, minimum: 0 }, description: "Besides 413, the statuses with which a webhook rejects an event permanently." }
+        concurrency: { type: integer, minimum: 0, description: "The most messages in flight. 0: the default." }
+        timeout_seconds: { type: integer, minimum: 0, description: "For an acknowledgement. 0: the default." }
     TargetTest:
       type: object
-      required: [delivered, node, leader, duration_ms]
+      required: [delivered, node, leader, duration_ms, warnings]
       properties:
         delivered: { type: boolean }
         error: { type: string }
         node: { type: string, description: "The name of the sender." }
         leader: { type: boolean, description: "The sender is the node that delivers events." }
         duration_ms: { type: integer, minimum: 0 }
+        warnings: { type: array, items: { type: string }, description: "For s3: what replicas would lack." }
     TaskStatus:
       type: object
       required: [name, interval_ms, enabled]
@@ -4174,6 +4228,7 @@ components:
       additionalProperties: false
       properties:
         leader_only: { type: boolean, description: "Any other node returns 503 and sends nothing." }
+        bucket: { type: string, description: "For an s3 target that covers several buckets." }
     TopologyChange:
       type: object
       description: "A completed change or, with `dry_run`, its plan."
