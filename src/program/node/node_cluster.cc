@@ -36,8 +36,10 @@ Task<void> Node::remember_nodes() {
   book.add_seeds(config().startup.peer_hosts, config().cluster_address);
   for (const NodeEntry& node : config().nodes)
     book.add(cluster::AddressSource::configured, {node.id, node.name, node.cluster_address});
-  for (const NodeEntry& node : known)
+  for (const NodeEntry& node : known) {
     book.add(cluster::AddressSource::stored, {node.id, node.name, node.cluster_address});
+    telemetry::remember_node_name(node.id, node.name);
+  }
   if (parts_->state_machine->is_initialised()) known.clear();
   const std::vector<NodeRecord> nodes = co_await meta::nodes_known_to(*parts_->state_machine);
   for (const NodeRecord& node : nodes) {
@@ -55,7 +57,7 @@ Task<void> Node::remember_nodes() {
 void Node::explain_missing_metadata() const {
   if (parts_->replica->group_id() != 0) return;
   // The replica has logged its damage, and no leader can appear.
-  if (config().nodes.size() == 1 && !parts_->replica->status().failure.empty()) return;
+  if (parts_->addresses->peers().empty() && !parts_->replica->status().failure.empty()) return;
   if (!parts_->members_file->exists() && !parts_->had_data) return;
   const std::string advice = fmt::format(
       "If no other node is a metadata voter, mount the data directory. If the metadata is lost, "
