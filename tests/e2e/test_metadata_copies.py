@@ -126,7 +126,7 @@ class Demo(harness.ClusterTest):
         self.cluster.run("meta", "backup", backup, "--config", config)
         self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
         put("b")
-        self.assertIn("another process uses it", self.refuse(*recover))
+        self.assertIn("is in use", self.refuse(*recover))
 
         # A backup never takes the place of newer metadata, wherever that lies.
         self.cluster.kill(1)

@@ -78,7 +78,11 @@ class OneNode(RecoverTest):
         machines = self.install(1, "ab")
         self.roll_back_system_disks(1)
         harness.wait_for("the node is unhealthy", lambda: machines.probe(1, "health") == 503, 60)
-        machines.wait_for_status_text("was rolled back")
+        machines.wait_for_status(
+            lambda s: any(each["code"] == "metadata_rolled_back" for each in s["problems"]),
+            state="unavailable",
+            partial=True,
+        )
         self.assertIn("is in use", machines.run(1, "recover", "--yes", check=False).stderr)
         self.assertRegex(self.follow_runbook(1), "newest source +the journal")
         self.ledger.verify(machines.boto3())
@@ -107,11 +111,23 @@ class OneNode(RecoverTest):
         machines = self.install(1, "ab")
         machines.kill(1)
         machines.erase(1, "etc", "lib")
-        self.assertRegex(self.run_unchanged(1, "recover", "/mnt/a", "/mnt/b"), "(?s)^0: .*--yes")
+        inspection = self.run_unchanged(1, "recover", "/mnt/a", "/mnt/b", "/mnt/typo")
+        self.assertRegex(inspection, "(?s)^0: .*/mnt/typo does not exist.*--yes")
         machines.run(1, "recover", "/mnt/a", "/mnt/b", "--yes")
         machines.start(1)
         self.ledger.verify(machines.boto3())
         machines.run(1, "heal", "status")
+
+    def test_a_new_disk_that_belongs_to_root_is_reported_with_its_remedy(self):
+        machines = self.install(1, "ab")
+        machines.kill(1)
+        machines.erase(1, "lib", user=0)
+        rejected = self.run_unchanged(1, "recover", "--yes")
+        owner = re.search(r"`chown (\S+) /var/lib/predastore`", rejected)[1]
+        subprocess.run(["chown", owner, machines.path(1, "lib")], check=True)
+        machines.run(1, "recover", "--yes")
+        machines.start(1)
+        self.ledger.verify(machines.boto3())
 
 
 class ThreeNodes(RecoverTest):

@@ -169,7 +169,7 @@ class TwoDrives(OneServerTest):
         shutil.rmtree(self.base / "data")
         (self.base / "data").mkdir()
         command = [harness.BINARY, "server", "data", "second", "--s3-port", str(self.port)]
-        self.assertIn("meta restore --from-drives", self.execute(command, {}).stderr)
+        self.assertRegex(self.execute(command, {}).stderr, "`predastore recover .*data .*second`")
 
         shutil.copytree(self.base / "second/metadata/node", self.base / "data", dirs_exist_ok=True)
         waiting = self.spawn(command, {})

@@ -168,7 +168,7 @@ RecoveryPlan plan_from_replica(const Sources& sources, const NodeMetadata& newes
                     newest.name};
   plan.finding += sources.start_obstacle.empty()
                       ? ", and too few voters have the newest changes"
-                      : ", and the node cannot start: " + sources.start_obstacle;
+                      : ", but its server reports: " + sources.start_obstacle;
   for (const NodeMetadata* node : replica_nodes(sources)) {
     if (node->replica->time_ms > newest.replica->time_ms)
       plan.loss += "; and the changes that have diverged in " + describe_replica(*node);

@@ -1,6 +1,7 @@
 #include "cli/drives/start_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -222,11 +223,9 @@ class StartPlanner {
     if (2 * present > total || config_.nodes.size() > 1) return {};
     return make_error(
         ErrorCode::Conflict,
-        fmt::format("cannot start: {0} has no configuration, and only {1} of {2} drives were "
-                    "found. Mount the missing disks. If they are lost, copy the files of {3}{4} to "
-                    "{0}; unless other nodes have the metadata, then run `predastore meta recover` "
-                    "or `predastore meta restore --from-drives`",
-                    home, present, total, plan_.saved_on, drives::kSavedDirectory));
+        fmt::format("cannot start: {} has no configuration, and only {} of {} drives were found. "
+                    "Mount the missing disks. If they are lost, run `predastore recover {}`",
+                    home, present, total, fmt::join(named_, " ")));
   }
 
   DriveSurvey& survey_;

@@ -111,6 +111,11 @@ class AdoptionPlanner {
     PREDA_TRY(found_, find_node(survey_, directories));
     if (found_.saved) saved_ = found_.saved->contents;
     if (!options_.drives.empty() && found_.drives.empty() && found_.home.empty()) return no_drive();
+    for (const std::string& directory : found_.named) {
+      const DirectoryContents& contents = survey_.at(directory);
+      if (!options_.drives.empty() && !contents.exists && contents.problem.empty())
+        plan_.lines.push_back(directory + " does not exist");
+    }
     return {};
   }
 

@@ -1,7 +1,9 @@
 #include "cli/recovery/drive_restore_command.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <utility>
 
@@ -42,6 +44,16 @@ void print_plan(const journal::VerifiedPlan& verified) {
                           plan.last_index));
   for (const std::string& warning : plan.warnings) print_field("warning", warning);
   for (const std::string& history : plan.other_histories) print_field("note", history);
+}
+
+// A new file system belongs to root. Root does not change the owner itself, because the server's
+// user can put any directory in the configuration.
+Result<void> check_data_access(const std::string& directory) {
+  if (::access(directory.c_str(), W_OK) == 0 || errno != EACCES) return {};
+  return make_error(ErrorCode::Io,
+                    fmt::format("user {0} cannot write to {2}. If it is a new disk, run `chown "
+                                "{0}:{1} {2}`, and repeat the command",
+                                ::getuid(), ::getgid(), directory));
 }
 
 class DriveRestoreCommand {
@@ -104,6 +116,7 @@ class DriveRestoreCommand {
                              std::vector<std::uint64_t> old_groups) {
     start_stage("restoring");
     PREDA_CO_CHECK(become_server_user(config_));
+    PREDA_CO_CHECK(check_data_access(config_.data_dir));
     PREDA_CO_TRY(const auto moved, co_await drives::set_metadata_aside(env_, config_));
     print_set_aside(moved);
     PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env_, config_));
