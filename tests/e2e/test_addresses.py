@@ -82,6 +82,11 @@ class Addresses(DeclaredServerTest):
         self.has_peer_list = False
         self.run_at(12, 11)
 
+    def test_a_new_peer_takes_the_address_that_a_member_is_named_after(self):
+        self.run_at(11, 12)
+        self.run_at(11, 22)
+        self.run_at(11, 22, 12)
+
     def test_voters_and_a_non_voter_move_and_restart(self):
         self.run_at(11, 12, 13, 14)
         self.run_at(24, 23, 22, 21)

@@ -207,6 +207,11 @@ class Discovery {
     }
     if (role.members.empty()) co_return peer_error(listed);
     if (is_registered) co_return role;
+    // A member that has moved keeps the name of its first host.
+    if (std::ranges::count(role.members, candidate_.name, &node::NodeEntry::name) > 0) {
+      role.self.name = candidate_.name =
+          fmt::format("{:.27}-{:04x}", candidate_.name, candidate_.id.value() & 0xffffU);
+    }
     PREDA_CO_TRY(const auto registered, co_await call_nodes(peer, true));
     if (registered.head.status != 200) co_return peer_error(registered);
     co_return role;
