@@ -1,6 +1,8 @@
 // `predastore recover` only decides. `node adopt`, `meta recover` and `meta restore` do the work.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/adoption.h"
@@ -31,11 +33,18 @@ Result<RecoveryPlan> inspect_metadata(const node::Config& config, const Recovery
   ProductionHost host{2};
   PREDA_TRY(const journal::Sources sources, inspect_sources(host, config, options));
   print_sources(sources);
-  PREDA_TRY(RecoveryPlan plan, journal::plan_recovery(sources, options.accepts_loss));
-  print_field("finding", plan.finding);
-  print_field("newest source", plan.newest);
-  print_field("would be lost", plan.loss);
-  print_field("step", describe_step(plan));
+  Result<RecoveryPlan> plan = journal::plan_recovery(sources, options.accepts_loss);
+  // An older release reports neither its replica nor whether it serves requests.
+  const auto is_unknown = [](const auto& peer) { return peer.has_metadata && !peer.replica; };
+  if (!plan && !options.accepts_loss && std::ranges::any_of(sources.scan.peers, is_unknown))
+    return make_error(ErrorCode::Unavailable,
+                      "if the other nodes serve requests, just start this node. Otherwise: " +
+                          plan.error().detail);
+  if (!plan) return plan;
+  print_field("finding", plan->finding);
+  print_field("newest source", plan->newest);
+  print_field("would be lost", plan->loss);
+  print_field("step", describe_step(*plan));
   return plan;
 }
 
@@ -77,8 +86,7 @@ int run_recover(const AdoptionOptions& machine, RecoveryOptions options) {
       !plan && adoption->is_needed && plan.error().code == ErrorCode::Unavailable;
   if (!plan && !only_adopts) return fail(exit_code_for(plan.error().code), plan.error().detail);
   if (only_adopts)
-    print_field("step",
-                "adopt the drives; the metadata cannot be compared without the other nodes");
+    print_field("step", "adopt the drives; the metadata of the other nodes cannot be compared yet");
 
   const RecoveryStep step = plan ? plan->step : RecoveryStep::start;
   if (step == RecoveryStep::restore && (!options.is_confirmed || adoption->is_needed)) {
