@@ -154,6 +154,11 @@ int serve(node::Config config, const std::string& log_file) {
 
 int serve(const std::string& config_file, const node::StartupOptions& startup,
           const std::string& log_file) {
+  if (::access(config_file.c_str(), F_OK) != 0 && errno == ENOENT)
+    return fail(kExitNotFound,
+                fmt::format("cannot read {}: No such file or directory. If a node has lost "
+                            "this file, run `predastore recover DRIVE...`",
+                            config_file));
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) {

@@ -120,6 +120,7 @@ class Choice {
 
   void reject(const std::string& directory, const Error& error) {
     problems_ += fmt::format("{}{} ({})", problems_.empty() ? "" : ", ", directory, error.detail);
+    if (search_.is_dry_run) return;
     telemetry::log_error("failed to open a metadata copy",
                          {{"place", directory}, {"error", error.to_string()}});
   }

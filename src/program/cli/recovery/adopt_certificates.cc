@@ -171,8 +171,9 @@ class CertificatePlanner {
     plan_.files.insert(
         {{"ca.pem", ca_pem}, {"node.pem", pair.cert_pem}, {"node.key", pair.key_pem}});
     if (!check_issued_by(pair, previous_ca())) {
-      plan_.lines.emplace_back(
-          "nodes, operators and monitors need certificates of this CA; others are rejected");
+      if (plan_.is_new_ca || !previous_ca().empty())
+        plan_.lines.emplace_back(
+            "nodes, operators and monitors need certificates of this CA; others are rejected");
       if (!crypto::CertificateAuthority::load(ca_pem, previous(home() + "/ca.key", "")))
         plan_.obsolete = {"ca.key", "operator.key", "operator.pem"};
       std::erase_if(plan_.obsolete,

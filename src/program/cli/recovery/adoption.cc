@@ -116,12 +116,14 @@ class AdoptionPlanner {
 
   Error no_drive() {
     for (const std::string& directory : found_.named) {
-      const std::string& problem = survey_.at(directory).problem;
-      if (!problem.empty()) return make_error(ErrorCode::Io, problem);
+      const DirectoryContents& contents = survey_.at(directory);
+      if (!contents.problem.empty()) return make_error(ErrorCode::Io, contents.problem);
+      if (!contents.names.contains("drive.id")) continue;
+      if (const auto text = load_text(directory + "/drive.id"); !text) return text.error();
     }
     return make_error(ErrorCode::NotFound,
                       fmt::format("found no drive with a readable drive.id in {}. Mount the data "
-                                  "disks, and specify their directories",
+                                  "disks, and specify the directory of each",
                                   fmt::join(found_.named, ", ")));
   }
 

@@ -234,6 +234,16 @@ TEST_F(AdoptionTest, drives_without_a_configuration_get_the_defaults) {
   EXPECT_FALSE(fs::exists(at("lib/meta")));
 }
 
+TEST_F(AdoptionTest, an_unknown_previous_ca_is_not_reported_as_replaced) {
+  for (const node::DriveEntry& drive : config_.drives)
+    fs::remove_all(drive.directory + "/metadata");
+  options_.host = "127.0.0.1";
+  const auto warns = ::testing::Contains(HasSubstr("need certificates of this CA"));
+  EXPECT_THAT(plan_adoption(options_).value().lines, warns);
+  options_.ca_directory = at("backup");
+  EXPECT_THAT(plan_adoption(options_).value().lines, ::testing::Not(warns));
+}
+
 TEST_F(AdoptionTest, a_rolled_back_system_disk_gets_the_newer_files) {
   roll_back();
   options_.drives = {at("c")};
