@@ -9,6 +9,7 @@
 
 #include "cli/drives/drive_matching.h"
 #include "cli/installed.h"
+#include "cli/recovery/adopt_files.h"
 #include "cli/server/config_update.h"
 #include "drives/drive_edit.h"
 #include "drives/drive_sections.h"
@@ -152,10 +153,15 @@ Result<std::string> with_found_drives(DriveSurvey& survey, const FoundNode& foun
   const shard::DriveMap* const map = survey.newest_map(found.node);
   const std::vector<node::DriveEntry> previous = node::drives_of(before);
   const std::vector<node::DriveEntry> current = node::drives_of(file.config);
+  // After an adoption, the map has the old paths until the server starts.
+  const bool is_settled =
+      !is_lost_file(path) && std::ranges::all_of(current, [&](const auto& drive) {
+        return std::ranges::count(found.drives, survey.at(drive.directory).path) > 0;
+      });
   std::vector<ExpectedDirectory> expected;
   for (std::size_t i = 0; i < current.size(); ++i) {
     const std::string& directory = previous.at(i).directory;
-    const bool is_mapped = map != nullptr && map->drives.contains(directory);
+    const bool is_mapped = !is_settled && map != nullptr && map->drives.contains(directory);
     expected.push_back({survey.at(current[i].directory).path,
                         is_mapped ? map->drives.at(directory) : DriveId{}, false});
   }
