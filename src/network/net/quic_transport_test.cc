@@ -469,8 +469,9 @@ TEST_F(QuicTransportTest, a_flood_of_handshakes_is_bounded_and_members_still_com
 
 TEST_F(QuicTransportTest, a_peer_that_dials_again_and_again_holds_few_connections) {
   case_.serve_echo(kBert);
+  UdpRelay relay{cluster().loop(), cluster().port_of(kBert)};  // the limit applies to one port
   for (int i = 0; i < 8; ++i) {
-    UdpRelay relay{cluster().loop(), cluster().port_of(kBert)};
+    relay.unclog();
     cluster().at(kAnna).set_address(kBert, relay.address());
     expect_echo(kAnna, kBert, 1000);
     relay.clog();  // Bert does not hear that Anna goes
