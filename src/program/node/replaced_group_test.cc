@@ -89,7 +89,7 @@ TEST_F(ReplacedGroup, hosts_that_come_back_are_refused_and_are_taken_in_without_
     EXPECT_FALSE(test->refused_.contains(NodeId{1}));
     const auto asked = co_await test->nodes_[0]->ping(NodeId{3}, test->now() + 10s);
     EXPECT_FALSE(asked.has_value());
-    EXPECT_NE(asked.error().detail.find("Move its meta directory aside"), std::string::npos)
+    EXPECT_NE(asked.error().detail.find("predastore recover --yes"), std::string::npos)
         << asked.error().detail;
     co_await test->stop(1);
     co_await test->stop(2);
