@@ -386,6 +386,7 @@ cluster::NodeStatus Node::status() const {
   status.drive = parts_->drives->status();
   status.drives = parts_->drives->drives();
   status.upkeep = parts_->care->status();
+  if (is_read_only()) status.upkeep.reconcile.is_running = false;  // the first pass never starts
   status.heal = parts_->repairer->status();
   status.node_digest = node_digest(parts_->registry->nodes());
   status.clones = parts_->identity->clones();
