@@ -4,9 +4,10 @@ and damaged metadata."""
 import os
 import shutil
 
+from botocore.exceptions import ClientError
+
 import disks
 import harness
-from botocore.exceptions import ClientError
 from harness import KIB, MIB, Pattern
 from test_server_directory import DirectoryTest
 
@@ -52,12 +53,15 @@ class FailingDisk(DirectoryTest):
     def check_read_only_start(self):
         disks.mount("-o", "remount,ro", self.disk)
         before = harness.sha256_of_tree(self.disk)
+        self.assertEqual(self.run_admin("fsck").stdout.count("; 0 problems"), len(self.directories))
+        self.assertIn("cannot rebuild the index", self.run_admin("fsck", "--repair-kv").stdout)
         self.start()
         self.wait_for_status(
             lambda status: all(each["code"] != "drive_rebuilding" for each in status["problems"]),
             state="degraded",
         )
         self.wait_for_problem("serves only reads", code="read_only")
+        self.assertNotIn("verifying its shards", self.run_admin("status").stdout)
         self.check_objects()
 
         disks.mount("-o", "remount,rw", self.disk)  # The server must still write nothing.
@@ -112,6 +116,7 @@ class FailingDisk(DirectoryTest):
 
     def test_fsck_as_root_leaves_only_files_of_the_owner(self):
         self.install("a")
+        self.assertIn("Stop that server first", self.run_admin("fsck").stderr)
         self.end(self.process)
         self.base.chmod(0o755)
         for path in self.disk.rglob("*"):
@@ -119,6 +124,19 @@ class FailingDisk(DirectoryTest):
         done = self.run_admin("fsck")
         self.assertEqual(done.returncode, 0, done)
         self.assertEqual({path.stat().st_uid for path in self.disk.rglob("*")}, {65534})
+
+    def test_fsck_finds_a_damaged_table_and_the_recovery_replaces_it(self):
+        self.install("a")
+        self.end(self.process)
+        for path in (self.directory / "data/meta/state").glob("*.sst"):
+            path.write_bytes(b"damage" + path.read_bytes()[6:])
+        done = self.run_admin("fsck")
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stdout, "the replica in .* is damaged: .*`predastore recover`")
+        done = self.run_admin("recover", "--yes")
+        self.assertEqual(done.returncode, 0, done)
+        self.start()
+        self.check_objects()
 
     def test_a_damaged_only_replica_names_the_recovery(self):
         self.install("a")

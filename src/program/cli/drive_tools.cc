@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands.h"
+#include "cli/drives/start_checks.h"
 #include "cli/json_output.h"
 #include "cli/recovery/server_user.h"
 #include "config/config.h"
@@ -9,7 +10,9 @@
 #include "drives/drive_edit.h"
 #include "env/host.h"
 #include "env/run_task.h"
+#include "journal/compare/replica_position.h"
 #include "journal/storage/fragment_check.h"
+#include "kv/overlay_store.h"
 #include "shard/checks/fsck.h"
 
 namespace predastore::cli {
@@ -129,16 +132,40 @@ Task<void> check_journal_files(Environment env, std::string directory, shard::Fs
   report->problems.insert(report->problems.end(), problems.begin(), problems.end());
 }
 
+// A missing index counts as empty, as it does on a writable drive.
+Result<std::unique_ptr<kv::KeyValueStore>> open_read_only_index(kv::RocksOptions options) {
+  auto index = kv::open_rocks_read_only(std::move(options));
+  if (!index && index.error().code == ErrorCode::NotFound) return kv::open_overlay(nullptr);
+  return index;
+}
+
+Task<void> check_active_replica(Environment env, std::string directory, FsckOutput* output) {
+  const cluster::OpenKv open_kv = kv::open_rocks_read_only;
+  const journal::JournalEnd no_journal{};
+  const auto verified = co_await journal::verify_replica(env, directory, open_kv, no_journal);
+  if (verified || verified.error().code == ErrorCode::NotFound) co_return;
+  const bool is_damaged = verified.error().code == ErrorCode::Corruption;
+  output->add_problem(fmt::format("metadata: the replica in {} is {}: {}{}", directory,
+                                  is_damaged ? "damaged" : "unreadable", verified.error().detail,
+                                  is_damaged ? ". `predastore recover` shows the next step" : ""));
+}
+
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   PREDA_CO_TRY(const NodeDrives drives, co_await find_drives(env, options));
   PREDA_CO_CHECK(become_server_user(drives.config));  // opening an index creates files
+  DriveSurvey survey;
+  PREDA_CO_CHECK(check_not_running(survey, drives.config));
   std::vector<shard::PlacedReport> reports;
   FsckOutput output{options.is_json};
   for (const shard::DrivePlace& place : drives.places) {
     shard::FsckOptions drive;
     drive.directory = place.directory;
-    drive.open_index = kv::open_rocks;
-    drive.repair_index = options.repair_kv;
+    const bool is_read_only = survey.at(place.directory).is_read_only;
+    drive.open_index = is_read_only ? open_read_only_index : kv::open_rocks;
+    drive.repair_index = options.repair_kv && !is_read_only;
+    if (options.repair_kv && is_read_only)
+      output.add_problem(fmt::format(
+          "drive {}: cannot rebuild the index on a read-only file system", place.place));
     auto report = co_await shard::check_drive(env, std::move(drive));
     reports.push_back({place, std::nullopt});
     if (!report && drives.places.size() == 1) co_return report.error();
@@ -155,6 +182,9 @@ Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   add_copies(output, copies, !options.config_file.empty());
   node::Config active = drives.config;
   if (!copies.active_directory.empty()) active.data_dir = copies.active_directory;
+  // If the active copy is damaged or missing, the data directory may hold an obsolete one.
+  if (!copies.active_directory.empty() || (copies.problems.empty() && copies.missing.empty()))
+    co_await check_active_replica(env, active.data_dir, &output);
   PREDA_CO_TRY(const auto identities, co_await shard::check_identities(
                                           env, node::drive_list_of(active), std::move(reports)));
   for (const std::string& problem : identities) output.add_problem(problem);
@@ -167,6 +197,8 @@ int fsck(const FsckCommand& options) {
   ProductionHost host{2};
   const auto problems = run_until_done(host.loop, check_drives(host.environment(), options));
   if (!problems) {
+    if (problems.error().code == ErrorCode::Conflict)
+      return fail(kExitFailed, problems.error().detail);
     const int code = problems.error().code == ErrorCode::NotFound          ? kExitNotFound
                      : problems.error().code == ErrorCode::InvalidArgument ? kExitConfig
                                                                            : kExitFailed;
