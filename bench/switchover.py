@@ -101,7 +101,8 @@ def stored_bytes(store: stores.Store) -> int:
 def follow(source: stores.Store, standby: stores.Store) -> int:
     """Returns the bytes that cross the link until the copy is complete."""
     copier, relay = Standby(source, standby, "data"), Relay(source)
-    predastore(standby, "standby", "start", relay.url, "--no-identities", "--wait", **copier.key)
+    words = relay.url, "data", "--no-identities", "--wait"
+    predastore(standby, "standby", "start", *words, **copier.key)
     transferred = sum(relay.sizes)
     copier.check()
     return transferred
