@@ -286,7 +286,7 @@ TEST_F(Switchover, versions_that_only_the_old_source_has_do_not_expire) {
       call_admin(first_.door(), admin::api::kListRetained, {}, "/v1/standby/buckets/flat/deleted")
           .value();
   ASSERT_EQ(kept.versions.size(), 1U);
-  EXPECT_TRUE(kept.versions[0].is_diverged);
+  EXPECT_EQ(kept.versions[0].is_diverged, true);
 
   ASSERT_NO_FATAL_FAILURE(switch_over());
   ASSERT_TRUE(call_admin(first_.door(), admin::api::kRestoreRetained, {},

@@ -30,7 +30,8 @@ struct RetainedVersion {
   std::optional<std::int64_t> removed_ms{};       // Absent if the source has not removed it.
   std::optional<std::int64_t> retain_until_ms{};  // Of its Object Lock.
   bool has_legal_hold = false;
-  bool is_diverged = false;  // The promoted site may never have had it. Only a purge deletes it.
+  // Absent unless true: the promoted site may never have had it. Only a purge deletes it.
+  std::optional<bool> is_diverged{};
 };
 BOOST_DESCRIBE_STRUCT(RetainedVersion, (),
                       (id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms,

@@ -38,10 +38,12 @@ int list_deleted_versions(const ClusterChoice& cluster, const std::string& bucke
       }
       ++count;
       bytes += version.size_bytes;
+      const bool is_diverged = version.is_diverged.value_or(false);
+      // The source never removed a diverged version, so that time has no meaning.
       table.add(version.id, time_text(version.appeared_ms),
-                time_text(version.removed_ms.value_or(0)),
+                time_text(is_diverged ? 0 : version.removed_ms.value_or(0)),
                 version.is_delete_marker ? "marker" : size_text(version.size_bytes),
-                version.key + (version.is_diverged ? "  (diverged)" : ""));
+                version.key + (is_diverged ? "  (diverged)" : ""));
     }
     if (count > 0) table.print();
     all.expires_ms = page.expires_ms;

@@ -201,7 +201,7 @@ CommandResult<void> standby_promote(ImportClient& client, const api::PromoteStan
   }
   PREDA_TRY(const auto before, send_promotion(client, request));
   if (before.state != "promoting" && !before.source_role)
-    return print_standby(client, before, "This cluster accepts writes.");
+    return print_standby(client, before, "The cluster is not demoted, and accepts writes.");
   PREDA_TRY(api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
   after.source_role = before.source_role;
   return report_operation(client, after, after.state == "promoted", promotion_advice(after));

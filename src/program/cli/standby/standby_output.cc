@@ -275,9 +275,12 @@ std::string standby_problem_line(const api::StandbyProblem& problem) {
     const std::string& name = problem.bucket.empty() ? problem.key : problem.bucket;
     return printable(fmt::format("{:<8} {}: {}", problem.kind, name, problem.detail)) + "\n";
   }
+  // Line breaks would be escaped, and the printed document could not be uploaded.
+  std::string rules = problem.rules.value_or("");
+  std::ranges::replace(rules, '\n', ' ');
   return difference_line(
              {problem.bucket, problem.kind, problem.key, problem.version_id, problem.detail}) +
-         (problem.rules ? "  the source had: " + printable(*problem.rules) + "\n" : "");
+         (problem.rules ? "  the source had: " + printable(rules) + "\n" : "");
 }
 
 std::string standby_failure_text(const api::StandbyStatus& status) {

@@ -72,7 +72,7 @@ CommandResult<void> print_diverged(ImportClient& client, DifferencePrinter& prin
   do {
     PREDA_TRY(const api::RetainedVersions page, client.call(api::kListRetained, {bucket}, request));
     for (const api::RetainedVersion& version : page.versions) {
-      if (!version.is_diverged) continue;
+      if (!version.is_diverged.value_or(false)) continue;
       const api::StandbyProblem problem{
           bucket, "diverged", version.key, version.version_id,
           fmt::format("exists only here, as retained version {}; see `predastore standby restore`",

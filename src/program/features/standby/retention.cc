@@ -59,8 +59,8 @@ api::RetainedVersion retained_version_body(const meta::ListedVersion& version) {
       .size_bytes = record.size_bytes,
       .etag = record.etag,
       .appeared_ms = record.appeared_ms > 1 ? record.appeared_ms : record.last_modified_ms,
-      .has_legal_hold = record.lock.legal_hold == LegalHold::on,
-      .is_diverged = record.is_diverged};
+      .has_legal_hold = record.lock.legal_hold == LegalHold::on};
+  if (record.is_diverged) body.is_diverged = true;
   if (record.removed_ms != kLatestMs) body.removed_ms = record.removed_ms;
   if (record.lock.retention.mode != RetentionMode::none)
     body.retain_until_ms = record.lock.retention.until_ms;
