@@ -3,7 +3,7 @@
 import socket
 
 import harness
-from standby_lab import SiteTest, Standby
+from standby_lab import SiteTest, Standby, iso
 
 RULES = (
     "<NotificationConfiguration><QueueConfiguration><Queue>arn:minio:sqs::indexer:webhook</Queue>"
@@ -57,6 +57,64 @@ class Switchover(SiteTest):
         self.assertEqual(keys, ["again", "large", "last", "new"])
         self.assertEqual(leaked.request("GET", "data", "last").status, 403)
         root.call("GET", "data", query={"lifecycle": ""})
+
+    def test_keys_that_only_the_old_source_revoked_stay_disabled(self):
+        first, second = self.site(), self.site()
+        first.store().create_bucket("data")
+        first.store().put("data", "object", b"1")
+        disabled, removed, rotated, needed, agreed, untouched = (
+            first.create_key("--read-write", "data") for _ in range(6)
+        )
+        there = Standby(second, first.create_key("--standby"))
+        back = Standby(first, second.create_key("--standby"))
+        there.run("start", "--wait")
+        there.run("promote", "--yes")
+        for key in (disabled, needed, agreed):
+            first.query("key", "disable", key.access_key)
+        first.run("key", "rm", removed.access_key, "--dir", first.dir)
+        first.query("key", "rotate", rotated.access_key)
+        revoked = [disabled, removed, rotated, needed, agreed]
+        valid = [untouched, second.store(), second.create_key("--read-write", "data")]
+
+        def assert_named(text):
+            for key in revoked + valid:
+                self.assertEqual(f"/{key.access_key}" in text, key in revoked, text)
+
+        def assert_access():
+            harness.wait_for(
+                "only the valid keys can read",
+                lambda: [
+                    first.with_key_of(key).request("GET", "data", "object").status
+                    for key in revoked + valid
+                ],
+                until=lambda found: found == [403] * len(revoked) + [200] * len(valid),
+            )
+
+        back.run("demote", "--yes")
+        assert_named(back.run("start", code=2).stderr)
+        complete_ms = back.query("start", "--yes", "--wait")["complete_until_ms"]
+        assert_named(back.run("problems").stdout)
+        assert_access()
+        back.run("rewind", "--to", iso(complete_ms), "--force")
+        back.run("resume")
+        assert_access()
+
+        back.run("pause")
+        first.query("key", "enable", needed.access_key)
+        back.run("resume")
+        for command in ("disable", "enable"):
+            second.query("key", command, agreed.access_key)
+            back.catch_up()
+        valid += [revoked.pop(), revoked.pop()]
+        there.run("demote", "--yes")
+        assert_named(back.run("promote", code=2).stderr)
+        back.run("promote", "--yes")
+        assert_access()
+
+        # A demoted cluster can still revoke root keys, also after a lossless switchover.
+        second.query("key", "disable", first.store().access_key)
+        there.source = first.create_key("--standby")
+        self.assertIn(first.store().access_key, there.run("start", code=2).stderr)
 
 
 if __name__ == "__main__":

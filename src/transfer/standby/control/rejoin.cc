@@ -55,6 +55,17 @@ Task<Result<void>> take_over_with_data(const MirrorContext* context, jobs::JobCo
   co_return co_await retire_hidden_versions(context, control, bucket);
 }
 
+std::string name_identities(std::string_view title, std::vector<std::string> names) {
+  constexpr std::size_t kNamedMax = 20;
+  const std::size_t count = names.size();
+  if (count == 0) return {};
+  if (count > kNamedMax) {
+    names.resize(kNamedMax);
+    names.push_back(fmt::format("and {} more", count - kNamedMax));
+  }
+  return fmt::format("{}: {}. ", title, fmt::join(names, ", "));
+}
+
 }  // namespace
 
 bool is_rejoining(const Succession& succession, const Spec& spec, const std::string& bucket) {
@@ -64,22 +75,43 @@ bool is_rejoining(const Succession& succession, const Spec& spec, const std::str
   return selects(succession.buckets) && selects(spec.buckets);
 }
 
-Task<Result<std::string>> describe_removed_identities(MirrorContext context,
-                                                      const NamedValues* source) {
-  constexpr std::size_t kNamedMax = 50;
+Task<Result<std::string>> describe_identity_changes(MirrorContext context,
+                                                    const NamedValues* source,
+                                                    const Succession* succession,
+                                                    const Demotion* demotion) {
   PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
   PREDA_CO_TRY(const auto declared,
                co_await meta::settings::kDeclaredRootKey.get(context.meta, context.deadline()));
+  NamedValues revoked_keys = find_revoked_keys(*local, *source, *succession, *demotion);
+  revoked_keys.erase(std::string{meta::access_records::kKeys} + declared.value_or(""));
+  std::vector<std::string> revoked;
+  for (const auto& [name, unused] : revoked_keys) revoked.push_back(name);
+  const std::string text = name_identities(
+      "These keys are revoked only here, and stay disabled here. Revoke them at the source too",
+      revoked);
+  if (succession->demotion == demotion->id) co_return text;
   const IdentityPlan plan = plan_demotion(*local, declared.value_or(""), kLatestMs);
-  std::vector<std::string> names;
-  std::size_t count = 0;
+  std::vector<std::string> removed;
+  std::vector<std::string> changed;
   for (const auto& [name, value] : plan.rows) {
-    if (source->contains(name) || local->find(name)->stored.has_account()) continue;
-    if (++count <= kNamedMax) names.push_back(name);
+    const meta::pb::AccessRecord& own = local->find(name)->stored;
+    if (own.has_account()) continue;
+    const auto found = source->find(name);
+    meta::pb::AccessRecord theirs;
+    if (found == source->end() || !theirs.ParseFromString(found->second))
+      removed.push_back(name);
+    else if (own.key().policy() != theirs.key().policy() ||
+             own.entity().SerializeAsString() != theirs.entity().SerializeAsString())
+      changed.push_back(name);
   }
-  if (count == 0) co_return std::string{};
-  if (count > kNamedMax) names.push_back(fmt::format("and {} more", count - kNamedMax));
-  co_return fmt::format(", which removes {}", fmt::join(names, ", "));
+  for (const auto& [name, value] : *source) {
+    meta::pb::AccessRecord theirs;
+    if (local->find(name) == nullptr && theirs.ParseFromString(value) && theirs.has_entity() &&
+        !theirs.entity().is_implicit() && theirs.entity().created_ms() < succession->promoted_ms)
+      changed.push_back(name);
+  }
+  co_return text + name_identities("These identities are removed", removed) +
+      name_identities("These identities differ at the source, and may gain permissions", changed);
 }
 
 Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession, bool is_confirmed,
@@ -92,12 +124,16 @@ Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession,
             "the source may lack data of this cluster: its copy was {} when it was "
             "promoted. Versions that it lacks leave their buckets here, and are kept as "
             "diverged until you purge them. Its settings and identities replace those "
-            "here{}. Legal holds and retentions that it lacks stay, and `predastore standby "
+            "here. {}Legal holds and retentions that it lacks stay, and `predastore standby "
             "verify` lists them. Incomplete uploads are aborted. Confirm with --yes",
             succession.complete_until_ms == 0
                 ? "incomplete"
                 : "complete until " + s3::iso8601(succession.complete_until_ms),
             identity_changes));
+  if (!identity_changes.empty() && !is_confirmed)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("the source lacks changes of this cluster. {}Confirm with --yes",
+                                  identity_changes));
   documents.values.emplace_back(kRejoin.key(), encode_json(Rejoin{succession}));
   if (may_diverge) documents.values.emplace_back(meta::kMayDiverge.key(), "1");
   return {};

@@ -11,12 +11,15 @@ namespace predastore::standby {
 bool is_rejoining(const Succession& succession, const Spec& spec, const std::string& bucket);
 
 // The documents that `start` stores with the spec. Unless confirmed, InvalidArgument with a preview
-// if this cluster may have versions that its successor lacks.
+// if this cluster may have versions or changes of identities that its successor lacks.
 Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession, bool is_confirmed,
                          std::string_view identity_changes, meta::StandbyDocuments& documents);
-// The text for `identity_changes`. They cannot stay, because the source may have revoked them.
-Task<Result<std::string>> describe_removed_identities(MirrorContext context,
-                                                      const NamedValues* source);
+// The text for `identity_changes`. Identities that only this cluster has cannot stay, because the
+// source may have revoked them.
+Task<Result<std::string>> describe_identity_changes(MirrorContext context,
+                                                    const NamedValues* source,
+                                                    const Succession* succession,
+                                                    const Demotion* demotion);
 
 // Before the first follower: hands the buckets and identities to the standby. It can be repeated.
 Task<Result<void>> prepare_rejoin(MirrorContext context, const Spec* spec,

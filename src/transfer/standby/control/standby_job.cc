@@ -24,6 +24,7 @@
 #include "standby/mirror/cluster_settings.h"
 #include "standby/mirror/mirror.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/mirror/revoked_keys.h"
 #include "standby/retain/rewind.h"
 #include "telemetry/log.h"
 
@@ -340,11 +341,12 @@ class OperationRun {
     documents.values.emplace_back(kSpecDocument.key(), "");
     documents.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
     documents.values.emplace_back(kOutcomeDocument.key(), encode_json(outcome));
-    const Succession succession{snapshot_.state.source_cluster, spec.buckets,
-                                spec.follows_identities, outcome.complete_until_ms,
-                                operation().demotion.value_or("")};
-    if (outcome.is_promoted)
+    Succession succession{snapshot_.state.source_cluster, spec.buckets, spec.follows_identities,
+                          outcome.complete_until_ms, operation().demotion.value_or("")};
+    if (outcome.is_promoted) {
+      PREDA_CO_CHECK(co_await add_own_keys(context_, spec.rewound_to_ms, &succession));
       documents.values.emplace_back(kSuccessionDocument.key(), encode_json(succession));
+    }
     PREDA_CO_CHECK(
         co_await meta::put_standby_documents(&context_.meta, documents, context_.deadline()));
     telemetry::log_info(

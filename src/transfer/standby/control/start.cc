@@ -224,11 +224,13 @@ Task<Result<void>> add_rejoin(const MirrorContext* local, const Snapshot* snapsh
   std::erase_if(source->buckets, [&](const std::string& name) {
     return is_rejoining(source->succession, *spec, name);
   });
-  std::string removed;
+  std::string changes;
   if (source->identities && spec->follows_identities) {
-    PREDA_CO_TRY(removed, co_await describe_removed_identities(*local, &*source->identities));
+    PREDA_CO_TRY(changes,
+                 co_await describe_identity_changes(*local, &*source->identities,
+                                                    &source->succession, &*snapshot->demotion));
   }
-  co_return plan_rejoin(*snapshot->demotion, source->succession, is_confirmed, removed, *with);
+  co_return plan_rejoin(*snapshot->demotion, source->succession, is_confirmed, changes, *with);
 }
 
 }  // namespace

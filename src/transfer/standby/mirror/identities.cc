@@ -15,12 +15,12 @@
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"
 #include "standby/mirror/responses.h"
+#include "standby/mirror/revoked_keys.h"
 #include "standby/origin/answers.h"
 
 namespace predastore::standby {
 namespace {
 
-constexpr const char* kAccountHistories = "account/";
 constexpr const char* kDisabledKeysHistory = "disabled_keys";
 constexpr std::size_t kAccountHistoriesMax = 10'000;  // with deleted accounts; 1,000 can exist
 constexpr std::size_t kAccessBatchBytes = std::size_t{1} << 20;
@@ -84,8 +84,13 @@ Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
   std::set<std::string> owners;
   for (const BucketRecord& bucket : buckets) owners.insert(bucket.owner);
   PREDA_CO_TRY(const auto rejoin, co_await kRejoin.get(context->meta, context->deadline()));
+  NamedValues restricted;
+  if (rejoin) {
+    restricted = *source;
+    PREDA_CO_CHECK(co_await keep_keys_revoked(*context, &*rejoin, !fences, &restricted, &notes));
+  }
   const IdentityPlanner planner = [&](const access::AccessState& local) {
-    IdentityPlan plan = plan_mirroring(local, *source, owners);
+    IdentityPlan plan = plan_mirroring(local, rejoin ? restricted : *source, owners);
     if (rejoin && !source->empty()) note_shared_key(local, *source, rejoin->root_key, plan.notes);
     return plan;
   };
@@ -339,7 +344,8 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
                co_await record_disabled_keys(&context, &installed, to_ms == 0));
   const auto restrict_records = [&] {
     disable_revoked_keys(latest, records, notes);
-    disable_keys(disabled, records, notes);
+    disable_keys(disabled, records, notes,
+                 "stays disabled, as before the rewind. To use it, run `predastore key enable`");
     note_restored_identities(latest, records, notes);
     return std::move(notes);
   };

@@ -299,14 +299,34 @@ NamedValues find_disabled_keys(const access::AccessState& local, const NamedValu
   return known;
 }
 
-void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes) {
+NamedValues find_revoked_keys(const access::AccessState& local, const NamedValues& source,
+                              const Succession& succession, const Demotion& demotion) {
+  NamedValues revoked;
+  if (!succession.has_identities) return revoked;
+  for (const auto& [name, value] : source) {
+    const AccessRecord record = source_record(source, name);
+    const meta::pb::AccessKey& key = record.key();
+    // A demoted cluster can change only its root keys.
+    if (!key.is_enabled() || (succession.demotion == demotion.id && !key.user().empty())) continue;
+    const access::Record* found = local.find(name);
+    const AccessRecord own = found != nullptr ? found->stored : AccessRecord{};
+    const bool is_new = own.key().secret() != key.secret() &&
+                        (key.changed_ms() >= succession.promoted_ms ||
+                         (own.has_key() && key.changed_ms() > own.key().changed_ms()) ||
+                         std::ranges::count(succession.own_keys, key.id()) > 0);
+    if (!is_new && !describe_revocation(key, own).empty()) revoked.emplace(name, "1");
+  }
+  return revoked;
+}
+
+void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes,
+                  const char* note) {
   for (const auto& [name, unused] : names) {
     AccessRecord record = source_record(source, name);
     if (!record.key().is_enabled()) continue;
     record.mutable_key()->set_is_enabled(false);
     source[name] = record.SerializeAsString();
-    notes.push_back(
-        {"", name, "stays disabled, as before the rewind. To use it, run `predastore key enable`"});
+    notes.push_back({"", name, note});
   }
 }
 

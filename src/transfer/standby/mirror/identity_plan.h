@@ -38,8 +38,13 @@ void note_shared_key(const access::AccessState& local, const NamedValues& source
 // the state of the source that `local` was made from.
 NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
                                NamedValues known);
-// Adds a note for each key that was enabled in `source`.
-void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes);
+// For a demoted cluster: the names of its successor's enabled keys that are disabled, removed,
+// rotated or shorter-lived here, unless the difference is known to come from the successor.
+NamedValues find_revoked_keys(const access::AccessState& local, const NamedValues& source,
+                              const Succession& succession, const Demotion& demotion);
+// Adds `note` for each key that was enabled in `source`.
+void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes,
+                  const char* note);
 // `rewound` is an earlier state than `latest`. Disables its keys that the source has revoked since,
 // with a note for each.
 void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes);

@@ -12,6 +12,7 @@ namespace predastore::standby {
 
 // After this time, every node decides with the new identities and settings.
 inline constexpr Duration kAccessCacheAge = 1s;
+inline constexpr const char* kAccountHistories = "account/";  // followed by the id
 // Listings of notes are limited, so these names sort before the others.
 inline constexpr const char* kUncopiedBucketsNotes = "absent_buckets";
 inline constexpr const char* kDeletionsNotes = "absent_objects/";  // followed by the bucket

@@ -39,9 +39,12 @@ struct Succession {
   bool has_identities = false;
   std::int64_t complete_until_ms = 0;
   std::string demotion{};  // of the source, if the promotion has lost no version
+  std::int64_t promoted_ms = 0;
+  std::vector<std::string> own_keys{};  // ids that it had then, but not from the source; limited
 };
 BOOST_DESCRIBE_STRUCT(Succession, (),
-                      (source_cluster, buckets, has_identities, complete_until_ms, demotion))
+                      (source_cluster, buckets, has_identities, complete_until_ms, demotion,
+                       promoted_ms, own_keys))
 
 // A demoted cluster follows its successor.
 struct Rejoin {

@@ -1,0 +1,76 @@
+#include "standby/mirror/revoked_keys.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+
+#include "access/identity/record.h"
+#include "standby/mirror/identity_plan.h"
+#include "standby/mirror/mirror_store.h"
+
+namespace predastore::standby {
+namespace {
+
+constexpr const char* kRevokedKeysHistory = "revoked_keys";
+constexpr const char* kComparedMark = "compared";  // an empty history would be erased
+constexpr std::size_t kSuccessionMaxBytes = std::size_t{56} << 10;  // a document has 64 KiB
+
+}  // namespace
+
+Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_ms,
+                                Succession* succession) {
+  succession->promoted_ms = context.now_ms();
+  if (!succession->has_identities) co_return Result<void>{};
+  MirrorStore store{context};
+  PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
+  NamedValues copied;
+  for (const std::string& name : names) {
+    // A damaged history must not prevent a promotion. All keys then count as copied.
+    const Result<History> history = co_await store.fetch_history(name);
+    if (!history && history.error().code == ErrorCode::Corruption) co_return Result<void>{};
+    if (!history) co_return history.error();
+    copied.merge(history->state_at(rewound_to_ms).values);
+  }
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  std::size_t size_bytes = encode_json(*succession).size();
+  for (const access::Record* record : local->list(meta::access_records::kKeys)) {
+    if (copied.contains(record->name)) continue;
+    size_bytes += 2 * record->name.size();  // with quotes and escapes
+    if (size_bytes > kSuccessionMaxBytes) break;
+    succession->own_keys.push_back(record->key().id());
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin, bool is_latest,
+                                     NamedValues* source, MirrorNotes* notes) {
+  const auto is_key = [](const auto& record) {
+    return record.first.starts_with(meta::access_records::kKeys);
+  };
+  // A later `start` can add the identities.
+  if (std::ranges::none_of(*source, is_key)) co_return Result<void>{};
+  MirrorStore store{context};
+  PREDA_CO_TRY(const History history, co_await store.fetch_history(kRevokedKeysHistory));
+  PREDA_CO_TRY(const auto demotion, co_await kDemotion.get(context.meta, context.deadline()));
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  const NamedValues known = history.state_at(0).values;
+  const auto disable = [&] {
+    NamedValues found =
+        find_revoked_keys(*local, *source, rejoin->succession, demotion.value_or(Demotion{}));
+    found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
+    if (!known.empty())
+      std::erase_if(found, [&known](const auto& each) { return !known.contains(each.first); });
+    disable_keys(
+        found, *source, *notes,
+        "stays disabled, because only this cluster had revoked it. Revoke it at the other "
+        "site too. To use it, run `predastore key enable` here, after a pause or promotion");
+    return found;
+  };
+  NamedValues revoked = co_await run_blocking(context.env.blocking, disable);
+  revoked.emplace(kComparedMark, "1");
+  if (revoked == known || (!is_latest && !known.empty())) co_return Result<void>{};
+  const MirrorTimes times{context.now_ms(), context.now_ms()};
+  co_return co_await store.record(kRevokedKeysHistory, revoked, times);
+}
+
+}  // namespace predastore::standby

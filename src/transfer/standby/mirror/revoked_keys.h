@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+
+#include "standby/mirror/mirror.h"
+
+// On the way back, the successor can have keys that this cluster revoked after their last copy.
+// They stay disabled here. See docs/internals/switchover.md.
+namespace predastore::standby {
+
+// At the end of a promotion, while the histories exist: sets `own_keys` and `promoted_ms`.
+Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_ms,
+                                Succession* succession);
+
+// Disables those keys in `source`, with a note for each. The first call stores their names, before
+// the local records are replaced. If `source` is the latest state, a key that both sites agree on
+// is followed normally from then on.
+Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin, bool is_latest,
+                                     NamedValues* source, MirrorNotes* notes);
+
+}  // namespace predastore::standby
