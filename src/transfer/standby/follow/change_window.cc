@@ -94,7 +94,7 @@ void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms)
 // RenameObject writes these two rows. For a small object, a GET costs no more than a HEAD.
 void ChangeWindow::note_rename(const s3::origin::Change& created,
                                const s3::origin::Change& removed) {
-  if (static_cast<ChangeKind>(created.kind) != ChangeKind::put ||
+  if (static_cast<ChangeKind>(created.kind) != ChangeKind::copy ||
       static_cast<ChangeKind>(removed.kind) != ChangeKind::removal || !created.version_id.empty() ||
       created.etag != removed.etag || created.last_modified_ms != removed.last_modified_ms ||
       copy::transfer_size_of(created.size_bytes) == copy::TransferSize::small)
