@@ -249,6 +249,11 @@ Task<Result<RestoredPage>> copy_retained(const RestoreContext* context, RestoreR
             "bucket {:.255} does not exist. Create it with a name that the source does not use",
             target));
   if (!to) co_return to.error();
+  if (to->is_standby)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("bucket {} is a read-only standby. Restore to a new bucket "
+                                     "with a name that the source does not use",
+                                     target));
   if (to->is_importing()) co_return meta::closed_bucket_error(*to);
   if (!request.accepts_other_owner) {
     if (to->owner != from.owner)
