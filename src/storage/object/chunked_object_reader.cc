@@ -150,11 +150,16 @@ Task<Result<void>> ChunkedObjectReader::find_layouts(Piece piece, std::uint64_t 
   const std::uint64_t chunk_bytes = record().parts[piece.part].plain_bytes_per_chunk();
   const std::uint64_t begin = part_begins_[piece.part] + piece.chunk_number * chunk_bytes;
   const std::uint64_t end = std::min(begin + chunk_count * chunk_bytes, record().size_bytes);
-  auto page = co_await store_.meta_.get_object(subject_->bucket, subject_->key, begin, end - 1,
-                                               store_.meta_deadline(), record().version_selector());
+  const bool is_retained = record().is_retained();
+  auto fetching =
+      is_retained ? store_.meta_.get_listed(subject_->bucket, subject_->key, {},
+                                            record().retained_id, 0, store_.meta_deadline())
+                  : store_.meta_.get_object(subject_->bucket, subject_->key, begin, end - 1,
+                                            store_.meta_deadline(), record().version_selector());
+  auto page = co_await std::move(fetching);
   if (!page && page.error().code != ErrorCode::NotFound) co_return page.error();
   is_released_ = !page || !subject_->follow(page->record);
-  if (is_released_) co_return co_await find_released(piece, chunk_count);
+  if (is_released_ || is_retained) co_return co_await find_released(piece, chunk_count);
   keep(std::move(page->layouts));
   co_return Result<void>{};
 }
