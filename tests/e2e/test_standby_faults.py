@@ -308,7 +308,9 @@ class Damaged(ProxiedStandby):
         toggle_damage(origin, body)
         rename = {"x-amz-rename-source": "old"}
         standby.run("pause")
+        standby.site.kill(1)  # ends the requests in flight
         source.call("PUT", "moved", "new", query={"renameObject": ""}, headers=rename)
+        standby.site.start(1)
         standby.run("resume", "--compare")  # unlike the feed, a listing does not show a rename
         status = standby.wait("the copy ends", lambda status: status["failed"] or status["skipped"])
         self.assertEqual(status["skipped"], 0)
@@ -339,6 +341,19 @@ class Damaged(ProxiedStandby):
         status = standby.wait("both end", lambda status: status["failed"] + status["skipped"] == 2)
         self.assertEqual((status["skipped"], status["retained_versions"]), (0, 1))
 
+    def test_a_restore_reports_a_damaged_retained_version(self):
+        body = os.urandom(200 * KIB)
+        self.source.create_bucket("rotten")
+        self.source.put("rotten", "key", body)
+        standby = Standby(self.site(tls=False), self.origin.create_key("--standby"))
+        standby.run("start", "rotten", "--no-identities", "--wait")
+        self.source.delete("rotten", "key")
+        standby.catch_up()
+        toggle_damage(standby.site, body)
+        standby.site.store().create_bucket("found")
+        done = standby.run("restore", "rotten", "--to-bucket", "found", code=1)
+        self.assertIn("damaged", done.stdout + done.stderr)
+
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):
         self.create("repair", has_lock=True)
         bodies = [self.put_locked("repair", "key"), os.urandom(200 * KIB)]
@@ -358,6 +373,7 @@ class Damaged(ProxiedStandby):
         self.standby.site.wait_healthy()
         self.standby.run("rewind", "--to", iso(before))
         self.addCleanup(self.standby.run, "resume")
+        self.source.call("DELETE", "repair", "key", query={"tagging": ""})  # as at that time
         assert_same_bucket(self.source, self.copy, "repair")
 
 
