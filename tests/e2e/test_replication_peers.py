@@ -214,6 +214,12 @@ class Garage(SiteTest):
         listing = pair.remote.call("GET", pair.copy, query={"list-type": "2"})
         self.assertNotIn(b"predastore-probe", listing.body)
 
+        pair.target, pair.copy = "prefix", "data-*"
+        for secret, exit_code in (pair.remote.secret_key, 0), ("wrong", 1):
+            pair.set_target(pair.remote.replace(secret_key=secret))
+            tested = pair.run("target", "test", pair.target, check=False)
+            self.assertEqual(tested.returncode, exit_code, tested.stderr)
+
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
 class Clouds(SiteTest):

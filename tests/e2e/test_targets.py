@@ -119,7 +119,7 @@ class OneNode(OneServerTest):
         put_rules(self.s3, "data", rule(arn_of("app")))
         self.put("a", "b")
         self.wait_for_problem("app is failing")
-        self.fails(1, "failed to deliver", "target", "test", "app")
+        self.fails(1, "failed the test", "target", "test", "app")
         shown = [self.status_text("healthy"), self.cli("target", "ls").stdout]
         self.assertRegex(shown[0], r"events +3 pending, the oldest for")
         self.assertRegex(shown[1], r"app +data +3 .* failing since")

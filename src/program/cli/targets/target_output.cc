@@ -69,7 +69,7 @@ void print_target_test(const admin::api::TargetTest& test) {
   if (test.delivered)
     fmt::print("the target passed the test from node {} in {} ms\n", test.node, test.duration_ms);
   else
-    fmt::print(stderr, "error: failed to deliver a test message from node {}: {}\n", test.node,
+    fmt::print(stderr, "error: the target failed the test from node {}: {}\n", test.node,
                test.error.value_or(""));
   for (const std::string& warning : test.warnings) fmt::print(stderr, "warning: {}\n", warning);
   if (!test.leader)

@@ -52,6 +52,8 @@ Error rejection_in(const s3client::Response& response) {
   if (response.status == 404 && !is_from_s3(response))
     return error(ErrorCode::NotFound,
                  ". The response is not from an S3 service: check the target's URL and port");
+  if (response.status == 400 && !is_from_s3(response))
+    return error(ErrorCode::InvalidArgument, ". Check whether the target's port needs s3+https");
   switch (response.status) {
     case 403:
       return error(ErrorCode::Unauthorized, ". Check the target's keys and their permissions");
@@ -210,11 +212,13 @@ Task<Result<void>> RemoteBucket::ping() const {
 }
 
 // A key that is limited to some buckets is denied, but only after its signature was accepted.
+// Garage lets every key list its buckets, and reports wrong keys as AccessDenied with "Forbidden:".
 Task<Result<void>> RemoteBucket::check_keys() const {
   const Request list_buckets;
   PREDA_CO_TRY(const s3client::Response response, co_await send(list_buckets));
-  if (response.error.code == "AccessDenied" ||
-      response.body.text().find("<ListAllMyBucketsResult") != std::string_view::npos)
+  const bool is_limited =
+      response.error.code == "AccessDenied" && !response.error.message.starts_with("Forbidden:");
+  if (is_limited || response.body.text().find("<ListAllMyBucketsResult") != std::string_view::npos)
     co_return Result<void>{};
   const Error cause = response.is_success() ? invalid_document() : rejection_in(response);
   co_return service_->client->failure(list_buckets, cause);

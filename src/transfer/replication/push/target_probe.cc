@@ -54,6 +54,7 @@ class TargetProbe {
   Task<Result<void>> run() {
     ObjectRecord& version = content_.version;
     version.size_bytes = kProbeText.size();
+    version.parts.emplace_back().size_bytes = kProbeText.size();
     version.etag = to_hex(as_bytes(digest::md5(kProbeText)));
     PREDA_CO_CHECK(co_await copy_and_remove());
     PREDA_CO_CHECK(co_await remote_.ping());
