@@ -155,6 +155,7 @@ class Faults(SiteTest):
         pair = self.started("repeats", versioning="Enabled")
         no_conditions = respond(is_conditional, error_reply(501, "NotImplemented"))
         with self.proxy.applying(no_conditions, lose_response):
+            self.assertIn("late or lost", pair.run("target", "test", pair.name).stderr)
             for body in (b"same", b"same", b""):
                 pair.put("key", body)
             pair.delete("key")

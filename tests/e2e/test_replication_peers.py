@@ -44,10 +44,10 @@ class Cases:
             for key, body in bodies.items():
                 pair.put(key, body, HEADERS | {"x-amz-tagging": "stage=first%20one"})
             pair.start()
-            pair.run("target", "test", pair.name)
             pair.local.put_parts(pair.name, "parts", PARTS, HEADERS)
             pair.put("crowded", b"no room for a label", {"x-amz-meta-long": "x" * 2000})
             pair.assert_equal()
+            pair.run("target", "test", pair.name)  # SeaweedFS is slow for a bucket's first write
             for key, body in (bodies | {"parts": b"".join(PARTS.values())}).items():
                 replica = self.remote.call("GET", pair.copy, key)
                 self.assertTrue(replica.body == body, key)

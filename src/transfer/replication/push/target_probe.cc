@@ -91,10 +91,11 @@ class TargetProbe {
           ErrorCode::InvalidArgument,
           "the destination reports an object under a random key. Check that it is an S3 service");
     const auto response = co_await delivery_.upload(content_, options, seen);
-    if (!response && report_.may_arrive_late)
+    const Result<std::string> created = co_await find_version_id(response, labels);
+    if (!created && report_.may_arrive_late)
       warn(fmt::format("the test object {} may remain at the destination", place_.key));
-    if (!response) co_return response.error();
-    const std::string version_id = version_id_in(*response);
+    if (!created) co_return created.error();
+    const std::string& version_id = *created;
     const Result<void> checked = co_await delivery_.check_upload(content_.version, version_id);
     const Result<RemoteObject> stored = co_await remote_.head(place_.key);
     co_await remove(version_id);
@@ -103,6 +104,17 @@ class TargetProbe {
     co_return make_error(
         ErrorCode::InvalidArgument,
         "the destination accepted an object, but does not return it with its size and metadata");
+  }
+
+  // An upload whose response was lost conflicts with its own object.
+  Task<Result<std::string>> find_version_id(const Result<s3client::Response>& response,
+                                            const ReplicaLabels& labels) {
+    if (response) co_return version_id_in(*response);
+    if (response.error().code != ErrorCode::Conflict) co_return response.error();
+    PREDA_CO_TRY(const RemoteObject found, co_await remote_.head(place_.key));
+    if (!labels.is_own(found)) co_return response.error();
+    warn("the destination stored a test object, but its confirmation was late or lost");
+    co_return found.version_id;
   }
 
   // A version that cannot be deleted gets a delete marker. R2 reports ids, but has no versions.
