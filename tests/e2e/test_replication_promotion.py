@@ -51,7 +51,7 @@ class Promotion(SiteTest):
         pair.wait("other data")  # its old queue does not displace the successor's replica
         back = Standby(self.first, self.second.create_key("--standby"))
         back.run("demote", "--yes")
-        back.run("start", "--wait")
+        back.run("start", "--wait", "--yes")
         standby.run("demote", "--yes")
         back.run("promote", "--yes")
         pair.put("key", b"back")
