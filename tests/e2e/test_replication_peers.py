@@ -44,10 +44,10 @@ class Cases:
             for key, body in bodies.items():
                 pair.put(key, body, HEADERS | {"x-amz-tagging": "stage=first%20one"})
             pair.start()
-            pair.run("target", "test", pair.name)
             pair.local.put_parts(pair.name, "parts", PARTS, HEADERS)
             pair.put("crowded", b"no room for a label", {"x-amz-meta-long": "x" * 2000})
             pair.assert_equal()
+            pair.run("target", "test", pair.name)  # SeaweedFS is slow for a bucket's first write
             for key, body in (bodies | {"parts": b"".join(PARTS.values())}).items():
                 replica = self.remote.call("GET", pair.copy, key)
                 self.assertTrue(replica.body == body, key)
@@ -213,6 +213,12 @@ class Garage(SiteTest):
         self.assertIn("lacks: 2", pair.run("replication", "verify", pair.name).stdout)
         listing = pair.remote.call("GET", pair.copy, query={"list-type": "2"})
         self.assertNotIn(b"predastore-probe", listing.body)
+
+        pair.target, pair.copy = "prefix", "data-*"
+        for secret, exit_code in (pair.remote.secret_key, 0), ("wrong", 1):
+            pair.set_target(pair.remote.replace(secret_key=secret))
+            tested = pair.run("target", "test", pair.target, check=False)
+            self.assertEqual(tested.returncode, exit_code, tested.stderr)
 
 
 @unittest.skipUnless(HAS_MICROMAMBA, "needs micromamba")
