@@ -263,7 +263,7 @@ TEST_F(DispatcherTest, retry_after_pauses_the_target) {
   hook_.respond_with(429);
   hook_.response_headers.add("retry-after", "100");
   put("k");
-  expect_held("pauses for 100 s");
+  expect_held("retry after 100 s");
   hook_.respond_with(200);
   put("other");
   EXPECT_EQ(accepted_after(85s), Keys{});
@@ -301,7 +301,7 @@ TEST_F(DispatcherTest, a_hanging_target_delays_no_other_and_reports_a_timeout) {
   put_many(50, "k", "c");
   EXPECT_EQ(accepted_after(1s).size(), 50U);
   world_.run_for(20s);
-  EXPECT_EQ(feed("c").subscriptions(0).last_error(), "timed out");
+  EXPECT_EQ(feed("c").subscriptions(0).last_error(), "the webhook timed out after 15 s");
 }
 
 TEST_F(DispatcherTest, a_rejected_batch_loses_only_the_event_that_caused_it) {

@@ -103,6 +103,7 @@ class WebhookSink final : public Sink {
     std::string authorization{};
     std::string signing_key{};
     std::size_t window = 0;
+    Duration timeout{};
   };
 
   WebhookSink(Clock& clock, std::unique_ptr<outbound::Client> client, Settings settings)
@@ -112,7 +113,9 @@ class WebhookSink final : public Sink {
   Task<Result<Receipt>> send(Message message) override {
     outbound::Request request = request_for(std::move(message));
     for (int redirects = 0;; ++redirects) {
-      PREDA_CO_TRY(const outbound::Response response, co_await client_->send(request));
+      const Result<outbound::Response> sent = co_await client_->send(request);
+      if (!sent) co_return explain_timeout(sent.error());
+      const outbound::Response& response = *sent;
       // The status decides. Reading the body only keeps the connection usable.
       (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
       const auto location = redirect_of(request.url, response);
@@ -142,6 +145,14 @@ class WebhookSink final : public Sink {
     return request;
   }
 
+  Error explain_timeout(Error error) const {
+    constexpr std::string_view kCause = "timed out";  // a hint about the proxy may follow
+    if (error.code == ErrorCode::TimedOut && error.detail.starts_with(kCause))
+      error.detail = fmt::format("the webhook timed out after {} s{}", settings_.timeout / 1s,
+                                 error.detail.substr(kCause.size()));
+    return error;
+  }
+
   Result<Receipt> outcome_of(const outbound::Response& response) {
     const unsigned status = response.status;
     if (status / 100 == 2) return Receipt{};
@@ -151,7 +162,7 @@ class WebhookSink final : public Sink {
     text.append(advice_for_status(status));
     if (const Duration pause = requested_pause(response, clock_.wall_now()); pause > 0s) {
       paused_until_ = std::max(paused_until_, clock_.now() + pause);
-      text.append(fmt::format("; delivery pauses for {} s", pause / 1s));
+      text.append(fmt::format("; retry after {} s", pause / 1s));
     }
     if (!response.headers.get("x-amz-request-id").empty())
       text.append(
@@ -175,9 +186,10 @@ Result<std::unique_ptr<Sink>> make_webhook_sink(Environment env, const events::T
   PREDA_TRY(settings.authorization, authorization_of(target));
   PREDA_TRY(settings.signing_key, signing_key_of(target.signing_secret));
   settings.window = target.concurrency.value_or(kWebhookConnections);
+  settings.timeout = send_timeout_of(target);
   outbound::Options options{.ca_pem = target.ca_pem,
-                            .idle_timeout = send_timeout_of(target),
-                            .request_timeout = send_timeout_of(target),
+                            .idle_timeout = settings.timeout,
+                            .request_timeout = settings.timeout,
                             .connections_max = settings.window,
                             .allows_address = outbound::is_webhook_address,
                             .client_cert_pem = target.client_cert_pem,
