@@ -59,7 +59,8 @@ class OneNode(OneServerTest):
         found = re.findall(r"(?m)^predastore_notification_(\S+) (\S+)$", page)
         return {name: float(value) for name, value in found}
 
-    def test_a_silent_address_does_not_hide_the_next_one(self) -> None:
+    def greeting_at_second_address(self, url: str) -> bytes:
+        """In `url`, HOST stands for a name whose first address does not respond."""
         hosts = self.base / "hosts"
         hosts.write_text("127.0.0.1 localhost app.test\n127.0.0.2 app.test\n")
         disks.mount("--bind", hosts, "/etc/hosts")  # in a mount namespace
@@ -70,12 +71,19 @@ class OneNode(OneServerTest):
         second = self.enterContext(socket.create_server(("127.0.0.2", port)))
         second.settimeout(60)
         self.start(RESOLV_MULTI="on")
-        self.cli("target", "add", "app", f"http://app.test:{port}/")
-        put_rules(self.s3, "data", minio_rule("app"))
+        self.cli("target", "add", "app", url.replace("HOST", f"app.test:{port}"))
+        put_rules(self.s3, "data", rule(arn_of("app")))
         self.put("key")
         with second.accept()[0] as connection:
             connection.settimeout(60)
-            self.assertEqual(connection.recv(4), b"POST")
+            return connection.recv(4)
+
+    def test_a_silent_address_does_not_hide_the_next_one(self) -> None:
+        self.assertEqual(self.greeting_at_second_address("http://HOST/"), b"POST")
+
+    def test_a_silent_address_does_not_hide_the_next_broker(self) -> None:
+        url = "amqp://user:password@HOST?routing_key=events"
+        self.assertEqual(self.greeting_at_second_address(url), b"AMQP")
 
     def test_mistakes_change_nothing(self) -> None:
         self.start()
