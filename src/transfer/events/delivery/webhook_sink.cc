@@ -113,8 +113,9 @@ class WebhookSink final : public Sink {
   Task<Result<Receipt>> send(Message message) override {
     outbound::Request request = request_for(std::move(message));
     for (int redirects = 0;; ++redirects) {
+      const Instant started = clock_.now();
       const Result<outbound::Response> sent = co_await client_->send(request);
-      if (!sent) co_return explain_timeout(sent.error());
+      if (!sent) co_return explain_timeout(sent.error(), started);
       const outbound::Response& response = *sent;
       // The status decides. Reading the body only keeps the connection usable.
       (void)co_await response.stream->read_all(kWebhookResponseMaxBytes);
@@ -145,12 +146,13 @@ class WebhookSink final : public Sink {
     return request;
   }
 
-  Error explain_timeout(Error error) const {
-    constexpr std::string_view kCause = "timed out";  // a hint about the proxy may follow
-    if (error.code == ErrorCode::TimedOut && error.detail.starts_with(kCause))
-      error.detail = fmt::format("the webhook timed out after {} s{}", settings_.timeout / 1s,
-                                 error.detail.substr(kCause.size()));
-    return error;
+  // A TLS handshake has its own limit and error.
+  Error explain_timeout(const Error& error, Instant started) const {
+    if (error.code != ErrorCode::TimedOut || clock_.now() - started < settings_.timeout)
+      return error;
+    return make_error(ErrorCode::TimedOut,
+                      fmt::format("the webhook timed out after {} s{}", settings_.timeout / 1s,
+                                  client_->proxy_hint(outbound::parse_url(settings_.url).value())));
   }
 
   Result<Receipt> outcome_of(const outbound::Response& response) {
