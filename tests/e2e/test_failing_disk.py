@@ -61,7 +61,7 @@ class FailingDisk(DirectoryTest):
             state="degraded",
         )
         self.wait_for_problem("serves only reads", code="read_only")
-        self.assertNotIn("verifying its shards", self.run_admin("status").stdout)
+        self.assertNotIn("verifying its shards", self.status_text())
         self.check_objects()
 
         disks.mount("-o", "remount,rw", self.disk)  # The server must still write nothing.
@@ -119,11 +119,11 @@ class FailingDisk(DirectoryTest):
         self.assertIn("Stop that server first", self.run_admin("fsck").stderr)
         self.end(self.process)
         self.base.chmod(0o755)
-        for path in self.disk.rglob("*"):
+        for path in self.disk.glob("**/*"):  # also directories; the server is stopped
             os.chown(path, 65534, 65534)
         done = self.run_admin("fsck")
         self.assertEqual(done.returncode, 0, done)
-        self.assertEqual({path.stat().st_uid for path in self.disk.rglob("*")}, {65534})
+        self.assertEqual({path.stat().st_uid for path in harness.find_files(self.disk)}, {65534})
 
     def test_fsck_finds_a_damaged_table_and_the_recovery_replaces_it(self):
         self.install("a")

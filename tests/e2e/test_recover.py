@@ -51,7 +51,7 @@ class RecoverTest(unittest.TestCase):
         """Returns the exit code and the output of a command that must change no file."""
 
         def files():
-            paths = self.machines.path(number).rglob("*")
+            paths = harness.find_files(self.machines.path(number))
             return {path: path.stat().st_mtime_ns for path in paths}
 
         before = files()

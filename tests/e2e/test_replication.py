@@ -181,8 +181,8 @@ class Replication(OneServerTest):
             self.cli("target", "add", destination, target_url(sender, destination))
             put_rules(self.s3, source, rule(destination))
             self.cli("replication", "resume", source, "--overwrite")
-        for source in directions:
-            self.s3.put_object(Bucket=source, Key=source)
+        self.s3.put_object(Bucket="data", Key="data")
+        self.s3.put_object(Bucket="copy", Key="copy", Metadata={"displaces-label": "x" * 2000})
         self.wait_for_report(
             "replication status",
             lambda status: [each["sent"] for each in status["destinations"]] == [1, 1],

@@ -3613,7 +3613,7 @@ components:
     RetainedVersion:
       type: object
       description: "A version that the source of a standby has deleted or replaced, or that a rewind has hidden."
-      required: [id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms, has_legal_hold, is_diverged]
+      required: [id, key, version_id, is_delete_marker, size_bytes, etag, appeared_ms, has_legal_hold]
       properties:
         id: { type: integer, minimum: 0 }
         key: { type: string }
@@ -3625,7 +3625,7 @@ components:
         removed_ms: { type: integer, description: "Absent if the source has not removed it." }
         retain_until_ms: { type: integer, description: "Of its Object Lock." }
         has_legal_hold: { type: boolean }
-        is_diverged: { type: boolean, description: "The promoted site may never have had it. Only a purge deletes it." }
+        is_diverged: { type: boolean, description: "Absent unless true: the promoted site may never have had it. Only a purge deletes it." }
     RetainedVersions:
       type: object
       required: [versions]

@@ -107,12 +107,16 @@ S3Result<ObjectHeaders> new_object_headers(const Call& call) {
 
 // A sender is rejected instead of losing its label, because its replica could otherwise circle.
 Task<S3Result<void>> check_replica_label(Call& call, ObjectHeaders& headers) {
-  if (!headers.user_metadata.contains(kReplicaMetadata)) co_return S3Result<void>{};
+  const bool is_sender = call.headers().find(kReplicaHeader) != nullptr ||
+                         call.headers().get("user-agent") == kReplicationAgent;
+  if (!is_sender && !headers.user_metadata.contains(kReplicaMetadata)) co_return S3Result<void>{};
   PREDA_CO_TRY(const BucketRecord bucket, co_await find_bucket(call));
   if (!bucket.has_replication) co_return S3Result<void>{};
-  if (call.headers().find(kReplicaHeader) != nullptr ||
-      call.headers().get("user-agent") == kReplicationAgent)
+  if (is_sender) {
+    // Senders omit the label if the metadata has no space for it, and treat an empty one as absent.
+    headers.user_metadata.emplace(kReplicaMetadata, "");
     co_return call.permit.require_sender();
+  }
   headers.user_metadata.erase(kReplicaMetadata);
   co_return S3Result<void>{};
 }

@@ -16,6 +16,23 @@ namespace predastore::notify {
 namespace {
 
 // Real metadata in virtual time. The bucket "b" sends its events to the target "hook".
+// The wall time of a TestClock stands still.
+class SettableWallClock final : public Clock {
+ public:
+  explicit SettableWallClock(Clock& timers) : timers_(timers) {}
+  Instant now() const override { return timers_.now(); }
+  WallTime wall_now() const override { return wall_; }
+  TimerId call_at(Instant when, std::function<void()> callback) override {
+    return timers_.call_at(when, std::move(callback));
+  }
+  void cancel(TimerId id) override { timers_.cancel(id); }
+  void set_wall(WallTime wall) { wall_ = wall; }
+
+ private:
+  Clock& timers_;
+  WallTime wall_{};
+};
+
 class DispatcherTest : public ::testing::Test {
  protected:
   using Keys = std::vector<std::string>;
@@ -107,11 +124,12 @@ class DispatcherTest : public ::testing::Test {
   }
 
   fakes::TestWorld world_;
+  SettableWallClock clock_{world_.clock};
   fakes::TestDisk disk_;
   fakes::TestFiles files_{disk_};
   outbound::FakeNetwork network_;
   Environment env_{
-      world_.loop.get_executor(), world_.clock, world_.random, files_, world_.blocking, &network_};
+      world_.loop.get_executor(), clock_, world_.random, files_, world_.blocking, &network_};
   FakeWebhook hook_{network_, env_.executor, env_.clock, "hook"};
   FakeWebhook other_{network_, env_.executor, env_.clock, "other"};
   meta::TestMeta meta_{env_};
@@ -230,7 +248,9 @@ TEST_F(DispatcherTest, a_failing_test_event_is_dropped_without_a_gap) {
   put("k", "busy");
   EXPECT_EQ(accepted_after(10s), Keys{"k"});
   EXPECT_EQ(feed("busy").bytes(), 0U);
-  world_.run_for(62min);
+  EXPECT_GT(feed("idle").bytes(), 0U);
+  clock_.set_wall(WallTime{61min});
+  world_.run_for(2min);
   EXPECT_EQ(feed("idle").bytes(), 0U);
   EXPECT_EQ(feed("busy").counts().rejected() + feed("idle").counts().rejected(), 0U);
 }
