@@ -301,8 +301,7 @@ class AdoptionPlanner {
                         fmt::format("--host: invalid host \"{}\". Use a name or an IP address of "
                                     "this machine, without scheme or port",
                                     options_.host));
-    const Result<void> usable =
-        node::check_advertised_address(entry_at({host}, {}).cluster_address);
+    Result<void> usable = node::check_advertised_address(entry_at({host}, {}).cluster_address);
     if (!usable && usable.error().code != ErrorCode::Unavailable) return usable;
     PREDA_TRY(const HostPort bound, parse_host_port(config_.cluster_address));
     text_ = with_address(text_, config_, host, 0);

@@ -90,7 +90,7 @@ int run_recover(const AdoptionOptions& machine, RecoveryOptions options) {
 
   const RecoveryStep step = plan ? plan->step : RecoveryStep::start;
   if (step == RecoveryStep::restore && (!options.is_confirmed || adoption->is_needed)) {
-    DriveRestoreOptions verification = options;
+    RecoveryOptions verification = options;
     verification.is_dry_run = true;
     const int exit_code = restore_from_drives(adoption->config, verification);
     if (exit_code != kExitOk) return exit_code;
