@@ -160,11 +160,12 @@ Task<Result<s3client::Response>> ReplicaWriter::commit(Request request, Part* bo
 Task<Result<s3client::Response>> ReplicaWriter::attempt(Request request, Part* body) {
   std::unique_ptr<outbound::Body> stream;
   if (body != nullptr && body->size_bytes > 0) {
+    const copy::SourcePart& range = *body;
     if (body->md5.empty()) {
-      PREDA_CO_TRY(body->md5, co_await content_->compute_md5(*body));
+      PREDA_CO_TRY(body->md5, co_await content_->compute_md5(range));
     }
     request.headers["content-md5"] = to_base64(as_bytes(body->md5));
-    stream = content_->open(*body);
+    stream = content_->open(range);
     request.upload = {stream.get(), body->size_bytes};
   }
   PREDA_CO_CHECK(place_.check_wanted());
