@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import shutil
 from unittest import mock
 
 import botocore.exceptions
@@ -152,6 +153,7 @@ class Vault(KmsTest):
         # A container has variables instead of the section.
         config = self.cluster.config(1).with_name("container.toml")
         config.write_text(self.cluster.config(1).read_text().split("[vault]\naddress")[0])
+        shutil.copy(f"{self.cluster.config(1)}.members", f"{config}.members")
         variables = {
             "PREDASTORE_VAULT_ADDRESS": self.vault.address,
             "PREDASTORE_VAULT_TOKEN_FILE": str(self.token_file(1)),
