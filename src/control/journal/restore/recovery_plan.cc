@@ -99,7 +99,7 @@ bool can_start(const Sources& sources, const ReplicaPosition& newest) {
          std::ranges::none_of(replica_nodes(sources), &NodeMetadata::is_blocked);
 }
 
-// Such a node may have a newer replica, or caches of the metadata that is to be replaced.
+// Such a node may have a newer replica, or caches of the outdated metadata.
 Result<void> check_peers_are_known(const Sources& sources) {
   std::vector<std::string> names;
   for (const NodeMetadata& peer : sources.scan.peers) {
