@@ -30,9 +30,10 @@ enum class FeatureLevel : std::uint32_t {
   eighteenth = 18,
   nineteenth = 19,
   twentieth = 20,
+  twenty_first = 21,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twentieth;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_first;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -101,6 +102,13 @@ inline constexpr FeatureLevel kConsistentPromotion = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kResumedCopies = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kAdaptiveReplication = FeatureLevel::twentieth;
 inline constexpr FeatureLevel kAdaptiveDelivery = FeatureLevel::twentieth;
+inline constexpr FeatureLevel kDirectoryImport = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kMinioTargets = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kFinalRevocation = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kAccountLimits = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kSealedSecrets = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kKeyBundles = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kAuthorityRotation = FeatureLevel::twenty_first;
 }  // namespace feature
 
 }  // namespace predastore
