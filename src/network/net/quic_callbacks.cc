@@ -15,6 +15,7 @@ struct QuicCallbacks {
     const auto& peer = connection.tls_->peer();
     const auto lane = connection.tls_->lane();
     if (!peer || !lane) return NGTCP2_ERR_CALLBACK_FAILURE;
+    connection.has_large_packets_ = connection.tls_->has_large_packets();
     if (!connection.is_server_) {
       // The server has not judged this side's certificate yet: handshake_confirmed says that.
       return *lane == connection.lane_ ? 0 : NGTCP2_ERR_CALLBACK_FAILURE;

@@ -8,14 +8,7 @@
 namespace predastore::net {
 namespace {
 
-// Payloads of UDP that are tried, in this order; one that fails rules out the larger ones. First
-// what every Ethernet carries, then jumbo frames and loopback, where a packet costs about the same
-// whatever its size. Then what tunnels (MTU 1420, 1450) and clouds (1460, 8896) leave of them. A
-// device refuses at once what is larger than it takes.
-constexpr std::array<std::uint16_t, 7> kProbes{1452, 8952, 65504, 1372, 1402, 1412, 8848};
-constexpr std::size_t kPayloadMaxBytes = 65504;
 constexpr std::size_t kPayloadReceiveMaxBytes = 65527;
-constexpr std::size_t kVectorsMax = 16;  // of one stream in one packet
 // How long an acknowledgement may wait for something else to say, and of how much.
 constexpr Duration kHoldBack = 5ms;
 constexpr std::size_t kHoldBackDatagrams = 8;
@@ -23,7 +16,6 @@ constexpr std::size_t kHoldBackBytes = 4096;
 constexpr std::size_t kQuietMaxBytes = 64;  // of a datagram that only acknowledges or keeps alive
 constexpr Duration kBlockedPatience = 100ms;
 constexpr std::size_t kFirstIdBytes = 16;
-constexpr std::size_t kLargePacketBytes = 1000;
 
 Error gone(std::string why) { return make_error(ErrorCode::Unavailable, std::move(why)); }
 
@@ -32,64 +24,6 @@ std::uint64_t nanoseconds(Duration duration) {
 }
 
 }  // namespace
-
-// Packets of one flush, put together so that the kernel cuts them: all of one size, only the last
-// of a batch shorter, and a larger one (a probe of the path's size) alone, because the kernel
-// refuses the whole batch when it is too large.
-class QuicConnection::Batch {
- public:
-  Batch(QuicHost& host, MutableByteSpan memory, const in6_addr& own)
-      : host_(host), memory_(memory), own_(own) {}
-
-  MutableByteSpan room(std::size_t max_bytes) {
-    if (count_ == 0) begin_ = end_ = 0;
-    return memory_.subspan(end_, max_bytes);
-  }
-  std::size_t total_bytes() const { return total_bytes_; }
-  bool is_blocked() const { return is_blocked_; }
-
-  // A packet of that size was written into room().
-  void add(std::size_t size_bytes, const ngtcp2_addr& to, std::size_t usual_bytes) {
-    SocketAddress address = SocketAddress::of(to.addr, static_cast<socklen_t>(to.addrlen));
-    address.own = own_;
-    const bool fits = count_ == 0 || (size_bytes <= segment_bytes_ && address.is_same(to_) &&
-                                      end_ - begin_ + size_bytes <= kDatagramBatchMaxBytes);
-    if (!fits) send();
-    if (count_ == 0) {
-      segment_bytes_ = size_bytes;
-      to_ = address;
-    }
-    end_ += size_bytes;
-    total_bytes_ += size_bytes;
-    ++count_;
-    const bool is_probe = size_bytes > usual_bytes;
-    if (is_probe || size_bytes < segment_bytes_ || count_ == kDatagramBatchMaxCount ||
-        end_ + kPayloadMaxBytes > memory_.size() ||
-        end_ - begin_ + segment_bytes_ > kDatagramBatchMaxBytes) {
-      send();
-    }
-  }
-
-  void send() {
-    if (count_ == 0) return;
-    const ByteSpan bytes = memory_.subspan(begin_, end_ - begin_);
-    if (host_.send(to_, bytes, segment_bytes_) == QuicSocket::Sent::blocked) is_blocked_ = true;
-    begin_ = end_;
-    count_ = 0;
-  }
-
- private:
-  QuicHost& host_;
-  MutableByteSpan memory_;
-  in6_addr own_;
-  SocketAddress to_;
-  std::size_t begin_ = 0;
-  std::size_t end_ = 0;
-  std::size_t segment_bytes_ = 0;
-  std::size_t count_ = 0;
-  std::size_t total_bytes_ = 0;
-  bool is_blocked_ = false;
-};
 
 QuicConnection::QuicConnection(QuicHost& host, bool is_server, const SocketAddress& remote)
     : host_(&host),
@@ -117,7 +51,8 @@ Result<std::shared_ptr<QuicConnection>> QuicConnection::dial(
     const bool is_expected = peer == kAnyPeer ? holder.node != options.self : holder.node == peer;
     return is_expected && (!options.admits || options.admits(holder));
   };
-  PREDA_TRY(auto tls, TlsSession::client(std::move(credentials), lane, std::move(is_dialled)));
+  PREDA_TRY(auto tls, TlsSession::client(std::move(credentials), lane, host.options().large_packets,
+                                         std::move(is_dialled)));
   PREDA_CHECK(result->start(std::move(tls), nullptr));
   return result;
 }
@@ -130,7 +65,8 @@ Result<std::shared_ptr<QuicConnection>> QuicConnection::accept(
   auto is_member = [&options = host.options()](const crypto::Holder& holder) {
     return holder.node != options.self && (!options.admits || options.admits(holder));
   };
-  PREDA_TRY(auto tls, TlsSession::server(std::move(credentials), std::move(is_member)));
+  PREDA_TRY(auto tls, TlsSession::server(std::move(credentials), host.options().large_packets,
+                                         std::move(is_member)));
   PREDA_CHECK(result->start(std::move(tls), &first));
   return result;
 }
@@ -186,8 +122,9 @@ void QuicConnection::fill_settings(ngtcp2_settings& settings, const Accepted* fi
   settings.cc_algo = remote_.is_loopback() ? NGTCP2_CC_ALGO_CUBIC : NGTCP2_CC_ALGO_BBR;
   settings.handshake_timeout = nanoseconds(host_->options().handshake_timeout);
   settings.max_tx_udp_payload_size = kPayloadMaxBytes;
-  settings.pmtud_probes = kProbes.data();
-  settings.pmtud_probeslen = kProbes.size();
+  const auto probes = path_probes(host_->options().large_packets && lane_ != Lane::raft);
+  settings.pmtud_probes = probes.data();
+  settings.pmtud_probeslen = probes.size();
   settings.no_pmtud = host_->can_probe() ? 0 : 1;
   settings.max_window = 0;  // see widen_windows()
   settings.max_stream_window = 0;
@@ -231,6 +168,11 @@ ngtcp2_tstamp QuicConnection::timestamp(Instant now) {
 
 void QuicConnection::receive(const SocketAddress& from, ByteSpan bytes, Instant now) {
   if (!is_open()) return;
+  if (is_fragment(bytes)) {
+    if (!has_large_packets_) return;
+    bytes = host_->assembler().add(bytes);
+    if (bytes.empty()) return;
+  }
   auto self = shared_from_this();
   const ngtcp2_path path = path_to(from);
   const ngtcp2_pkt_info info{};
@@ -290,9 +232,7 @@ bool QuicConnection::flush(Instant now) {
   if (is_window_full_ && ngtcp2_conn_get_max_data_left(connection_) > 0) is_window_full_ = false;
   try_blocked(now);
   watch(now);
-  Batch batch{*host_, host_->send_memory(), remote_.own};
-  const int code = write_packets(batch, ts);
-  batch.send();
+  const auto [code, is_blocked] = send_packets(ts);
   if (code != 0) {
     fail(code);
     return true;
@@ -303,7 +243,7 @@ bool QuicConnection::flush(Instant now) {
     ready_.pop_front();
   }
   arm_timer(now);
-  return !batch.is_blocked();
+  return !is_blocked;
 }
 
 // A stream whose own window is full comes back when the peer gives more. That the peer does not
@@ -316,104 +256,6 @@ void QuicConnection::try_blocked(Instant now) {
     stream->is_ready = true;
     ready_.push_back(std::move(stream));
   }
-}
-
-int QuicConnection::write_packets(Batch& batch, ngtcp2_tstamp now) {
-  const std::size_t quantum = ngtcp2_conn_get_send_quantum(connection_);
-  const std::size_t max_bytes = std::min({ngtcp2_conn_get_max_tx_udp_payload_size(connection_),
-                                          kPayloadMaxBytes, size_limit_.max_bytes()});
-  ngtcp2_path_storage path;
-  ngtcp2_path_storage_zero(&path);
-  PacketCounts large;
-  while (!batch.is_blocked()) {
-    const std::size_t usual =
-        std::min(ngtcp2_conn_get_path_max_tx_udp_payload_size(connection_), max_bytes);
-    if (batch.total_bytes() > 0 && batch.total_bytes() + usual > quantum) break;
-    const MutableByteSpan room = batch.room(max_bytes);
-    const std::uint64_t before_bytes = unacknowledged_bytes_;
-    const ngtcp2_ssize size = write_packet(room, path.path, now);
-    if (size < 0) return static_cast<int>(size);
-    if (size == 0) break;
-    const auto size_bytes = static_cast<std::size_t>(size);
-    batch.add(size_bytes, path.path.remote, usual);
-    if (!is_ready_ || size_bytes < kLargePacketBytes || size_bytes > usual) continue;
-    // ngtcp2 1.11 does not count losses. A large packet with little new data is a retransmission.
-    ++large.sent;
-    if (unacknowledged_bytes_ - before_bytes < size_bytes / 4) ++large.resent;
-  }
-  if (large.sent > 0 && host_->options().loss) host_->options().loss->add(large);
-  return 0;
-}
-
-// One packet of whatever there is to say, with bytes of as many streams as fit.
-ngtcp2_ssize QuicConnection::write_packet(MutableByteSpan memory, ngtcp2_path& path,
-                                          ngtcp2_tstamp now) {
-  for (;;) {
-    const std::shared_ptr<QuicStreamState> stream = next_ready();
-    std::array<ngtcp2_vec, kVectorsMax> vectors;
-    std::size_t count = 0;
-    std::size_t offered_bytes = 0;
-    bool with_end = false;
-    std::uint32_t flags = NGTCP2_WRITE_STREAM_FLAG_NONE;
-    if (stream) {
-      // With the window of the connection full only an end can go.
-      count = is_window_full_ ? 0 : stream->out.peek(vectors);
-      for (std::size_t i = 0; i < count; ++i) offered_bytes += vectors[i].len;
-      with_end = stream->is_finish_wanted && offered_bytes == stream->out.unsent_bytes();
-      flags = NGTCP2_WRITE_STREAM_FLAG_MORE | (with_end ? NGTCP2_WRITE_STREAM_FLAG_FIN : 0U);
-    }
-    ngtcp2_ssize taken = -1;
-    const ngtcp2_ssize size = ngtcp2_conn_writev_stream(
-        connection_, &path, nullptr, reinterpret_cast<std::uint8_t*>(memory.data()), memory.size(),
-        &taken, flags, stream ? stream->id : -1, vectors.data(), count, now);
-    if (stream && taken >= 0) {
-      const auto taken_bytes = static_cast<std::size_t>(taken);
-      sent(*stream, taken_bytes, with_end && taken_bytes == offered_bytes);
-    }
-    if (size >= 0) return size;
-    switch (size) {
-      case NGTCP2_ERR_WRITE_MORE: break;
-      case NGTCP2_ERR_STREAM_DATA_BLOCKED:
-        if (ngtcp2_conn_get_max_data_left(connection_) == 0) {
-          is_window_full_ = true;
-        } else {
-          drop_ready(*stream);
-          blocked_.push_back(stream);
-        }
-        break;
-      case NGTCP2_ERR_STREAM_SHUT_WR:
-      case NGTCP2_ERR_STREAM_NOT_FOUND:
-        stream->fail_write(gone("the peer reset the stream"));
-        drop_ready(*stream);
-        break;
-      default: return size;
-    }
-  }
-}
-
-std::shared_ptr<QuicStreamState> QuicConnection::next_ready() {
-  while (!ready_.empty() && !ready_.front()->has_work()) drop_ready(*ready_.front());
-  if (!is_window_full_) return ready_.empty() ? nullptr : ready_.front();
-  for (const auto& stream : ready_) {
-    if (stream->has_work() && stream->out.unsent_bytes() == 0) return stream;
-  }
-  return nullptr;
-}
-
-void QuicConnection::drop_ready(QuicStreamState& stream) {
-  stream.is_ready = false;
-  const auto found = std::find_if(ready_.begin(), ready_.end(),
-                                  [&stream](const auto& other) { return other.get() == &stream; });
-  if (found != ready_.end()) ready_.erase(found);
-}
-
-void QuicConnection::sent(QuicStreamState& stream, std::size_t size_bytes, bool with_end) {
-  if (stream.out.unacknowledged_bytes() == 0) stream.moved_at = newest_;
-  unacknowledged_bytes_ += size_bytes;
-  stream.out.mark_sent(size_bytes);
-  if (with_end) stream.is_finish_sent = true;
-  if (!stream.has_work()) drop_ready(stream);
-  if (stream.out.unsent_bytes() <= unsent_max_bytes_ / 2) stream.writable.notify_all();
 }
 
 Instant QuicConnection::next_expiry() const {
@@ -504,7 +346,7 @@ void QuicConnection::say_goodbye(const ngtcp2_ccerr& reason) {
   ngtcp2_path_storage_zero(&path);
   const ngtcp2_ssize size = ngtcp2_conn_write_connection_close(
       connection_, &path.path, nullptr, reinterpret_cast<std::uint8_t*>(memory.data()),
-      ngtcp2_conn_get_max_tx_udp_payload_size(connection_), &reason, timestamp(clock_.now()));
+      PacketSizeLimit::kSmallBytes, &reason, timestamp(clock_.now()));
   if (size <= 0) return;
   const auto size_bytes = static_cast<std::size_t>(size);
   const ngtcp2_addr& remote = path.path.remote;

@@ -14,6 +14,8 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
+#include "net/large_packets.h"
+#include "net/packet_fragments.h"
 #include "net/packet_size.h"
 #include "net/quic_socket.h"
 #include "net/quic_stream.h"
@@ -37,6 +39,7 @@ class QuicHost {
   virtual const SocketAddress& local() const = 0;
   virtual bool can_probe() const = 0;         // large packets are refused, not cut in pieces
   virtual MutableByteSpan send_memory() = 0;  // scratch of one flush
+  virtual PacketAssembler& assembler() = 0;
   virtual const std::shared_ptr<BufferPool>& memory_pool() const = 0;
   virtual void want_flush(std::shared_ptr<QuicConnection> connection) = 0;
 
@@ -111,6 +114,11 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
  private:
   friend struct QuicCallbacks;
   class Batch;
+  struct Flushed {
+    int code = 0;  // of ngtcp2
+    bool is_blocked = false;
+  };
+  static constexpr std::size_t kPayloadMaxBytes = 65504;
 
   QuicConnection(QuicHost& host, bool is_server, const SocketAddress& remote);
   Result<void> start(std::unique_ptr<TlsSession> tls, const Accepted* first);
@@ -134,7 +142,12 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   Duration silence_look_interval() const;
   bool is_peer_silent(Instant now);
   void try_blocked(Instant now);
+  Flushed send_packets(ngtcp2_tstamp now);
+  std::size_t path_datagram_bytes() const;
+  std::size_t packet_buffer_bytes() const;
+  int write_probe(Batch& batch, ngtcp2_tstamp now);
   int write_packets(Batch& batch, ngtcp2_tstamp now);
+  std::size_t add_packet(Batch& batch, std::size_t size_bytes, const ngtcp2_addr& to);
   ngtcp2_ssize write_packet(MutableByteSpan memory, ngtcp2_path& path, ngtcp2_tstamp now);
   std::shared_ptr<QuicStreamState> next_ready();
   void drop_ready(QuicStreamState& stream);
@@ -163,6 +176,12 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   bool has_news_ = false;                   // of a stream, in the datagram that is being read
   std::uint64_t unacknowledged_bytes_ = 0;  // of all streams
   PacketSizeLimit size_limit_;
+  bool has_large_packets_ = false;  // negotiated
+  LargePacketGate large_gate_;
+  std::uint32_t fragment_serial_ = 0;
+  std::size_t probed_bytes_ = 0;  // at the last flush
+  bool is_probe_due_ = false;
+  int probe_turns_left_ = 500;                   // ngtcp2 does not report the end of its discovery
   std::uint64_t extra_window_bytes_ = 0;         // above what the connection began with
   std::uint64_t extra_stream_window_bytes_ = 0;  // and each stream, when it is first read
   Instant watched_at_{};

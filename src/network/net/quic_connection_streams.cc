@@ -154,7 +154,9 @@ void QuicConnection::watch(Instant now) {
     (void)ngtcp2_conn_set_stream_user_data(connection_, id, nullptr);
     stream_is_over(id);
   }
-  size_limit_.update(now, is_stuck, ngtcp2_conn_get_path_max_tx_udp_payload_size(connection_));
+  if (is_stuck) large_gate_.close();
+  size_limit_.update(now, is_stuck, path_datagram_bytes());
+  is_probe_due_ = true;
 }
 
 // The windows that a connection begins with fit into the socket's buffer, which is where bytes wait

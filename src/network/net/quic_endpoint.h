@@ -51,6 +51,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   const SocketAddress& local() const override { return socket_->local(); }
   bool can_probe() const override { return socket_->can_probe(); }
   MutableByteSpan send_memory() override { return send_memory_; }
+  PacketAssembler& assembler() override { return assembler_; }
   const std::shared_ptr<BufferPool>& memory_pool() const override { return memory_pool_; }
   void want_flush(std::shared_ptr<QuicConnection> connection) override;
   std::uint8_t loop_selector() const override;
@@ -118,6 +119,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   std::unique_ptr<QuicSocket> socket_;
   QuicAdmission admission_;
   std::vector<std::byte> send_memory_;
+  PacketAssembler assembler_;
   std::shared_ptr<BufferPool> memory_pool_;
   std::optional<PendingSend> pending_send_;
 

@@ -3,6 +3,7 @@
 #include <gnutls/crypto.h>
 #include <ngtcp2/ngtcp2_crypto_gnutls.h>
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -15,13 +16,43 @@ namespace {
 constexpr const char* kPriority =
     "NORMAL:-VERS-ALL:+VERS-TLS1.3:-CIPHER-ALL:+AES-128-GCM:-GROUP-ALL:+GROUP-X25519:"
     "+GROUP-SECP256R1:%DISABLE_TLS13_COMPAT_MODE";
-constexpr std::string_view kDataProtocol = "predastore/1";
-constexpr std::string_view kRaftProtocol = "predastore/1-raft";
-constexpr std::string_view kShardProtocol = "predastore/1-shard";
+
+struct AlpnProtocol {
+  std::string_view name;
+  Lane lane;
+  bool has_large_packets;
+};
+// In the order of preference.
+constexpr std::array<AlpnProtocol, 5> kAlpnProtocols{{
+    {"predastore/1+large", Lane::data, true},
+    {"predastore/1-shard+large", Lane::shard, true},
+    {"predastore/1", Lane::data, false},
+    {"predastore/1-shard", Lane::shard, false},
+    {"predastore/1-raft", Lane::raft, false},
+}};
 
 gnutls_datum_t datum(std::string_view text) {
   return {reinterpret_cast<unsigned char*>(const_cast<char*>(text.data())),
           static_cast<unsigned>(text.size())};
+}
+
+// A server passes no lane, and accepts all.
+void offer_protocols(gnutls_session_t session, std::optional<Lane> lane, bool large_packets) {
+  std::array<gnutls_datum_t, kAlpnProtocols.size()> names{};
+  unsigned count = 0;
+  for (const AlpnProtocol& protocol : kAlpnProtocols) {
+    if ((!lane || protocol.lane == *lane) && (large_packets || !protocol.has_large_packets))
+      names[count++] = datum(protocol.name);
+  }
+  gnutls_alpn_set_protocols(session, names.data(), count, GNUTLS_ALPN_MANDATORY);
+}
+
+const AlpnProtocol* selected_protocol(gnutls_session_t session) {
+  gnutls_datum_t chosen{};
+  if (gnutls_alpn_get_selected_protocol(session, &chosen) != 0) return nullptr;
+  const std::string_view name{reinterpret_cast<const char*>(chosen.data), chosen.size};
+  const auto* found = std::ranges::find(kAlpnProtocols, name, &AlpnProtocol::name);
+  return found == kAlpnProtocols.end() ? nullptr : found;
 }
 
 Error tls_error(const char* what, int code) {
@@ -106,27 +137,24 @@ Result<std::unique_ptr<TlsSession>> TlsSession::make(std::shared_ptr<TlsCredenti
 }
 
 Result<std::unique_ptr<TlsSession>> TlsSession::server(std::shared_ptr<TlsCredentials> credentials,
-                                                       Admits admits) {
+                                                       bool large_packets, Admits admits) {
   PREDA_TRY(auto session, make(std::move(credentials), std::move(admits), GNUTLS_SERVER));
   if (ngtcp2_crypto_gnutls_configure_server_session(session->handle_) != 0)
     return make_error(ErrorCode::Internal, "failed to configure a TLS session");
   gnutls_certificate_server_set_request(session->handle_, GNUTLS_CERT_REQUIRE);
-  const std::array<gnutls_datum_t, 3> protocols{datum(kDataProtocol), datum(kRaftProtocol),
-                                                datum(kShardProtocol)};
-  gnutls_alpn_set_protocols(session->handle_, protocols.data(), 3, GNUTLS_ALPN_MANDATORY);
+  offer_protocols(session->handle_, std::nullopt, large_packets);
   return session;
 }
 
 Result<std::unique_ptr<TlsSession>> TlsSession::client(std::shared_ptr<TlsCredentials> credentials,
-                                                       Lane lane, Admits admits) {
+                                                       Lane lane, bool large_packets,
+                                                       Admits admits) {
   // GnuTLS would withhold a self-renewed certificate, because its issuer is not the CA.
   PREDA_TRY(auto session, make(std::move(credentials), std::move(admits),
                                GNUTLS_CLIENT | GNUTLS_FORCE_CLIENT_CERT));
   if (ngtcp2_crypto_gnutls_configure_client_session(session->handle_) != 0)
     return make_error(ErrorCode::Internal, "failed to configure a TLS session");
-  gnutls_datum_t protocol = datum(lane == Lane::raft ? kRaftProtocol : kDataProtocol);
-  if (lane == Lane::shard) protocol = datum(kShardProtocol);
-  gnutls_alpn_set_protocols(session->handle_, &protocol, 1, GNUTLS_ALPN_MANDATORY);
+  offer_protocols(session->handle_, lane, large_packets);
   return session;
 }
 
@@ -140,13 +168,13 @@ void TlsSession::attach(ngtcp2_conn* connection) {
 }
 
 std::optional<Lane> TlsSession::lane() const {
-  gnutls_datum_t chosen{};
-  if (gnutls_alpn_get_selected_protocol(handle_, &chosen) != 0) return std::nullopt;
-  const std::string_view name{reinterpret_cast<const char*>(chosen.data), chosen.size};
-  if (name == kDataProtocol) return Lane::data;
-  if (name == kRaftProtocol) return Lane::raft;
-  if (name == kShardProtocol) return Lane::shard;
-  return std::nullopt;
+  const AlpnProtocol* protocol = selected_protocol(handle_);
+  return protocol == nullptr ? std::nullopt : std::optional{protocol->lane};
+}
+
+bool TlsSession::has_large_packets() const {
+  const AlpnProtocol* protocol = selected_protocol(handle_);
+  return protocol != nullptr && protocol->has_large_packets;
 }
 
 int TlsSession::refuse(std::string why) {

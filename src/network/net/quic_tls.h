@@ -35,16 +35,16 @@ class TlsCredentials {
 };
 
 // The TLS 1.3 side of one connection: AES-128-GCM only, certificates on both sides, no tickets and
-// no 0-RTT. The lane is the ALPN protocol: predastore/1 for data, or with -raft or -shard.
+// no 0-RTT. The ALPN protocol selects the lane and the extension for large packets.
 class TlsSession {
  public:
   // Asked in the middle of the handshake, when it is proved that the peer is this node.
   using Admits = std::function<bool(const crypto::Holder&)>;
 
   static Result<std::unique_ptr<TlsSession>> server(std::shared_ptr<TlsCredentials> credentials,
-                                                    Admits admits);
+                                                    bool large_packets, Admits admits);
   static Result<std::unique_ptr<TlsSession>> client(std::shared_ptr<TlsCredentials> credentials,
-                                                    Lane lane, Admits admits);
+                                                    Lane lane, bool large_packets, Admits admits);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
@@ -52,6 +52,7 @@ class TlsSession {
   void attach(ngtcp2_conn* connection);
   const std::optional<crypto::Holder>& peer() const { return peer_; }  // once proved
   std::optional<Lane> lane() const;                                    // once agreed
+  bool has_large_packets() const;                                      // once agreed
   const std::string& refusal() const { return refusal_; }              // why it was not believed
 
  private:

@@ -41,7 +41,8 @@ struct QuicOptions {
   std::uint64_t connection_window_bytes = 8 * 1024 * 1024;
   std::uint64_t streams_max = 256;  // that one peer may have open on one lane
   std::size_t unsent_max_bytes =
-      256 * 1024;  // write() waits while a stream has more than this unsent
+      256 * 1024;             // write() waits while a stream has more than this unsent
+  bool large_packets = true;  // negotiate packets that span several datagrams
   int socket_buffer_bytes = 8 * 1024 * 1024;
   // For received bytes, shared by the transports of several loops; null: one of its own.
   std::shared_ptr<BufferPool> memory;

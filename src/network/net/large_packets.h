@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+// The sizes of large QUIC packets, and when a connection uses them.
+namespace predastore::net {
+
+// The packet sizes for ngtcp2's path MTU discovery.
+std::span<const std::uint16_t> path_probes(bool with_large_packets);
+
+// The datagram size that a probe tests, on a connection that has negotiated large packets.
+std::size_t probed_datagram_bytes(std::size_t probe_bytes);
+
+// One lost datagram loses a whole large packet, which multiplies the loss that congestion control
+// sees. So a connection uses large packets only while it loses fewer than 1 in 2,048 datagrams.
+class LargePacketGate {
+ public:
+  bool is_open() const { return is_open_; }
+  void note_sent(std::size_t datagram_count);
+  void note_retransmission();
+  void close();  // the next opening needs twice the credit
+
+ private:
+  static constexpr std::size_t kOpeningCreditMin = 4096;
+
+  bool is_open_ = false;
+  std::size_t credit_ = 0;  // sent datagrams, less a penalty for each retransmission
+  std::size_t opening_credit_ = kOpeningCreditMin;
+  std::size_t sent_while_open_ = 0;
+};
+
+}  // namespace predastore::net
