@@ -133,8 +133,8 @@ class Cluster(Observer):
     """One node a host. Has what harness.Cluster.boto3 needs."""
     tls = False
 
-    def __init__(self, network, settings=""):
-        self.network, self.settings = network, settings
+    def __init__(self, network, settings="", binary=harness.BINARY):
+        self.network, self.settings, self.binary = network, settings, binary
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-hosts-"))
         self.servers = {}
         self.env = {"AWS_ACCESS_KEY_ID": "AKHOSTSHOSTSHOSTS123", "AWS_SECRET_ACCESS_KEY": "a long random text of the tests",
@@ -153,7 +153,7 @@ class Cluster(Observer):
             self.start(i)
 
     def run(self, *words, check=True, timeout=60):
-        done = subprocess.run([str(harness.BINARY), *map(str, words)], capture_output=True, text=True, timeout=timeout)
+        done = subprocess.run([str(self.binary), *map(str, words)], capture_output=True, text=True, timeout=timeout)
         if check and done.returncode != 0:
             raise AssertionError(f"predastore {' '.join(map(str, words))}: exit {done.returncode}\n{done.stdout}{done.stderr}")
         return done
@@ -188,7 +188,7 @@ root_key_file = "root_key.toml"
 
     def start(self, i):
         with open(self.base / f"n{i}.log", "ab") as out:
-            self.servers[i] = subprocess.Popen(self.network.command(i, harness.BINARY, "server", "--config", self.config(i)),
+            self.servers[i] = subprocess.Popen(self.network.command(i, self.binary, "server", "--config", self.config(i)),
                                                stdin=subprocess.DEVNULL, stdout=out, stderr=out)
 
     def kill(self, i):

@@ -1,14 +1,7 @@
 #!/usr/bin/env python3
 """Objects of 32 MiB between hosts that are 10 ms apart, with 1 % packet loss, on all lanes."""
-import collections
-import fcntl
-import multiprocessing
 import os
-import random
-import select
-import socket
 import statistics
-import struct
 import time
 import unittest
 from collections.abc import Callable
@@ -16,46 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import hosts
+import lossy_wire
 from outcomes import timing
 
-DELAY_SECONDS, LOSS = 0.010, 0.01
-TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
 BUCKET = "lossy"
 BODY = harness.Pattern(1, 32 * harness.MIB).bytes()
-
-
-def forward(devices: dict[bytes, int]) -> None:
-    """Delays and drops IPv4 packets between TUN devices, which are keyed by host address."""
-    queue: collections.deque[tuple[float, bytes]] = collections.deque()
-    chance = random.Random(1)
-    while True:
-        timeout = max(0, queue[0][0] - time.monotonic()) if queue else None
-        for device in select.select(list(devices.values()), [], [], timeout)[0]:
-            try:
-                for _ in range(64):
-                    packet = os.read(device, 2048)
-                    if packet[0] == 0x45 and chance.random() >= LOSS:
-                        queue.append((time.monotonic() + DELAY_SECONDS, packet))
-            except BlockingIOError:
-                pass
-        while queue and queue[0][0] <= time.monotonic():
-            packet = queue.popleft()[1]
-            os.write(devices[packet[16:20]], packet)
-
-
-def route_through_tun(network: hosts.Network) -> dict[bytes, int]:
-    """Routes the traffic between hosts through TUN devices. Clients keep using the bridge."""
-    devices = {}
-    for host, address in network.addresses.items():
-        name = f"wire{host}"
-        device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
-        fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", name.encode(), IFF_TUN_NO_PI))
-        hosts.ip("link", "set", name, "netns", network.holders[host - 1].pid)
-        network.on(host, "ip", "link", "set", name, "up", "txqueuelen", 20000)
-        for other in set(network.addresses.values()) - {address}:
-            network.on(host, "ip", "route", "add", other, "dev", name, "src", address)
-        devices[socket.inet_aton(address)] = device
-    return devices
 
 
 def median_rate(what: str, transfer: Callable[[], None]) -> float:
@@ -74,10 +32,8 @@ class LossyLink(unittest.TestCase):
     def setUpClass(cls) -> None:
         network = hosts.Network(3)
         cls.addClassCleanup(network.close)
-        wire = multiprocessing.Process(target=forward, args=(route_through_tun(network),),
-                                       daemon=True)
-        wire.start()
-        cls.addClassCleanup(wire.kill)
+        link = lossy_wire.Link(delay_ms=10, loss_percent=1)
+        cls.enterClassContext(lossy_wire.connect(network, link))
         cls.cluster = hosts.Cluster(network)
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.wait_healthy()

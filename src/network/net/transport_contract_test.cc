@@ -2,6 +2,7 @@
 #include "net/testing/transport_contract.h"
 
 #include "net/memory_transport.h"
+#include "net/testing/ethernet.h"
 #include "net/testing/quic_cluster.h"
 #include "net/testing/tcp_cluster.h"
 
@@ -28,14 +29,40 @@ class MemoryWorld final : public TransportWorld {
   std::map<NodeId, std::unique_ptr<Transport>> nodes_;
 };
 
+// Has an MTU of 1500, where the test may create a network namespace. Anna's connection to Bert has
+// carried enough data to use large packets.
+class LargePacketWorld final : private Ethernet, public QuicCluster {
+ public:
+  LargePacketWorld() { run(warm_up()); }
+
+ private:
+  Task<void> warm_up() {
+    static const Buffer kBody = pattern(7 * 1024 * 1024, 1);
+    const Instant deadline = env().clock.now() + 60s;
+    TaskGroup tasks{env().executor, env().clock};
+    tasks.spawn(echo_once(deadline));
+    const auto answer = co_await ContractCase::ask(at(kAnna), kBert, kBody, Lane::data, deadline);
+    PREDA_ASSERT(answer.has_value());
+    (void)co_await tasks.join();
+  }
+  Task<void> echo_once(Instant deadline) {
+    auto stream = co_await at(kBert).accept();
+    if (stream) co_await ContractCase::echo(std::move(*stream), deadline);
+  }
+};
+
 using Maker = std::function<std::unique_ptr<TransportWorld>()>;
 const Maker kMemory = [] { return std::make_unique<MemoryWorld>(); };
 const Maker kQuic = [] { return std::make_unique<QuicCluster>(); };
+const Maker kStandard = [] { return std::make_unique<QuicCluster>(false); };
+const Maker kLarge = [] { return std::make_unique<LargePacketWorld>(); };
 const Maker kTcp = [] { return std::make_unique<TcpCluster>(kTlsShards); };
 const Maker kUnencrypted = [] { return std::make_unique<TcpCluster>(kUnencryptedShards); };
 
 INSTANTIATE_TEST_SUITE_P(memory, TransportContract, ::testing::Values(kMemory));
 INSTANTIATE_TEST_SUITE_P(quic, TransportContract, ::testing::Values(kQuic));
+INSTANTIATE_TEST_SUITE_P(standard_packets, TransportContract, ::testing::Values(kStandard));
+INSTANTIATE_TEST_SUITE_P(large_packets, TransportContract, ::testing::Values(kLarge));
 INSTANTIATE_TEST_SUITE_P(tcp, TransportContract, ::testing::Values(kTcp));
 INSTANTIATE_TEST_SUITE_P(unencrypted, TransportContract, ::testing::Values(kUnencrypted));
 

@@ -23,22 +23,23 @@ inline crypto::CertificateAuthority make_authority() {
   return std::move(*authority);
 }
 
-class QuicCluster final : public TransportWorld {
+class QuicCluster : public TransportWorld {
  public:
-  QuicCluster() : authority_(make_authority()) {
+  explicit QuicCluster(bool large_packets = true)
+      : large_packets_(large_packets), authority_(make_authority()) {
     for (const NodeId node : {kAnna, kBert, kCleo}) back(node);
   }
   ~QuicCluster() override {
     nodes_.clear();
     settle();
   }
-  Environment env() override { return host_.environment(); }
+  Environment env() final { return host_.environment(); }
   Loop& loop() { return host_.loop; }
-  void run(Task<void> task) override { run_until_done(host_.loop, std::move(task)); }
-  Transport& at(NodeId node) override { return *nodes_.at(node); }
+  void run(Task<void> task) final { run_until_done(host_.loop, std::move(task)); }
+  Transport& at(NodeId node) final { return *nodes_.at(node); }
   QuicTransport& quic(NodeId node) { return *nodes_.at(node); }
   void gone(NodeId node) override { nodes_.at(node).reset(); }
-  void back(NodeId node) override { place(node, options_of(node)); }
+  void back(NodeId node) final { place(node, options_of(node)); }
   std::size_t in_flight_max_bytes() const override {
     const QuicOptions options;
     // The reader's window, up to nine times as wide where the path looks long (on a busy machine it
@@ -64,6 +65,7 @@ class QuicCluster final : public TransportWorld {
     }
     options.cert_pem = cert;
     options.key_pem = key;
+    options.large_packets = large_packets_;
     options.retry_after = 100ms;
     options.listen_port = ports_[node];
     return options;
@@ -89,6 +91,7 @@ class QuicCluster final : public TransportWorld {
  private:
   static Task<void> turn(Clock& clock) { co_await sleep_for(clock, 1ms); }
 
+  bool large_packets_;
   ProductionHost host_{2};
   crypto::CertificateAuthority authority_;
   std::map<NodeId, std::pair<std::string, std::string>> identities_;

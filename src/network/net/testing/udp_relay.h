@@ -18,8 +18,8 @@ class UdpRelay {
   using Socket = boost::asio::ip::udp::socket;
   using Endpoint = boost::asio::ip::udp::endpoint;
   enum class Way { to_server, to_client };
-  // How often a datagram arrives: 0 is loss.
-  using Fate = std::function<int(Way, ByteSpan)>;
+  // How often a datagram arrives: 0 is loss. The function may damage it.
+  using Fate = std::function<int(Way, MutableByteSpan)>;
 
   UdpRelay(Loop& loop, std::uint16_t server_port)
       : front_(loop.io(), Endpoint{boost::asio::ip::address_v4::loopback(), 0}),
@@ -58,7 +58,7 @@ class UdpRelay {
       const std::size_t size = from.receive_from(boost::asio::buffer(memory_), sender, 0, error);
       if (error) return;
       if (way == Way::to_server) client_ = sender;
-      const ByteSpan bytes{memory_.data(), size};
+      const MutableByteSpan bytes{memory_.data(), size};
       for (int copies = fate_ ? fate_(way, bytes) : 1; copies > 0; --copies) {
         Socket& to = way == Way::to_server ? back_ : front_;
         to.send_to(boost::asio::buffer(bytes.data(), bytes.size()),
