@@ -54,7 +54,7 @@ class LargePacketTest : public ::testing::Test {
     for (const NodeId node : {kAnna, kBert}) {
       QuicOptions options = cluster().options_of(node);
       options.large_packets = node != without_extension;
-      options.connection_window_bytes = 48 * 1024;  // fits the relay's socket buffer
+      options.stream_window_bytes = 64 * 1024;  // fits the socket buffer of the relay
       options.silence_max = options.idle_timeout = options.handshake_timeout = 60s;
       cluster().place(node, options);
     }

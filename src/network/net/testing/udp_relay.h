@@ -25,8 +25,10 @@ class UdpRelay {
       : front_(loop.io(), Endpoint{boost::asio::ip::address_v4::loopback(), 0}),
         back_(loop.io(), Endpoint{boost::asio::ip::address_v4::loopback(), 0}),
         server_(boost::asio::ip::address_v4::loopback(), server_port) {
-    front_.non_blocking(true);
-    back_.non_blocking(true);
+    for (Socket* socket : {&front_, &back_}) {
+      socket->non_blocking(true);
+      socket->set_option(Socket::receive_buffer_size{1024 * 1024});
+    }
     receive(Way::to_server);
     receive(Way::to_client);
   }
