@@ -87,7 +87,8 @@ class Checker : private ConfigReader {
 
   void read_identity(const toml::table& root) {
     const toml::table& cluster =
-        required(root, "cluster", {"id", "ca", "certificate", "key", "initial_bulk_transport"});
+        required(root, "cluster",
+                 {"id", "ca", "certificate", "key", "initial_bulk_transport", "large_packets"});
     if (const auto id = hex<16>(cluster, "cluster", "id")) config_.cluster_id.bytes = *id;
     path(cluster, "cluster", "ca", config_.ca_file);
     path(cluster, "cluster", "certificate", config_.certificate_file);
@@ -97,6 +98,11 @@ class Checker : private ConfigReader {
     if (transport && !is_bulk_transport(*transport))
       problem(cluster.get("initial_bulk_transport")->source(),
               "cluster.initial_bulk_transport must be quic, tcp or tcp-unencrypted");
+    if (const toml::node* large = cluster.get("large_packets")) {
+      if (!large->is_boolean())
+        problem(large->source(), "cluster.large_packets must be true or false");
+      config_.tunables.large_packets = large->value_or(true);
+    }
     const toml::table& node = required(root, "node", {"id", "name"});
     config_.node_id = node_id(node, "node");
     config_.node_name = text(node, "node", "name", true).value_or("");

@@ -53,6 +53,7 @@ struct Tunables {
   std::uint32_t stripes_in_flight = 32;  // of one upload, that stores or hash have not taken yet
   std::uint64_t shard_file_bytes = kShardFileSizeBytes;  // at which a file is sealed
   bool is_shard_file_size_set = false;
+  bool large_packets = true;  // of QUIC
 };
 
 // What a store does by itself beside what it is asked for; per drive.
@@ -120,6 +121,7 @@ struct StartupOptions {
   std::string metrics_address{};  // empty: only the admin port serves metrics
   // Unless empty, these override the file.
   std::string website_address{};
+  std::optional<bool> large_packets{};
   std::string audit_file{};
   std::string audit_webhook{};
   std::string audit_webhook_token{};

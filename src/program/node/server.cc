@@ -333,6 +333,7 @@ class Process {
     options.cert_pem = certificate_.cert_pem;
     options.key_pem = certificate_.key_pem;
     options.streams_max = config_.tunables.peer_streams_max;
+    options.large_packets = config_.startup.large_packets.value_or(config_.tunables.large_packets);
     options.admits = [this](const crypto::Holder& peer) {
       return admission_.admit_peer(peer).has_value();
     };

@@ -139,6 +139,11 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   if (!transport.text.empty() && !is_bulk_transport(transport.text))
     return transport.invalid("must be quic, tcp or tcp-unencrypted");
   startup.bulk_transport = transport.text;
+  PREDA_TRY(const NamedValue large, variables.load({"PREDASTORE_LARGE_PACKETS"}));
+  if (!large.text.empty()) {
+    if (large.text != "on" && large.text != "off") return large.invalid("must be on or off");
+    startup.large_packets = large.text == "on";
+  }
   PREDA_CHECK(load_audit_options(variables, startup));
   PREDA_CHECK(load_https_settings(variables, startup));
   PREDA_CHECK(load_encryption_settings(variables, startup));

@@ -105,6 +105,7 @@ TEST_F(ServerSettingsTest, an_error_names_the_invalid_variable) {
                                                       {"PREDASTORE_ROOT_SECRET_KEY", "short"},
                                                       {"PREDASTORE_ROOT_SECRET_KEY_FILE", "both"},
                                                       {"PREDASTORE_BULK_TRANSPORT", "udp"},
+                                                      {"PREDASTORE_LARGE_PACKETS", "maybe"},
                                                       {"PREDASTORE_BUCKETS", "good,Bad"},
                                                       {"PREDASTORE_REGION", "a\"b"},
                                                       {"PREDASTORE_DOMAINS", "s3.test:9000"},
