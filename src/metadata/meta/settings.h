@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -37,7 +38,8 @@ inline constexpr Setting<std::uint64_t> kImportWakeUp{"import/wake_up"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
-inline constexpr Setting<int> kMigrationRequest{"migrate/"};  // by bucket
+inline constexpr Setting<std::string> kSealingProblem{"kms/sealing_problem/"};  // by node
+inline constexpr Setting<int> kMigrationRequest{"migrate/"};                    // by bucket
 inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};
 inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
 inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
@@ -62,17 +64,26 @@ inline constexpr std::string_view kJobStartersName = "jobs.started_by";
 inline constexpr std::string_view kJournalCutoffName = "journal/cutoff";
 inline constexpr std::string_view kBucketKeyName = "kms/bucket_key/";  // by slot
 inline constexpr std::string_view kMasterKeyName = "kms/master_key/";  // by name
+inline constexpr std::string_view kSealingRecordName = "kms/sealing";
 inline constexpr std::string_view kOutagesName = "repair/outages";
 inline constexpr std::string_view kPendingIdentityName = "node.identity.";  // by node
 inline constexpr std::string_view kJoinRecordName = "node.join.";           // by node
 inline constexpr std::string_view kReturnedNodeName = "node/returned/";     // by node
 inline constexpr std::string_view kAdoptionResultName = "restore/node/";    // by node
 inline constexpr std::string_view kStagedRingName = "ring.staged";
+inline constexpr std::string_view kStandbySpecName = "standby/spec";
 inline constexpr std::string_view kStandbyContactName = "origin/contact/";  // by standby
 inline constexpr std::string_view kTargetName = "target/";                  // by name
 inline constexpr std::string_view kNodeBuildName = "upgrade/node/";         // by node
 inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
 inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";
 inline constexpr std::string_view kReconcileRequestName = "upkeep/reconcile";
+
+// Settings with these prefixes are sealed; see meta/secret_filter.h. Apply cannot read them. A
+// further prefix needs a feature level, so new secrets belong under "secret/".
+inline constexpr auto kSecretPrefixes = std::to_array<std::string_view>(
+    {kBackupScheduleName, kGatewaySettingsName, kImportSpec.name, "secret/",
+     "standby/mirror/head/account/", "standby/mirror/data/account/", kStandbySpecName,
+     kTargetName});
 
 }  // namespace predastore::meta::settings

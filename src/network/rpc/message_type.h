@@ -48,6 +48,9 @@ enum class MessageType : std::uint16_t {
   health_report = 66,   // kHealthReports
   node_settings = 67,   // kGatewaySettings
   addresses = 81,       // kAddressCandidates; sent at any level, which is unknown without a quorum
+  // kSealedSecrets: as fetch_keys and store_keys
+  fetch_sealing_keys = 86,
+  store_sealing_keys = 87,
 };
 
 }  // namespace predastore::rpc

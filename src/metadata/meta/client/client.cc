@@ -6,12 +6,27 @@
 
 #include "meta/client/requests.h"
 #include "meta/client/write_contexts.h"
+#include "meta/secret_filter.h"
 #include "meta/state/records.h"
 
 namespace predastore::meta {
 
 Client::Client(Environment env, Duration write_context_cache)
     : env_(std::move(env)), contexts_(std::make_shared<WriteContexts>(write_context_cache)) {}
+
+// These are not coroutines, so other requests pay only for the test.
+Task<Result<pb::Answer>> Client::execute_filtered(pb::Command&& command, WriteDeadline&& deadline) {
+  if (secret_filter_ != nullptr && can_carry_secrets(command))
+    return secret_filter_->execute(std::move(command), std::move(deadline));
+  return execute(std::move(command), std::move(deadline));
+}
+
+Task<Result<void>> Client::query_filtered(pb::Query&& request, Instant deadline,
+                                          pb::QueryAnswer& answer) {
+  if (secret_filter_ != nullptr && can_carry_secrets(request))
+    return secret_filter_->query(std::move(request), deadline, &answer);
+  return query(std::move(request), deadline, answer);
+}
 
 Task<Result<bool>> Client::has_reached(FeatureLevel level, Instant deadline) {
   if (known_level_ >= level) co_return true;

@@ -17,6 +17,7 @@ class Query;
 class QueryAnswer;
 }  // namespace pb
 
+class SecretFilter;
 class WriteContexts;
 
 // Sends requests to the metadata. An implementation provides execute() and query() and knows no
@@ -41,6 +42,12 @@ class Client {
 
   WallTime wall_now() const { return env_.clock.wall_now(); }
 
+  // Before the first request, and before the clients of other loops are created.
+  void set_secret_filter(SecretFilter& filter) { secret_filter_ = &filter; }
+  // As execute() and query(), but through the filter if the request can carry secrets.
+  Task<Result<pb::Answer>> execute_filtered(pb::Command&& command, WriteDeadline&& deadline);
+  Task<Result<void>> query_filtered(pb::Query&& request, Instant deadline, pb::QueryAnswer& answer);
+
   virtual Task<Result<pb::Answer>> execute(pb::Command command, WriteDeadline deadline) = 0;
   // `answer` outlives the task, and may be in an arena.
   virtual Task<Result<void>> query(pb::Query request, Instant deadline,
@@ -49,12 +56,14 @@ class Client {
  protected:
   Client(Environment env, Duration write_context_cache);
   // For another loop of the node. Shares the write contexts of `home`.
-  Client(Environment env, const Client& home) : env_(std::move(env)), contexts_(home.contexts_) {}
+  Client(Environment env, const Client& home)
+      : env_(std::move(env)), contexts_(home.contexts_), secret_filter_(home.secret_filter_) {}
 
   Environment env_;
   const std::shared_ptr<WriteContexts> contexts_;
 
  private:
+  SecretFilter* secret_filter_ = nullptr;
   FeatureLevel known_level_ = feature::kBase;  // the cluster's level never falls
 };
 

@@ -26,7 +26,8 @@ Task<Result<Response>> run_command(Client* client, pb::Command command, WriteDea
     if (is_known) set_cause(command, *deadline.cause);
   }
   command.set_import_epoch(deadline.import_epoch.value());
-  Result<pb::Answer> answer = co_await client->execute(std::move(command), std::move(deadline));
+  Result<pb::Answer> answer =
+      co_await client->execute_filtered(std::move(command), std::move(deadline));
   if (!answer) co_return std::move(answer).error();
   if constexpr (std::is_void_v<Response>) {
     co_return Result<void>{};
@@ -42,7 +43,7 @@ Task<Result<typename Row::Response>> run_query(Client* client, pb::Query query, 
     PREDA_CO_CHECK(co_await client->require_level(Row::kRequiredLevel, Row::kName, deadline));
   }
   pb::QueryAnswer answer;
-  PREDA_CO_CHECK(co_await client->query(std::move(query), deadline, answer));
+  PREDA_CO_CHECK(co_await client->query_filtered(std::move(query), deadline, answer));
   typename Row::Response* response = (answer.*Row::kResponseField)();
   co_return std::move(*response);
 }

@@ -3,16 +3,15 @@
 
 #include "base/reason.h"
 #include "meta/imports.h"
+#include "meta/secret_filter.h"
 #include "meta/settings.h"
 #include "meta/state/versions.h"
 
 namespace predastore::meta {
 namespace {
 
-constexpr std::size_t kImportDocumentMaxBytes = std::size_t{64} << 10;
-
 Result<void> put_import_document(Transaction& txn, const std::string& name, std::string document) {
-  if (document.empty() || document.size() > kImportDocumentMaxBytes)
+  if (document.empty() || !fits_into_setting(document, feature_level_of(txn.system)))
     return make_error(ErrorCode::InvalidArgument, "a document of the import exceeds 64 KiB");
   txn.state.view().put(kTopology, keys::setting(name), std::move(document));
   return {};

@@ -6,6 +6,7 @@
 
 #include "base/reason.h"
 #include "meta/access_records.h"
+#include "meta/secret_filter.h"
 #include "meta/standby.h"
 #include "meta/state/retained_rows.h"
 #include "meta/state/transaction.h"
@@ -14,7 +15,6 @@ namespace predastore::meta {
 namespace {
 
 constexpr std::size_t kStandbyNameMaxBytes = 1024;
-constexpr std::size_t kStandbyDocumentMaxBytes = std::size_t{64} << 10;
 
 Result<std::string> standby_document_key(const std::string& name) {
   if (!name.starts_with(kStandbySettings) || name.size() > kStandbyNameMaxBytes)
@@ -49,7 +49,8 @@ Result<void> check_standby_fences(Transaction& txn, const pb::PutStandbyDocument
   }
   for (const pb::Pair& expected : command.expected()) {
     PREDA_TRY(const std::string key, standby_document_key(expected.key()));
-    if (txn.state.view().get(kTopology, key).value_or("") != expected.value())
+    const std::string stored = txn.state.view().get(kTopology, key).value_or("");
+    if (!meets_expectation(stored, expected.value(), feature_level_of(txn.system)))
       return make_error(Reason::setting_changed);
   }
   return {};
@@ -102,6 +103,17 @@ Result<pb::Bucket> rejoin_bucket(Transaction& txn, const pb::BeginStandby& comma
   return to_message(bucket);
 }
 
+// A new secret also changes AccessKey::changed_ms.
+bool is_only_resealed(const std::string& stored, const pb::Pair& row) {
+  pb::AccessRecord before;
+  pb::AccessRecord after;
+  if (!before.ParseFromString(stored) || !after.ParseFromString(row.value()) || !before.has_key() ||
+      after.sealed_secret().empty())
+    return false;
+  before.mutable_key()->clear_secret();
+  return before.key().SerializeAsString() == after.key().SerializeAsString();
+}
+
 }  // namespace
 
 void make_standby(Transaction& txn, BucketRecord& bucket) {
@@ -136,6 +148,7 @@ Result<void> check_demoted_access(Transaction& txn, const pb::ChangeAccess& comm
   for (const pb::Pair& row : command.rows()) {
     if (row.key().starts_with(access_records::kTokenKeys)) continue;
     const std::string stored = view.get(kTopology, keys::access_record(row.key())).value_or("");
+    if (txn.has_reached(feature::kSealedSecrets) && is_only_resealed(stored, row)) continue;
     pb::AccessRecord record;
     if (!record.ParseFromString(row.value().empty() ? stored : row.value()) || !record.has_key() ||
         !record.key().user().empty())
@@ -168,7 +181,7 @@ Result<void> apply_put_standby_documents(Transaction& txn, pb::PutStandbyDocumen
   }
   for (pb::Pair& document : *command.mutable_values()) {
     PREDA_TRY(std::string key, standby_document_key(document.key()));
-    if (document.value().size() > kStandbyDocumentMaxBytes)
+    if (!fits_into_setting(document.value(), feature_level_of(txn.system)))
       return make_error(ErrorCode::InvalidArgument, "a document of the standby exceeds 64 KiB");
     if (document.value().empty())
       view.erase(kTopology, std::move(key));

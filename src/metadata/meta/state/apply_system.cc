@@ -1,6 +1,7 @@
 #include "base/codec.h"
 #include "base/reason.h"
 #include "meta/administration.h"
+#include "meta/secret_filter.h"
 #include "meta/settings.h"
 #include "meta/state/import_recovery.h"
 #include "meta/state/lifecycle_rows.h"
@@ -13,7 +14,6 @@ namespace predastore::meta {
 namespace {
 
 constexpr std::size_t kSettingNameMaxBytes = 1024;
-constexpr std::size_t kSettingValueMaxBytes = 64 * 1024;
 constexpr std::size_t kExpiredPerTick = 1000;
 constexpr std::size_t kAbortedPerTick = 4096;  // uploads and their parts
 
@@ -26,7 +26,8 @@ Result<void> check_limits(const pb::Limits& limits) {
 }
 
 Result<void> check_setting(const Transaction& txn, std::string_view name, std::string_view value) {
-  if (name.empty() || name.size() > kSettingNameMaxBytes || value.size() > kSettingValueMaxBytes)
+  if (name.empty() || name.size() > kSettingNameMaxBytes ||
+      !fits_into_setting(value, feature_level_of(txn.system)))
     return make_error(Reason::setting_length);
   // A gateway of an older release must find no key, because it would ignore the key's policies.
   if (txn.has_reached(feature::kAccessControl) && name.starts_with(settings::kAccessKey.name))
@@ -198,13 +199,15 @@ Result<void> apply_put_setting(Transaction& txn, pb::PutSetting& command) {
 
 Result<void> apply_change_setting(Transaction& txn, pb::ChangeSetting& command) {
   PREDA_CHECK(check_setting(txn, command.name(), command.value()));
-  const auto current = txn.state.view().get(kTopology, keys::setting(command.name()));
-  const bool is_expected =
-      command.has_expected() ? current && *current == command.expected() : !current.has_value();
+  const auto holds = [&txn](const std::string& name, std::string_view expected) {
+    const auto stored = txn.state.view().get(kTopology, keys::setting(name));
+    return stored && meets_expectation(*stored, expected, feature_level_of(txn.system));
+  };
+  const bool is_expected = command.has_expected()
+                               ? holds(command.name(), command.expected())
+                               : !txn.state.view().has(kTopology, keys::setting(command.name()));
   if (!is_expected) return make_error(Reason::setting_changed);
-  if (command.has_guard() &&
-      txn.state.view().get(kTopology, keys::setting(command.guard().key())) !=
-          command.guard().value())
+  if (command.has_guard() && !holds(command.guard().key(), command.guard().value()))
     return make_error(ErrorCode::Conflict, "the guarding setting has changed");
   if (command.has_value())
     txn.state.view().put(kTopology, keys::setting(command.name()), command.value());
