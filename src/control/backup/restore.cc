@@ -5,6 +5,9 @@
 
 #include "cluster/identity/group_memory.h"
 #include "cluster/members/member_replica.h"
+#include "kms/sealing/sealed_value.h"
+#include "meta/access.pb.h"
+#include "meta/secret_filter.h"
 #include "meta/settings.h"
 #include "meta/state/keys.h"
 #include "meta/state/records.h"
@@ -92,11 +95,23 @@ Result<void> count_objects(const BackupDecoder::Block& block, BackupCheck& check
   return {};
 }
 
+bool is_plaintext_secret(std::string_view key, const std::string& value) {
+  if (const std::string prefix = meta::keys::setting(""); key.starts_with(prefix)) {
+    const std::string_view name = key.substr(prefix.size());
+    return (meta::is_secret_setting(name) || name.starts_with(meta::settings::kAccessKey.name)) &&
+           !value.empty() && !kms::parse_sealed(value);
+  }
+  meta::pb::AccessRecord record;
+  return key.starts_with(meta::keys::access_record("")) && record.ParseFromString(value) &&
+         kms::secret_in(record) != nullptr && record.sealed_secret().empty();
+}
+
 void collect_keys(const BackupDecoder::Block& block, BackupCheck& check) {
   if (block.family != meta::family_names()[meta::kTopology]) return;
   const std::string master_prefix = meta::keys::setting(meta::settings::kMasterKeyName);
   const std::string bucket_prefix = meta::keys::setting(meta::settings::kBucketKeyName);
   for (const auto& [key, value] : block.records) {
+    check.has_plaintext_secrets |= is_plaintext_secret(key, value);
     if (key.starts_with(master_prefix)) {
       if (auto master = kms::MasterKey::decode(value))
         check.master_keys.push_back(*std::move(master));

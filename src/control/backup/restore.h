@@ -31,6 +31,7 @@ struct BackupCheck {
   std::vector<NodeRecord> nodes;  // including removed ones
   std::vector<kms::MasterKey> master_keys;
   std::set<kms::VersionName> wrapping_versions;  // the versions that its bucket keys need
+  bool has_plaintext_secrets = false;
 };
 // Reads all of it. Corruption: it is damaged or not whole. Unsupported: a later build made it.
 Task<Result<BackupCheck>> check_backup(FileSystem* files, std::string path);

@@ -230,6 +230,7 @@ struct ConfigCheck {
 std::uint32_t copies_for(RsConfig rs, std::size_t drive_count);
 // The drives of the node, wherever the configuration names them.
 std::vector<DriveEntry> drives_of(const Config& config);
+inline constexpr const char* kSealingFile = "secrets.seal";
 inline constexpr const char* kKeyringFile = "keyring";
 // Next to the configuration: `keyring`, or CONFIG.keyring if that is not named predastore.toml.
 std::string default_keyring_path(const std::string& config_path);

@@ -29,6 +29,7 @@ struct Host : LoopParts {
 // The services that features offer to each other and to the node. None is null after attach_all().
 struct Shared {
   backup::ScheduledBackups* backups = nullptr;
+  kms::SealingKeys* sealing = nullptr;
   kms::KeyManager* keys = nullptr;
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
@@ -37,6 +38,7 @@ struct Shared {
 
 void attach_read_only(Registry& registry, const Host& host, Shared& shared);
 void attach_backups(Registry& registry, const Host& host, Shared& shared);
+void attach_secrets(Registry& registry, const Host& host, Shared& shared);
 void attach_keys(Registry& registry, const Host& host, Shared& shared);
 void attach_settings(Registry& registry, const Host& host, Shared& shared);
 void attach_journal(Registry& registry, const Host& host, Shared& shared);
@@ -48,8 +50,8 @@ void attach_replication(Registry& registry, const Host& host, Shared& shared);
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
   for (const auto attach :
-       {attach_read_only, attach_backups, attach_keys, attach_journal, attach_import,
-        attach_notifications, attach_standby, attach_replication, attach_settings})
+       {attach_read_only, attach_backups, attach_secrets, attach_keys, attach_journal,
+        attach_import, attach_notifications, attach_standby, attach_replication, attach_settings})
     attach(registry, host, shared);
 }
 

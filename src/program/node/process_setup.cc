@@ -85,6 +85,19 @@ void set_keyring(NodeOptions& options, const std::string& path) {
   options.keyring_path = options.is_keyring_read_only ? drives::absolute_path(path) : target;
 }
 
+// Next to the configuration, or in the data directory if the server cannot write there.
+std::vector<std::string> sealing_paths_of(const Config& config) {
+  const std::filesystem::path file{drives::absolute_path(config.path)};
+  const std::filesystem::path home = file.parent_path();
+  std::vector<std::string> paths{file.filename() == drives::kHomeConfigFile
+                                     ? (home / kSealingFile).string()
+                                     : file.string() + "." + kSealingFile,
+                                 drives::absolute_path(config.data_dir) + "/" + kSealingFile};
+  if (::access(home.c_str(), W_OK) != 0) std::swap(paths[0], paths[1]);
+  if (paths[0] == paths[1]) paths.pop_back();
+  return paths;
+}
+
 // A node that is started with another kms.keyring must still find the keys at the earlier paths.
 std::vector<std::string> remember_keyring(const Config& config) {
   const std::string list = drives::absolute_path(default_keyring_path(config.path)) + ".paths";
@@ -215,6 +228,7 @@ Result<NodeOptions> production_options(Environment env, const Config& config) {
   options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
   options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
   set_keyring(options, keyring_path_of(config));
+  options.sealing_paths = sealing_paths_of(config);
   options.former_keyring_paths = remember_keyring(config);
   PREDA_TRY(options.root_key, root_key_of(config));
   return options;

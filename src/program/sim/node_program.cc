@@ -75,7 +75,10 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   options_.open_kv = [&disk](kv::RocksOptions store) { return open_sim_store(disk, store); };
   options_.limits = tunables.limits;
   options_.run_repair = tunables.run_repair;
-  if (tunables.has_keyring) options_.keyring_path = std::string{kDataDirectory} + "/keyring";
+  if (tunables.has_keyring) {
+    options_.keyring_path = std::string{kDataDirectory} + "/keyring";
+    options_.sealing_paths = {std::string{kDataDirectory} + "/" + node::kSealingFile};
+  }
   options_.shard_file_size_bytes = tunables.shard_file_size_bytes;
   options_.chunk_size_bytes = tunables.chunk_size_bytes;
   options_.election_timeout = tunables.election_timeout;

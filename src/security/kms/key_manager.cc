@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "crypto/key_wrap.h"
 #include "kms/keyring_provider.h"
+#include "kms/sealing/sealing_keys.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
@@ -103,6 +104,8 @@ Result<KeyProvider*> KeyManager::provider_named(std::string_view name) const {
 
 Task<Result<MasterKey>> KeyManager::create_key(NewKeyVersion request, Instant deadline) {
   PREDA_CO_CHECK(check_key_name(request.name));
+  if (request.name == kSealingKeyName)
+    co_return make_error(ErrorCode::InvalidArgument, "the name " + request.name + " is reserved");
   PREDA_CO_CHECK(co_await parts_.meta.require_level(feature::kEncryption, "encryption", deadline));
   PREDA_CO_TRY(const std::vector<MasterKey> keys, co_await catalog_.list_keys(deadline));
   if (std::ranges::count(keys, request.name, &MasterKey::name) > 0)
@@ -379,7 +382,10 @@ Task<Result<KeyringExport>> KeyManager::export_keyring(Instant deadline) {
       result.key_ids.push_back(version.reference);
     }
   }
-  result.text = encode_keyring(keyring);
+  // A lost sealing key must not prevent the export of the master keys. `status` reports it.
+  PREDA_CO_CHECK(co_await parts_.sealing.fetch_missing(deadline));
+  for (const KeyringEntry& entry : parts_.sealing.present().entries) keyring.add(entry);
+  if (!keyring.entries.empty()) result.text = encode_keyring(keyring);
   co_return result;
 }
 
@@ -416,15 +422,27 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
                          "`predastore kms export` has written");
   // After a restore, nodes must forget which keys were retired before.
   co_await parts_.keyring.notify_nodes(deadline);
+  PREDA_CO_TRY(const bool is_sealing,
+               co_await parts_.meta.has_reached(feature::kSealedSecrets, deadline));
   KeyringImport counts;
   Keyring keys;
+  Keyring sealing_keys;
   for (const KeyringEntry& entry : decoded->entries) {
+    if (entry.name == kSealingKeyName) {
+      if (!is_sealing) continue;  // restored metadata from before the upgrade
+      ++(parts_.sealing.present().find(entry.id) == nullptr ? counts.added : counts.present);
+      sealing_keys.add(entry);
+      continue;
+    }
     if (local.is_retired(entry.id)) {
       ++counts.retired;
       continue;
     }
     ++(local.keys().find(entry.id) == nullptr ? counts.added : counts.present);
     keys.add(entry);
+  }
+  if (!sealing_keys.entries.empty()) {
+    PREDA_CO_CHECK(co_await parts_.sealing.files().distribute(std::move(sealing_keys), deadline));
   }
   if (keys.entries.empty()) co_return counts;
   PREDA_CO_CHECK(co_await parts_.keyring.distribute(std::move(keys), deadline));

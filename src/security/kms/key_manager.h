@@ -21,6 +21,7 @@
 namespace predastore::kms {
 
 class KeyringProvider;
+class SealingKeys;
 
 struct NewKeyVersion {
   std::string name;
@@ -31,7 +32,7 @@ struct NewKeyVersion {
 
 struct KeyringExport {
   crypto::Secret text;
-  std::vector<std::string> key_ids;  // for mark_exported()
+  std::vector<std::string> key_ids;  // of the master keys, for mark_exported()
 };
 
 struct KeyringImport {
@@ -56,6 +57,7 @@ class KeyManager final : public PeriodicTask {
     meta::MetaService& meta;
     rpc::Client& client;
     KeyringProvider& keyring;
+    SealingKeys& sealing;
     std::function<bool()> is_leader;
     std::function<std::vector<std::string>()> provider_warnings{};  // about its configuration
   };
@@ -82,7 +84,8 @@ class KeyManager final : public PeriodicTask {
   // cached key is used if there is one, so this can succeed after the old version was lost.
   Task<Result<bool>> rewrap(BucketKey key, Instant deadline);
 
-  // Unavailable unless it contains every keyring version that is not retired.
+  // Unavailable unless it contains every keyring version that is not retired. It also has the
+  // sealing keys. The text is empty if there is no key.
   Task<Result<KeyringExport>> export_keyring(Instant deadline);
   Task<Result<void>> mark_exported(std::vector<std::string> key_ids, Instant deadline);
   // Adds the keys to the keyrings of all nodes that are up. InvalidArgument if the text is damaged

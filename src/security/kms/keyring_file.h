@@ -15,6 +15,8 @@ namespace predastore::kms {
 
 inline constexpr std::size_t kKeyringMaxBytes = 1 << 20;
 inline constexpr std::size_t kKeyringKeysMax = 2048;
+// Of the keys of kms/sealing, which exports also contain. No master key can have this name.
+inline constexpr const char* kSealingKeyName = "predastore/sealing";
 
 struct KeyringEntry {
   std::string name;  // of the master key

@@ -27,7 +27,7 @@ BufferChain secret_body(crypto::Secret text) {
 
 // `status` never promises to survive the loss of a majority of the voters.
 Result<void> check_voter_majority(const std::vector<NodeRecord>& nodes,
-                                  const std::map<NodeId, Result<void>>& results) {
+                                  const std::map<NodeId, Result<void>>& results, const char* noun) {
   std::size_t voters = 0;
   std::vector<std::string> failures;
   for (const NodeRecord& node : nodes) {
@@ -39,8 +39,8 @@ Result<void> check_voter_majority(const std::vector<NodeRecord>& nodes,
   const std::size_t stored = voters - failures.size();
   if (stored > voters / 2) return {};
   return make_error(ErrorCode::Unavailable,
-                    fmt::format("only {} of {} voters stored the master key, and {} must ({})",
-                                stored, voters, voters / 2 + 1, fmt::join(failures, "; ")));
+                    fmt::format("only {} of {} voters stored the {}, and {} must ({})", stored,
+                                voters, noun, voters / 2 + 1, fmt::join(failures, "; ")));
 }
 
 }  // namespace
@@ -58,9 +58,10 @@ Task<Result<std::vector<NodeRecord>>> fetch_members(meta::MetaService* meta, Ins
 }
 
 KeyringProvider::KeyringProvider(Environment env, KeyringOptions options, meta::MetaService& meta,
-                                 rpc::Client& client)
-    : PeriodicTask(env.clock, {"keyring", kKeyringInterval, true}),
+                                 rpc::Client& client, KeyringKind kind)
+    : PeriodicTask(env.clock, {kind.task_name, kKeyringInterval, true}),
       env_(env),
+      kind_(std::move(kind)),
       self_(options.self),
       meta_(meta),
       client_(client),
@@ -125,8 +126,14 @@ Task<Result<void>> KeyringProvider::reconcile(Instant deadline) {
   if (!local_.is_loaded()) {
     PREDA_CO_CHECK(co_await local_.load(deadline));
   }
-  PREDA_CO_TRY(const std::vector<MasterKey> keys, co_await catalog_.list_keys(deadline));
+  std::vector<MasterKey> keys;
   std::set<std::string> needed;
+  if (kind_.fetch_ids) {
+    PREDA_CO_TRY(const auto ids, co_await kind_.fetch_ids(deadline));
+    needed.insert(ids.begin(), ids.end());
+  } else {
+    PREDA_CO_TRY(keys, co_await catalog_.list_keys(deadline));
+  }
   std::set<std::string> retired;
   for (const MasterKey& key : keys) {
     for (const KeyVersion& version : key.versions) {
@@ -150,32 +157,37 @@ Task<void> KeyringProvider::fetch_missing(std::set<std::string> needed, Instant 
     const auto nodes = co_await fetch_members(&meta_, deadline);
     TaskGroup calls{env_.executor, env_.clock};
     for (const NodeRecord& node : nodes ? *nodes : std::vector<NodeRecord>{}) {
-      if (node.node != self_) calls.spawn(fetch_from(node.node, deadline));
+      if (node.node != self_) calls.spawn(try_fetch_from(node.node, deadline));
     }
     (void)co_await calls.join();
     std::erase_if(needed, is_present);
   }
   if (!needed.empty() && needed != missing_)
     telemetry::log_error(
-        "failed to find master keys on any reachable node; requests that need them get 503. "
-        "Restore them with `predastore kms import`",
+        fmt::format("failed to find {}s on any reachable node; requests that need them get 503. "
+                    "Restore them with `predastore kms import`",
+                    kind_.noun),
         {{"key_ids", fmt::format("{}", fmt::join(needed, " "))}});
   missing_ = std::move(needed);
 }
 
-Task<void> KeyringProvider::fetch_from(NodeId node, Instant deadline) {
+Task<void> KeyringProvider::try_fetch_from(NodeId node, Instant deadline) {
+  (void)co_await fetch_from(node, deadline);
+}
+
+Task<Result<void>> KeyringProvider::fetch_from(NodeId node, Instant deadline) {
   const Instant call_deadline = std::min(deadline, env_.clock.now() + kKeyPeerTimeout);
-  const Result<Buffer> response =
-      co_await client_.call(node, rpc::MessageType::fetch_keys, {}, call_deadline);
-  if (!response) co_return;
+  const Result<Buffer> response = co_await client_.call(node, kind_.fetch, {}, call_deadline);
+  if (!response) co_return response.error();
   Result<Keyring> keys = decode_keyring(response->text());
-  if (!keys) co_return;
+  if (!keys) co_return keys.error();
   std::erase_if(keys->entries, [this](const KeyringEntry& entry) {
     return local_.keys().find(entry.id) != nullptr || local_.is_retired(entry.id);
   });
-  if (keys->entries.empty()) co_return;
-  telemetry::log_info("fetched master keys from another node", {{"keys", keys->entries.size()}});
-  (void)co_await store_here(*std::move(keys), deadline);
+  if (keys->entries.empty()) co_return Result<void>{};
+  telemetry::log_info(fmt::format("fetched {}s from another node", kind_.noun),
+                      {{"keys", keys->entries.size()}});
+  co_return co_await store_here(*std::move(keys), deadline);
 }
 
 Task<Result<std::string>> KeyringProvider::create_version(MasterKey key, std::string external_name,
@@ -214,11 +226,40 @@ Task<Result<void>> KeyringProvider::distribute(Keyring keys, Instant deadline) {
   StoreResults results;
   const Instant first_deadline = std::min(deadline, env_.clock.now() + kKeyPeerTimeout);
   co_await store_on_all(nodes, keys, &results, first_deadline);
-  if (check_voter_majority(nodes, results)) co_return Result<void>{};
+  if (check_voter_majority(nodes, results, kind_.noun)) co_return Result<void>{};
   std::erase_if(nodes, [](const NodeRecord& node) { return !node.is_voter; });
   const Instant last_deadline = std::min(deadline, env_.clock.now() + kKeyringRunTimeout);
   co_await store_on_all(nodes, keys, &results, last_deadline);
-  co_return check_voter_majority(nodes, results);
+  co_return check_voter_majority(nodes, results, kind_.noun);
+}
+
+Task<Result<void>> KeyringProvider::distribute_to_all(Keyring keys, Instant deadline) {
+  PREDA_CO_TRY(const std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
+  StoreResults results;
+  co_await store_on_all(nodes, keys, &results, deadline);
+  for (const NodeRecord& node : nodes) {
+    if (const Result<void>& stored = results.at(node.node); !stored)
+      co_return make_error(ErrorCode::Unavailable,
+                           fmt::format("node {} has not stored the {}: {}", node.name, kind_.noun,
+                                       stored.error().detail));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> KeyringProvider::fetch_from_all(Instant deadline) {
+  PREDA_CO_CHECK(co_await local_.store(deadline));
+  PREDA_CO_TRY(const std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
+  for (const NodeRecord& node : nodes) {
+    if (node.node == self_) continue;
+    const Result<void> fetched = co_await fetch_from(node.node, deadline);
+    if (!fetched)
+      co_return make_error(
+          ErrorCode::Unavailable,
+          fmt::format(
+              "node {} may have the {}, but did not send its keys: {}. Start or remove that node",
+              node.name, kind_.noun, fetched.error().detail));
+  }
+  co_return Result<void>{};
 }
 
 Task<void> KeyringProvider::notify_nodes(Instant deadline) {
@@ -249,8 +290,7 @@ Task<void> KeyringProvider::store_on(NodeId node, Keyring keys, StoreResults* re
     stored = co_await store_here(std::move(keys), deadline);
   } else {
     BufferChain body = secret_body(encode_keyring(keys));
-    const auto response =
-        co_await client_.call(node, rpc::MessageType::store_keys, std::move(body), deadline);
+    const auto response = co_await client_.call(node, kind_.store, std::move(body), deadline);
     if (!response) stored = response.error();
   }
   results->insert_or_assign(node, std::move(stored));
@@ -273,6 +313,9 @@ Task<Result<void>> KeyringProvider::store_here(Keyring keys, Instant deadline) {
   for (const KeyringEntry& entry : keys.entries) local_.add(entry);
   PREDA_CO_CHECK(co_await local_.store(deadline));
   const auto is_durable = [this](const KeyringEntry& entry) { return local_.is_durable(entry.id); };
+  if (std::ranges::all_of(keys.entries, is_durable) && kind_.reads_back) {
+    PREDA_CO_CHECK(co_await local_.load(deadline));
+  }
   if (std::ranges::all_of(keys.entries, is_durable)) co_return Result<void>{};
   const KeyringStatus status = local_.status();
   if (!status.problems.empty()) co_return make_error(ErrorCode::Io, status.problems.front());
@@ -297,7 +340,7 @@ Task<Result<crypto::Secret>> KeyringProvider::respond(rpc::Call* call) {
   PREDA_CO_TRY(const std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
   if (std::ranges::count(nodes, call->peer(), &NodeRecord::node) == 0)
     co_return make_error(ErrorCode::Unauthorized, "only members of the cluster exchange keys");
-  if (call->type() == rpc::MessageType::store_keys) {
+  if (call->type() == kind_.store) {
     PREDA_CO_TRY(Keyring keys, decode_keyring(call->body().text()));
     PREDA_CO_CHECK(co_await store_here(std::move(keys), deadline));
     co_return crypto::Secret{};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -19,6 +20,17 @@ namespace predastore::kms {
 // The AES key with which a master key of a keyring wraps the keys of `context`.
 crypto::Secret wrapping_key_for(const crypto::Secret& master_key, const std::string& context);
 
+// Which keys a KeyringProvider holds.
+struct KeyringKind {
+  const char* task_name = "keyring";
+  const char* noun = "master key";
+  rpc::MessageType fetch = rpc::MessageType::fetch_keys;
+  rpc::MessageType store = rpc::MessageType::store_keys;
+  // The keys that every node needs. Empty: those of the KeyCatalog.
+  std::function<Task<Result<std::vector<std::string>>>(Instant deadline)> fetch_ids{};
+  bool reads_back = false;  // a new key counts as stored only after that
+};
+
 // Master keys in the keyring files of all nodes. A new key is sent to every node before the
 // metadata names it. As a task, this fetches the keys that the node lacks from other nodes, erases
 // retired keys, and rewrites lost files. Used on the home loop.
@@ -26,7 +38,7 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
  public:
   // `meta` and `client` outlive this.
   KeyringProvider(Environment env, KeyringOptions options, meta::MetaService& meta,
-                  rpc::Client& client);
+                  rpc::Client& client, KeyringKind kind = {});
 
   std::string_view name() const override { return kKeyringProvider; }
   Task<Result<std::string>> create_version(MasterKey key, std::string external_name,
@@ -42,6 +54,9 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Task<void> synchronize(Instant deadline);
   // Stores the keys on all nodes that are up. Unavailable unless a majority of the voters did.
   Task<Result<void>> distribute(Keyring keys, Instant deadline);
+  // These two are Unavailable unless every member succeeds.
+  Task<Result<void>> distribute_to_all(Keyring keys, Instant deadline);
+  Task<Result<void>> fetch_from_all(Instant deadline);
   // Asks all nodes that are up to run the task now.
   Task<void> notify_nodes(Instant deadline);
 
@@ -55,7 +70,8 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Instant next_run(Instant now) override;
   Task<Result<void>> reconcile(Instant deadline);
   Task<void> fetch_missing(std::set<std::string> needed, Instant deadline);
-  Task<void> fetch_from(NodeId node, Instant deadline);
+  Task<Result<void>> fetch_from(NodeId node, Instant deadline);
+  Task<void> try_fetch_from(NodeId node, Instant deadline);
   Result<KeyringEntry> choose_entry(const MasterKey& key) const;
   Task<void> store_on_all(std::vector<NodeRecord> nodes, Keyring keys, StoreResults* results,
                           Instant deadline);
@@ -64,6 +80,7 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Task<Result<crypto::Secret>> respond(rpc::Call* call);
 
   Environment env_;
+  KeyringKind kind_;
   NodeId self_;
   meta::MetaService& meta_;
   rpc::Client& client_;

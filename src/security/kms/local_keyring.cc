@@ -104,6 +104,8 @@ Task<void> LocalKeyring::update_status(std::vector<KeyringCopy> copies) {
       telemetry::log_error("failed to use a keyring file", {{"error", copy.problem()}});
   }
   status_ = std::move(status);
+  if (options_.is_first_file_optional && !copies.empty() && !copies.front().problem().empty())
+    copies.erase(copies.begin());
   durable_ = ids_in_majority(copies);
 }
 

@@ -18,6 +18,8 @@ struct KeyringOptions {
   // The keyring file first, then its copies. They change with the drives. None: the node has no
   // keyring.
   std::function<std::vector<KeyringLocation>()> locations;
+  // If the first file is unusable, its copies alone decide whether a key is durable.
+  bool is_first_file_optional = false;
 };
 
 // The master keys of one node: in memory, and in the keyring file and its copies. Only retirement

@@ -74,6 +74,16 @@ struct RetireMasterKey {
 };
 BOOST_DESCRIBE_STRUCT(RetireMasterKey, (), (name, version, dry_run, force))
 
+struct ResealSecrets {
+  bool discard_lost = false;  // Permanently discard the secrets that no node can decrypt.
+};
+BOOST_DESCRIBE_STRUCT(ResealSecrets, (), (discard_lost))
+
+struct ResealedSecrets {
+  std::vector<std::string> discarded{};  // The records that have lost their secrets.
+};
+BOOST_DESCRIBE_STRUCT(ResealedSecrets, (), (discarded))
+
 struct KeyringExport {
   std::string keyring{};  // The file, in Base64. It contains the master keys in plaintext.
   std::vector<std::string> key_ids{};
@@ -102,6 +112,7 @@ inline constexpr Endpoint<Empty, MasterKeyList> kListMasterKeys{"GET", "/v1/kms/
 inline constexpr Endpoint<CreateMasterKey, MasterKey> kCreateMasterKey{"POST", "/v1/kms/keys"};
 inline constexpr Endpoint<RotateMasterKey, Job> kRotateMasterKey{"POST", "/v1/kms/rotate"};
 inline constexpr Endpoint<RetireMasterKey, MasterKey> kRetireMasterKey{"POST", "/v1/kms/retire"};
+inline constexpr Endpoint<ResealSecrets, ResealedSecrets> kResealSecrets{"POST", "/v1/kms/reseal"};
 inline constexpr Endpoint<Empty, KeyringExport> kExportKeyring{"POST", "/v1/kms/export"};
 inline constexpr Endpoint<ConfirmExport, Empty> kConfirmExport{"POST", "/v1/kms/export/confirm"};
 inline constexpr Endpoint<ImportKeyring, KeyringImport> kImportKeyring{"POST", "/v1/kms/import"};

@@ -76,8 +76,12 @@ int write_backup(const ClusterChoice& cluster, const std::string& file) {
   FileSystem* files = &host.files;
   const auto checked = run_until_done(host.loop, backup::check_backup(files, file));
   if (!checked) return fail(kExitFailed, file + ": " + checked.error().detail);
-  fmt::print("{}: {}\n{}The backup contains S3 secret keys. Store it securely.\n", file,
-             summary_of(*checked), needed_keys_text(*checked));
+  const char* secrets =
+      checked->has_plaintext_secrets
+          ? "The backup contains S3 secret keys."
+          : "The backup's secrets are sealed, but its names and small objects are not.";
+  fmt::print("{}: {}\n{}{} Store it securely.\n", file, summary_of(*checked),
+             needed_keys_text(*checked), secrets);
   return kExitOk;
 }
 
@@ -257,8 +261,7 @@ void add_schedule(Command& meta) {
 
 void add_backup_commands(Command& meta) {
   ClusterCommand save{meta, "backup", "Write a consistent backup of the metadata to a file"};
-  save.runs(write_backup,
-            save.argument("FILE", "File to create or replace; it contains secret keys"));
+  save.runs(write_backup, save.argument("FILE", "File to create or replace"));
   add_restore(meta);
   add_schedule(meta);
 }

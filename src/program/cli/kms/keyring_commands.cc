@@ -89,7 +89,8 @@ int export_keyring(const ClusterChoice& cluster, const std::string& file) {
   const auto reply = call_cluster(cluster, api::kExportKeyring);
   if (reply.exit_code != kExitOk) return reply.exit_code;
   const crypto::Secret text{from_base64(reply.body.keyring).value_or("")};
-  if (const auto keyring = kms::decode_keyring(text.reveal()); !keyring)
+  const auto keyring = kms::decode_keyring(text.reveal());
+  if (!keyring)
     return fail(kExitFailed, "the cluster returned an invalid keyring: " + keyring.error().detail);
   if (const auto stored = store_keyring(file, text); !stored)
     return fail_to_store(file, stored.error());
@@ -103,10 +104,11 @@ int export_keyring(const ClusterChoice& cluster, const std::string& file) {
     fmt::print("{}\n", encode_json(confirmation));
     return kExitOk;
   }
-  fmt::print(file == "-" ? stderr : stdout,
-             "exported {} key versions\nThe export can decrypt all objects. Store it away from the "
-             "nodes and from the metadata backups.\n",
-             confirmation.key_ids.size());
+  fmt::print(
+      file == "-" ? stderr : stdout,
+      "exported {} key versions\nThe export can decrypt the cluster's secrets, and all objects "
+      "whose keys are not in Vault. Store it away from the nodes and from the metadata backups.\n",
+      keyring->entries.size());
   return kExitOk;
 }
 

@@ -163,6 +163,23 @@ void add_rotation_commands(Command& group) {
       "if Vault has lost it");
 }
 
+void print_resealed(const api::ResealedSecrets& result) {
+  for (const std::string& name : result.discarded) fmt::print("discarded the secret of {}\n", name);
+  if (!result.discarded.empty())
+    fmt::print(
+        "Run `predastore key rotate ID` for each access key, and set the other credentials "
+        "again.\n");
+  fmt::print("The secrets have a new sealing key. Run `predastore kms export FILE`.\n");
+}
+
+void add_reseal_command(Command& group) {
+  ClusterCommand reseal{group, "reseal", "Encrypt the secrets in the metadata with a new key"};
+  auto& request = reseal.sends(api::kResealSecrets, print_resealed);
+  reseal.flag("--discard-lost", request.discard_lost,
+              "Permanently discard the secrets whose key no node has. Objects and users stay; "
+              "access keys need `key rotate`, and targets and the backup schedule are removed");
+}
+
 }  // namespace
 
 void add_kms_commands(Command& root) {
@@ -171,6 +188,7 @@ void add_kms_commands(Command& root) {
       api::kGetKmsStatus, print_kms_status);
   add_creation_commands(group);
   add_rotation_commands(group);
+  add_reseal_command(group);
   ClusterCommand save{group, "export",
                       "Save the keyring, which is needed to read encrypted objects"};
   save.runs(export_keyring, save.argument("FILE", "File to create; - is standard output"));
@@ -188,6 +206,7 @@ void add_kms_commands(Command& root) {
       "    predastore kms rotate --watch\n"
       "    predastore kms rotate payroll --provider vault --vault-key payroll\n"
       "    predastore kms retire default 1 --yes\n"
+      "    predastore kms reseal\n"
       "    predastore kms import keyring-2026-01-31\n\n"
       "SEE ALSO\n"
       "  predastore cluster set, predastore job, predastore meta backup");

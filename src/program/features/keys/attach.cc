@@ -114,9 +114,10 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   const kms::KeyringOptions options{config.cluster_id, config.node_id,
                                     [&host] { return keyring_locations(host); }};
   auto& keyring = registry.create<kms::KeyringProvider>(host.env, options, host.meta, host.client);
-  const kms::KeyManager::Parts parts{config.node_id, host.meta,
-                                     host.client,    keyring,
-                                     host.is_leader, [&host] { return key_file_warnings(host); }};
+  const kms::KeyManager::Parts parts{
+      config.node_id, host.meta, host.client, keyring, *shared.sealing, host.is_leader, [&host] {
+        return key_file_warnings(host);
+      }};
   auto& manager = registry.create<kms::KeyManager>(host.env, parts);
   shared.keys = &manager;
   shared.key_service = &registry.create<kms::CachedKeyService>(host.env, manager);

@@ -12,6 +12,7 @@
 #include "features/keys/key_rotation.h"
 #include "kms/key_manager.h"
 #include "kms/keyring_file.h"
+#include "kms/sealing/reseal_pass.h"
 #include "kms/vault_provider.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
@@ -144,6 +145,28 @@ Task<Result<api::MasterKey>> create_master_key(const KeyCall& call, api::CreateM
   co_return master_key_body(*key, {});
 }
 
+// The keyring and the sealing keys share drives and exports, so they leak together. The leader then
+// seals the stored secrets again.
+Task<Result<void>> rotate_sealing_key(const KeyCall& call) {
+  PREDA_CO_TRY(const auto record, co_await call.feature.sealing->fetch_record(call.deadline()));
+  if (record.key_ids.empty()) co_return Result<void>{};
+  co_return co_await call.feature.sealing->rotate(call.deadline(kKmsTimeout));
+}
+
+Task<Result<api::ResealedSecrets>> reseal_secrets(const KeyCall& call, api::ResealSecrets request) {
+  using Unreadable = kms::ResealPass::Unreadable;
+  PREDA_CO_CHECK(co_await rotate_sealing_key(call));
+  kms::ResealPass pass{call.env.clock, call.meta, *call.feature.sealing,
+                       request.discard_lost ? Unreadable::discard : Unreadable::fail};
+  const Result<void> done = co_await pass.run();
+  for (const std::string& name : pass.discarded())
+    telemetry::log_warn("discarded an unreadable secret", {{"record", name}});
+  if (!done)
+    co_return kms_conflict("the new sealing key does not cover all secrets yet: " +
+                           done.error().detail);
+  co_return api::ResealedSecrets{pass.discarded()};
+}
+
 Task<Result<api::Job>> rotate_master_key(const KeyCall& call, api::RotateMasterKey request) {
   if (request.resume && (request.provider || request.vault_key))
     co_return make_error(ErrorCode::InvalidArgument, "\"resume\" cannot change the provider");
@@ -169,6 +192,14 @@ Task<Result<api::Job>> rotate_master_key(const KeyCall& call, api::RotateMasterK
                     "kms rotate {} --resume`",
                     argument, job.error().detail, key.name));
   co_await record_job_starter(call, job->id);
+  if (!request.resume && key.name == kms::kDefaultKeyName) {
+    const Result<void> rotated = co_await rotate_sealing_key(call);
+    if (!rotated)
+      co_return kms_conflict(
+          fmt::format("master key {} is current, but the sealing key was not replaced ({}). Run "
+                      "`predastore kms reseal`",
+                      argument, rotated.error().detail));
+  }
   co_return admin::job_body(*job);
 }
 
@@ -281,7 +312,7 @@ Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireM
 Task<Result<api::KeyringExport>> export_keyring(const KeyCall& call) {
   PREDA_CO_TRY(kms::KeyringExport exported,
                co_await call.feature.keys->export_keyring(call.deadline(kKmsTimeout)));
-  if (exported.key_ids.empty())
+  if (exported.text.empty())
     co_return kms_conflict(
         "the keyring holds no master key; see `predastore kms status`. Keys in Vault cannot be "
         "exported: back up Vault instead");
@@ -333,6 +364,9 @@ std::span<const admin::FeatureRoute<Shared>> kms_routes() {
       route<retire_master_key>(
           api::kRetireMasterKey, Audience::operators, "predastore:RetireMasterKey",
           "Erase an unused version of a master key from all keyrings.", kCertificateOnly),
+      route<reseal_secrets>(api::kResealSecrets, Audience::operators, "predastore:ResealSecrets",
+                            "Encrypt the secrets in the metadata with a new sealing key.",
+                            {.feature = feature::kSealedSecrets, .sessions = Sessions::never}),
       route<export_keyring>(api::kExportKeyring, Audience::operators, "predastore:ExportKeyring",
                             "Download the keyring. It contains the master keys in plaintext.",
                             kCertificateOnly),

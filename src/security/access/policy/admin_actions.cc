@@ -24,7 +24,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "ListPolicies", "ListReplication", "ListRevokedCertificates", "ListRoles", "ListStorageClasses",
     "ListTargets", "ListUserKeys", "ListUsers", "MuteHealthCheck", "PlanImport", "PlanLifecycle",
     "PromoteStandby", "PutNode", "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy",
-    "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResetStorageClass", "RetireMasterKey",
+    "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResealSecrets", "ResetStorageClass", "RetireMasterKey",
     "RevertRing", "RevokeCertificate", "RevokeSessions", "RotateKey", "RotateMasterKey",
     "SetBackupSchedule", "SetCluster", "SetGroup", "SetHealRate", "SetImportLimits", "SetJobRate",
     "SetLifecycleDay", "SetMaintenance", "SetPolicy", "SetReplicationRate", "SetStandbyLimits",

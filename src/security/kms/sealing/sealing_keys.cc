@@ -1,0 +1,116 @@
+#include "kms/sealing/sealing_keys.h"
+
+#include <utility>
+
+#include "base/json/codec.h"
+#include "kms/sealing/sealed_value.h"
+#include "meta/settings.h"
+
+namespace predastore::kms {
+namespace {
+
+constexpr meta::Setting<SealingRecord> kSealingRecord{meta::settings::kSealingRecordName};
+
+}  // namespace
+
+std::string SealingRecord::encode() const { return encode_json(*this); }
+
+std::optional<SealingRecord> SealingRecord::decode(std::string_view text) {
+  SealingRecord record;
+  if (!decode_json(text, record)) return std::nullopt;
+  return record;
+}
+
+Error unreadable_secrets(const Error& cause) {
+  return make_error(ErrorCode::Unavailable,
+                    "cannot decrypt the cluster's secrets: " + cause.detail +
+                        ". Start all nodes with their drives, or run `predastore kms import FILE`. "
+                        "If the key is lost, see `predastore kms reseal --help`");
+}
+
+SealingKeys::SealingKeys(Environment env, KeyringOptions options, meta::MetaService& meta,
+                         rpc::Client& client)
+    : env_(env),
+      meta_(meta),
+      files_(env, std::move(options), meta, client,
+             {"sealing-keys", "sealing key", rpc::MessageType::fetch_sealing_keys,
+              rpc::MessageType::store_sealing_keys, std::bind_front(&SealingKeys::fetch_ids, this),
+              true}),
+      creation_lock_(env.clock, 1) {}
+
+Task<void> SealingKeys::fetch_key_of(std::string stored, Instant deadline) {
+  const std::optional<SealedValue> value = parse_sealed(stored);
+  if (!value) co_return;
+  std::string id{value->key_id};
+  (void)co_await files_.find_key(std::move(id), deadline);
+}
+
+// The record is not cached, because a node may keep running during a restore.
+Task<Result<KeyringEntry>> SealingKeys::current(Instant deadline) {
+  for (;;) {
+    PREDA_CO_TRY(const auto ids, co_await fetch_ids(deadline));
+    if (ids.empty()) {
+      PREDA_CO_CHECK(co_await add_key(true, deadline));
+      continue;
+    }
+    (void)co_await files_.find_key(ids.back(), deadline);
+    if (const KeyringEntry* key = present().find(ids.back())) co_return *key;
+    co_return unreadable_secrets(
+        make_error(ErrorCode::NotFound, "no reachable node has the sealing key"));
+  }
+}
+
+// Order of writes: the files of a majority of the voters, then the record. If nodes race for the
+// first key, the others leave unused keys.
+Task<Result<void>> SealingKeys::add_key(bool is_first, Instant deadline) {
+  PREDA_CO_CHECK(co_await creation_lock_.acquire(1, deadline));
+  const SemaphoreHold hold{creation_lock_, 1};
+  PREDA_CO_TRY(const auto ids, co_await fetch_ids(deadline));
+  if (is_first && !ids.empty()) co_return Result<void>{};
+  if (!is_first || !unused_key_) {
+    PREDA_CO_TRY(unused_key_, generate_keyring_entry(kSealingKeyName));
+  }
+  const KeyringEntry key = unused_key_.value_or(KeyringEntry{});
+  Keyring added;
+  added.add(key);
+  PREDA_CO_CHECK(co_await files_.distribute(std::move(added), deadline));
+  Change append = [&](SealingRecord& record) {
+    if (record.key_ids.empty()) record.created_ms = meta_.wall_now().time_since_epoch().count();
+    if (record.key_ids.empty() || !is_first) record.key_ids.push_back(key.id);
+  };
+  co_return co_await change_record(std::move(append), deadline);
+}
+
+Task<Result<SealingRecord>> SealingKeys::fetch_record(Instant deadline) {
+  PREDA_CO_TRY(const auto record, co_await kSealingRecord.get(meta_, deadline));
+  co_return record.value_or(SealingRecord{});
+}
+
+Task<Result<void>> SealingKeys::change_record(Change change, Instant deadline) {
+  const auto edit = [&change](std::optional<SealingRecord> record) {
+    change(record ? *record : record.emplace());
+    return record;
+  };
+  for (;;) {
+    Result<void> stored = co_await kSealingRecord.update(meta_, edit, deadline);
+    if (stored || stored.error().code != ErrorCode::Conflict || env_.clock.now() >= deadline)
+      co_return stored;
+  }
+}
+
+Task<Result<std::vector<std::string>>> SealingKeys::fetch_ids(Instant deadline) {
+  PREDA_CO_TRY(SealingRecord record, co_await fetch_record(deadline));
+  co_return std::move(record.key_ids);
+}
+
+Task<Result<std::vector<std::string>>> SealingKeys::fetch_missing(Instant deadline) {
+  PREDA_CO_TRY(const auto ids, co_await fetch_ids(deadline));
+  std::vector<std::string> missing;
+  for (const std::string& id : ids) {
+    const auto found = co_await files_.find_key(id, deadline);
+    if (!found) missing.push_back(id);
+  }
+  co_return missing;
+}
+
+}  // namespace predastore::kms

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <boost/describe/class.hpp>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kms/keyring_provider.h"
+
+namespace predastore::kms {
+
+struct SealingRecord {
+  std::vector<std::string> key_ids{};  // the current one last; empty before the first secret
+  std::int64_t created_ms = 0;
+  bool had_plaintext = false;  // files from before `created_ms` contain secrets
+
+  std::string encode() const;
+  static std::optional<SealingRecord> decode(std::string_view text);
+};
+BOOST_DESCRIBE_STRUCT(SealingRecord, (), (key_ids, created_ms, had_plaintext))
+
+// The keys that seal the secrets in the metadata. They have separate files, so that authentication
+// depends neither on the keyring nor on Vault. No key is erased, because backups need it. Used on
+// the home loop.
+class SealingKeys {
+ public:
+  // `meta` and `client` outlive this.
+  SealingKeys(Environment env, KeyringOptions options, meta::MetaService& meta,
+              rpc::Client& client);
+
+  KeyringProvider& files() { return files_; }  // the owner runs it, and passes it its messages
+  const Keyring& present() const { return files_.local().keys(); }
+  // Tries to get the key of a stored value into present().
+  Task<void> fetch_key_of(std::string stored, Instant deadline);
+
+  // These need feature::kSealedSecrets. current() creates the first key.
+  Task<Result<KeyringEntry>> current(Instant deadline);
+  Task<Result<void>> rotate(Instant deadline) { return add_key(false, deadline); }
+
+  Task<Result<SealingRecord>> fetch_record(Instant deadline);
+  // `change` runs again after a concurrent change.
+  using Change = std::function<void(SealingRecord&)>;
+  Task<Result<void>> change_record(Change change, Instant deadline);
+  // The ids of the record that no reachable node has.
+  Task<Result<std::vector<std::string>>> fetch_missing(Instant deadline);
+
+ private:
+  Task<Result<void>> add_key(bool is_first, Instant deadline);
+  Task<Result<std::vector<std::string>>> fetch_ids(Instant deadline);
+
+  Environment env_;
+  meta::MetaService& meta_;
+  KeyringProvider files_;
+  Semaphore creation_lock_;
+  std::optional<KeyringEntry> unused_key_;  // so that failed attempts do not fill the files
+};
+
+// Unavailable, with the remedies. It names no record, because S3 clients can see it.
+Error unreadable_secrets(const Error& cause);
+
+}  // namespace predastore::kms
