@@ -32,6 +32,8 @@ namespace predastore::s3 {
 
 class Authorizer;
 class FeedReaders;
+class PacedExchange;
+class RateLimiter;
 struct PageRead;
 
 // What every operation works on; all of it outlives the gateway.
@@ -92,6 +94,8 @@ struct Call {
   std::string created_version_id{};           // for the logs
   const PageRead* page = nullptr;             // set if a website reads the object
   const FeedReaders* feed_readers = nullptr;  // of the node
+  RateLimiter* rate_limiter = nullptr;        // likewise
+  PacedExchange* pacing = nullptr;
 
   meta::BucketService& buckets() const { return services.buckets; }
   object::ObjectStore& objects() const { return services.objects; }

@@ -419,6 +419,8 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
             common_headers(trace)};
   call.page = trace.page;
   call.feed_readers = options_.feed_readers.get();
+  call.rate_limiter = options_.rate_limiter.get();
+  call.pacing = &*trace.exchange;
   note_work(operation.name);
   S3Result<Reply> outcome = co_await operation.handler(call);
   if (operation.level == Level::bucket &&

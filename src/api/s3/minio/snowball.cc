@@ -19,6 +19,7 @@
 #include "s3/error_translation.h"
 #include "s3/minio/tar_decoder.h"
 #include "s3/operations/operations.h"
+#include "s3/throttling/paced_exchange.h"
 #include "s3/time_slice.h"
 #include "s3wire/names.h"
 
@@ -35,7 +36,8 @@ constexpr std::size_t kArchiveKeysMaxBytes = std::size_t{1}
 class TarReader final : public object::BodySource {
  public:
   explicit TarReader(Call& call)
-      : body_(call, kPutSizeMaxBytes),
+      : call_(call),
+        body_(call, kPutSizeMaxBytes),
         clock_(call.services.env.clock),
         deadline_(clock_.now() + kArchiveTimeMax),
         slice_(clock_) {}
@@ -45,6 +47,12 @@ class TarReader final : public object::BodySource {
     PREDA_ASSERT(unread_bytes_ == 0);
     PREDA_CO_TRY(TarEvent event, co_await next_event());
     unread_bytes_ = size_bytes_ = event.size_bytes;
+    // The request itself has paid for the first member.
+    if (event.kind != TarEvent::Kind::end && ++member_count_ > 1) {
+      const Instant due =
+          call_.rate_limiter->reserve_request(call_.permit.identity(), clock_.now());
+      co_await call_.pacing->delay_until(due);
+    }
     co_return event;
   }
 
@@ -75,11 +83,12 @@ class TarReader final : public object::BodySource {
     while (true) {
       if (slice_.is_over()) co_await slice_.pause();
       PREDA_CO_TRY(TarEvent event, decoder_.next());
-      if (event.kind == TarEvent::Kind::progress) continue;
-      if (event.kind != TarEvent::Kind::needs_piece) co_return event;
+      co_await pace_extraction();
       if (clock_.now() > deadline_)
         co_return S3Error{S3Code::RequestTimeout,
                           "The archive took more than 15 minutes. Split it."};
+      if (event.kind == TarEvent::Kind::progress) continue;
+      if (event.kind != TarEvent::Kind::needs_piece) co_return event;
       Result<Buffer> piece = co_await body_.read(kArchivePieceBytes);
       if (!piece) co_return body_.explain(piece.error(), ErrorContext::write);
       md5_.update(piece->bytes());
@@ -87,6 +96,16 @@ class TarReader final : public object::BodySource {
     }
   }
 
+  // The exchange has paced the body. This adds the bytes that decompression has gained.
+  Task<void> pace_extraction() {
+    const std::uint64_t paced_bytes = call_.bytes_in + gained_bytes_;
+    if (decoder_.decompressed_bytes() <= paced_bytes) co_return;
+    const std::uint64_t due_bytes = decoder_.decompressed_bytes() - paced_bytes;
+    gained_bytes_ += due_bytes;
+    co_await call_.pacing->wait_for(due_bytes);
+  }
+
+  Call& call_;
   LimitedBody body_;
   Clock& clock_;
   Instant deadline_;
@@ -96,6 +115,8 @@ class TarReader final : public object::BodySource {
   Buffer ready_;
   std::uint64_t size_bytes_ = 0;
   std::uint64_t unread_bytes_ = 0;
+  std::uint64_t gained_bytes_ = 0;
+  std::uint32_t member_count_ = 0;
   std::optional<S3Error> failure_;
 };
 

@@ -14,6 +14,8 @@ namespace {
 // archive = { [extension...] header data } [zeros]; each part is padded to a block.
 constexpr std::size_t kTarBlockBytes = 512;
 constexpr std::size_t kTarExtensionMaxBytes = std::size_t{64} << 10;
+constexpr std::uint64_t kTarFillerMaxBytes = 4 << 20;  // enough for `tar --blocking-factor 8192`
+constexpr std::uint64_t kTarFillerPerMemberBytes = 8 << 10;
 constexpr std::size_t kTarTypeOffset = 156;
 
 std::string_view until_nul(std::string_view text) { return text.substr(0, text.find('\0')); }
@@ -89,6 +91,7 @@ S3Result<TarEvent> TarDecoder::next() {
   }
   padding_bytes_ -= take(padding_bytes_).size();
   if (has_end_marker_) {
+    PREDA_CHECK(count_filler(ready_.size()));
     if (is_all_zeros(take(ready_.size()).text())) return TarEvent{};
     return invalid_archive("data follows the end marker");
   }
@@ -106,6 +109,13 @@ Buffer TarDecoder::take(std::uint64_t max_bytes) {
   Buffer taken = ready_.slice(0, std::min<std::uint64_t>(max_bytes, ready_.size()));
   ready_ = ready_.slice(taken.size());
   return taken;
+}
+
+// Filler compresses a thousandfold and stores nothing, so no quota limits its cost.
+S3Result<void> TarDecoder::count_filler(std::uint64_t size_bytes) {
+  filler_bytes_ += size_bytes;
+  if (filler_bytes_ <= kTarFillerMaxBytes + members_ * kTarFillerPerMemberBytes) return {};
+  return invalid_archive("it has more than 4 MiB of padding and extended headers");
 }
 
 // As in GNU tar, the end marker is optional.
@@ -128,6 +138,7 @@ S3Result<TarEvent> TarDecoder::read_header(std::string_view block) {
   if (type != 'x' && type != 'g' && type != 'L' && type != 'K')
     return begin_member(block, std::exchange(next_size_bytes_, std::nullopt).value_or(*size));
   if (*size > kTarExtensionMaxBytes) return invalid_archive("an extended header exceeds 64 KiB");
+  PREDA_CHECK(count_filler(kTarBlockBytes + *size));
   extension_type_ = type;
   extension_bytes_ = *size;
   if (type != 'g') expects_member_ = true;

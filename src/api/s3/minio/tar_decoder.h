@@ -37,9 +37,11 @@ class TarDecoder {
   void add(Buffer piece) { input_.add(std::move(piece)); }
   // Do not call it again after an error.
   S3Result<TarEvent> next();
+  std::uint64_t decompressed_bytes() const { return total_bytes_; }
 
  private:
   Buffer take(std::uint64_t max_bytes);
+  S3Result<void> count_filler(std::uint64_t size_bytes);
   S3Result<TarEvent> finish() const;
   S3Result<TarEvent> read_header(std::string_view block);
   S3Result<TarEvent> begin_member(std::string_view block, std::uint64_t size_bytes);
@@ -56,6 +58,7 @@ class TarDecoder {
   std::uint64_t data_bytes_ = 0;  // left of the current file
   std::uint64_t padding_bytes_ = 0;
   std::uint64_t total_bytes_ = 0;
+  std::uint64_t filler_bytes_ = 0;  // extensions, and zeros after the end marker
   std::uint32_t members_ = 0;
   bool expects_member_ = false;
   bool has_end_marker_ = false;

@@ -35,8 +35,11 @@ Task<Result<void>> PacedExchange::write_slices(BufferChain chain) {
 
 Task<void> PacedExchange::wait_for(std::size_t size_bytes) {
   const Instant now = clock_.now();
-  const Instant due = bandwidth_->reserve(size_bytes, now);
-  if (due <= now) co_return;
+  return delay_until(bandwidth_ == nullptr ? now : bandwidth_->reserve(size_bytes, now));
+}
+
+Task<void> PacedExchange::delay_until(Instant due) {
+  if (due <= clock_.now()) co_return;
   if (on_delay_) std::exchange(on_delay_, nullptr)();
   co_await sleep_until(clock_, due);
 }

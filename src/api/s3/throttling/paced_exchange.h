@@ -23,6 +23,10 @@ class PacedExchange final : public http::Exchange, private http::BodyReader {
     on_delay_ = std::move(on_delay);
   }
 
+  // Takes bytes from the bandwidth limit, if there is one.
+  Task<void> wait_for(std::size_t size_bytes);
+  Task<void> delay_until(Instant due);
+
   // `on_bytes` receives the body bytes of both directions, in steps of at least 64 KiB.
   void report_bytes(std::function<void(std::uint64_t)> on_bytes) {
     on_bytes_ = std::move(on_bytes);
@@ -59,7 +63,6 @@ class PacedExchange final : public http::Exchange, private http::BodyReader {
   bool is_at_end() const override { return inner_.body().is_at_end(); }
 
   Task<Result<void>> write_slices(BufferChain chain);
-  Task<void> wait_for(std::size_t size_bytes);
   std::size_t slice_bytes() const;
   void count(std::size_t size_bytes);
 

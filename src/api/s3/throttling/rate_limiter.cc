@@ -45,6 +45,14 @@ S3Result<RateLimiter::Bandwidth> RateLimiter::admit(const access::Identity& call
   return is_paced ? usage.bytes : nullptr;
 }
 
+Instant RateLimiter::reserve_request(const access::Identity& caller, Instant now) {
+  if (caller.rate_limit.requests_per_second == 0) return now;
+  const std::lock_guard lock(mutex_);
+  RateBucket& requests = usage_[caller.unique_id].requests;
+  requests.set_rate(caller.rate_limit.requests_per_second);
+  return requests.reserve(1, now);
+}
+
 void RateLimiter::prune(Instant now) {
   prune_at_ = now + 1min;
   std::erase_if(usage_, [now](const auto& entry) {

@@ -49,6 +49,8 @@ class RateLimiter {
   // Counts one request, or returns SlowDown. A transfer holds the result, which is null without a
   // bandwidth limit, until it ends.
   S3Result<Bandwidth> admit(const access::Identity& caller, bool is_transfer, Instant now);
+  // Counts further work of an admitted request as one request. Returns when it may start.
+  Instant reserve_request(const access::Identity& caller, Instant now);
   std::uint64_t rejected_count() const { return rejected_count_; }
 
  private:

@@ -75,5 +75,15 @@ TEST_F(RateLimits, both_directions_share_the_bandwidth) {
   EXPECT_EQ(released_turns, 1);
 }
 
+TEST(ArchiveMembers, share_the_request_limit_and_wait_for_it) {
+  RateLimiter limiter;
+  const access::Identity caller{.unique_id = "user", .rate_limit = {10, 0}};
+  const Instant now = Instant{} + 1h;
+  for (int i = 0; i < 29; ++i) limiter.reserve_request(caller, now);
+  EXPECT_EQ(limiter.reserve_request(caller, now), now + 2s);
+  EXPECT_FALSE(limiter.admit(caller, false, now + 2s));
+  EXPECT_EQ(limiter.reserve_request(access::Identity{}, now), now);
+}
+
 }  // namespace
 }  // namespace predastore::s3
