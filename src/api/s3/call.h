@@ -21,6 +21,9 @@
 #include "s3wire/error_table.h"
 #include "s3wire/query.h"
 
+namespace predastore::access {
+class AccountUsage;
+}
 namespace predastore::kms {
 class KeyService;
 }
@@ -91,10 +94,11 @@ struct Call {
   std::string log_detail{};                     // why a streamed answer broke off
   std::optional<std::uint64_t> object_bytes{};  // the whole size of the object
   std::vector<AlsoDone> also_done{};
-  std::string created_version_id{};           // for the logs
-  const PageRead* page = nullptr;             // set if a website reads the object
-  const FeedReaders* feed_readers = nullptr;  // of the node
-  RateLimiter* rate_limiter = nullptr;        // likewise
+  std::string created_version_id{};               // for the logs
+  const PageRead* page = nullptr;                 // set if a website reads the object
+  const FeedReaders* feed_readers = nullptr;      // of the node
+  RateLimiter* rate_limiter = nullptr;            // likewise
+  access::AccountUsage* account_usage = nullptr;  // likewise
   PacedExchange* pacing = nullptr;
 
   meta::BucketService& buckets() const { return services.buckets; }

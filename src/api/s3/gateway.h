@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/bucket/account_usage.h"
 #include "http/server.h"
 #include "lifecycle/rules_cache.h"
 #include "s3/auth/authenticate.h"
@@ -83,6 +84,7 @@ struct GatewayOptions {
   std::shared_ptr<access::BucketCache::Changes> bucket_changes =
       std::make_shared<access::BucketCache::Changes>();
   std::shared_ptr<RateLimiter> rate_limiter = std::make_shared<RateLimiter>();  // of the node
+  std::shared_ptr<access::AccountUsage> account_usage = std::make_shared<access::AccountUsage>();
   std::shared_ptr<FeedReaders> feed_readers = std::make_shared<FeedReaders>();  // of the node
   AccessLog* access_log = nullptr;  // outlives the gateway; null: none is kept
   // Replaces the options of the same names, and outlives the gateway. May be null.

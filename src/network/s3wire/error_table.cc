@@ -158,7 +158,7 @@ constexpr auto kTable = std::to_array<S3CodeInfo>({
      "The bucket you are attempting to access must be addressed using the specified endpoint."},
     {PreconditionFailed, "PreconditionFailed", 412,
      "At least one of the pre-conditions you specified did not hold"},
-    {QuotaExceeded, "QuotaExceeded", 403, "The quota of the bucket is exceeded."},
+    {QuotaExceeded, "QuotaExceeded", 403, "The quota of the bucket or its account is exceeded."},
     {ReplicationConfigurationNotFoundError, "ReplicationConfigurationNotFoundError", 404,
      "The replication configuration was not found"},
     {RequestHeaderSectionTooLarge, "RequestHeaderSectionTooLarge", 400,

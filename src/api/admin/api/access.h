@@ -9,8 +9,18 @@ struct Account {
   std::string id{};  // 12 digits.
   std::string name{};
   std::string canonical_id{};  // Identifies the account in ACLs.
+  bool enabled = true;
+  std::uint64_t quota_bytes = 0;              // For all its buckets together; 0 is unlimited.
+  std::optional<std::uint64_t> used_bytes{};  // As the quota counts them. Only in lists.
 };
-BOOST_DESCRIBE_STRUCT(Account, (), (id, name, canonical_id))
+BOOST_DESCRIBE_STRUCT(Account, (), (id, name, canonical_id, enabled, quota_bytes, used_bytes))
+
+// A field that is present replaces the stored value.
+struct AccountSettings {
+  std::optional<bool> enabled{};  // False suspends its identities and all access to its buckets.
+  std::optional<std::string> quota{};  // Such as 10GiB, or `none`. Existing objects are kept.
+};
+BOOST_DESCRIBE_STRUCT(AccountSettings, (), (enabled, quota))
 
 struct AccountList {
   std::vector<Account> accounts{};  // Sorted by id.
@@ -176,6 +186,7 @@ inline constexpr std::size_t kManifestMaxBytes = std::size_t{2} << 20;  // as JS
 
 inline constexpr Endpoint<Empty, AccountList> kListAccounts{"GET", "/v1/accounts"};
 inline constexpr Endpoint<CreateAccount, AccountWithKey> kCreateAccount{"POST", "/v1/accounts"};
+inline constexpr Endpoint<AccountSettings, Empty> kSetAccount{"POST", "/v1/accounts/{account}"};
 inline constexpr Endpoint<Empty, Empty> kRemoveAccount{"DELETE", "/v1/accounts/{account}"};
 inline constexpr Endpoint<Manifest, AppliedChanges> kApply{"POST", "/v1/accounts/{account}/apply"};
 inline constexpr Endpoint<Explain, Explanation> kExplain{"POST", "/v1/accounts/{account}/explain"};

@@ -1,22 +1,28 @@
 #include "access/rules/accounts.h"
 
+#include "access/bucket/account_usage.h"
+#include "access/bucket/bucket_access.h"
 #include "access/rules/keys.h"
 #include "admin/access/apply.h"
 #include "admin/access/explain.h"
 #include "admin/access/requests.h"
+#include "base/text.h"
 
 namespace predastore::admin {
 namespace {
 
 api::Account account_body(const access::Account& account) {
-  return {account.id, account.name, account.canonical_id};
+  return {account.id, account.name, account.canonical_id, !account.is_disabled,
+          account.quota_bytes};
 }
 
 Task<Result<api::AccountList>> list_accounts(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  PREDA_CO_TRY(auto bytes, co_await access::fetch_account_bytes(&call.meta, call.deadline()));
   api::AccountList list;
   for (const access::Record* record : state->list(access::records::kAccounts))
-    list.accounts.push_back(account_body(record->account));
+    list.accounts.emplace_back(account_body(record->account)).used_bytes =
+        bytes[access::bucket_owner_name(*state, record->account.id)];
   co_return list;
 }
 
@@ -32,6 +38,21 @@ Task<Result<api::AccountWithKey>> add_account(const Call& call, api::CreateAccou
   };
   PREDA_CO_CHECK(co_await edit_identities(call, std::move(edit)));
   co_return created;
+}
+
+Task<Result<void>> set_account(const Call& call, api::AccountSettings request) {
+  access::AccountLimits limits;
+  if (request.enabled.has_value()) limits.is_disabled = !*request.enabled;
+  if (request.quota) {
+    limits.quota_bytes = parse_size(*request.quota).value_or(0);
+    if (*limits.quota_bytes == 0 && *request.quota != "none")
+      co_return make_error(ErrorCode::InvalidArgument,
+                           "\"quota\" must be a size such as 10GiB, or none");
+  }
+  access::Edit edit = [&](access::Transaction& transaction) {
+    return access::set_account_limits(transaction, call.parameters[0], limits);
+  };
+  co_return co_await edit_identities(call, std::move(edit));
 }
 
 Task<Result<void>> remove_account(const Call& call) {
@@ -66,6 +87,10 @@ std::span<const Route> account_routes() {
           api::kCreateAccount, Audience::operators, "predastore:CreateAccount",
           "Create an account and a key for its root user.",
           {.feature = feature::kAccessControl, .status = 201, .sessions = Sessions::root}),
+      route<set_account>(
+          api::kSetAccount, Audience::operators, "predastore:SetAccount",
+          "Disable or enable an account, or change its quota.",
+          {.feature = feature::kAccountLimits, .status = 204, .sessions = Sessions::root}),
       route<remove_account>(api::kRemoveAccount, Audience::operators, "predastore:RemoveAccount",
                             "Remove an empty account and its root keys.", kAccessChange),
       route<apply_to_account>(

@@ -132,6 +132,7 @@ Result<const Record*> authorize_role(Call& call, pb::SessionToken& session) {
 
   const std::string_view account = access::account_of_arn(arn);
   auto role = access::get_entity_by_arn(call.state, Entity::ROLE, account, arn);
+  if (call.state.is_account_disabled(account)) role = access::not_found("role", arn);
   const policy::Policy trusts_nobody{.kind = policy::PolicyKind::trust};
   const access::Resource resource{
       .arn = arn, .account = account, .policy = role ? (*role)->document.get() : &trusts_nobody};

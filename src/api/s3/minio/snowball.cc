@@ -19,6 +19,7 @@
 #include "s3/error_translation.h"
 #include "s3/minio/tar_decoder.h"
 #include "s3/operations/operations.h"
+#include "s3/throttling/account_quota.h"
 #include "s3/throttling/paced_exchange.h"
 #include "s3/time_slice.h"
 #include "s3wire/names.h"
@@ -145,7 +146,7 @@ struct ArchiveMember {
 
 class Extraction {
  public:
-  explicit Extraction(Call& call) : call_(call), reader_(call) {}
+  explicit Extraction(Call& call) : call_(call), reader_(call), quota_(quota_hold_of(call)) {}
 
   Task<S3Result<Reply>> run() {
     PREDA_CO_CHECK(co_await read_options());
@@ -195,8 +196,10 @@ class Extraction {
     std::uint64_t total_bytes = 0;
     while (true) {
       PREDA_CO_TRY(const TarEvent entry, co_await reader_.next_member());
-      if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
       total_bytes += entry.size_bytes;
+      PREDA_CO_CHECK(
+          as_s3(co_await quota_.resize(total_bytes, call_.deadline()), ErrorContext::write));
+      if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
       if (context.bucket.quota_bytes != 0 && total_bytes > context.bucket.quota_bytes)
         co_return reader_.explain(make_error(Reason::quota_exceeded));
       std::string key = prefix_ + entry.path;
@@ -283,6 +286,7 @@ class Extraction {
 
   Call& call_;
   TarReader reader_;
+  access::QuotaHold quota_;
   std::map<std::string, std::string> headers_;
   ObjectLock lock_;
   std::string prefix_;

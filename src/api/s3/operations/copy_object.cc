@@ -11,6 +11,7 @@
 #include "s3/operations/write_condition.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
+#include "s3/throttling/account_quota.h"
 #include "s3wire/checksums.h"
 #include "s3wire/dates.h"
 #include "s3wire/encryption/headers.h"
@@ -112,7 +113,7 @@ Task<S3Result<Reply>> copy_object(Call& call) {
   put.body = &body;
   body.start();
   SlowAnswer answer{call, std::move(known)};
-  Result<ObjectRecord> stored = co_await answer.wait_for(call.objects().put(std::move(put)));
+  Result<ObjectRecord> stored = co_await answer.wait_for(put_within_quota(call, std::move(put)));
   co_await body.stop();
   S3Result<Reply> outcome = S3Code::InternalError;
   if (stored) {

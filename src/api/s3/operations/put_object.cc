@@ -5,6 +5,7 @@
 #include "s3/minio/snowball.h"
 #include "s3/operations/operations.h"
 #include "s3/operations/write_condition.h"
+#include "s3/throttling/account_quota.h"
 #include "s3wire/checksums.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/object_headers.h"
@@ -35,7 +36,7 @@ Task<S3Result<ObjectRecord>> store_body(Call& call) {
   put.precondition = condition.precondition();
   put.lock = lock;
   put.body = &body;
-  Result<ObjectRecord> stored = co_await call.objects().put(std::move(put));
+  Result<ObjectRecord> stored = co_await put_within_quota(call, std::move(put));
   if (!stored) co_return condition.explain(body.explain(stored.error(), ErrorContext::write));
   call.object_bytes = stored->size_bytes;
   co_return *std::move(stored);

@@ -3,6 +3,7 @@
 #include "s3/auth/checksum.h"
 #include "s3/encryption/data_keys.h"
 #include "s3/operations/operations.h"
+#include "s3/throttling/account_quota.h"
 #include "s3wire/checksums.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/object_headers.h"
@@ -81,7 +82,7 @@ Task<S3Result<Reply>> upload_part(Call& call) {
   PREDA_CO_TRY(put.data_key, co_await upload_data_key(call, upload.encryption));
   put.body = is_lacking ? static_cast<object::BodySource*>(&summed) : &body;
   put.is_wanted = call.still_wanted();
-  Result<meta::PartRecord> stored = co_await call.objects().put_part(std::move(put));
+  Result<meta::PartRecord> stored = co_await put_within_quota(call, std::move(put));
   if (!stored) co_return body.explain(stored.error(), ErrorContext::write);
 
   call.object_bytes = stored->part.size_bytes;

@@ -8,6 +8,7 @@
 #include "s3/operations/operations.h"
 #include "s3/read_plan.h"
 #include "s3/slow_answer.h"
+#include "s3/throttling/account_quota.h"
 #include "s3wire/checksums.h"
 #include "s3wire/dates.h"
 #include "s3wire/encryption/headers.h"
@@ -79,7 +80,7 @@ Task<S3Result<Reply>> upload_part_copy(Call& call) {
   known.add(encryption_headers(upload.encryption, call.headers()));
   SlowAnswer answer{call, std::move(known)};
   Result<meta::PartRecord> stored =
-      co_await answer.wait_for(call.objects().put_part(std::move(put)));
+      co_await answer.wait_for(put_within_quota(call, std::move(put)));
   co_await body.stop();
   S3Result<Reply> outcome = S3Code::InternalError;
   if (stored)

@@ -1,8 +1,10 @@
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
 #include "cli/access/policy_warnings.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
 
@@ -21,9 +23,33 @@ int account_create(const AccessArguments& given, const std::string& id) {
 }
 
 void print_accounts(const api::AccountList& list) {
-  Table table{"ID", "NAME", "CANONICAL ID"};
-  for (const api::Account& each : list.accounts) table.add(each.id, each.name, each.canonical_id);
+  Table table{"ID", "NAME", "CANONICAL ID", "STATE", numeric("SIZE"), numeric("QUOTA")};
+  for (const api::Account& each : list.accounts)
+    table.add(each.id, each.name, each.canonical_id, each.enabled ? "enabled" : "disabled",
+              each.used_bytes ? size_text(*each.used_bytes) : "-",
+              each.quota_bytes > 0 ? size_text(each.quota_bytes) : "none");
   table.print();
+}
+
+int account_set(const AccessArguments& given, const api::AccountSettings& request,
+                const char* done) {
+  return given.confirm(call_cluster(given.cluster, api::kSetAccount, {given.name}, request),
+                       fmt::format("{} account {}", done, given.name));
+}
+
+void add_account_limit_commands(Command& accounts) {
+  AccessCommand set{accounts, "set", "Change an account's quota"};
+  auto& request = set.state<api::AccountSettings>();
+  set.named("The account's name or id").runs(account_set, request, "updated");
+  set.value("--quota", request.quota,
+            "Limit the total size of its buckets: a size such as 10GB or 1.5TiB, or none")
+      .required();
+  AccessCommand{accounts, "disable", "Suspend an account's identities and buckets"}
+      .named("The account's name or id")
+      .runs(account_set, accounts.state(api::AccountSettings{.enabled = false}), "disabled");
+  AccessCommand{accounts, "enable", "Enable a disabled account"}
+      .named("The account's name or id")
+      .runs(account_set, accounts.state(api::AccountSettings{.enabled = true}), "enabled");
 }
 
 int account_remove(const AccessArguments& given) {
@@ -58,6 +84,7 @@ void add_access_commands(Command& root) {
   create.runs(account_create, create.text("--id", "Use this 12-digit id (default: random)"));
   create["--id"].non_empty();
   AccessCommand{accounts, "ls", "List the accounts"}.sends(api::kListAccounts, print_accounts);
+  add_account_limit_commands(accounts);
   AccessCommand{accounts, "rm", "Remove an empty account and its root keys"}
       .named("The account's name or id")
       .runs(account_remove);
@@ -66,6 +93,9 @@ void add_access_commands(Command& root) {
       "EXAMPLES\n"
       "    predastore account create research\n"
       "    predastore account ls\n"
+      "    predastore account set research --quota 2TiB\n"
+      "    predastore account disable research\n"
+      "    predastore account enable research\n"
       "    predastore account rm research");
 
   AccessCommand apply{root, "apply",

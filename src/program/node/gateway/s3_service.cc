@@ -115,6 +115,7 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   gateway.on_transfer = std::bind_front(&ActivityHooks::on_transfer, activity);
   gateway.on_decided = options.audit;
   gateway.rate_limiter = rate_limiter_;
+  gateway.account_usage = account_usage_;
   gateway.feed_readers = feed_readers_;
   gateway.query_service = iam::make_service(services.env, identities, provider_keys_);
   gateway.minio_admin_service = minio_admin::make_service(

@@ -86,6 +86,7 @@ class S3Service {
   std::shared_ptr<access::BucketCache::Changes> bucket_changes_ =
       std::make_shared<access::BucketCache::Changes>();
   std::shared_ptr<s3::RateLimiter> rate_limiter_;
+  std::shared_ptr<access::AccountUsage> account_usage_ = std::make_shared<access::AccountUsage>();
   std::shared_ptr<s3::FeedReaders> feed_readers_;
   std::optional<http::ServerOptions> website_;
   std::unique_ptr<S3Loop> own_;

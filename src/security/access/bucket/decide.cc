@@ -92,6 +92,9 @@ policy::Decision decide(const AccessState& state, const Identity& identity,
   if (const auto decided = decide_for_standby(state, identity, request, context)) return *decided;
   const BucketAccess& bucket = request.bucket;
   const std::string& account = bucket.account(state);
+  if (identity.account.is_disabled ||
+      (bucket.owner != kFirstAccountOwner && state.is_account_disabled(account)))
+    return {policy::Decision::Reason::account_disabled};
   const std::string& owner = request.object != nullptr && request.uses_object_acl()
                                  ? bucket.object_account(state, *request.object)
                                  : account;

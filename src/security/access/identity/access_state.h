@@ -19,6 +19,8 @@ struct Account {
   std::string name{};
   std::string canonical_id{};
   std::string public_access_block{};  // S3's document; empty: none
+  bool is_disabled = false;
+  std::uint64_t quota_bytes = 0;  // of all its buckets; 0: unlimited
 };
 
 struct AccessOptions {
@@ -44,6 +46,10 @@ class AccessState {
   // The id "root", which owns the buckets of earlier feature levels, selects the first account.
   const Account* find_account(std::string_view id) const;
   const Account* find_account_by_canonical_id(std::string_view canonical_id) const;
+  bool is_account_disabled(std::string_view id) const {
+    const Account* account = find_account(id);
+    return account != nullptr && account->is_disabled;
+  }
   // The unique id of the user or role with this ARN.
   std::optional<std::string> principal_id(std::string_view arn) const;
 

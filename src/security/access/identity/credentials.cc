@@ -39,6 +39,7 @@ const Record* find_usable_key(const AccessState& state, const std::string& id,
                               std::int64_t now_ms) {
   const Record* record = state.find(std::string{records::kKeys} + id);
   if (record == nullptr || !record->key().is_enabled()) return nullptr;
+  if (state.is_account_disabled(record->key().account())) return nullptr;
   return has_expired(record->key().expires_ms(), now_ms) ? nullptr : record;
 }
 

@@ -79,8 +79,9 @@ RecordPtr compile_record(pb::AccessRecord stored) {
     compile_entity(*record);
   } else if (record->stored.has_account()) {
     const pb::Account& account = record->stored.account();
-    record->account = {account.id(), account.name(), account.canonical_id(),
-                       account.public_access_block()};
+    record->account = {account.id(),           account.name(),
+                       account.canonical_id(), account.public_access_block(),
+                       account.is_disabled(),  account.quota_bytes()};
   } else if (!record->key().policy().empty()) {
     record->document = compile_or_deny(*record, record->key().policy(), {.name = record->name});
   }

@@ -26,6 +26,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "PromoteStandby", "PutNode", "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy",
     "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResetStorageClass", "RetireMasterKey",
     "RevertRing", "RevokeCertificate", "RevokeSessions", "RotateKey", "RotateMasterKey",
+    "SetAccount",
     "SetBackupSchedule", "SetCluster", "SetGroup", "SetHealRate", "SetImportLimits", "SetJobRate",
     "SetLifecycleDay", "SetMaintenance", "SetPolicy", "SetReplicationRate", "SetStandbyLimits",
     "SetStorageClass", "SetTarget", "SetUser", "ShowRing", "StageRing", "StartImport", "StartJob",

@@ -215,6 +215,7 @@ std::string Decision::explain() const {
     case Reason::outside_boundary: return "the permissions boundary does not allow the action";
     case Reason::outside_key_policy: return "the access key's policy does not allow the action";
     case Reason::outside_session_policy: return "no session policy allows the action";
+    case Reason::account_disabled: return "the account is disabled";
     case Reason::too_complex: return "matching the wildcards of the policies took too many steps";
   }
   return {};

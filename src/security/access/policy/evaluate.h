@@ -60,6 +60,7 @@ struct Decision {
     outside_key_policy,
     outside_session_policy,
     too_complex,
+    account_disabled,
   };
 
   Reason reason = Reason::no_identity_policy;

@@ -69,6 +69,23 @@ Result<void> delete_account(Transaction& transaction, std::string_view id_or_nam
   return {};
 }
 
+Result<void> set_account_limits(Transaction& transaction, std::string_view id_or_name,
+                                AccountLimits limits) {
+  const AccessState& state = transaction.state();
+  if (state.feature_level() < feature::kAccountLimits)
+    return make_error(ErrorCode::Unsupported, "account limits require feature level 21");
+  PREDA_TRY(const Record* record, get_account(state, id_or_name));
+  if (limits.is_disabled == true && record->account.id == state.first_account().id)
+    return make_error(ErrorCode::Conflict,
+                      "cannot disable the cluster's first account. Disable its keys instead");
+  pb::AccessRecord stored = record->stored;
+  if (limits.is_disabled.has_value())
+    stored.mutable_account()->set_is_disabled(*limits.is_disabled);
+  if (limits.quota_bytes) stored.mutable_account()->set_quota_bytes(*limits.quota_bytes);
+  PREDA_CHECK(transaction.put(std::move(stored)));
+  return {};
+}
+
 Result<void> set_public_access_block(Transaction& transaction, std::string_view account,
                                      const std::string& document) {
   PREDA_TRY(const Record* record, get_account(transaction.state(), account));

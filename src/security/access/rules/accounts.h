@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,15 @@ Result<const Record*> create_account(Transaction& transaction, const std::string
 // Also deletes the keys of its root user. Conflict for the first account, and while it has
 // entities. The caller checks that it owns no bucket.
 Result<void> delete_account(Transaction& transaction, std::string_view id_or_name);
+
+// Nullopt keeps the stored value.
+struct AccountLimits {
+  std::optional<bool> is_disabled{};
+  std::optional<std::uint64_t> quota_bytes{};
+};
+// The first account cannot be disabled.
+Result<void> set_account_limits(Transaction& transaction, std::string_view id_or_name,
+                                AccountLimits limits);
 
 // An empty document deletes the block.
 Result<void> set_public_access_block(Transaction& transaction, std::string_view account,
