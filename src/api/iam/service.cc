@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "access/identity/credentials.h"
 #include "access/identity/session_token.h"
 #include "base/reason.h"
 #include "env/call_on.h"
@@ -179,6 +180,10 @@ class RequestRun {
     if (web_identity_) federated.arn = web_identity_->provider_arn;
     const access::Identity& caller = web_identity_ ? federated : *request_.identity;
     const access::AccessState& state = transaction == nullptr ? *state_ : transaction->state();
+    // The identity can be a second old, which must not suffice to undo its own revocation.
+    if (transaction != nullptr &&
+        !access::is_chain_valid(state, access::chain_of(caller), now_ms()))
+      return make_error(ErrorCode::Unauthorized, "the credentials were revoked");
     outcome_ = Outcome{};
     outcome_.xml.open(fmt::format("{}Response", action_->name), api_.xmlns())
         .open(fmt::format("{}Result", action_->name));

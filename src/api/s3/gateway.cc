@@ -421,7 +421,7 @@ Task<S3Result<Reply>> Gateway::run(const AccessRequest& request, Permit& permit,
   call.feed_readers = options_.feed_readers.get();
   call.rate_limiter = options_.rate_limiter.get();
   call.account_usage = options_.account_usage.get();
-  call.pacing = &*trace.exchange;
+  call.pacing = trace.exchange;
   note_work(operation.name);
   S3Result<Reply> outcome = co_await operation.handler(call);
   if (operation.level == Level::bucket &&

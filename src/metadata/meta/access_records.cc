@@ -44,9 +44,18 @@ std::string name_of(const pb::AccessRecord& record) {
       return entity_name(entity.kind(), entity.account(), entity.name());
     case pb::AccessRecord::kKey: return std::string{kKeys} + record.key().id();
     case pb::AccessRecord::kTokenKey: return token_key_name(record.token_key().id());
+    case pb::AccessRecord::kRevoked:
+      return fmt::format("{}{}/{:016x}", kRevokedSecrets, record.revoked().key(),
+                         record.revoked().id());
     case pb::AccessRecord::BODY_NOT_SET: break;
   }
   return {};
+}
+
+void remove_level_21_fields(pb::AccessRecord& record) {
+  if (record.has_key()) record.mutable_key()->clear_origin();
+  if (record.has_account()) record.mutable_account()->clear_quota_bytes();
+  record.clear_revoked();
 }
 
 std::string aws_policy_id(std::string_view name) { return fmt::format("ANPA_{}", name); }

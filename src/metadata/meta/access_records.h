@@ -18,6 +18,8 @@ inline constexpr std::string_view kOptions = "options";
 inline constexpr std::string_view kAccounts = "account/";
 inline constexpr std::string_view kKeys = "key/";
 inline constexpr std::string_view kTokenKeys = "token/";
+inline constexpr std::string_view kRevokedSecrets = "revoked/";
+inline constexpr std::size_t kRevokedSecretBytes = 64;
 
 // As in ARNs: "user", "group", "role", "policy" or "oidc-provider".
 std::string_view kind_name(pb::Entity::Kind kind);
@@ -26,6 +28,10 @@ std::string entity_name(pb::Entity::Kind kind, std::string_view account, std::st
 std::string token_key_name(std::uint64_t id);
 // Empty for a record of an unknown type.
 std::string name_of(const pb::AccessRecord& record);
+
+// For a standby below feature level 21, which omits records with unknown fields. Clears a record
+// that it must not get. A disabled account keeps its flag, so that its identities are omitted.
+void remove_level_21_fields(pb::AccessRecord& record);
 
 // The id of the managed policy arn:aws:iam::aws:policy/NAME.
 std::string aws_policy_id(std::string_view name);

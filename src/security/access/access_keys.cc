@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
+#include "access/rules/revoked_secrets.h"
 #include "meta/settings.h"
 
 namespace predastore::access {
@@ -77,6 +79,9 @@ Task<Result<void>> AccessKeys::create(AccessKey key, Instant deadline) {
 
 Task<Result<void>> AccessKeys::put(AccessKey key, Instant deadline) {
   Edit edit = [&](Transaction& transaction) -> Result<void> {
+    transaction.mark_as_declaration();
+    if (key.is_enabled && is_secret_revoked(transaction.state(), {key.id, key.secret.reveal()}))
+      return make_error(ErrorCode::Conflict, "the secret of access key " + key.id + " is revoked");
     const auto stored = get_key(transaction.state(), key.id);
     if (!stored) return create_root_key(transaction, key);
     // With MinIO's admin API, tenants and users choose the ids of their keys.
@@ -98,7 +103,9 @@ Task<Result<void>> AccessKeys::create_first(AccessKey key, Instant deadline) {
   PREDA_CO_TRY(const auto was_created, co_await marker.get(meta_, deadline, key.id));
   if (!was_created) {
     Edit edit = [&](Transaction& transaction) -> Result<void> {
-      if (get_key(transaction.state(), key.id)) return {};
+      if (get_key(transaction.state(), key.id) ||
+          is_secret_revoked(transaction.state(), {key.id, key.secret.reveal()}))
+        return {};
       return create_root_key(transaction, key);
     };
     PREDA_CO_CHECK(co_await store_.change(std::move(edit), deadline));
@@ -118,10 +125,12 @@ Task<Result<AccessKey>> AccessKeys::set_enabled(std::string id, bool is_enabled,
   co_return key;
 }
 
-Task<Result<AccessKey>> AccessKeys::rotate(std::string id, Instant deadline) {
+Task<Result<AccessKey>> AccessKeys::rotate(std::string id, Instant deadline,
+                                           const Identity* caller) {
   PREDA_CO_TRY(const AccessKey generated, make_access_key());
   AccessKey key;
   Edit edit = [&](Transaction& transaction) -> Result<void> {
+    if (caller != nullptr) transaction.set_key_origin(origin_of(transaction.state(), *caller));
     PREDA_TRY(key, modify_key(transaction, id, generated.secret, std::nullopt));
     return {};
   };

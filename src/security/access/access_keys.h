@@ -12,6 +12,8 @@
 
 namespace predastore::access {
 
+struct Identity;
+
 struct AccessKey {
   std::string id;         // 3..128 of A-Z a-z 0-9 _ . @ + -
   crypto::Secret secret;  // 8..256 bytes
@@ -39,14 +41,16 @@ class AccessKeys {
   // Creates a key of the first account that may use all of S3, and nothing else.
   Task<Result<void>> create(AccessKey key, Instant deadline);
   // Creates a root key of the first account. If the id exists, replaces its secret and state.
+  // This is a declaration: Conflict if the secret is revoked.
   Task<Result<void>> put(AccessKey key, Instant deadline);
   // Creates a root key once per id. Nodes call this at every start with the key in their
   // configuration, which must not undo a rotation or deletion.
   Task<Result<void>> create_first(AccessKey key, Instant deadline);
   // Returns the key without its secret.
   Task<Result<AccessKey>> set_enabled(std::string id, bool is_enabled, Instant deadline);
-  // Returns the key with its new secret.
-  Task<Result<AccessKey>> rotate(std::string id, Instant deadline);
+  // Returns the key with its new secret. A `caller` becomes its creator.
+  Task<Result<AccessKey>> rotate(std::string id, Instant deadline,
+                                 const Identity* caller = nullptr);
   Task<Result<void>> remove(std::string id, Instant deadline);
 
  private:

@@ -1,3 +1,5 @@
+#include "access/identity/credentials.h"
+#include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
 #include "iam/actions/handlers.h"
 #include "iam/actions/responses.h"
@@ -50,8 +52,12 @@ Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
     key.set_expires_ms(own->key().expires_ms());
     call.transaction->accept_ineffective_denials();
   }
-  if (caller.session != nullptr && !may_change_own_trust(call))
+  pb::KeyOrigin origin = access::origin_of(call.state, caller);
+  if (caller.session != nullptr && !may_change_own_trust(call)) {
     key.set_expires_ms(caller.expires_ms);
+    *origin.mutable_session() = access::chain_of(caller);
+  }
+  call.transaction->set_key_origin(std::move(origin));
   return {};
 }
 

@@ -25,16 +25,9 @@ constexpr access::NameRule kSessionName{2, 64};
 // A session depends on the key or provider at the start of its chain. It keeps the session policies
 // and claims of its parent, so that it cannot escape a restriction.
 pb::SessionToken session_from(const access::Identity& caller) {
-  pb::SessionToken session;
-  if (caller.session == nullptr) {
-    session.set_key(caller.access_key_id);
-    session.set_key_fingerprint(access::key_fingerprint(caller.secret.reveal()));
-    return session;
-  }
+  pb::SessionToken session = access::chain_of(caller);
+  if (caller.session == nullptr) return session;
   const pb::SessionToken& parent = *caller.session;
-  session.set_key(parent.key());
-  session.set_key_fingerprint(parent.key_fingerprint());
-  session.set_provider(parent.provider());
   session.set_subject(parent.subject());
   session.set_source_identity(parent.source_identity());
   session.set_policy(parent.policy());

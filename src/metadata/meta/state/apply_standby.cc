@@ -137,8 +137,12 @@ Result<void> check_demoted_access(Transaction& txn, const pb::ChangeAccess& comm
     if (row.key().starts_with(access_records::kTokenKeys)) continue;
     const std::string stored = view.get(kTopology, keys::access_record(row.key())).value_or("");
     pb::AccessRecord record;
-    if (!record.ParseFromString(row.value().empty() ? stored : row.value()) || !record.has_key() ||
-        !record.key().user().empty())
+    const bool is_parsed = record.ParseFromString(row.value().empty() ? stored : row.value());
+    // Revoking a root key also writes these.
+    const bool is_revocation = txn.has_reached(feature::kFinalRevocation) &&
+                               (record.has_revoked() || (record.key().origin().has_session() &&
+                                                         !record.key().is_enabled()));
+    if (!is_parsed || !(is_revocation || (record.has_key() && record.key().user().empty())))
       return make_error(Reason::cluster_demoted);
   }
   return {};

@@ -1,7 +1,9 @@
 #include "access/identity/access_store.h"
 
 #include "access/identity/transaction.h"
+#include "access/rules/derived_keys.h"
 #include "access/rules/quota.h"
+#include "access/rules/revoked_secrets.h"
 #include "base/json/codec.h"
 #include "meta/client/requests.h"
 #include "meta/meta_service.h"
@@ -185,6 +187,8 @@ Task<Result<void>> AccessStore::change(Edit edit, Instant deadline) {
     // The commit fails if the state has changed, so the quotas cannot be exceeded concurrently.
     const auto prepare = [&]() -> Result<void> {
       PREDA_CHECK(edit(transaction.emplace(base, now, env_.random)));
+      PREDA_CHECK(disable_keys_of_ended_sessions(*transaction));
+      PREDA_CHECK(record_revoked_secrets(*transaction));
       return check_quotas(*transaction);
     };
     PREDA_CO_CHECK(co_await run_blocking(env_.blocking, prepare));

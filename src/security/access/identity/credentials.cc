@@ -8,6 +8,7 @@
 
 #include "access/bucket/standby_access.h"
 #include "access/identity/session_token.h"
+#include "access/rules/policies.h"
 #include "digest/hash.h"
 
 namespace predastore::access {
@@ -99,17 +100,14 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
                                          std::int64_t now_ms) {
   const pb::SessionToken& session = opened.session;
   const Record* key = find_usable_key(state, session.key(), now_ms);
-  const bool has_source = key != nullptr
-                              ? key_fingerprint(key->key().secret()) == session.key_fingerprint()
-                              : state.find_by_id(session.provider()) != nullptr;
-  if (!has_source) return std::nullopt;
+  if (!is_chain_valid(state, session, now_ms)) return std::nullopt;
 
   std::optional<Identity> identity;
   if (const Record* role = state.find_by_id(session.role()))
     identity = principal_identity(state, *role, session);
   else if (session.role().empty() && key != nullptr)
     identity = key_identity(state, *key);
-  if (!identity) return std::nullopt;
+  if (!identity || identity->account.is_disabled) return std::nullopt;
 
   if (!add_session_policies(state, session, *identity)) return std::nullopt;
   for (const pb::SessionPolicies& inherited : session.inherited()) {
@@ -192,6 +190,41 @@ Identity principal_identity(const AccessState& state, const Record& principal,
   if (!session.source_identity().empty())
     context.add("aws:SourceIdentity", session.source_identity());
   return identity;
+}
+
+pb::SessionToken chain_of(const Identity& caller) {
+  pb::SessionToken chain;
+  if (caller.session == nullptr) {
+    chain.set_key(caller.access_key_id);
+    chain.set_key_fingerprint(key_fingerprint(caller.secret.reveal()));
+    return chain;
+  }
+  const pb::SessionToken& parent = *caller.session;
+  chain.set_key(parent.key());
+  chain.set_key_fingerprint(parent.key_fingerprint());
+  chain.set_provider(parent.provider());
+  *chain.mutable_earlier_roles() = parent.earlier_roles();
+  if (!parent.role().empty() &&
+      std::ranges::count(parent.earlier_roles(), parent.role(), &pb::RoleSession::role) == 0) {
+    pb::RoleSession& last = *chain.add_earlier_roles();
+    last.set_role(parent.role());
+    last.set_issued_ms(parent.issued_ms());
+  }
+  return chain;
+}
+
+bool is_chain_valid(const AccessState& state, const pb::SessionToken& session,
+                    std::int64_t now_ms) {
+  const auto is_usable = [&state](const Record* record) {
+    return record != nullptr && !state.is_account_disabled(record->entity().account());
+  };
+  for (const pb::RoleSession& earlier : session.earlier_roles()) {
+    const Record* role = state.find_by_id(earlier.role());
+    if (!is_usable(role) || has_revoked_session(*role, earlier.issued_ms())) return false;
+  }
+  if (const Record* key = find_usable_key(state, session.key(), now_ms))
+    return key_fingerprint(key->key().secret()) == session.key_fingerprint();
+  return is_usable(state.find_by_id(session.provider()));
 }
 
 std::string key_fingerprint(std::string_view secret) {

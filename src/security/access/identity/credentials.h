@@ -19,6 +19,12 @@ Identity root_identity(const Account& account);
 Identity principal_identity(const AccessState& state, const Record& principal,
                             const pb::SessionToken& session = {});
 
+// What a session that `caller` opens depends on: the key or provider at the start of the chain,
+// and the roles in it.
+pb::SessionToken chain_of(const Identity& caller);
+// False if one of those is revoked, deleted, or in a disabled account.
+bool is_chain_valid(const AccessState& state, const pb::SessionToken& session, std::int64_t now_ms);
+
 // Binds a session to one secret of its access key.
 std::string key_fingerprint(std::string_view secret);
 

@@ -34,7 +34,8 @@ struct Record {
   const Entity& entity() const { return stored.entity(); }
   const pb::AccessKey& key() const { return stored.key(); }
   bool is_mirrored() const {
-    return entity().is_mirrored() || key().is_mirrored() || stored.account().is_mirrored();
+    return entity().is_mirrored() || key().is_mirrored() || stored.account().is_mirrored() ||
+           stored.revoked().is_mirrored();
   }
 };
 using RecordPtr = std::shared_ptr<const Record>;

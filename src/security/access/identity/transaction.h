@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "access/identity/record.h"
@@ -31,6 +33,12 @@ class Transaction {
   Result<const Record*> put(pb::AccessRecord stored);
   // For policies that are already in force elsewhere, such as imported ones.
   void accept_ineffective_denials() { checks_denials_ = false; }
+  // The origin of every key that gets a new secret from now on.
+  void set_key_origin(pb::KeyOrigin origin) { key_origin_ = std::move(origin); }
+  const std::optional<pb::KeyOrigin>& key_origin() const { return key_origin_; }
+  // The changes come from an apply file or the environment. A later declaration may undo them.
+  void mark_as_declaration() { is_declaration_ = true; }
+  bool is_declaration() const { return is_declaration_; }
   void erase(const Record& record);
   // Omits records that were rewritten with the same content.
   std::vector<Change> changes() const;
@@ -45,6 +53,8 @@ class Transaction {
   std::set<std::string> touched_;
   std::vector<RecordPtr> written_;
   bool checks_denials_ = true;
+  std::optional<pb::KeyOrigin> key_origin_;
+  bool is_declaration_ = false;
 };
 
 // Unsupported, for requests that need feature::kAccessControl.

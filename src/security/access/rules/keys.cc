@@ -12,6 +12,14 @@ namespace {
 constexpr std::size_t kGeneratedIdLength = 20;
 constexpr std::size_t kGeneratedSecretLength = 40;
 
+void set_origin(const Transaction& transaction, pb::AccessKey& key) {
+  if (transaction.state().feature_level() < feature::kFinalRevocation) return;
+  const auto previous = get_key(transaction.state(), key.id());
+  if (transaction.key_origin() && (!previous || (*previous)->key().secret() != key.secret()))
+    *key.mutable_origin() = *transaction.key_origin();
+  if (transaction.is_declaration() && key.has_origin()) key.mutable_origin()->set_is_declared(true);
+}
+
 Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
   if (key.secret().size() < 8 || key.secret().size() > 256)
     return make_error(ErrorCode::InvalidArgument,
@@ -19,6 +27,7 @@ Result<const Record*> put_key(Transaction& transaction, pb::AccessKey key) {
   PREDA_CHECK(check_text("description", key.description(), 256));
   if (!transaction.state().is_enabled() && (!key.policy().empty() || key.expires_ms() != 0))
     return access_control_unavailable();
+  set_origin(transaction, key);
   pb::AccessRecord stored;
   *stored.mutable_key() = std::move(key);
   return transaction.put(std::move(stored));

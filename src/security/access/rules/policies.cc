@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "access/identity/session_token.h"
+#include "access/policy/evaluate.h"
 #include "access/rules/lists.h"
 #include "access/rules/validation.h"
 
@@ -69,6 +70,20 @@ void revoke_sessions(Entity& role, std::int64_t now_ms) {
             R"({"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", )"
             R"("Resource": "*", "Condition": {"DateLessThanEquals": {"aws:TokenIssueTime": ")" +
                 policy_date(now_ms) + R"("}}}]})");
+}
+
+bool has_revoked_session(const Record& role, std::int64_t issued_ms) {
+  const NamedTexts& texts = role.entity().inline_policies();
+  const auto found = std::find_if(texts.begin(), texts.end(), is_session_revocation);
+  if (found == texts.end()) return false;
+  const auto index = static_cast<std::size_t>(found - texts.begin());
+  policy::MapContext context;
+  context.add("aws:TokenIssueTime", policy_date(issued_ms));
+  const std::string& account = role.entity().account();
+  const policy::Request request{
+      {policy::Caller::Type::role_session, account}, "sts:AssumeRole", "*", account, context};
+  const policy::Policies revocation{std::span{role.inline_policies}.subspan(index, 1)};
+  return policy::evaluate(request, revocation).reason == policy::Decision::Reason::explicit_deny;
 }
 
 }  // namespace predastore::access

@@ -19,6 +19,8 @@ Result<void> delete_policy_version(Entity& managed, std::uint32_t number);
 Result<void> set_trust_policy(const AccessState& state, Entity& role, const std::string& document);
 // Adds an inline policy that denies everything to the sessions issued until now.
 void revoke_sessions(Entity& role, std::int64_t now_ms);
+// Whether that policy, from any API, denies the role's sessions of this time.
+bool has_revoked_session(const Record& role, std::int64_t issued_ms);
 // Whether an inline policy has the name and size of that one. It counts against no limit.
 bool is_session_revocation(const pb::NamedText& inline_policy);
 

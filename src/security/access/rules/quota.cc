@@ -50,7 +50,8 @@ struct QuotaUse {
         entity.url().size() + size_of_all(entity.tags()) + size_of_all(entity.attached_policies()) +
         size_of_all(entity.groups()) + size_of_all(entity.trusted_ids()) +
         size_of_all(entity.versions()) + size_of_all(entity.client_ids()) +
-        size_of_all(entity.thumbprints());
+        size_of_all(entity.thumbprints()) + size_of_all(key.origin().sources()) +
+        key.origin().session().ByteSizeLong();
     bytes += sign * static_cast<std::int64_t>(fixed);
     auto compiled = record->inline_policies.begin();
     for (const pb::NamedText& each : entity.inline_policies()) {

@@ -1,0 +1,76 @@
+#include "access/rules/revoked_secrets.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "access/rules/keys.h"
+#include "crypto/secret.h"
+#include "digest/hash.h"
+
+namespace predastore::access {
+namespace {
+
+constexpr std::size_t kHashKeyBytes = records::kRevokedSecretBytes / 2;
+
+std::string keyed_hash(std::string_view hash_key, DeclaredSecret declared) {
+  return std::string{hash_key} + digest::hmac_sha256(hash_key, declared.secret);
+}
+
+bool has_revocation_record(const AccessState& state, DeclaredSecret declared) {
+  const auto matches = [declared](const Record* record) {
+    const pb::RevokedSecret& revoked = record->stored.revoked();
+    if (revoked.key() != declared.key_id) return false;
+    // The hash cannot be unsealed, so it may be that of any secret.
+    if (revoked.secret().size() != records::kRevokedSecretBytes) return true;
+    return digest::constant_time_equal(
+        revoked.secret(), keyed_hash(revoked.secret().substr(0, kHashKeyBytes), declared));
+  };
+  return std::ranges::any_of(
+      state.list(fmt::format("{}{}/", records::kRevokedSecrets, declared.key_id)), matches);
+}
+
+const Record* find_key_with(const AccessState& state, DeclaredSecret declared) {
+  const auto stored = get_key(state, declared.key_id);
+  return stored && (*stored)->key().secret() == declared.secret ? *stored : nullptr;
+}
+
+}  // namespace
+
+bool is_secret_revoked(const AccessState& state, DeclaredSecret declared) {
+  const Record* stored = find_key_with(state, declared);
+  return (stored == nullptr || !stored->key().is_enabled()) &&
+         has_revocation_record(state, declared);
+}
+
+bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared) {
+  const Record* stored = find_key_with(state, declared);
+  if (stored != nullptr && !stored->is_mirrored()) return !stored->key().is_enabled();
+  return is_secret_revoked(state, declared);
+}
+
+Result<void> record_revoked_secrets(Transaction& transaction) {
+  const AccessState& state = transaction.state();
+  if (transaction.is_declaration() || state.feature_level() < feature::kFinalRevocation) return {};
+  for (const Transaction::Change& change : transaction.changes()) {
+    if (change.before == nullptr || !change.before->stored.has_key()) continue;
+    const pb::AccessKey& key = change.before->key();
+    if (key.has_origin() && !key.origin().is_declared()) continue;
+    const DeclaredSecret declared{key.id(), key.secret()};
+    const Record* kept = find_key_with(state, declared);
+    if ((kept != nullptr && kept->key().is_enabled()) || has_revocation_record(state, declared))
+      continue;
+    PREDA_TRY(const crypto::Secret hash_key, crypto::random_secret_text(kHashKeyBytes));
+    pb::AccessRecord stored;
+    pb::RevokedSecret& revoked = *stored.mutable_revoked();
+    revoked.set_key(key.id());
+    revoked.set_id(transaction.generator().next_u64());
+    revoked.set_secret(keyed_hash(hash_key.reveal(), declared));
+    PREDA_CHECK(transaction.put(std::move(stored)));
+  }
+  return {};
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string_view>
+
+#include "access/identity/transaction.h"
+
+// Keeps an apply file or the environment from undoing a revocation.
+namespace predastore::access {
+
+struct DeclaredSecret {
+  std::string_view key_id;
+  std::string_view secret;
+};
+
+// False while the key is enabled with this secret, as after `key enable` or `key import`.
+bool is_secret_revoked(const AccessState& state, DeclaredSecret declared);
+// Also true for a key that was disabled without a record, before feature::kFinalRevocation.
+bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared);
+
+// Runs before every commit. Records the secrets that the transaction removes, replaces or
+// disables, unless their keys are known not to be declared. Records are never deleted.
+Result<void> record_revoked_secrets(Transaction& transaction);
+
+}  // namespace predastore::access
