@@ -44,12 +44,13 @@ void attach_import(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
 void attach_replication(Registry& registry, const Host& host, Shared& shared);
+void attach_declared_keys(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
-  for (const auto attach :
-       {attach_read_only, attach_backups, attach_keys, attach_journal, attach_import,
-        attach_notifications, attach_standby, attach_replication, attach_settings})
+  for (const auto attach : {attach_read_only, attach_backups, attach_keys, attach_journal,
+                            attach_import, attach_notifications, attach_standby, attach_replication,
+                            attach_settings, attach_declared_keys})
     attach(registry, host, shared);
 }
 

@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "access/rules/accounts.h"
+#include "access/rules/derived_keys.h"
+#include "access/rules/keys.h"
+#include "access/rules/revoked_secrets.h"
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/targets/declared_notifications.h"
@@ -129,6 +133,33 @@ bool needs_access_control(const api::Manifest& manifest) {
          });
 }
 
+// A revoked key keeps its stored secret and state, or stays removed. A removed user stays removed
+// with its keys, unless a bucket policy needs the name.
+api::Manifest without_revoked_secrets(const AccountEditor& editor, api::Manifest manifest) {
+  std::set<std::string> keyless_users;
+  for (auto& [id, key] : std::exchange(manifest.keys, {})) {
+    if (access::is_secret_revoked(editor.state(), {id, key.secret_access_key})) {
+      const auto stored = access::get_key(editor.state(), id);
+      if (!stored) {
+        keyless_users.insert(key.user.value_or(""));
+        continue;
+      }
+      key.secret_access_key = (*stored)->key().secret();
+      if (key.enabled == true) key.enabled.reset();
+    }
+    manifest.keys.emplace_back(id, std::move(key));
+  }
+  for (const auto& [id, key] : manifest.keys) keyless_users.erase(key.user.value_or(""));
+  std::erase_if(manifest.users, [&](const auto& user) {
+    const auto names_user = [&user](const auto& bucket) {
+      return bucket.second.policy.value_or("").find('/' + user.first + '"') != std::string::npos;
+    };
+    return keyless_users.contains(user.first) && !editor.get(access::Entity::USER, user.first) &&
+           std::ranges::none_of(manifest.buckets, names_user);
+  });
+  return manifest;
+}
+
 // Each kind refers only to the kinds before it.
 Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest) {
   for (const auto& [name, managed] : manifest.policies) {
@@ -193,8 +224,14 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     // A dry run edits a copy, so the transaction stays empty.
     std::optional<access::Transaction> copy;
     access::Transaction& edited = manifest.dry_run ? copy.emplace(transaction) : transaction;
-    PREDA_CHECK(put_identities({edited, owner->account.id}, manifest));
+    edited.mark_as_declaration();
+    if (target.caller != nullptr)
+      edited.set_key_origin(access::origin_of(edited.state(), *target.caller));
+    const AccountEditor editor{edited, owner->account.id};
+    PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
     PREDA_TRY(applied, planned_changes(edited, buckets));
+    if (auto ids = find_revoked_keys(edited.state(), manifest); !ids.empty())
+      applied.revoked_keys = std::move(ids);
     return {};
   };
   PREDA_CO_CHECK(co_await target.identities.change(std::move(edit), target.deadline()));
@@ -213,6 +250,16 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   }
   PREDA_CO_CHECK(co_await notifications.store());
   co_return applied;
+}
+
+std::vector<std::string> find_revoked_keys(const access::AccessState& state,
+                                           const api::Manifest& manifest) {
+  std::vector<std::string> ids;
+  for (const auto& [id, key] : manifest.keys) {
+    if (key.enabled != false && access::is_secret_revoked(state, {id, key.secret_access_key}))
+      ids.push_back(id);
+  }
+  return ids;
 }
 
 Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public) {

@@ -15,6 +15,7 @@ struct ApplyTarget {
   RsConfig rs{};  // of new buckets
   std::string region{};
   std::string account = api::kFirstAccount;
+  access::IdentityPtr caller{};  // of a console session
 
   Instant deadline() const { return env.clock.now() + 10s; }  // of one step
 };
@@ -26,6 +27,10 @@ struct ApplyTarget {
 // or feature::kChangeFeed.
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
                                                  const api::Manifest& manifest);
+
+// The ids of the keys that the manifest would make valid with a revoked secret.
+std::vector<std::string> find_revoked_keys(const access::AccessState& state,
+                                           const api::Manifest& manifest);
 
 // For an existing bucket of any account.
 Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public);

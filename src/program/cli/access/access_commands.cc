@@ -65,6 +65,9 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
   manifest.dry_run = is_dry_run;
   return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {
+        for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
+          fmt::print(stderr, "warning: the secret of key {} is revoked. Declare a new secret\n",
+                     id);
         if (applied.changes.empty()) fmt::print("no changes\n");
         for (const api::AppliedChange& change : applied.changes)
           fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",

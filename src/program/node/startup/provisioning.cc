@@ -7,6 +7,7 @@
 
 #include "access/access_keys.h"
 #include "access/rules/keys.h"
+#include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
@@ -30,10 +31,17 @@ constexpr Duration kAnswerProbesAfter = 2s;
 constexpr Duration kProvisionTimeout = 3s;
 constexpr Duration kProvisionLogInterval = 10s;
 
-// A standby's source must not control the key that the operator has declared.
-Result<void> take_over_mirrored_key(const RootKey* root, access::Transaction& transaction) {
+// Marks a stored key as declared. A standby's source must not control that key.
+Result<void> take_over_key(const RootKey* root, access::Transaction& transaction) {
+  transaction.mark_as_declaration();
   const auto stored = access::get_key(transaction.state(), root->access_key_id);
-  if (!stored || !(*stored)->is_mirrored()) return {};
+  if (!stored) return {};
+  if (!(*stored)->is_mirrored()) {
+    if ((*stored)->key().has_origin() && (*stored)->key().secret() == root->secret_access_key) {
+      PREDA_CHECK(access::update_key(transaction, (*stored)->key()));
+    }
+    return {};
+  }
   transaction.erase(**stored);
   meta::pb::AccessKey key;
   key.set_id(root->access_key_id);
@@ -42,6 +50,11 @@ Result<void> take_over_mirrored_key(const RootKey* root, access::Transaction& tr
   key.set_is_enabled(true);
   PREDA_CHECK(access::create_key(transaction, std::move(key)));
   return {};
+}
+
+void warn_revoked_secret(const std::string& key_id) {
+  telemetry::log_warn("ignored a declared secret, because it was revoked. Declare a new secret",
+                      {{"access_key_id", key_id}});
 }
 
 // Every step is idempotent, because all nodes run it at every start. A step writes only if
@@ -82,7 +95,12 @@ class Provisioner {
     PREDA_CO_CHECK(co_await minio_.initialize_new_cluster());
     // A missing variable must not open an existing cluster to a key that everyone knows.
     if (wanted_.minio.uses_default_key) co_return Result<void>{};
-    const access::Edit take_over = std::bind_front(take_over_mirrored_key, root);
+    PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
+    if (access::is_root_secret_revoked(*state, {id, root->secret_access_key})) {
+      warn_revoked_secret(id);
+      co_return Result<void>{};
+    }
+    const access::Edit take_over = std::bind_front(take_over_key, root);
     PREDA_CO_CHECK(co_await node_.access().change(take_over, deadline()));
     access::AccessKey key{id, crypto::Secret{root->secret_access_key}};
     PREDA_CO_TRY(const auto stored, co_await node_.keys().secret_of(id, deadline()));
@@ -99,7 +117,11 @@ class Provisioner {
           {{"access_key_id", id}});
     if (previous == id) co_return Result<void>{};
     if (previous) {
-      Result<void> removed = co_await node_.keys().remove(*previous, deadline());
+      const access::Edit remove = [&previous](access::Transaction& transaction) {
+        transaction.mark_as_declaration();
+        return access::delete_key(transaction, *previous);
+      };
+      Result<void> removed = co_await node_.access().change(remove, deadline());
       if (!removed && removed.error().code != ErrorCode::NotFound) co_return removed;
     }
     co_return co_await declared_id.put(node_.meta(), id, deadline());
@@ -153,6 +175,7 @@ class Provisioner {
     }
     const auto applied = co_await admin::apply_manifest(target, manifest);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
+    if (applied->revoked_keys) std::ranges::for_each(*applied->revoked_keys, warn_revoked_secret);
     for (const admin::api::AppliedChange& change : applied->changes)
       telemetry::log_info(
           "applied a declared change",

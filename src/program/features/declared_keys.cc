@@ -1,0 +1,40 @@
+#include "access/rules/revoked_secrets.h"
+#include "admin/access/apply.h"
+#include "features/features.h"
+
+namespace predastore::features {
+namespace {
+
+constexpr cluster::Advice kRevokedSecretAdvice{
+    "revoked_secret",
+    "Replace or remove the key in the environment or the apply file, and restart the node."};
+
+Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {
+  PREDA_CO_TRY(const auto state, co_await host->identities.latest(deadline));
+  const node::Config& config = host->options.config;
+  FeatureHealth health;
+  const auto warn = [&](const std::string& place, const std::string& id) {
+    health.findings.push_back({{.node = config.node_name, .advice = &kRevokedSecretAdvice},
+                               place + " of node " + config.node_name +
+                                   " declares a revoked secret for access key " + id});
+  };
+  const auto& root = config.startup.root_key;
+  if (root && !config.startup.minio.uses_default_key &&
+      access::is_root_secret_revoked(*state, {root->access_key_id, root->secret_access_key}))
+    warn("the environment", root->access_key_id);
+  if (config.startup.manifest != nullptr) {
+    for (const std::string& id : admin::find_revoked_keys(*state, *config.startup.manifest))
+      warn("the apply file", id);
+  }
+  co_return health;
+}
+
+}  // namespace
+
+void attach_declared_keys(Registry& registry, const Host& host, Shared& /*shared*/) {
+  const node::StartupOptions& startup = host.options.config.startup;
+  if (!startup.root_key && startup.manifest == nullptr) return;
+  registry.health({"declared keys", std::bind_front(check_declared_keys, &host)});
+}
+
+}  // namespace predastore::features
