@@ -3,11 +3,20 @@
 #include <utility>
 
 #include "access/rules/accounts.h"
+#include "access/rules/derived_keys.h"
 
 namespace predastore::admin {
 
 Task<Result<void>> edit_identities(const Call& call, access::Edit edit) {
-  Result<void> changed = co_await call.identities.change(std::move(edit), call.deadline());
+  access::Edit as_caller = [&](access::Transaction& transaction) {
+    access::pb::KeyOrigin origin;
+    if (call.caller.identity != nullptr)
+      origin = access::origin_of(transaction.state(), *call.caller.identity);
+    origin.set_creator(call.caller.name());
+    transaction.set_key_origin(std::move(origin));
+    return edit(transaction);
+  };
+  Result<void> changed = co_await call.identities.change(std::move(as_caller), call.deadline());
   co_return with_admin_error(std::move(changed));
 }
 

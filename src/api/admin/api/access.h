@@ -64,10 +64,11 @@ struct EntityDetails : Entity {
   std::uint64_t bytes_per_second = 0;
   std::string document{};  // A managed policy's default version, or a role's trust policy.
   JsonMap<std::string> key_policies{};  // The documents that limit a user's keys, by key id.
+  std::optional<std::string> id{};      // Unique, and never reused.
 };
 BOOST_DESCRIBE_STRUCT(EntityDetails, (Entity),
                       (policies, inline_policies, boundary, groups, keys, used_by,
-                       requests_per_second, bytes_per_second, document, key_policies))
+                       requests_per_second, bytes_per_second, document, key_policies, id))
 
 // A field that is present replaces the stored value.
 struct GroupSettings {

@@ -18,10 +18,13 @@ struct Key {
   std::optional<bool> has_policy{};  // Whether a key policy limits the owner's permissions.
   std::optional<bool> standby{};     // True for a standby key, which reads all secrets.
   std::optional<bool> copied{};      // True for a key of the standby's source, until the promotion.
+  std::optional<std::string> created_by{};  // An ARN, or the holder of a certificate.
+  // The ids of the keys, users, roles and providers that led to its creation.
+  std::optional<std::vector<std::string>> derived_from{};
 };
 BOOST_DESCRIBE_STRUCT(Key, (),
                       (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
-                       user, expires_ms, has_policy, standby, copied))
+                       user, expires_ms, has_policy, standby, copied, created_by, derived_from))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.
@@ -50,6 +53,16 @@ struct ImportKey : CreateKey {
 };
 BOOST_DESCRIBE_STRUCT(ImportKey, (CreateKey), (secret_access_key, enabled))
 
+// Specify exactly one of `key`, `user` and `role`.
+struct Revocation {
+  std::optional<std::string> key{};      // The id of a key to disable.
+  std::optional<std::string> user{};     // A user to remove.
+  std::optional<std::string> role{};     // A role whose current sessions to revoke.
+  std::optional<std::string> account{};  // Of the user or role; the first account by default.
+};
+BOOST_DESCRIBE_STRUCT(Revocation, (), (key, user, role, account))
+
+inline constexpr Endpoint<Revocation, KeyList> kRevokeDerived{"POST", "/v1/revocations"};
 inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};
 inline constexpr Endpoint<CreateKey, KeyWithSecret> kCreateKey{"POST", "/v1/keys"};
 inline constexpr Endpoint<ImportKey, Key> kImportKey{"PUT", "/v1/keys/{id}"};

@@ -28,6 +28,7 @@ api::EntityDetails entity_details(const access::AccessState& state, const std::s
   for (const std::string& id : entity.attached_policies()) body.policies.push_back(name_by_id(id));
   for (const auto& each : entity.inline_policies())
     body.inline_policies.emplace_back(each.name(), each.text());
+  body.id = entity.id();
   body.boundary = name_by_id(entity.boundary());
   for (const std::string& id : entity.groups()) body.groups.push_back(name_by_id(id));
   for (const Record* key : access::keys_of(state, account, entity.id())) {

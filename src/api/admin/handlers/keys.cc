@@ -4,6 +4,7 @@
 
 #include "access/bucket/standby_access.h"
 #include "access/rules/accounts.h"
+#include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
 #include "admin/access/requests.h"
 #include "telemetry/log.h"
@@ -36,6 +37,8 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
   body.has_policy = !key.policy().empty();
   if (key.is_mirrored()) body.copied = true;
+  if (key.has_origin()) body.created_by = key.origin().creator();
+  if (!key.origin().sources().empty()) body.derived_from = access::source_ids_of(state, key);
   if (!key.policy().empty() && key.user().empty() && key.account() == state.first_account().id) {
     const auto policy = access::compile_policy(key.policy());
     if (policy && access::names_standby_action(**policy)) body.standby = true;
@@ -93,9 +96,53 @@ Task<Result<api::Key>> enable_key(const Call& call) { return set_key_enabled(cal
 Task<Result<api::Key>> disable_key(const Call& call) { return set_key_enabled(call, false); }
 
 Task<Result<api::KeyWithSecret>> rotate_key(const Call& call) {
-  PREDA_CO_TRY(const auto key, co_await call.keys.rotate(call.parameters[0], call.deadline()));
+  PREDA_CO_TRY(const auto key, co_await call.keys.rotate(call.parameters[0], call.deadline(),
+                                                         call.caller.identity.get()));
   log_key_change("rotated an access key", call, key.id);
   co_return with_secret(key);
+}
+
+// Returns the record as it was before.
+Result<const access::Record*> revoke_source(access::Transaction& transaction,
+                                            const api::Revocation& request) {
+  if (request.key) {
+    PREDA_TRY(const access::Record* record, access::get_key(transaction.state(), *request.key));
+    access::pb::AccessKey key = record->key();
+    key.set_is_enabled(false);
+    PREDA_CHECK(access::update_key(transaction, std::move(key)));
+    return record;
+  }
+  PREDA_TRY(const access::Record* owner,
+            access::get_account(transaction.state(), request.account.value_or(api::kFirstAccount)));
+  AccountEditor editor{transaction, owner->account.id};
+  const auto kind = request.user ? access::Entity::USER : access::Entity::ROLE;
+  const std::string name = request.user.value_or(request.role.value_or(""));
+  PREDA_TRY(const access::Record* record, editor.get(kind, name));
+  PREDA_CHECK(request.user ? editor.remove(kind, name) : editor.revoke_sessions(name));
+  return record;
+}
+
+Task<Result<api::KeyList>> revoke_derived(const Call& call, api::Revocation request) {
+  if ((request.key ? 1 : 0) + (request.user ? 1 : 0) + (request.role ? 1 : 0) != 1)
+    co_return make_error(ErrorCode::InvalidArgument, "specify exactly one of key, user and role");
+  api::KeyList disabled;
+  std::string source_name;
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    PREDA_TRY(const access::Record* source, revoke_source(transaction, request));
+    PREDA_TRY(const auto ids, access::disable_derived_keys(transaction, *source));
+    source_name = source->name;
+    disabled = {};
+    for (const std::string& id : ids) {
+      PREDA_TRY(const access::Record* record, access::get_key(transaction.state(), id));
+      disabled.keys.push_back(with_owner(transaction.state(), record->key()));
+    }
+    return {};
+  };
+  PREDA_CO_CHECK(co_await edit_identities(call, std::move(edit)));
+  telemetry::log_info("revoked an identity", {{"record", source_name}, {"by", call.caller.name()}});
+  for (const api::Key& key : disabled.keys)
+    log_key_change("disabled an access key", call, key.access_key_id);
+  co_return disabled;
 }
 
 // The routes of one user's keys. Their parameters are the account, the user and the key id.
@@ -168,6 +215,10 @@ std::span<const Route> key_routes() {
       route<rotate_key>(api::kRotateKey, Audience::operators, "predastore:RotateKey",
                         "Generate a new secret. All nodes reject the old one within 5 s.",
                         kRootOnly),
+      route<revoke_derived>(api::kRevokeDerived, Audience::operators, "predastore:RevokeDerived",
+                            "Revoke a key, user or role together with its derived keys. Returns "
+                            "the derived keys that it has disabled.",
+                            {.feature = feature::kFinalRevocation, .sessions = Sessions::root}),
       route<list_user_keys>(api::kListUserKeys, Audience::operators, "predastore:ListUserKeys",
                             "List a user's access keys.", kAccessRead),
       route<create_user_key>(api::kCreateUserKey, Audience::operators, "predastore:CreateUserKey",

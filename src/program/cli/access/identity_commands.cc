@@ -4,6 +4,7 @@
 #include "admin/api/options.h"
 #include "base/text.h"
 #include "cli/access/access_options.h"
+#include "cli/access/revocation.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
@@ -171,8 +172,7 @@ void add_user_commands(Command& root) {
   users.add_list("List the users", api::kListUsers);
   users.add("show", "Show a user's policies, groups, keys and limits")
       .runs(show_entity, api::kGetUser);
-  users.add("rm", "Remove a user and all its access keys")
-      .runs(change_entity, api::kRemoveUser, "removed user");
+  run_as_user_rm(users.add("rm", "Remove a user and all its access keys"));
   users.group.footer(
       "A new user has no access key. Create one with `predastore key create --user NAME`.\n\n"
       "EXAMPLES\n"
@@ -219,8 +219,7 @@ void add_role_commands(Command& root) {
   EntityCommands roles{root.group("role", "Show roles and revoke their sessions")};
   roles.add_list("List the roles", api::kListRoles);
   roles.add("show", "Show a role's trust policy and permissions").runs(show_entity, api::kGetRole);
-  roles.add("revoke", "Revoke all current sessions of a role")
-      .runs(change_entity, api::kRevokeSessions, "revoked the sessions of role");
+  run_as_role_revoke(roles.add("revoke", "Revoke all current sessions of a role"));
   roles.group.footer(
       "Create and delete roles with `aws iam`.\n\n"
       "EXAMPLES\n"

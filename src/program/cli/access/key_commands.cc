@@ -3,6 +3,7 @@
 #include "access/policy/admin_actions.h"
 #include "cli/access/access_options.h"
 #include "cli/access/inputs.h"
+#include "cli/access/revocation.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
@@ -142,7 +143,7 @@ void add_key_commands(Command& root) {
   AccessCommand enable{keys, "enable", "Enable a disabled key"};
   enable.with_key_id().sends(api::kEnableKey, print_key_state, enable.given.name);
   AccessCommand disable{keys, "disable", "Disable a key without removing it"};
-  disable.with_key_id().sends(api::kDisableKey, print_key_state, disable.given.name);
+  run_as_key_disable(disable.with_key_id());
   AccessCommand rotate{keys, "rotate", "Replace a key's secret and show the new one once"};
   rotate.with_key_id().sends(api::kRotateKey, print_secret, rotate.given.name);
   AccessCommand{keys, "rm", "Remove a key permanently"}.with_key_id().runs(key_remove);

@@ -1,0 +1,86 @@
+#include "cli/access/revocation.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/access/inputs.h"
+#include "cli/cluster/answer_fields.h"
+
+namespace predastore::cli {
+namespace {
+
+std::string describe_derived_key(const api::Key& key) {
+  return fmt::format("key {} of {}/{}, created by {}", key.access_key_id, key.account.value_or("-"),
+                     key.user.value_or("(root)"), key.created_by.value_or("-"));
+}
+
+void warn_of_derived_keys(const AccessArguments& given, const std::string& source_id) {
+  const auto reply = call_cluster(given.cluster, api::kListKeys);
+  if (reply.exit_code != kExitOk) fmt::print(stderr, "warning: failed to list the derived keys\n");
+  for (const api::Key& key : reply.body.keys) {
+    if (!key.derived_from || std::ranges::count(*key.derived_from, source_id) == 0) continue;
+    if (!key.enabled || (key.expires_ms && *key.expires_ms <= wall_now_ms())) continue;
+    fmt::print(
+        stderr,
+        "warning: {}, is still enabled. To disable it, run `predastore key disable {} --derived`\n",
+        describe_derived_key(key), key.access_key_id);
+  }
+}
+
+int revoke_with_derived_keys(const AccessArguments& given, api::Revocation request,
+                             const std::string& done) {
+  request.account = given.account;
+  return call_cluster(given.cluster, api::kRevokeDerived, {}, request)
+      .print(given.cluster, [&done](const api::KeyList& disabled) {
+        fmt::print("{}\n", printable(done));
+        for (const api::Key& key : disabled.keys)
+          fmt::print("disabled {}\n", describe_derived_key(key));
+      });
+}
+
+// The id is read first, because a removed user has none.
+int revoke_entity(const AccessArguments& given, api::Endpoint<api::Empty, api::EntityDetails> get,
+                  api::Endpoint<api::Empty, api::Empty> change, const std::string& done) {
+  const auto entity = call_cluster(given.cluster, get, {given.account, given.name});
+  if (entity.exit_code != kExitOk) return entity.exit_code;
+  const int code =
+      given.confirm(call_cluster(given.cluster, change, {given.account, given.name}), done);
+  if (code == kExitOk && entity.body.id) warn_of_derived_keys(given, *entity.body.id);
+  return code;
+}
+
+int key_disable(const AccessArguments& given, bool disables_derived) {
+  const std::string done = given.name + " is disabled";
+  if (disables_derived) return revoke_with_derived_keys(given, {.key = given.name}, done);
+  const int code =
+      call_cluster(given.cluster, api::kDisableKey, {given.name})
+          .print(given.cluster, [&done](const api::Key&) { fmt::print("{}\n", printable(done)); });
+  if (code == kExitOk) warn_of_derived_keys(given, given.name);
+  return code;
+}
+
+int user_remove(const AccessArguments& given, bool disables_derived) {
+  const std::string done = "removed user " + given.name;
+  if (disables_derived) return revoke_with_derived_keys(given, {.user = given.name}, done);
+  return revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
+}
+
+int role_revoke(const AccessArguments& given, bool disables_derived) {
+  const std::string done = "revoked the sessions of role " + given.name;
+  if (disables_derived) return revoke_with_derived_keys(given, {.role = given.name}, done);
+  return revoke_entity(given, api::kGetRole, api::kRevokeSessions, done);
+}
+
+void run_with_derived_flag(AccessCommand& command, int (*run)(const AccessArguments&, bool)) {
+  command.runs(
+      run, command.flag("--derived", "Also disable all keys that it has created, even indirectly"));
+}
+
+}  // namespace
+
+void run_as_key_disable(AccessCommand command) { run_with_derived_flag(command, key_disable); }
+void run_as_user_rm(AccessCommand command) { run_with_derived_flag(command, user_remove); }
+void run_as_role_revoke(AccessCommand command) { run_with_derived_flag(command, role_revoke); }
+
+}  // namespace predastore::cli
