@@ -19,6 +19,8 @@ namespace access_records = meta::access_records;
 
 constexpr std::size_t kMirroredRecordMaxBytes = std::size_t{4} << 20;
 constexpr std::size_t kMirroredTextMaxBytes = 1024;
+constexpr const char* kDisabledAccountNote =
+    "stays disabled. To use it, run `predastore account enable` here, after a pause or promotion";
 
 // A record refers only to records of a lower rank.
 int rank_of(const AccessRecord& record) {
@@ -37,7 +39,12 @@ std::string encode_access_record(AccessRecord record, bool is_mirrored) {
   if (record.has_account()) record.mutable_account()->set_is_mirrored(is_mirrored);
   if (record.has_entity()) record.mutable_entity()->set_is_mirrored(is_mirrored);
   if (record.has_key()) record.mutable_key()->set_is_mirrored(is_mirrored);
+  if (record.has_revoked()) record.mutable_revoked()->set_is_mirrored(is_mirrored);
   return record.SerializeAsString();
+}
+
+bool is_enabled_key_or_account(const AccessRecord& record) {
+  return record.has_account() ? !record.account().is_disabled() : record.key().is_enabled();
 }
 
 // Empty if it is missing or malformed.
@@ -54,10 +61,16 @@ bool is_well_formed(AccessRecord record) {
   // A field of a newer release may restrict the identity.
   const std::size_t size_bytes = record.ByteSizeLong();
   record.DiscardUnknownFields();
-  if (record.ByteSizeLong() != size_bytes || !is_account_id(account_of(record))) return false;
+  if (record.ByteSizeLong() != size_bytes) return false;
   const auto is_name = [](const std::string& text) {
     return !text.empty() && access::check_text("name", text, kMirroredTextMaxBytes);
   };
+  if (record.has_revoked())
+    return is_name(record.revoked().key()) &&
+           record.revoked().secret().size() == access_records::kRevokedSecretBytes;
+  if (!is_account_id(account_of(record))) return false;
+  const meta::pb::KeyOrigin& origin = record.key().origin();
+  if (!is_utf8(origin.creator()) || !std::ranges::all_of(origin.sources(), is_name)) return false;
   if (record.has_account())
     return access::NameRule{}.accepts(record.account().name()) &&
            access::NameRule{}.accepts(record.account().canonical_id());
@@ -104,7 +117,13 @@ class MirroringPlanner {
     std::vector<AccessRecord> records;
     for (const auto& [name, value] : source) {
       if (name == access_records::kOptions) continue;
-      if (AccessRecord record = source_record(source, name); is_well_formed(record))
+      AccessRecord record = source_record(source, name);
+      if (local_.feature_level() < feature::kFinalRevocation) {
+        if (record.has_revoked()) continue;
+        access_records::remove_level_21_fields(record);
+        if (record.account().is_disabled()) record.Clear();
+      }
+      if (is_well_formed(record))
         records.push_back(std::move(record));
       else
         note(name,
@@ -126,8 +145,9 @@ class MirroringPlanner {
 
  private:
   void keep_local(const access::Record& existing, const AccessRecord& record) {
+    if (record.has_revoked()) return;
     if (record.has_account()) {
-      accounts_.insert(account_of(record));
+      if (!record.account().is_disabled()) accounts_.insert(account_of(record));
       return;
     }
     if (record.has_entity() &&
@@ -157,6 +177,7 @@ class MirroringPlanner {
 
   // An identity that lacks one of its policies could lack a Deny, so it is left out.
   bool accept(const std::string& name, const AccessRecord& record) {
+    if (record.has_revoked()) return true;
     const Entity& entity = record.entity();
     const auto has = [&](Entity::Kind kind, const std::string& id) {
       const auto found = entities_.find(id);
@@ -247,6 +268,9 @@ IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& 
   if (first.account().public_access_block().empty())
     first.mutable_account()->set_public_access_block(
         source_record(source, first_name).account().public_access_block());
+  if (first.account().quota_bytes() == 0 && local.feature_level() >= feature::kAccountLimits)
+    first.mutable_account()->set_quota_bytes(
+        source_record(source, first_name).account().quota_bytes());
   write(first);
 
   for (const access::Record* record : mirrored_by_rank(local)) {
@@ -290,10 +314,10 @@ void note_shared_key(const access::AccessState& local, const NamedValues& source
 
 NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
                                NamedValues known) {
-  for (const access::Record* record : local.list(access_records::kKeys)) {
-    if (!record->is_mirrored() || record->key().is_enabled())
+  for (const access::Record* record : local.list("")) {
+    if (!record->is_mirrored() || is_enabled_key_or_account(record->stored))
       known.erase(record->name);
-    else if (source_record(installed, record->name).key().is_enabled())
+    else if (is_enabled_key_or_account(source_record(installed, record->name)))
       known.emplace(record->name, "1");
   }
   return known;
@@ -306,6 +330,9 @@ NamedValues find_revoked_keys(const access::AccessState& local, const NamedValue
   for (const auto& [name, value] : source) {
     const AccessRecord record = source_record(source, name);
     const meta::pb::AccessKey& key = record.key();
+    if (record.has_account() && !record.account().is_disabled() &&
+        succession.demotion != demotion.id && local.is_account_disabled(account_of(record)))
+      revoked.emplace(name, "1");
     // A demoted cluster can change only its root keys.
     if (!key.is_enabled() || (succession.demotion == demotion.id && !key.user().empty())) continue;
     const access::Record* found = local.find(name);
@@ -323,15 +350,24 @@ void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& no
                   const char* note) {
   for (const auto& [name, unused] : names) {
     AccessRecord record = source_record(source, name);
-    if (!record.key().is_enabled()) continue;
-    record.mutable_key()->set_is_enabled(false);
+    if (!is_enabled_key_or_account(record)) continue;
+    if (record.has_account()) record.mutable_account()->set_is_disabled(true);
+    if (record.has_key()) record.mutable_key()->set_is_enabled(false);
     source[name] = record.SerializeAsString();
-    notes.push_back({"", name, note});
+    notes.push_back({"", name, record.has_key() ? note : kDisabledAccountNote});
   }
 }
 
 // Only the operator knows whether a key has leaked, or an attacker has revoked it.
 void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes) {
+  NamedValues accounts;
+  for (const auto& [name, value] : latest) {
+    if (name.starts_with(access_records::kRevokedSecrets)) rewound.emplace(name, value);
+    if (name.starts_with(access_records::kAccounts) &&
+        source_record(latest, name).account().is_disabled())
+      accounts.emplace(name, "1");
+  }
+  disable_keys(accounts, rewound, notes, kDisabledAccountNote);
   for (auto& [name, value] : rewound) {
     AccessRecord record = source_record(rewound, name);
     if (!record.key().is_enabled()) continue;
@@ -353,7 +389,9 @@ void note_restored_identities(const NamedValues& latest, const NamedValues& rewo
     if (!is_removed && later->second == value) continue;
     const AccessRecord record = source_record(rewound, name);
     if (is_removed && record.entity().is_implicit()) continue;  // its key has a note
-    if (record.has_entity() || record.key().is_enabled())
+    const bool is_reenabled = record.has_account() && !record.account().is_disabled() &&
+                              source_record(latest, name).account().is_disabled();
+    if (record.has_entity() || record.key().is_enabled() || is_reenabled)
       notes.push_back({"", name,
                        "is restored, although the source later changed or removed it. Check its "
                        "permissions"});

@@ -24,7 +24,8 @@ struct IdentityPlan {
 IdentityPlan plan_mirroring(const access::AccessState& local, const NamedValues& source,
                             const std::set<std::string>& bucket_owners);
 // Makes the mirrored records local. Also adopts the options that `source` has turned on, and its
-// first account's public access block unless there is one here. Disables the source's standby keys.
+// first account's public access block and quota unless they are set here. Disables the source's
+// standby keys.
 IdentityPlan plan_adoption(const access::AccessState& local, const NamedValues& source);
 // See demote_identities().
 IdentityPlan plan_demotion(const access::AccessState& local, const std::string& root_key,
@@ -33,6 +34,8 @@ IdentityPlan plan_demotion(const access::AccessState& local, const std::string& 
 // there.
 void note_shared_key(const access::AccessState& local, const NamedValues& source,
                      const std::string& id, MirrorNotes& notes);
+
+// The next four functions treat a disabled account like a disabled key.
 
 // Updates `known`, the names of the mirrored keys that the operator has disabled. `installed` is
 // the state of the source that `local` was made from.
@@ -46,7 +49,7 @@ NamedValues find_revoked_keys(const access::AccessState& local, const NamedValue
 void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& notes,
                   const char* note);
 // `rewound` is an earlier state than `latest`. Disables its keys that the source has revoked since,
-// with a note for each.
+// with a note for each. Keeps the later records of revoked secrets.
 void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes);
 // Adds a note for each entity and enabled key that may have more permissions than in `latest`.
 void note_restored_identities(const NamedValues& latest, const NamedValues& rewound,

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "access/bucket/bucket_access.h"
+#include "access/rules/revoked_secrets.h"
 #include "access/testing/access_fixture.h"
 #include "base/reason.h"
 #include "lifecycle/rules.h"
@@ -204,6 +205,47 @@ TEST_F(Mirror, a_key_that_the_operator_disables_stays_so_until_the_standby_resum
   EXPECT_THAT(noted(), ElementsAre("key/" + alice.id));
   run(rewind_identities(context_, after_ms, 0)).value();
   EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_promotion) {
+  const TestKey tenant = run(source_.add_account(kMirroredTenant));
+  const std::int64_t before_ms = follow();
+  ASSERT_TRUE(may(tenant, "s3:GetObject"));
+  const TestKey leaked = run(source_.add_user("alice", ""));
+  run(source_.keys().remove(leaked.id, soon())).value();
+  change_source([](access::Transaction& txn) {
+    return access::set_account_limits(txn, kMirroredTenant, {true});
+  });
+  follow();
+  EXPECT_TRUE(noted().empty());
+  EXPECT_FALSE(may(tenant, "s3:GetObject"));
+  run(rewind_identities(context_, 0, before_ms)).value();
+  run(promote_identities(context_, before_ms)).value();
+  EXPECT_FALSE(may(tenant, "s3:GetObject"));
+  EXPECT_TRUE(access::is_secret_revoked(*local(), {leaked.id, leaked.secret}));
+}
+
+TEST_F(Mirror, an_older_standby_gets_keys_without_new_fields) {
+  run(source_.keys().remove(run(source_.add_user("alice", "")).id, soon())).value();
+  change_source([](access::Transaction& txn) {
+    txn.set_key_origin({});
+    meta::pb::AccessKey key = access::generate_key().value();
+    key.set_account(kTestAccount);
+    EXPECT_TRUE(access::create_key(txn, key).value()->key().has_origin());
+    return access::set_account_limits(txn, kTestAccount, {.quota_bytes = 1});
+  });
+  const auto body = run(s3::origin::answer(&source_meta_.service(),
+                                           {{s3::origin::kSelector, "identities"}}, true, soon()));
+  const auto page = parse_identity_page(body.value()).value();
+  int key_count = 0;
+  for (const auto& [name, value] : page.records) {
+    meta::pb::AccessRecord record;
+    ASSERT_TRUE(record.ParseFromString(value));
+    EXPECT_FALSE(record.has_revoked() || record.key().has_origin() ||
+                 record.account().quota_bytes() > 0);
+    if (record.has_key()) ++key_count;
+  }
+  EXPECT_EQ(key_count, 1);
 }
 
 TEST_F(Mirror, a_local_identity_wins_and_cannot_depend_on_the_source) {

@@ -159,7 +159,7 @@ class Answer {
     IdentityPage page{.generation = found.generation(), .is_last = true};
     for (const pb::Pair& row : found.rows()) {
       if (row.key().starts_with(meta::access_records::kAccounts))
-        page.records.emplace_back(row.key(), to_base64(as_bytes(row.value())));
+        page.records.emplace_back(row.key(), encode_identity(row.value()));
     }
     co_return encode_json(page);
   }
@@ -180,7 +180,7 @@ class Answer {
     for (pb::Pair& row : *found.mutable_rows()) {
       // These keys could forge any session, and each cluster issues its own.
       if (row.key().starts_with(meta::access_records::kTokenKeys)) row.clear_value();
-      page.records.emplace_back(row.key(), to_base64(as_bytes(row.value())));
+      page.records.emplace_back(row.key(), encode_identity(row.value()));
     }
     co_return encode_json(page);
   }
@@ -205,6 +205,15 @@ class Answer {
   }
 
  private:
+  // Standbys that know feature level 21 send `origins`.
+  std::string encode_identity(std::string value) const {
+    if (pb::AccessRecord record; !query_.contains("origins") && record.ParseFromString(value)) {
+      meta::access_records::remove_level_21_fields(record);
+      value = record.SerializeAsString();
+    }
+    return to_base64(as_bytes(value));
+  }
+
   Task<Result<std::string>> setting(std::string name) {
     return standby::fetch_setting_text(&meta_, std::move(name), deadline_);
   }
