@@ -8,6 +8,7 @@
 #include <map>
 #include <sstream>
 
+#include "access/rules/derived_keys.h"
 #include "access/testing/access_fixture.h"
 #include "iam/action.h"
 #include "outbound/testing/fake_network.h"
@@ -359,6 +360,107 @@ TEST_F(WebIdentityTest, providers_need_https_and_a_remote_address) {
     EXPECT_FALSE(oidc::is_allowed_address(address, false)) << address;
   EXPECT_TRUE(oidc::is_allowed_address("192.0.2.1", false));
   EXPECT_TRUE(oidc::is_allowed_address("127.0.0.1", true));
+}
+
+// runner opens a session in deploy. That opens one in storage, and creates a key.
+class DerivedAccess : public IamTest {
+ protected:
+  void SetUp() override {
+    role("deploy", trust("AWS", runner_.arn), allow_policy("iam:CreateAccessKey"));
+    role("storage", trust("AWS", arn("role/deploy")));
+    ASSERT_EQ(assume(runner_, "deploy"), "");
+    const TestKey session = issued();
+    ASSERT_EQ(assume(session, "storage"), "");
+    chained_ = issued();
+    key_ = key_from(session);
+    second_key_ = key_from(key_);
+    ASSERT_EQ(working_count(), 3);
+  }
+  TestKey key_from(const TestKey& creator) {
+    EXPECT_EQ(call(creator, "CreateAccessKey", {{"UserName", "app"}}), "");
+    return issued();
+  }
+  std::ptrdiff_t working_count() {
+    return std::ranges::count_if(std::array{chained_, key_, second_key_},
+                                 [this](const TestKey& key) { return may(key, "s3:GetObject"); });
+  }
+  void revoke_deploy() {
+    Entity revoked;
+    access::revoke_sessions(revoked, clock_.wall_now().time_since_epoch().count());
+    const pb::NamedText& denial = revoked.inline_policies(0);
+    as_root(
+        "PutRolePolicy",
+        {{"RoleName", "deploy"}, {"PolicyName", denial.name()}, {"PolicyDocument", denial.text()}});
+  }
+
+  TestKey runner_ = user("runner");
+  TestKey app_ = user("app", allow_policy("*"));
+  TestKey chained_;
+  TestKey key_;
+  TestKey second_key_;
+};
+
+TEST_F(DerivedAccess, ends_when_the_role_is_revoked_but_later_sessions_work) {
+  revoke_deploy();
+  EXPECT_EQ(working_count(), 0);
+  EXPECT_FALSE(run(here_.keys().set_enabled(key_.id, true, soon())));
+  advance(1s);
+  ASSERT_EQ(assume(runner_, "deploy"), "");
+  const TestKey later = issued();
+  EXPECT_TRUE(may(key_from(later), "s3:GetObject"));
+  ASSERT_EQ(assume(later, "storage"), "");
+  EXPECT_TRUE(may(issued(), "s3:GetObject"));
+}
+
+TEST_F(DerivedAccess, ends_when_the_role_is_deleted) {
+  as_root("DeleteRolePolicy", {{"RoleName", "deploy"}, {"PolicyName", "p"}});
+  as_root("DeleteRole", {{"RoleName", "deploy"}});
+  EXPECT_EQ(working_count(), 0);
+}
+
+TEST_F(DerivedAccess, ends_when_the_first_key_is_rotated) {
+  ASSERT_TRUE(run(here_.keys().rotate(runner_.id, soon())));
+  EXPECT_EQ(working_count(), 0);
+}
+
+TEST_F(DerivedAccess, a_request_in_flight_cannot_undo_its_revocation) {
+  s3::QueryRequest request;
+  request.body = "Action=DeleteRolePolicy&RoleName=deploy&PolicyName=AWSRevokeOlderSessions";
+  request.service = "iam";
+  request.identity = lookup(here_, chained_).identity;
+  revoke_deploy();
+  EXPECT_EQ(run(service_(std::move(request))).error_code, "AccessDenied");
+}
+
+TEST_F(DerivedAccess, a_lasting_key_is_found_after_its_creator_is_removed) {
+  const TestKey between = key_from(chained_);
+  const TestKey lasting = key_from(between);
+  ASSERT_TRUE(run(here_.keys().remove(between.id, soon())));
+  revoke_deploy();
+  EXPECT_TRUE(may(lasting, "s3:GetObject"));
+  ASSERT_TRUE(change([&](access::Transaction& transaction) {
+    const Record* deploy = transaction.state().find_by_arn(arn("role/deploy"));
+    EXPECT_EQ(access::disable_derived_keys(transaction, *deploy).value(), std::vector{lasting.id});
+    return Result<void>{};
+  }));
+  EXPECT_FALSE(may(lasting, "s3:GetObject"));
+  EXPECT_TRUE(may(app_, "s3:GetObject"));
+  EXPECT_TRUE(lookup(here_, app_).state->list(access::records::kRevokedSecrets).empty());
+}
+
+TEST_F(DerivedAccess, a_disabled_account_has_no_sessions_for_other_accounts) {
+  const TestKey guest = run(here_.add_user("guest", allow_policy("*")));
+  role("shared", trust("AWS", guest.arn));
+  ASSERT_EQ(assume(guest, "shared"), "");
+  const TestKey session = issued();
+  for (const bool is_disabled : {true, false}) {
+    ASSERT_TRUE(change([&](access::Transaction& transaction) {
+      return access::set_account_limits(transaction, kAccount, {is_disabled});
+    }));
+    for (const TestKey& key : {root_, app_, chained_, session})
+      EXPECT_EQ(may(key, "s3:GetObject"), !is_disabled);
+    EXPECT_EQ(assume(guest, "shared"), is_disabled ? "AccessDenied" : "");
+  }
 }
 
 }  // namespace

@@ -100,6 +100,32 @@ TEST_F(ApplyManifest, a_key_stays_disabled_and_keeps_its_owner) {
   EXPECT_EQ(apply().error().code, ErrorCode::InvalidArgument);
 }
 
+TEST_F(ApplyManifest, a_revoked_secret_is_never_installed_again) {
+  manifest_.keys[0].second.enabled = true;
+  const auto expect_revoked_until_replaced = [&] {
+    EXPECT_EQ(apply()->revoked_keys, std::vector{key_.id});
+    EXPECT_NE(run(here_.keys().secret_of(key_.id, soon())).value(), crypto::Secret{key_.secret});
+    manifest_.keys[0].second.secret_access_key = key_.secret += "x";
+    EXPECT_FALSE(apply()->revoked_keys);
+    EXPECT_EQ(run(here_.keys().secret_of(key_.id, soon())).value(), crypto::Secret{key_.secret});
+  };
+  ASSERT_TRUE(apply());
+  ASSERT_TRUE(run(here_.keys().set_enabled(key_.id, false, soon())));
+  expect_revoked_until_replaced();
+  ASSERT_TRUE(run(here_.keys().rotate(key_.id, soon())));
+  expect_revoked_until_replaced();
+  ASSERT_TRUE(run(here_.keys().remove(key_.id, soon())));
+  expect_revoked_until_replaced();
+}
+
+TEST_F(ApplyManifest, a_file_can_return_to_a_secret_that_it_has_replaced) {
+  for (const char* secret : {"first-secret", "second-secret", "first-secret"}) {
+    manifest_.keys[0].second.secret_access_key = secret;
+    EXPECT_FALSE(apply()->revoked_keys);
+    EXPECT_EQ(lookup(here_, key_).identity->secret.reveal(), secret);
+  }
+}
+
 TEST_F(ApplyManifest, another_accounts_bucket_is_rejected) {
   ASSERT_TRUE(apply());
   target_.account = "111111111111";

@@ -36,7 +36,7 @@ std::uint64_t size_of_all(const List& list) {
 
 struct QuotaUse {
   std::int64_t bytes = 0;
-  std::int64_t denial_bytes = 0;  // of `bytes`: inline policies that only deny
+  std::int64_t denial_bytes = 0;  // of `bytes`: inline policies that only deny, and key origins
 
   void add(const Record* record, std::int64_t sign) {
     // The standby's source must not use up the space of local identities.
@@ -50,9 +50,12 @@ struct QuotaUse {
         entity.url().size() + size_of_all(entity.tags()) + size_of_all(entity.attached_policies()) +
         size_of_all(entity.groups()) + size_of_all(entity.trusted_ids()) +
         size_of_all(entity.versions()) + size_of_all(entity.client_ids()) +
-        size_of_all(entity.thumbprints()) + size_of_all(key.origin().sources()) +
-        key.origin().session().ByteSizeLong();
+        size_of_all(entity.thumbprints());
     bytes += sign * static_cast<std::int64_t>(fixed);
+    // A rotation changes the origin, and may use the reserve.
+    const auto origin_bytes = static_cast<std::int64_t>(key.origin().ByteSizeLong());
+    bytes += sign * origin_bytes;
+    denial_bytes += sign * origin_bytes;
     auto compiled = record->inline_policies.begin();
     for (const pb::NamedText& each : entity.inline_policies()) {
       const bool only_denies =
