@@ -19,6 +19,8 @@
 #include "s3/error_translation.h"
 #include "s3/minio/tar_decoder.h"
 #include "s3/operations/operations.h"
+#include "s3/throttling/account_quota.h"
+#include "s3/throttling/paced_exchange.h"
 #include "s3/time_slice.h"
 #include "s3wire/names.h"
 
@@ -35,7 +37,8 @@ constexpr std::size_t kArchiveKeysMaxBytes = std::size_t{1}
 class TarReader final : public object::BodySource {
  public:
   explicit TarReader(Call& call)
-      : body_(call, kPutSizeMaxBytes),
+      : call_(call),
+        body_(call, kPutSizeMaxBytes),
         clock_(call.services.env.clock),
         deadline_(clock_.now() + kArchiveTimeMax),
         slice_(clock_) {}
@@ -45,6 +48,12 @@ class TarReader final : public object::BodySource {
     PREDA_ASSERT(unread_bytes_ == 0);
     PREDA_CO_TRY(TarEvent event, co_await next_event());
     unread_bytes_ = size_bytes_ = event.size_bytes;
+    // The request itself has paid for the first member.
+    if (event.kind != TarEvent::Kind::end && ++member_count_ > 1) {
+      const Instant due =
+          call_.rate_limiter->reserve_request(call_.permit.identity(), clock_.now());
+      co_await call_.pacing->delay_until(due);
+    }
     co_return event;
   }
 
@@ -75,11 +84,12 @@ class TarReader final : public object::BodySource {
     while (true) {
       if (slice_.is_over()) co_await slice_.pause();
       PREDA_CO_TRY(TarEvent event, decoder_.next());
-      if (event.kind == TarEvent::Kind::progress) continue;
-      if (event.kind != TarEvent::Kind::needs_piece) co_return event;
+      co_await pace_extraction();
       if (clock_.now() > deadline_)
         co_return S3Error{S3Code::RequestTimeout,
                           "The archive took more than 15 minutes. Split it."};
+      if (event.kind == TarEvent::Kind::progress) continue;
+      if (event.kind != TarEvent::Kind::needs_piece) co_return event;
       Result<Buffer> piece = co_await body_.read(kArchivePieceBytes);
       if (!piece) co_return body_.explain(piece.error(), ErrorContext::write);
       md5_.update(piece->bytes());
@@ -87,6 +97,16 @@ class TarReader final : public object::BodySource {
     }
   }
 
+  // The exchange has paced the body. This adds the bytes that decompression has gained.
+  Task<void> pace_extraction() {
+    const std::uint64_t paced_bytes = call_.bytes_in + gained_bytes_;
+    if (decoder_.decompressed_bytes() <= paced_bytes) co_return;
+    const std::uint64_t due_bytes = decoder_.decompressed_bytes() - paced_bytes;
+    gained_bytes_ += due_bytes;
+    co_await call_.pacing->wait_for(due_bytes);
+  }
+
+  Call& call_;
   LimitedBody body_;
   Clock& clock_;
   Instant deadline_;
@@ -96,6 +116,8 @@ class TarReader final : public object::BodySource {
   Buffer ready_;
   std::uint64_t size_bytes_ = 0;
   std::uint64_t unread_bytes_ = 0;
+  std::uint64_t gained_bytes_ = 0;
+  std::uint32_t member_count_ = 0;
   std::optional<S3Error> failure_;
 };
 
@@ -124,7 +146,7 @@ struct ArchiveMember {
 
 class Extraction {
  public:
-  explicit Extraction(Call& call) : call_(call), reader_(call) {}
+  explicit Extraction(Call& call) : call_(call), reader_(call), quota_(quota_hold_of(call)) {}
 
   Task<S3Result<Reply>> run() {
     PREDA_CO_CHECK(co_await read_options());
@@ -174,8 +196,10 @@ class Extraction {
     std::uint64_t total_bytes = 0;
     while (true) {
       PREDA_CO_TRY(const TarEvent entry, co_await reader_.next_member());
-      if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
       total_bytes += entry.size_bytes;
+      PREDA_CO_CHECK(
+          as_s3(co_await quota_.resize(total_bytes, call_.deadline()), ErrorContext::write));
+      if (entry.kind == TarEvent::Kind::end) co_return S3Result<void>{};
       if (context.bucket.quota_bytes != 0 && total_bytes > context.bucket.quota_bytes)
         co_return reader_.explain(make_error(Reason::quota_exceeded));
       std::string key = prefix_ + entry.path;
@@ -262,6 +286,7 @@ class Extraction {
 
   Call& call_;
   TarReader reader_;
+  access::QuotaHold quota_;
   std::map<std::string, std::string> headers_;
   ObjectLock lock_;
   std::string prefix_;
