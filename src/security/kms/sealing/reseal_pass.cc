@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "kms/sealing/sealed_value.h"
-#include "meta/access.pb.h"
+#include "meta/access_records.h"
 #include "meta/commands.pb.h"
 #include "meta/queries.pb.h"
 #include "meta/secret_filter.h"
@@ -18,15 +18,17 @@ namespace pb = meta::pb;
 constexpr std::uint32_t kResealPageSettings = 16;
 constexpr int kResealAttempts = 20;
 constexpr std::size_t kReplacedSecretLength = 40;
+static_assert(kReplacedSecretLength != meta::access_records::kRevokedSecretBytes);
 
-// An access key keeps its id and permissions, so `key rotate` makes it usable again.
+// An access key keeps its id and permissions, so `key rotate` makes it usable again. A revocation
+// gets a hash of the wrong length, and then matches every secret that is declared for its key.
 Result<void> discard_secret(pb::AccessRecord& record) {
-  if (!record.has_key()) {
+  if (record.has_token_key()) {
     record.Clear();
     return {};
   }
   PREDA_TRY(const crypto::Secret secret, crypto::random_secret_text(kReplacedSecretLength));
-  record.mutable_key()->set_secret(std::string{secret.reveal()});
+  *secret_in(record) = secret.reveal();
   return {};
 }
 

@@ -19,7 +19,7 @@ class ResealPass {
  public:
   enum class Unreadable : std::uint8_t {
     fail,
-    // Access keys get random secrets, settings keep their remainder, and the rest is deleted.
+    // Token keys are deleted, other records get random secrets, and settings keep their remainder.
     discard,
   };
   // All outlive this.

@@ -87,6 +87,7 @@ Result<std::string> unseal_value(const Keyring& keys, const std::string& name,
 std::string* secret_in(meta::pb::AccessRecord& record) {
   if (record.has_key()) return record.mutable_key()->mutable_secret();
   if (record.has_token_key()) return record.mutable_token_key()->mutable_secret();
+  if (record.has_revoked()) return record.mutable_revoked()->mutable_secret();
   return nullptr;
 }
 
