@@ -34,7 +34,7 @@ predastore_folder(digest USES base LINKS OpenSSL::Crypto PkgConfig::ISAL PkgConf
 predastore_folder(model USES digest base)
 predastore_folder(env USES digest base LINKS PkgConfig::URING)
 predastore_folder(telemetry READS_TIMES USES model base)
-predastore_folder(crypto USES env model base LINKS OpenSSL::SSL)
+predastore_folder(crypto USES env model digest base LINKS OpenSSL::SSL PkgConfig::GFSHARE)
 predastore_folder(ring USES model digest base)
 predastore_folder(erasure USES model base LINKS PkgConfig::ISAL)
 predastore_folder(kv USES telemetry env digest base LINKS library::rocksdb)
@@ -105,7 +105,7 @@ predastore_folder(audit USES admin s3 outbound s3wire telemetry env base)
 
 predastore_group(program)
 predastore_folder(config COLD USES audit cluster kms access shard outbound ring model crypto env base LINKS library::tomlplusplus)
-predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc ring model telemetry env digest base)
+predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc ring model crypto telemetry env digest base)
 predastore_folder(features COLD USES drives config admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
 predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
