@@ -472,6 +472,7 @@ KeyringStatus KeyManager::local_status() const {
   KeyringStatus status = parts_.keyring.local().status();
   if (!first_key_error_.empty()) status.problems.push_back(first_key_error_);
   if (parts_.provider_warnings) status.provider_warnings = parts_.provider_warnings();
+  if (parts_.describe_files) parts_.describe_files(status);
   if (!external_) return status;
   status.provider = external_->name();
   status.provider_error = external_->last_error();

@@ -58,6 +58,7 @@ class KeyManager final : public PeriodicTask {
     KeyringProvider& keyring;
     std::function<bool()> is_leader;
     std::function<std::vector<std::string>()> provider_warnings{};  // about its configuration
+    std::function<void(KeyringStatus&)> describe_files{};
   };
   KeyManager(Environment env, Parts parts);
   // Before run().

@@ -31,11 +31,13 @@ struct KeyringStatus {
   std::vector<std::string> unusable_versions{};  // of the external provider, as sentences
   std::vector<VersionName> lost_versions{};  // those for which it has rejected a valid ciphertext
   std::string access_error{};  // the provider is unreachable, or rejects the node's token
+  std::string exposure{};      // why a single drive reveals keys
+  bool trusts_several_cas = false;
 };
 BOOST_DESCRIBE_STRUCT(KeyringStatus, (),
                       (path, is_read_only, is_on_drive, problems, provider, provider_error,
                        usable_ids, durable_ids, provider_warnings, unusable_versions, lost_versions,
-                       access_error))
+                       access_error, exposure, trusts_several_cas))
 
 struct NodeKeys {
   NodeId node;

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/text.h"
+#include "crypto/key_files.h"
 
 namespace predastore::kms {
 
@@ -29,7 +30,14 @@ Task<void> KeyringCopy::read() {
     co_return;
   }
   if (text->empty()) co_return;
-  Result<Keyring> keyring = decode_keyring(text->text());
+  stored_key_id_ = crypto::key_id_of_file(text->text());
+  Result<std::string> decrypted = crypto::decrypt_key_file(text->text());
+  if (!decrypted) {
+    problem_ = fmt::format("failed to read the keyring {}: {}", path, decrypted.error().detail);
+    co_return;
+  }
+  const crypto::Secret plain{*std::move(decrypted)};
+  Result<Keyring> keyring = decode_keyring(plain.reveal());
   if (!keyring) {
     problem_ = fmt::format("the keyring {} is damaged ({}). Repair it, or move it away", path,
                            keyring.error().detail);
@@ -74,6 +82,15 @@ Task<void> KeyringCopy::update(Keyring keys, std::set<std::string> retired, Node
   if (!problem_.empty() || location_.role == KeyringLocation::Role::read_only ||
       location_.role == KeyringLocation::Role::source)
     co_return;
+  if (location_.convert && !stored_.entries.empty() && stored_key_id_ != location_.bundle_key_id) {
+    const Result<void> converted = co_await location_.convert();
+    if (!converted) {
+      record_sync(converted);
+      co_return;
+    }
+    co_await read();
+    if (!problem_.empty()) co_return;
+  }
   Keyring next{cluster_, stored_.entries};
   bool is_changed = std::erase_if(next.entries, [&retired](const KeyringEntry& entry) {
                       return retired.contains(entry.id);
@@ -85,7 +102,10 @@ Task<void> KeyringCopy::update(Keyring keys, std::set<std::string> retired, Node
   Result<void> written = make_error(ErrorCode::NoSpace, "too many keys");
   if (next.entries.size() <= kKeyringKeysMax)
     written = co_await write(encode_keyring(next), writer);
-  if (written) stored_ = std::move(next);
+  if (written) {
+    stored_ = std::move(next);
+    stored_key_id_ = location_.bundle_key_id;
+  }
   record_sync(written);
 }
 
@@ -97,11 +117,13 @@ Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
     PREDA_CO_CHECK(co_await files.open(location_.anchor, FileMode{}));
     PREDA_CO_CHECK(co_await files.create_directories(directory()));
   }
+  PREDA_CO_TRY(std::string encrypted,
+               crypto::encrypt_key_file(text.reveal(), location_.bundle_key_id));
   const std::string temporary = fmt::format("{}.{:016x}.new", location_.path, writer.value());
   (void)co_await files.remove(temporary);
   const FileMode mode{.write = true, .create = true, .exclusive = true};
   PREDA_CO_TRY(const std::shared_ptr<File> file, co_await files.open(temporary, mode));
-  const auto owner = std::make_shared<const crypto::Secret>(std::move(text));
+  const auto owner = std::make_shared<const crypto::Secret>(std::move(encrypted));
   BufferChain bytes{Buffer{owner, as_bytes(owner->reveal())}};
   Result<void> written = co_await file->write(0, std::move(bytes));
   if (written) written = co_await file->sync();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -26,7 +27,9 @@ struct KeyringLocation {
   // mount point or a replaced drive.
   std::string anchor{};
   std::string drive{};  // the directory of the drive that this is on; may be empty
-  std::shared_ptr<DriveAccess> access{};  // owns `files`; may be null
+  std::shared_ptr<DriveAccess> access{};          // owns `files`; may be null
+  std::string bundle_key_id{};                    // encrypts the file; empty: plaintext
+  std::function<Task<Result<void>>()> convert{};  // rewrites the file with that key; may be empty
 };
 
 // What a process knows about the durability of one file. Reading the file does not show it: after a
@@ -51,6 +54,7 @@ class KeyringCopy {
   Task<void> update(Keyring keys, std::set<std::string> retired, NodeId writer);
 
   bool is_active() const;  // not a former file
+  bool is_encrypted() const { return !stored_key_id_.empty(); }
   const KeyringLocation& location() const { return location_; }
   const Keyring& stored() const { return stored_; }
   bool is_durable(const std::string& id) const { return state_->durable_ids.contains(id); }
@@ -67,6 +71,7 @@ class KeyringCopy {
   ClusterId cluster_;
   SyncState* state_;
   Keyring stored_;
+  std::string stored_key_id_;
   std::string problem_;
 };
 

@@ -30,7 +30,7 @@ std::set<std::string> ids_in_majority(const std::vector<KeyringCopy>& copies) {
 Task<bool> is_any_copy_on_drive(const std::vector<KeyringCopy>* copies) {
   std::set<std::uint64_t> with_keys;  // file systems
   for (const KeyringCopy& copy : *copies) {
-    if (copy.stored().entries.empty()) continue;
+    if (copy.stored().entries.empty() || copy.is_encrypted()) continue;
     if (!copy.location().drive.empty()) co_return true;
     const auto space = co_await copy.location().files->space(copy.location().path);
     if (space && space->file_system != 0) with_keys.insert(space->file_system);
