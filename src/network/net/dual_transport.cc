@@ -142,6 +142,11 @@ Result<void> DualTransport::use_certificate(const crypto::CertificatePair& pair)
   return {};
 }
 
+void DualTransport::set_trusted(const std::string& ca_pem) {
+  lane_->common.ca_pem = ca_pem;
+  quic_->set_trusted(ca_pem);
+}
+
 Task<void> DualTransport::stop() {
   set_tcp_enabled(false);
   is_stopping_ = true;

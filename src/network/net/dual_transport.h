@@ -81,6 +81,7 @@ class DualTransport final : public Transport {
   TcpStatus tcp_status() const;
   // For new connections of both lanes; see QuicTransport::use_certificate.
   Result<void> use_certificate(const crypto::CertificatePair& pair);
+  void set_trusted(const std::string& ca_pem);
   QuicTransport& quic() { return *quic_; }
 
  private:

@@ -37,6 +37,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   void close();  // everything, at once
   QuicCounts counts() const;
   Result<void> use_certificate(const crypto::CertificatePair& pair);
+  void set_trusted(const std::string& ca_pem) { options_.ca_pem = ca_pem; }
   Result<std::shared_ptr<SharedPort>> share_port();
   Result<void> join_port(boost::asio::io_context& io, std::shared_ptr<SharedPort> port);
   // From the socket, or from another member of the shared port.

@@ -31,6 +31,7 @@ class EndpointTransport final : public QuicTransport {
   bool is_connected(NodeId peer) const override { return connected_address(peer).has_value(); }
   void deliver(std::unique_ptr<Stream> stream) override { endpoint_->on_stream(std::move(stream)); }
   QuicCounts counts() const override { return endpoint_->counts(); }
+  void set_trusted(const std::string& ca_pem) override { endpoint_->set_trusted(ca_pem); }
   Result<void> use_certificate(const crypto::CertificatePair& pair) override {
     return endpoint_->use_certificate(pair);
   }

@@ -78,6 +78,8 @@ class QuicTransport : public Transport, public Prober {
   // Shown on connections that begin from now on. InvalidArgument: it is not this node's, or cannot
   // be used; the old one stays.
   virtual Result<void> use_certificate(const crypto::CertificatePair& pair) = 0;
+  // Takes effect with the next use_certificate().
+  virtual void set_trusted(const std::string& ca_pem) = 0;
   // Lets this node's transports on other loops call join_port().
   virtual Result<std::shared_ptr<SharedPort>> share_port() = 0;
   // Accepts shard connections on `port`, and dials such connections for Lane::shard. `io` is the

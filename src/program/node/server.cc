@@ -290,6 +290,8 @@ class Process {
 
   // A renewed one, for other nodes and for operators.
   Result<void> use(const crypto::CertificatePair& pair) {
+    ca_pem_ = node_certificate_.ca_pem();
+    transport_->set_trusted(ca_pem_);
     PREDA_CHECK(transport_->use_certificate(pair));
     PREDA_CHECK(admin_server_->reload_tls(http::TlsServerOptions{pair, ca_pem_}));
     certificate_ = pair;
@@ -299,8 +301,10 @@ class Process {
 
   // On the connections of the other loops.
   void show_certificate() {
-    on_other_loops(
-        [pair = certificate_](net::DualTransport& other) { (void)other.use_certificate(pair); });
+    on_other_loops([pair = certificate_, ca_pem = ca_pem_](net::DualTransport& other) {
+      other.set_trusted(ca_pem);
+      (void)other.use_certificate(pair);
+    });
   }
 
   void on_other_loops(const std::function<void(net::DualTransport&)>& call) {

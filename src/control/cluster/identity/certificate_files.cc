@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "crypto/key_files.h"
 #include "env/blocking.h"
 #include "env/text_file.h"
 #include "telemetry/log.h"
@@ -23,7 +24,7 @@ Task<Result<crypto::CertificatePair>> CertificateFiles::read() {
                      key = key_file_]() -> Result<crypto::CertificatePair> {
     crypto::CertificatePair pair;
     PREDA_TRY(pair.cert_pem, load_text(certificate));
-    PREDA_TRY(pair.key_pem, load_text(key));
+    PREDA_TRY(pair.key_pem, crypto::load_key_file(key));
     return pair;
   };
   co_return co_await run_blocking(env_.blocking, work);

@@ -25,6 +25,8 @@ class CertificateSchedule {
   // Why the latest attempt failed; empty after a success.
   const std::string& failure() const { return failure_; }
 
+  const crypto::CertificatePair& issued() const { return issued_; }
+
  private:
   Result<void> renew(std::int64_t now_ms);
 

@@ -2,6 +2,11 @@
 
 #include <utility>
 
+#include "crypto/trust.h"
+#include "env/blocking.h"
+#include "env/text_file.h"
+#include "telemetry/log.h"
+
 namespace predastore::cluster {
 
 NodeCertificate::NodeCertificate(Environment env, const CertificatePaths& paths)
@@ -9,6 +14,7 @@ NodeCertificate::NodeCertificate(Environment env, const CertificatePaths& paths)
                                .interval = kCertificateLookEvery,
                                .runs_at_start = true}),
       env_(env),
+      ca_file_(paths.ca_file),
       files_(env, "node", paths.certificate_file, paths.key_file),
       ca_renewal_(env, paths) {}
 
@@ -47,10 +53,29 @@ std::string NodeCertificate::renewal_problem(const Admission& admission) const {
 
 // Polls instead of sleeping until the due time, because the wall clock can jump.
 Task<Result<void>> NodeCertificate::run_once() {
+  Result<void> reloaded = co_await reload_trusted();
   const crypto::CertificatePair& selected = certificates_.select(now_ms());
-  if (selected.cert_pem == presented_pem_) co_return Result<void>{};
+  if (selected.cert_pem == presented_pem_) co_return reloaded;
   Result<void> installed = present(selected);
   if (!installed) install_failure_ = installed.error().detail;
+  co_return installed;
+}
+
+// Keeps the previous CAs if the disk has failed, or if the new ones would isolate this node.
+Task<Result<void>> NodeCertificate::reload_trusted() {
+  auto load = [path = ca_file_] { return load_text(path); };
+  const auto stored = co_await run_blocking(env_.blocking, std::move(load));
+  if (!stored || *stored == ca_pem_ || is_stopping()) co_return Result<void>{};
+  const crypto::CertificatePair issued = certificates_.issued();
+  if (!crypto::is_signed_by(issued.cert_pem, *stored))
+    co_return make_error(ErrorCode::InvalidArgument,
+                         ca_file_ + " was not loaded: it lacks the CA of the node certificate");
+  std::string previous = std::exchange(ca_pem_, *stored);
+  Result<void> installed = replace_issued(issued);
+  if (installed)
+    telemetry::log_info("loaded new CA certificates", {{"file", ca_file_}});
+  else
+    ca_pem_ = std::move(previous);
   co_return installed;
 }
 

@@ -25,17 +25,21 @@ class NodeCertificate final : public PeriodicTask {
   void start(TaskList& tasks, CertificateFiles::Use install);
   void reload() { files_.wake(); }
   void stop();
+  // The trusted CAs. `install` is also called when they change.
+  const std::string& ca_pem() const { return ca_pem_; }
 
   // Why a due renewal failed or would be rejected by the cluster; otherwise empty.
   std::string renewal_problem(const Admission& admission) const;
 
  private:
   Task<Result<void>> run_once() override;
+  Task<Result<void>> reload_trusted();
   Result<void> replace_issued(const crypto::CertificatePair& issued);
   Result<void> present(const crypto::CertificatePair& pair);
   std::int64_t now_ms() const;
 
   Environment env_;
+  std::string ca_file_;
   CertificateFiles files_;
   Renewal ca_renewal_;
   CertificateSchedule certificates_;

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "crypto/certificates.h"
+#include "crypto/key_files.h"
 #include "env/blocking.h"
 #include "env/text_file.h"
 #include "telemetry/log.h"
@@ -37,7 +38,7 @@ Task<Result<void>> Renewal::renew_if_due() {
     const bool is_due = holder.ends_ms - now_ms < crypto::kRenewBeforeMs;
     if (!is_due || ::access(key_file.c_str(), R_OK) != 0) return std::string{};
     PREDA_TRY(const std::string authority_pem, load_text(authority_file));
-    PREDA_TRY(const std::string key, load_text(key_file));
+    PREDA_TRY(const std::string key, crypto::load_key_file(key_file));
     PREDA_TRY(const auto authority, crypto::CertificateAuthority::load(authority_pem, key));
     return authority.renew(certificate);
   };
