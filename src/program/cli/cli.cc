@@ -9,6 +9,7 @@
 #include "base/build_name.h"
 #include "cli/commands.h"
 #include "cli/json_output.h"
+#include "cli/server/cluster_secret.h"
 #include "cli/terminal.h"
 
 namespace predastore::cli {
@@ -101,6 +102,8 @@ CommandLine program_commands() {
 
 int run(std::vector<std::string> words) {
   try {
+    // The server reads the variables itself, and a _FILE variable may name a pipe.
+    if (std::ranges::count(words, "server") == 0) add_bundle_keys_of_environment();
     return program_commands().run(std::move(words));
   } catch (const std::system_error& error) {
     // EPIPE is of fmt::print: nobody reads the output any more.

@@ -14,10 +14,11 @@
 #include "cli/drives/start_plan.h"
 #include "cli/joining/node_add.h"
 #include "cli/server/bucket_directories.h"
-#include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/new_node.h"
+#include "cli/server/secret_rotation.h"
 #include "cli/server/server_commands.h"
+#include "crypto/key_files.h"
 #include "drives/drive_sections.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
@@ -56,14 +57,18 @@ node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
   return config;
 }
 
-Result<void> check_cluster_secret(const ServerSettings& settings, const node::Config& config) {
-  if (settings.peers.empty() || derive_cluster_id(settings.cluster_secret) == config.cluster_id)
-    return {};
-  return make_error(
-      ErrorCode::InvalidArgument,
-      fmt::format("the node of {} was not created with this PREDASTORE_CLUSTER_SECRET. Restore the "
-                  "original secret; if there was none, unset it and PREDASTORE_PEERS",
-                  config.path));
+// Commands find the shares through the home directory, even before the server gives it a share.
+Result<void> restore_home(const StartPlan& plan) {
+  // See BundleKeeper: the keys next to root_key.toml stay readable.
+  const drives::StartupFiles files = drives::decrypted(plan.files);
+  const bool is_plain = files.contents.contains("root_key.toml") &&
+                        files.contents.size() == plan.files.contents.size();
+  PREDA_CHECK(drives::restore_files(is_plain ? files : plan.files));
+  const auto saved = crypto::load_bundle(plan.saved_on + drives::kSavedDirectory);
+  if (saved.directories.empty()) return {};
+  crypto::KeyBundle own = crypto::load_bundle(plan.files.home);
+  own.directories = saved.directories;
+  return drives::store_bundle(own, plan.files.home);
 }
 
 // Makes the first writes of a start, after all checks.
@@ -71,7 +76,9 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
                                 StartPlan plan) {
   std::string& text = plan.files.contents.at(drives::kHomeConfigFile);
   PREDA_TRY(const node::Config planned, parse_startup_files(plan.files));
-  PREDA_CHECK(check_cluster_secret(settings, planned));
+  const auto ca = plan.files.contents.find("ca.pem");
+  PREDA_CHECK(
+      check_cluster_secret(settings, planned, ca == plan.files.contents.end() ? "" : ca->second));
   PREDA_TRY(text, with_settings(text, planned, settings));
   PREDA_TRY(node::Config config, parse_startup_files(plan.files));
   if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
@@ -88,7 +95,7 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
     PREDA_CHECK(drives::prepare_drive(config, directory));
   }
   if (!plan.saved_on.empty()) {
-    const Result<void> restored = drives::restore_files(plan.files);
+    const Result<void> restored = restore_home(plan);
     if (!restored) {
       if (!plan.new_drives.empty()) return restored.error();
       plan.home_problem = restored.error().detail;
@@ -143,6 +150,10 @@ Result<node::Config> prepare_node(const ServerSettings& settings) {
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = find_read_only_reason(survey, config);
   config.startup = settings.startup;
+  if (config.read_only_reason.empty() && has_changed_secrets(settings, config)) {
+    PREDA_CHECK(check_not_running(survey, config));
+    PREDA_CHECK(apply_cluster_secrets(settings, config));
+  }
   config.startup.minio.directory_buckets = find_bucket_directories(settings, config);
   return config;
 }

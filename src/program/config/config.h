@@ -131,6 +131,9 @@ struct StartupOptions {
   std::string bulk_transport{};  // of this node, unless the cluster has the setting
   kms::VaultOptions vault{};     // with an address, it replaces the section of the file
   MinioStartup minio{};
+  std::string
+      bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
+  std::uint8_t share_index = 0;  // of this peer
 };
 
 inline constexpr std::uint32_t kLoopsMax = 64;

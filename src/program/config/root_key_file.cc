@@ -1,5 +1,6 @@
 #include "config/config.h"
 #include "config/toml.h"
+#include "crypto/key_files.h"
 
 namespace predastore::node {
 namespace {
@@ -19,7 +20,7 @@ Result<toml::table> parse_toml(const std::string& text, const std::string& path)
 }  // namespace
 
 Result<RootKey> load_root_key(const std::string& path) {
-  PREDA_TRY(const std::string text, load_text(path));
+  PREDA_TRY(const std::string text, crypto::load_key_file(path));
   PREDA_TRY(const toml::table table, parse_toml(text, path));
   RootKey key;
   key.access_key_id = table["access_key_id"].value_or(std::string{});

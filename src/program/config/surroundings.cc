@@ -12,6 +12,7 @@
 #include "base/host_port.h"
 #include "cluster/identity/group_memory.h"
 #include "crypto/certificates.h"
+#include "crypto/key_files.h"
 
 namespace predastore::node {
 namespace {
@@ -54,7 +55,7 @@ void check_addresses(const Config& config, std::vector<std::string>& problems) {
 void check_key_matches(const std::string& certificate_file, const std::string& key_file,
                        std::vector<std::string>& problems) {
   const auto certificate = load_text(certificate_file);
-  const auto key = load_text(key_file);
+  const auto key = crypto::load_key_file(key_file);
   if (!certificate || !key) return;  // reported by check_files()
   const Result<void> usable = crypto::check_pair({*certificate, *key});
   if (!usable)
@@ -71,7 +72,7 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
   }
   if (!config.audit.webhook_token_file.empty()) files.push_back(config.audit.webhook_token_file);
   for (const std::string& file : files) {
-    const auto text = load_text(file);
+    const auto text = crypto::load_key_file(file);
     if (!text) problems.push_back(text.error().detail);
   }
   if (const auto key = first_key_of(config); !key) problems.push_back(key.error().detail);

@@ -1,10 +1,12 @@
 #include "drives/node_saver.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <utility>
 
 #include "cluster/members/members_file.h"
+#include "crypto/trust.h"
 #include "drives/mount_points.h"
 #include "telemetry/log.h"
 
@@ -18,14 +20,6 @@ struct StoredLocation {
   std::optional<shard::DriveMap> map;
   std::optional<std::string> mount_point;
 };
-
-// A zero id stands for the data directory.
-Result<void> check_still_at(const DriveId& id, const std::string& directory) {
-  if (id == DriveId{}) return {};
-  const auto identity = load_drive_identity(directory);
-  if (identity && identity->drive == id) return {};
-  return make_error(ErrorCode::Io, "drive.id is unreadable or names another drive");
-}
 
 // A stolen drive must not admit a machine to a cluster. With `server DIR`, the keys are on a data
 // disk anyway, and the node must start without that disk.
@@ -75,11 +69,27 @@ NodeSaver::NodeSaver(Environment env, const node::Config& config, shard::DriveSe
       env_(env),
       config_(config),
       drives_(drives),
-      saved_(env.clock) {}
+      saved_(env.clock),
+      bundle_(env.blocking, config) {}
+
+Instant NodeSaver::next_run(Instant now) {
+  const bool is_converting = now < converting_until_ && !bundle_.exposure().empty();
+  return is_converting ? now + 1s : PeriodicTask::next_run(now);
+}
+
+Task<void> NodeSaver::update_bundle() {
+  const std::string previous = bundle_.has_run() ? bundle_.key_id() : "";
+  const std::size_t drive_count = drives_.drives().size();
+  co_await bundle_.update(targets(), drive_count);
+  if (bundle_.key_id() == previous) co_return;
+  if (!bundle_.key_id().empty()) converting_until_ = env_.clock.now() + 15s;
+  if (on_drive_change) on_drive_change();
+}
 
 Task<Result<void>> NodeSaver::run_once() {
   const std::uint64_t request = requested_;
   co_await erase_from_removed_drives();
+  co_await update_bundle();
   co_await save();
   completed_ = request;
   saved_.notify_all();
@@ -126,7 +136,13 @@ Task<std::optional<StartupFiles>> NodeSaver::load_files() {
   if (!files) co_return result;
   const node::ConfigCheck check =
       node::check_config(files->contents.at(kHomeConfigFile), config_.path);
-  if (check.config && check.config->node_id == config_.node_id) result = *std::move(files);
+  if (!check.config || check.config->node_id != config_.node_id) co_return result;
+  const auto ca = files->contents.find("ca.pem");
+  trusts_several_cas_ =
+      ca != files->contents.end() && crypto::split_certificates(ca->second).size() > 1;
+  // A key that cannot be decrypted must not count as withdrawn.
+  StartupFiles plain = decrypted(*files);
+  if (plain.contents.size() == files->contents.size()) result = std::move(plain);
   co_return result;
 }
 
@@ -146,7 +162,8 @@ Task<void> NodeSaver::save() {
   }
   const std::optional<StartupFiles> files = co_await load_files();
   const shard::DriveMap map = next_drive_map(config_, drives, locations, files);
-  const SavedKeys keys = files ? keys_to_save(config_, *files, drives.size()) : SavedKeys{};
+  SavedKeys keys = files ? keys_to_save(config_, *files, drives.size()) : SavedKeys{};
+  keys.bundle_key_id = bundle_.key_id();
   for (const Target& target : all) {
     const bool gets_files =
         files && target.id != DriveId{} && !is_beneath(target.directory, files->home);
@@ -175,17 +192,24 @@ Task<void> NodeSaver::save() {
   }
 }
 
-// A drive that leaves the node must not take the keys with it.
+// A drive that leaves the node must not take the keys or the metadata with it.
 Task<void> NodeSaver::erase_from_removed_drives() {
   std::vector<Target> holders;
   holders.swap(key_holders_);
   for (const Target& holder : holders) {
     if (holder.access == nullptr || drives_.access_of(holder.id) != nullptr) continue;
-    auto erase = [id = holder.id, directory = holder.directory]() -> Result<void> {
+    std::vector<const char*> parts{kSavedDirectory};
+    const std::vector<shard::DriveInfo> drives = drives_.drives();
+    if (std::ranges::count(drives, holder.id, &shard::DriveInfo::id) == 0 &&
+        !is_beneath(absolute_path(config_.data_dir), holder.directory))
+      parts.insert(parts.end(), {"/metadata/copy", "/journal"});
+    auto erase = [id = holder.id, directory = holder.directory, parts]() -> Result<void> {
       PREDA_CHECK(check_still_at(id, directory));
       std::error_code error;
-      std::filesystem::remove_all(directory + kSavedDirectory, error);
-      if (error) return make_error(ErrorCode::Io, error.message());
+      for (const char* const part : parts) {
+        std::filesystem::remove_all(directory + part, error);
+        if (error) return make_error(ErrorCode::Io, error.message());
+      }
       return {};
     };
     // DriveSet no longer watches this drive for calls that hang.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/config.h"
+#include "drives/bundle_keeper.h"
 #include "drives/saved_files.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
@@ -29,14 +30,16 @@ class NodeSaver final : public PeriodicTask {
   // Returns when the drives are current, or after a few seconds if a drive is slow.
   Task<void> save_now();
 
-  std::function<void()> on_drive_change;  // called by save_now(); may be empty
+  BundleKeeper& bundle() { return bundle_; }
+  bool trusts_several_cas() const { return trusts_several_cas_; }
+
+  // Called by save_now(), and when the bundle key changes. May be empty.
+  std::function<void()> on_drive_change;
 
  private:
-  struct Target {
-    DriveId id;  // zero for the data directory
-    std::string directory;
-    std::shared_ptr<DriveAccess> access;
-  };
+  using Target = SaveTarget;
+  Instant next_run(Instant now) override;
+  Task<void> update_bundle();
   Task<Result<void>> run_once() override;
   Task<void> save();
   std::vector<Target> targets() const;
@@ -48,6 +51,9 @@ class NodeSaver final : public PeriodicTask {
   const node::Config& config_;
   shard::DriveSet& drives_;
   Signal saved_;
+  BundleKeeper bundle_;
+  Instant converting_until_{};  // the keyrings follow a new bundle key within this time
+  bool trusts_several_cas_ = false;
   std::vector<Target> key_holders_;  // the drives that the last pass saved the keys on
   std::uint64_t requested_ = 1;
   std::uint64_t completed_ = 0;

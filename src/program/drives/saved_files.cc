@@ -14,6 +14,7 @@
 #include <system_error>
 #include <utility>
 
+#include "crypto/key_files.h"
 #include "digest/crc.h"
 #include "drives/mount_points.h"
 #include "env/open_path.h"
@@ -64,7 +65,8 @@ Result<void> create_private_directory(const std::string& directory) {
   return {};
 }
 
-// Atomic. The file is private unless `like` specifies owner and mode.
+// Atomic, and read back before it replaces the old file. The file is private unless `like`
+// specifies owner and mode.
 Result<void> write_and_rename(const std::string& path, std::string_view text,
                               const struct stat* like = nullptr) {
   const std::string temporary = path + ".new";
@@ -74,21 +76,34 @@ Result<void> write_and_rename(const std::string& path, std::string_view text,
   if (like != nullptr && (::fchown(file.get(), like->st_uid, like->st_gid) != 0 ||
                           ::fchmod(file.get(), like->st_mode & 07777) != 0))
     return errno_failure("preserve the owner of", path);
+  const std::string_view complete = text;
   while (!text.empty()) {
     const ssize_t count = ::write(file.get(), text.data(), text.size());
     if (count < 0 && errno != EINTR) return errno_failure("write", temporary);
     if (count > 0) text.remove_prefix(static_cast<std::size_t>(count));
   }
-  if (::fsync(file.get()) != 0 || ::rename(temporary.c_str(), path.c_str()) != 0)
-    return errno_failure("write", path);
+  if (::fsync(file.get()) != 0) return errno_failure("write", path);
+  (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  PREDA_TRY(const std::string stored, read_exactly(temporary));
+  if (stored != complete)
+    return make_error(ErrorCode::Io, temporary + " differs from what was written");
+  if (::rename(temporary.c_str(), path.c_str()) != 0) return errno_failure("write", path);
   return {};
+}
+
+// Each encryption of a text differs.
+bool has_same_plaintext(std::string_view stored, std::string_view text) {
+  if (stored == text) return true;
+  const auto first = crypto::decrypt_key_file(stored);
+  const auto second = crypto::decrypt_key_file(text);
+  return first && second && *first == *second;
 }
 
 // Atomic and durable.
 Result<void> store_private_file(const std::string& directory, const std::string& name,
                                 std::string_view text) {
   const std::string path = directory + "/" + name;
-  if (const auto stored = read_exactly(path); !stored || *stored != text) {
+  if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text)) {
     PREDA_CHECK(write_and_rename(path, text));
   }
   return sync_names(directory);  // an earlier attempt may have failed here
@@ -153,6 +168,15 @@ Result<StartupFiles> load_saved_files(const std::string& drive) {
   return files;
 }
 
+StartupFiles decrypted(StartupFiles files) {
+  for (const auto& [name, stored] : std::exchange(files.contents, {})) {
+    const auto text =
+        is_key_file(name) ? crypto::decrypt_key_file(stored) : Result<std::string>{stored};
+    if (text) files.contents[name] = *text;
+  }
+  return files;
+}
+
 std::uint64_t startup_checksum(const StartupFiles& files) {
   std::string all = files.home;
   for (const auto& [name, text] : files.contents) all.append(name).append(text);
@@ -176,9 +200,11 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
     }
   }
   if (!keys.has_any)
-    std::erase_if(files.contents, [](const auto& file) {
-      return file.first.ends_with(".key") || file.first == "root_key.toml";
-    });
+    std::erase_if(files.contents, [](const auto& file) { return is_key_file(file.first); });
+  for (auto& [name, text] : files.contents) {
+    if (!is_key_file(name)) continue;
+    PREDA_TRY(text, crypto::encrypt_key_file(text, keys.bundle_key_id));
+  }
   PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
   PREDA_CHECK(store_startup_files(files, directory));
   return store_private_file(directory, kHomePathFile, files.home);
@@ -187,7 +213,7 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
 Result<void> restore_files(const StartupFiles& files) {
   for (const auto& [name, text] : files.contents) {
     const std::string path = files.home + "/" + name;
-    if (const auto stored = read_exactly(path); stored && *stored != text)
+    if (const auto stored = read_exactly(path); stored && !has_same_plaintext(*stored, text))
       return make_error(ErrorCode::AlreadyExists, path + " differs from the saved file");
   }
   std::error_code ignored;  // creating the directory itself reports the failure
@@ -221,6 +247,49 @@ Result<void> rewrite_file(const std::string& path, const std::string& expected,
       ErrorCode::Unsupported,
       written.error().detail +
           ". Run the command on the node's machine, as a user who can write that file");
+}
+
+bool is_key_file(const std::string& name) {
+  const std::string original = name.substr(0, name.find(".old"));
+  return !name.ends_with(".new") && std::ranges::count(kKeyFiles, original) > 0 &&
+         (original.ends_with(".key") || original == "root_key.toml");
+}
+
+// Order of writes: the new file is synced, read back and renamed, the directory is synced, and then
+// the blocks of the plaintext are overwritten.
+Result<void> convert_key_file(const std::string& path, const std::string& key_id) {
+  const auto stored = read_exactly(path);
+  if (!stored || crypto::key_id_of_file(*stored) == key_id) return {};
+  const auto text = crypto::decrypt_key_file(*stored);
+  if (!text) return {};
+  PREDA_TRY(const std::string converted, crypto::encrypt_key_file(*text, key_id));
+  PREDA_ASSERT(has_same_plaintext(converted, *stored));
+  if (*text != *stored) return rewrite_file(path, *stored, converted);
+
+  const Descriptor old = open_privately(path, O_WRONLY | O_NOFOLLOW);
+  struct stat status{};
+  if (old.get() < 0 || ::fstat(old.get(), &status) != 0 || status.st_uid != ::geteuid() ||
+      (status.st_mode & S_IWUSR) == 0)
+    return {};
+  PREDA_CHECK(rewrite_file(path, *stored, converted));
+  if (::fstat(old.get(), &status) != 0 || status.st_nlink > 0) return {};  // linked by a backup
+  const std::string zeros(stored->size(), '\0');
+  if (::write(old.get(), zeros.data(), zeros.size()) < 0 || ::fsync(old.get()) != 0)
+    return errno_failure("overwrite the plaintext of", path);
+  return {};
+}
+
+Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& directory) {
+  PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
+  PREDA_CHECK(create_private_directory(directory));
+  return store_private_file(directory, crypto::kBundleFile, crypto::encode_bundle(bundle));
+}
+
+Result<void> check_still_at(const DriveId& id, const std::string& directory) {
+  if (id == DriveId{}) return {};
+  const auto identity = load_drive_identity(directory);
+  if (identity && identity->drive == id) return {};
+  return make_error(ErrorCode::Io, "drive.id is unreadable or names another drive");
 }
 
 std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory) {

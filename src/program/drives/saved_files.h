@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "config/config.h"
+#include "crypto/key_bundle.h"
 #include "shard/drives/drive_identity.h"
 
 // The files that a node needs to start, and their copies on its drives. The home directory of a
@@ -35,12 +36,16 @@ bool is_home_on_data_disk(const node::Config& config);
 struct SavedKeys {
   bool has_any = true;
   bool has_cluster_access = true;  // false also deletes earlier copies of these keys
+  std::string bundle_key_id{};     // empty: they are saved in plaintext
 };
 
 // NotFound if the directory has no configuration, Io if it cannot be read. Keys that this user has
-// no permission to read are left out.
+// no permission to read are left out, and encrypted keys stay encrypted.
 Result<StartupFiles> load_home_files(const std::string& home);
 Result<StartupFiles> load_saved_files(const std::string& drive);
+
+// Omits the files whose bundle key this process lacks.
+StartupFiles decrypted(StartupFiles files);
 
 std::uint64_t startup_checksum(const StartupFiles& files);  // for DriveMap::files_checksum
 
@@ -58,6 +63,17 @@ Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::stri
 // no longer contains `expected`. Unsupported if this process cannot replace it.
 Result<void> rewrite_file(const std::string& path, const std::string& expected,
                           const std::string& text);
+
+// A private key or the first access key, also one that an adoption has set aside.
+bool is_key_file(const std::string& name);
+// Encrypts the file with this bundle key, or decrypts it if the id is empty. Does not encrypt a
+// link or a file that the operator maintains, and skips a file whose key is unknown.
+Result<void> convert_key_file(const std::string& path, const std::string& key_id);
+// Durable and read back.
+Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& directory);
+
+// Io unless the drive is mounted there. A zero id stands for any directory.
+Result<void> check_still_at(const DriveId& id, const std::string& directory);
 
 // Durably adds `path`, unless it is empty, to the lines of the file `list`. Returns the other
 // lines.

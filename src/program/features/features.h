@@ -6,6 +6,10 @@
 #include "journal/journal.h"
 #include "kms/key_manager.h"
 
+namespace predastore::drives {
+class NodeSaver;
+}  // namespace predastore::drives
+
 namespace predastore::features {
 
 class SettingsSync;
@@ -24,6 +28,7 @@ struct Host : LoopParts {
   std::function<bool()> is_leader;
   std::function<bool()> has_metadata;
   std::function<RsConfig()> bucket_rs;  // of new buckets
+  drives::NodeSaver& saver;
 };
 
 // The services that features offer to each other and to the node. None is null after attach_all().

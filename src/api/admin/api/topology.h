@@ -30,8 +30,9 @@ BOOST_DESCRIBE_STRUCT(Maintenance, (), (enabled))
 
 struct NodeList {
   std::vector<RegisteredNode> nodes{};
+  std::optional<std::string> cluster_id{};  // 32 hexadecimal digits.
 };
-BOOST_DESCRIBE_STRUCT(NodeList, (), (nodes))
+BOOST_DESCRIBE_STRUCT(NodeList, (), (nodes, cluster_id))
 
 struct PutNode {
   std::string id{};       // Required. 16 hexadecimal digits.

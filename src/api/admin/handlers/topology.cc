@@ -4,6 +4,7 @@
 
 #include "admin/handlers/jobs.h"
 #include "admin/route.h"
+#include "base/text.h"
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/topology/enrollment.h"
@@ -35,6 +36,7 @@ Task<Result<api::NodeList>> list_nodes(const Call& call) {
   PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
   const cluster::ClusterReport report = co_await call.poll_nodes();
   api::NodeList list;
+  list.cluster_id = to_hex(report.cluster_id.span());
   for (const NodeRecord& node : topology.nodes) {
     api::RegisteredNode& body = list.nodes.emplace_back(registered_node(node, topology));
     const auto seen = std::ranges::find(report.nodes, node.node, &cluster::NodeReport::id);

@@ -8,6 +8,7 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/node_add.h"
+#include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
 
 namespace predastore::cli {
@@ -16,7 +17,7 @@ namespace {
 Result<crypto::CertificatePair> load_pair(const std::string& certificate, const std::string& key) {
   crypto::CertificatePair pair;
   PREDA_TRY(pair.cert_pem, node::load_text(certificate));
-  PREDA_TRY(pair.key_pem, node::load_text(key));
+  PREDA_TRY(pair.key_pem, crypto::load_key_file(key));
   return pair;
 }
 

@@ -12,6 +12,7 @@
 #include <memory>
 #include <utility>
 
+#include "crypto/key_files.h"
 #include "env/open_path.h"
 #include "env/thread_pool.h"
 
@@ -42,6 +43,8 @@ DirectoryContents read_contents(const std::string& directory) {
   found.identity = drives::load_drive_identity(directory);
   found.is_read_only = rejects_writes(directory + (found.identity ? "/drive.id" : "/drives.list"));
   found.map = drives::load_drive_map(directory);
+  crypto::load_bundle(directory);
+  crypto::load_bundle(directory + drives::kSavedDirectory);
   if (auto saved = drives::load_saved_files(directory)) found.saved_files = *std::move(saved);
   auto home = drives::load_home_files(found.path);
   if (home) {
@@ -91,6 +94,7 @@ const DirectoryContents& DriveSurvey::at(const std::string& directory) {
 
 void DriveSurvey::read_all(const node::Config& config) {
   at(config.data_dir);
+  at(std::filesystem::path{drives::absolute_path(config.path)}.parent_path());  // for its key share
   for (const node::DriveEntry& drive : node::drives_of(config)) at(drive.directory);
 }
 

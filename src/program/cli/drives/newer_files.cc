@@ -38,7 +38,7 @@ std::optional<HomeRollback> find_home_rollback(DriveSurvey& survey, const node::
       newest->map->generation <= own->generation ||
       newest->map->files_checksum == own->files_checksum)
     return std::nullopt;
-  return HomeRollback{*own, *newest->saved_files};
+  return HomeRollback{*own, drives::decrypted(*newest->saved_files)};
 }
 
 // The checksum omits the files that the server could not read, but root can.

@@ -9,10 +9,12 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
+#include "cli/joining/ca_rotation.h"
 #include "cli/joining/node_add.h"
 #include "cli/json_output.h"
 #include "cli/table.h"
 #include "crypto/certificates.h"
+#include "crypto/key_files.h"
 #include "env/system_random.h"
 
 namespace predastore::cli {
@@ -157,6 +159,12 @@ Result<void> renew(const CertOptions& options) {
   return {};
 }
 
+Result<void> print_decrypted(const CertOptions& options) {
+  PREDA_TRY(const std::string text, crypto::load_key_file(options.file));
+  fmt::print("{}", text);
+  return {};
+}
+
 void print_revoked(const api::RevokedCertificates& list) {
   Table table{"REVOKED", "BY"};
   for (const api::RevokedCertificate& each : list.revoked) table.add(each.serial, each.revoked_by);
@@ -230,6 +238,12 @@ void add_cert_commands(Command& root) {
   ca.option("--cluster-id", options.cluster_id,
             "Set the cluster id: 32 hexadecimal digits (default: random)");
   add_issuing_commands(cert, options);
+  add_ca_rotation_command(cert);
+  Command decrypt =
+      add_file_command(cert, options, "decrypt",
+                       "Print the plaintext of a key file on a data drive", print_decrypted);
+  decrypt.option("FILE", options.file, "Key file in the node's directory, such as ca.key")
+      .required();
 
   ClusterCommand revoke{cert, "revoke",
                         "Revoke a certificate on all nodes, or list revoked certificates"};
@@ -248,6 +262,8 @@ void add_cert_commands(Command& root) {
       "    predastore cert operator anna --dir ca\n"
       "    predastore cert monitor prometheus --dir ca\n"
       "    predastore cert renew n1.pem anna.pem --dir ca\n"
+      "    predastore cert rotate trust --ca new-ca\n"
+      "    predastore cert decrypt /mnt/a/ca.key\n"
       "    predastore cert show n1.pem\n"
       "    predastore cert revoke 6e5d42f9df00412be9b0cbb425bec98a --config n1/predastore.toml");
 }

@@ -12,6 +12,7 @@
 #include "cli/joining/first_node.h"
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
+#include "crypto/key_files.h"
 
 namespace predastore::cli {
 
@@ -119,7 +120,7 @@ std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
 
 Result<crypto::CertificateAuthority> load_authority(const std::string& directory) {
   PREDA_TRY(const std::string cert, node::load_text(directory + "/ca.pem"));
-  PREDA_TRY(const std::string key, node::load_text(directory + "/ca.key"));
+  PREDA_TRY(const std::string key, crypto::load_key_file(directory + "/ca.key"));
   return crypto::CertificateAuthority::load(cert, key);
 }
 
@@ -147,7 +148,8 @@ Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptio
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {options.address.host, "localhost"}));
   files.ca_pem = authority.cert_pem();
   // Only nodes of release 0.1.0 require the file. Later ones read all keys from the metadata.
-  if (auto root_key = node::load_text(like.root_key_file)) files.root_key = *std::move(root_key);
+  if (auto root_key = crypto::load_key_file(like.root_key_file))
+    files.root_key = *std::move(root_key);
   files.needs_root_key = files.root_key.has_value();
   return files;
 }
@@ -168,7 +170,7 @@ Result<NodeFiles> files_of_demo_node(const DemoLayout& layout, std::uint32_t num
   if (layout.has_tls()) {
     files.s3_certificate.emplace();
     PREDA_TRY(files.s3_certificate->cert_pem, node::load_text(first.s3_tls_certificate_file));
-    PREDA_TRY(files.s3_certificate->key_pem, node::load_text(first.s3_tls_key_file));
+    PREDA_TRY(files.s3_certificate->key_pem, crypto::load_key_file(first.s3_tls_key_file));
   }
   return files;
 }

@@ -25,6 +25,7 @@
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
+#include "crypto/trust.h"
 #include "drives/drive_edit.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
@@ -111,6 +112,11 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
   PREDA_TRY(auto authority, load_authority(authority_of(like, options.ca_directory)));
+  PREDA_TRY(const std::string trusted, node::load_text(like.ca_file));
+  if (crypto::split_certificates(trusted).size() > 1)
+    return make_error(ErrorCode::Conflict,
+                      "cannot create a token while the CA is being replaced. Run `predastore cert "
+                      "rotate finish` first");
   token.number = random_hex(kNumberBytes);
   token.expires_ms = wall_now_ms() + options.valid_hours * kMillisecondsAnHour;
   token.cluster = like.cluster_id;

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include "cli/terminal.h"
-#include "env/text_file.h"
+#include "crypto/key_files.h"
 
 namespace predastore::cli {
 
 Result<kms::Keyring> load_keyring_file(const std::string& path) {
-  PREDA_TRY(std::string text, load_text(path));
+  PREDA_TRY(std::string text, crypto::load_key_file(path));
   const crypto::Secret secret{std::move(text)};
   return kms::decode_keyring(secret.reveal());
 }

@@ -4,17 +4,17 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <sstream>
 #include <utility>
 
 #include "base/host_port.h"
-#include "base/text.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/joining/node_add.h"
 #include "cli/recovery/adopt_files.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/variables.h"
+#include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
+#include "crypto/trust.h"
 #include "drives/saved_files.h"
 
 namespace predastore::cli {
@@ -26,16 +26,6 @@ namespace fs = std::filesystem;
 Result<void> check_issued_by(const crypto::CertificatePair& pair, const std::string& ca_pem) {
   PREDA_CHECK(crypto::self_renew(pair, ca_pem, wall_now_ms()));
   return {};
-}
-
-// Detects a mistake by the CA's common name. This is not a security check.
-bool names_cluster(const std::string& ca_pem, const ClusterId& cluster) {
-  std::istringstream lines{ca_pem};
-  std::string encoded;
-  for (std::string line; lines >> line;) {
-    if (line.find('-') == std::string::npos) encoded += line;
-  }
-  return from_base64(encoded).value_or("").find(to_hex(cluster.span())) != std::string::npos;
 }
 
 class CertificatePlanner {
@@ -66,9 +56,15 @@ class CertificatePlanner {
               Variables::of_process().load({"PREDASTORE_CLUSTER_SECRET"}));
     if (!variable.text.empty()) {
       const crypto::Secret secret{variable.text};
-      if (derive_cluster_id(secret) != config_.cluster_id)
-        return variable.invalid("the drives belong to a cluster with another secret");
       PREDA_TRY(const auto derived, derive_authority(secret));
+      // Only the first secret of a cluster yields its id.
+      if (derive_cluster_id(secret) != config_.cluster_id &&
+          !crypto::is_signed_by(derived.cert_pem(), previous_ca())) {
+        if (!previous_ca().empty())
+          return variable.invalid("the drives belong to a cluster with another secret");
+        plan_.lines.push_back(variable.name +
+                              " did not found this cluster, and no ca.pem is left to verify it");
+      }
       return issue(derived, "the CA of " + variable.name, true);
     }
     if (!identity_.is_alone) return unauthorized();
@@ -102,7 +98,7 @@ class CertificatePlanner {
     const fs::path file{options_.certificate_file};
     crypto::CertificatePair pair;
     PREDA_TRY(pair.cert_pem, load_text(file));
-    PREDA_TRY(pair.key_pem, load_text(fs::path{file}.replace_extension(".key")));
+    PREDA_TRY(pair.key_pem, crypto::load_key_file(fs::path{file}.replace_extension(".key")));
     const auto holder = crypto::node_of_certificate(pair.cert_pem);
     if (!holder || *holder != config_.node_id)
       return make_error(ErrorCode::InvalidArgument,
@@ -125,7 +121,7 @@ class CertificatePlanner {
     const std::string& directory = options_.ca_directory;
     PREDA_TRY(const auto authority, load_authority(directory));
     if (authority.cert_pem() != previous_ca() &&
-        !names_cluster(authority.cert_pem(), config_.cluster_id))
+        !crypto::names_cluster(authority.cert_pem(), config_.cluster_id))
       return make_error(ErrorCode::InvalidArgument,
                         directory + " has the CA of another cluster. Check --ca");
     // The next start deletes the drives' copies of a key that the node does not have.
@@ -220,7 +216,7 @@ class CertificatePlanner {
     return identity_.saved.contains(name) ? identity_.saved.at(name) : std::string{};
   }
   std::string previous(const std::string& path, const char* saved_name) const {
-    const auto text = load_text(path);
+    const auto text = crypto::load_key_file(path);
     return text ? *text : saved(saved_name);
   }
   std::string previous_ca() const { return previous(config_.ca_file, "ca.pem"); }

@@ -13,6 +13,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/start_checks.h"
 #include "cli/recovery/adoption.h"
+#include "crypto/key_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -117,7 +118,11 @@ Result<void> begin_adoption(const AdoptionFiles& files, const std::string& mark)
 
 bool is_lost_file(const std::string& path) {
   std::error_code error;
-  return !fs::exists(path, error) && !error;
+  if (!fs::exists(path, error)) return !error;
+  if (!fs::is_regular_file(path, error)) return false;
+  const auto text = crypto::load_key_file(path);
+  return !text && (text.error().code == ErrorCode::Unauthorized ||
+                   text.error().code == ErrorCode::Corruption);
 }
 
 // Order of writes: the mark, the owners, the keys (ca.key before ca.pem), the configuration, and

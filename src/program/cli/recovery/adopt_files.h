@@ -31,7 +31,7 @@ struct AdoptionFiles {
   std::vector<Descriptor> previews;  // the certificates of Adoption::config, in memory
 };
 
-// A file that this user cannot see is not lost.
+// A file that this user cannot see is not lost, but one that cannot be decrypted is.
 bool is_lost_file(const std::string& path);
 
 }  // namespace predastore::cli

@@ -109,7 +109,7 @@ class AdoptionPlanner {
       PREDA_TRY(directories, default_directories());
     }
     PREDA_TRY(found_, find_node(survey_, directories));
-    if (found_.saved) saved_ = found_.saved->contents;
+    if (found_.saved) saved_ = drives::decrypted(*found_.saved).contents;
     if (!options_.drives.empty() && found_.drives.empty() && found_.home.empty()) return no_drive();
     for (const std::string& directory : found_.named) {
       const DirectoryContents& contents = survey_.at(directory);

@@ -9,6 +9,7 @@
 #include "cli/kms/backup_keys.h"
 #include "cli/recovery/member_search.h"
 #include "cli/server/encryption_settings.h"
+#include "crypto/key_files.h"
 #include "crypto/key_wrap.h"
 #include "drives/copies/metadata_copies.h"
 #include "drives/saved_files.h"
@@ -164,8 +165,10 @@ Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key)
   }
   std::vector<std::string> paths{node::keyring_path_of(config_)};
   if (!options_.keyring_file.empty()) paths.insert(paths.begin(), options_.keyring_file);
-  for (const journal::LocalDrive& drive : drives_)
+  for (const journal::LocalDrive& drive : drives_) {
+    crypto::load_bundle(drive.directory + drives::kSavedDirectory);  // the drive may have moved
     paths.push_back(drive.directory + drives::kSavedDirectory + "/" + node::kKeyringFile);
+  }
   std::string problem = paths.front() + " lacks this key";
   for (const std::string& path : paths) {
     const Result<kms::Keyring> keyring = load_keyring_file(path);

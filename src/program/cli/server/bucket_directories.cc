@@ -18,7 +18,7 @@ namespace {
 // A directory with one of these names would keep the node from creating the file.
 constexpr auto kNodeFileNames = std::to_array<std::string_view>(
     {"ca.key", "ca.pem", "drive.id", "drives.map", node::kKeyringFile, "node.key", "node.pem",
-     "operator.key", "operator.pem", "scrub.json", drives::kHomeConfigFile});
+     "operator.key", "operator.pem", "scrub.json", crypto::kBundleFile, drives::kHomeConfigFile});
 
 std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory,

@@ -11,7 +11,10 @@
 
 #include "admin/api/topology.h"
 #include "base/json/codec.h"
+#include "base/text.h"
 #include "cli/server/cluster_secret.h"
+#include "cli/server/secret_rotation.h"
+#include "crypto/key_files.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "http/client.h"
@@ -103,7 +106,7 @@ class Discovery {
     if (const node::StartupOptions& startup = settings_.startup; !startup.s3_tls_key_file.empty()) {
       crypto::CertificatePair& pair = s3_tls.emplace().certificate;
       PREDA_CO_TRY(pair.cert_pem, node::load_text(startup.s3_tls_certificate_file));
-      PREDA_CO_TRY(pair.key_pem, node::load_text(startup.s3_tls_key_file));
+      PREDA_CO_TRY(pair.key_pem, crypto::load_key_file(startup.s3_tls_key_file));
     }
     Result<void> started = co_await probes.start(s3_at.to_string(), std::move(s3_tls));
     if (started) started = co_await admin.start(admin_at.to_string(), std::move(tls));
@@ -196,7 +199,11 @@ class Discovery {
     DiscoveredRole role{candidate_, {}};
     PREDA_CO_TRY(const auto listed, co_await call_nodes(peer, false));
     if (body_of<UninitializedPeer>(listed).uninitialized == claim_of(peer)) co_return role;
-    role.members = registered_nodes(body_of<admin::api::NodeList>(listed));
+    const auto list = body_of<admin::api::NodeList>(listed);
+    if (const auto id = from_hex(list.cluster_id.value_or(""));
+        id && id->size() == sizeof(ClusterId))
+      role.cluster = ClusterId::from(as_bytes(*id));
+    role.members = registered_nodes(list);
     const auto own = std::ranges::find(role.members, candidate_.cluster_address,
                                        &node::NodeEntry::cluster_address);
     const bool is_registered = own != role.members.end();
@@ -267,16 +274,16 @@ Result<DiscoveredRole> discover_role(const ServerSettings& settings,
                                      const crypto::CertificateAuthority& authority,
                                      const node::NodeEntry& candidate) {
   http::TlsClientOptions client;
-  client.ca_pem = authority.cert_pem();
+  PREDA_TRY(client.ca_pem, derive_trusted_cas(settings));
   client.verify_name = false;  // only holders of the secret have a certificate of this CA
   PREDA_TRY(client.identity, authority.issue(crypto::Role::operating, "bootstrap"));
   http::TlsServerOptions server;
-  server.client_ca_pem = authority.cert_pem();
+  server.client_ca_pem = client.ca_pem;
   PREDA_TRY(server.certificate, authority.issue(candidate.id, {"localhost"}));
   net::QuicOptions founder;
   founder.self = derive_founder_id(settings.cluster_secret);
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(founder.self, {"localhost"}));
-  founder.ca_pem = authority.cert_pem();
+  founder.ca_pem = client.ca_pem;
   founder.cert_pem = pair.cert_pem;
   founder.key_pem = pair.key_pem;
   ProductionHost host{1};

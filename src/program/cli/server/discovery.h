@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "cli/server/server_settings.h"
@@ -10,6 +11,7 @@ namespace predastore::cli {
 struct DiscoveredRole {
   node::NodeEntry self{};
   std::vector<node::NodeEntry> members{};  // the other nodes; empty: this node founds the cluster
+  std::optional<ClusterId> cluster{};      // none: it is derived from the secret
 };
 
 // Determines the role of a peer whose directory is empty (docs/internals/bootstrap.md): it resumes

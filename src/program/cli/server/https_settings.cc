@@ -6,13 +6,14 @@
 #include <string>
 
 #include "crypto/certificates.h"
+#include "crypto/key_files.h"
 #include "drives/saved_files.h"
 
 namespace predastore::cli {
 namespace {
 
 Result<std::string> load_file(const NamedValue& path) {
-  Result<std::string> text = node::load_text(path.text);
+  Result<std::string> text = crypto::load_key_file(path.text);
   if (!text) return path.invalid(text.error().detail);
   return text;
 }

@@ -16,6 +16,7 @@
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
+#include "cli/server/secret_rotation.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
@@ -96,8 +97,8 @@ Result<void> find_cluster(const ServerSettings& settings, FirstNode& wanted) {
   PREDA_TRY(DiscoveredRole role, discover_role(settings, authority, candidate));
   wanted.id = role.self.id;
   wanted.name = role.self.name;
-  wanted.cluster = KnownCluster{derive_cluster_id(settings.cluster_secret), std::move(authority),
-                                std::move(role.members)};
+  wanted.cluster = KnownCluster{role.cluster.value_or(derive_cluster_id(settings.cluster_secret)),
+                                std::move(authority), std::move(role.members)};
   return {};
 }
 
@@ -158,6 +159,9 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
   config.startup = settings.startup;
   config.startup.minio.directory_buckets = buckets;
+  if (has_changed_secrets(settings, config)) {
+    PREDA_CHECK(apply_cluster_secrets(settings, config));
+  }
   apply_https_settings(config);
   print_new_node(wanted, config, key);
   return config;

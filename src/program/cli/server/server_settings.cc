@@ -13,6 +13,7 @@
 #include "audit/audit_sink.h"
 #include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
+#include "cli/server/cluster_secret.h"
 #include "cli/server/console_settings.h"
 #include "cli/server/encryption_settings.h"
 #include "cli/server/https_settings.h"
@@ -222,18 +223,30 @@ Result<std::vector<std::string>> parse_peers(const NamedValue& list) {
   return peers;
 }
 
-Result<void> load_peers(Variables& variables, const std::string& hostname,
-                        ServerSettings& settings) {
-  PREDA_TRY(const NamedValue list, variables.load({"PREDASTORE_PEERS"}));
-  PREDA_TRY(const NamedValue secret, variables.load({"PREDASTORE_CLUSTER_SECRET"}));
-  if (list.text.empty() && secret.text.empty()) return {};
-  if (list.text.empty()) return secret.invalid(list.name + " must be set too");
-  if (settings.directories.empty()) return list.invalid("requires a DIR instead of --config");
+Result<void> check_secret_format(const NamedValue& secret) {
   if (secret.text.size() < kClusterSecretMinBytes || !is_single_line(secret.text))
     return secret.invalid(
         fmt::format("must be one line of at least {} random characters, the same on all peers. "
                     "Generate it with `openssl rand -hex 32`",
                     kClusterSecretMinBytes));
+  return {};
+}
+
+Result<void> load_peers(Variables& variables, const std::string& hostname,
+                        ServerSettings& settings) {
+  PREDA_TRY(const NamedValue list, variables.load({"PREDASTORE_PEERS"}));
+  PREDA_TRY(const NamedValue secret, variables.load({"PREDASTORE_CLUSTER_SECRET"}));
+  for (const char* const name : kOtherSecretVariables) {
+    PREDA_TRY(const NamedValue other, variables.load({name}));
+    if (other.text.empty()) continue;
+    if (secret.text.empty()) return other.invalid(secret.name + " must be set too");
+    PREDA_CHECK(check_secret_format(other));
+    add_bundle_key(settings.other_secrets.emplace_back(other.text));
+  }
+  if (list.text.empty() && secret.text.empty()) return {};
+  if (list.text.empty()) return secret.invalid(list.name + " must be set too");
+  if (settings.directories.empty()) return list.invalid("requires a DIR instead of --config");
+  PREDA_CHECK(check_secret_format(secret));
   if (!settings.startup.root_key)
     return list.invalid(
         "PREDASTORE_ROOT_ACCESS_KEY and PREDASTORE_ROOT_SECRET_KEY must be set too");
@@ -249,6 +262,11 @@ Result<void> load_peers(Variables& variables, const std::string& hostname,
   settings.host = *own;
   settings.cluster_secret = crypto::Secret{secret.text};
   settings.startup.peer_hosts = settings.peers;
+  const std::string key_id = add_bundle_key(settings.cluster_secret);
+  // Without a second peer's share, the keys would be lost with the secret.
+  if (settings.peers.size() > 1) settings.startup.bundle_key_id = key_id;
+  settings.startup.share_index =
+      static_cast<std::uint8_t>(1 + ((own - settings.peers.begin()) % crypto::kShareIndexMax));
   return {};
 }
 

@@ -41,8 +41,9 @@ struct ServerSettings {
   std::string keyring;  // an absolute path
   std::string certs_directory;
   std::vector<std::string> domains;
-  std::vector<std::string> peers;  // sorted hosts, including `host`
-  crypto::Secret cluster_secret;   // set together with `peers`
+  std::vector<std::string> peers;             // sorted hosts, including `host`
+  crypto::Secret cluster_secret;              // set together with `peers`
+  std::vector<crypto::Secret> other_secrets;  // trusted while the cluster secret is replaced
   node::StartupOptions startup;
 };
 

@@ -6,6 +6,7 @@
 
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
+#include "features/keys/key_bundles.h"
 #include "features/keys/key_health.h"
 #include "features/keys/key_rotation.h"
 #include "features/keys/routes.h"
@@ -57,7 +58,7 @@ std::vector<kms::KeyringLocation> keyring_locations(const Host& host) {
     copy.files = copy.access ? &copy.access->files() : &host.env.files;
     locations.push_back(std::move(copy));
   }
-  return locations;
+  return with_bundle(host, std::move(locations));
 }
 
 // These files are not copied to the other drives, because a stolen drive must not give access to
@@ -114,13 +115,18 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   const kms::KeyringOptions options{config.cluster_id, config.node_id,
                                     [&host] { return keyring_locations(host); }};
   auto& keyring = registry.create<kms::KeyringProvider>(host.env, options, host.meta, host.client);
-  const kms::KeyManager::Parts parts{config.node_id, host.meta,
-                                     host.client,    keyring,
-                                     host.is_leader, [&host] { return key_file_warnings(host); }};
+  const kms::KeyManager::Parts parts{config.node_id,
+                                     host.meta,
+                                     host.client,
+                                     keyring,
+                                     host.is_leader,
+                                     [&host] { return key_file_warnings(host); },
+                                     std::bind_front(describe_key_files, std::cref(host))};
   auto& manager = registry.create<kms::KeyManager>(host.env, parts);
   shared.keys = &manager;
   shared.key_service = &registry.create<kms::CachedKeyService>(host.env, manager);
 
+  attach_key_bundles(registry, host, manager);
   registry.read_task(keyring, has_keyring);
   if (const kms::VaultOptions& vault = vault_options_of(config); !vault.address.empty()) {
     auto provider = std::make_unique<kms::VaultProvider>(host.env, vault);

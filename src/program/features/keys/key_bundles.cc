@@ -1,0 +1,135 @@
+#include "features/keys/key_bundles.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include "drives/node_saver.h"
+
+namespace predastore::features {
+namespace {
+
+constexpr cluster::Advice kDriveRevealsKeysAdvice{
+    "drive_reveals_keys",
+    "Encrypt the disks, or erase each disk before it leaves. See \"Keys on data drives\" in the "
+    "security guide."};
+constexpr cluster::Advice kTwoAuthoritiesAdvice{
+    "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
+
+class BundlePolicyTask final : public PeriodicTask {
+ public:
+  explicit BundlePolicyTask(const Host& host)
+      : PeriodicTask(host.env.clock, {"key-bundle-policy", 10s, true}), host_(host) {}
+
+ private:
+  // Without metadata, the previous policy stays.
+  Task<Result<void>> run_once() override {
+    const auto policy = co_await fetch_policy(host_.env.clock.now() + 5s);
+    if (policy && std::exchange(host_.saver.bundle().policy, *policy) != *policy)
+      host_.saver.wake();
+    co_return Result<void>{};
+  }
+
+  Instant next_run(Instant now) override {
+    const drives::BundleKeeper& bundle = host_.saver.bundle();
+    const bool is_urgent =
+        bundle.policy == drives::BundlePolicy::unknown || !bundle.key_id().empty();
+    return is_urgent ? now + 2s : PeriodicTask::next_run(now);
+  }
+
+  Task<Result<drives::BundlePolicy>> fetch_policy(Instant deadline) {
+    PREDA_CO_TRY(meta::Topology topology, co_await host_.meta.topology(deadline));
+    if (topology.nodes.empty()) co_return drives::BundlePolicy::unknown;
+    PREDA_CO_TRY(const bool is_final,
+                 co_await host_.meta.has_reached(feature::kKeyBundles, deadline));
+    if (!is_final) co_return drives::BundlePolicy::may_downgrade;
+    if (host_.saver.bundle().key_id().empty()) {
+      topology.schemes.insert(host_.bucket_rs());  // may be outdated after a start
+    } else if (!host_.options.config.startup.bundle_key_id.empty()) {
+      topology.schemes.clear();  // the cluster secret suffices for what an outage has mirrored
+    }
+    for (const auto& storage_class : topology.classes) {
+      if (storage_class.rs) topology.schemes.insert(*storage_class.rs);
+    }
+    if (std::ranges::any_of(topology.schemes, is_mirrored))
+      co_return drives::BundlePolicy::one_drive_suffices;
+    if (host_.env.clock.now() >= buckets_due_) {
+      PREDA_CO_TRY(const auto buckets, co_await host_.meta.list_buckets(deadline));
+      has_mirrored_bucket_ = std::ranges::any_of(buckets, is_mirrored, &BucketRecord::rs);
+      buckets_due_ = host_.env.clock.now() + (10ms * std::ssize(buckets));  // limits the load
+    }
+    co_return has_mirrored_bucket_ ? drives::BundlePolicy::one_drive_suffices
+                                   : drives::BundlePolicy::encrypt;
+  }
+
+  static bool is_mirrored(RsConfig rs) { return rs.data_shards == 1; }
+
+  const Host& host_;
+  Instant buckets_due_{};
+  bool has_mirrored_bucket_ = false;
+};
+
+// Other checks report unreachable nodes and metadata.
+Task<Result<FeatureHealth>> check_key_files(kms::KeyManager* manager, Clock* clock,
+                                            Instant deadline) {
+  FeatureHealth health;
+  const Instant limit = std::min<Instant>(deadline, clock->now() + 1s);
+  const auto report = co_await manager->fetch_report(limit);
+  if (!report) co_return health;
+  std::map<std::string, std::set<std::string>> exposed;
+  std::set<std::string> rotating;
+  for (const kms::NodeKeys& node : report->nodes) {
+    if (!node.keyring.exposure.empty()) exposed[node.keyring.exposure].insert(node.name);
+    if (node.keyring.trusts_several_cas) rotating.insert(node.name);
+  }
+  for (const auto& [reason, names] : exposed)
+    health.findings.push_back(
+        {{.advice = &kDriveRevealsKeysAdvice},
+         fmt::format("a single drive of {} can reveal keys: {}", fmt::join(names, ", "), reason)});
+  if (!rotating.empty())
+    health.findings.push_back(
+        {{.advice = &kTwoAuthoritiesAdvice},
+         fmt::format("more than one CA is trusted by {}", fmt::join(rotating, ", "))});
+  co_return health;
+}
+
+// The nodes of a demo share the CA of their parent directory, and one disk.
+bool is_demo_node(const node::Config& config) {
+  const std::filesystem::path file{drives::absolute_path(config.path)};
+  return drives::absolute_path(config.ca_file) == file.parent_path().parent_path() / "ca.pem";
+}
+
+}  // namespace
+
+void attach_key_bundles(Registry& registry, const Host& host, kms::KeyManager& manager) {
+  const node::Config& config = host.options.config;
+  if (!config.is_saved_on_drives) return;
+  registry.task(registry.create<BundlePolicyTask>(host));
+  if (!is_demo_node(config))
+    registry.health({"key files", std::bind_front(check_key_files, &manager, &host.env.clock)});
+}
+
+std::vector<kms::KeyringLocation> with_bundle(const Host& host,
+                                              std::vector<kms::KeyringLocation> locations) {
+  const drives::BundleKeeper& bundle = host.saver.bundle();
+  for (kms::KeyringLocation& location : locations) {
+    location.bundle_key_id = bundle.key_id_for(location.path);
+    if (!bundle.has_run()) continue;
+    Blocking* const threads = location.access ? &location.access->threads() : &host.env.blocking;
+    location.convert = [threads, path = location.path, id = location.bundle_key_id] {
+      return run_blocking(*threads, [path, id] { return drives::convert_key_file(path, id); });
+    };
+  }
+  return locations;
+}
+
+void describe_key_files(const Host& host, kms::KeyringStatus& status) {
+  status.exposure = host.saver.bundle().exposure();
+  status.trusts_several_cas = host.saver.trusts_several_cas();
+}
+
+}  // namespace predastore::features
