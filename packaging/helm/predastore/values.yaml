@@ -21,7 +21,7 @@ existingSecret: ""
 auth:
   rootAccessKey: ""
   rootSecretKey: ""
-  clusterSecret: ""  # 32 or more random characters; must never change
+  clusterSecret: ""  # 32 or more random characters; see "Replacing the cluster secret" in the manual
 
 buckets: []  # created if they are missing
 region: us-east-1
