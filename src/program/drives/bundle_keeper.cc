@@ -47,7 +47,7 @@ std::vector<std::string> list_key_files(const std::string& directory) {
 Result<void> check_encrypted(const std::string& directory, std::vector<std::string> paths,
                              const std::vector<std::uint64_t>& devices) {
   std::ranges::move(list_key_files(directory), std::back_inserter(paths));
-  for (const char* const name : {node::kKeyringFile, "secrets.seal"})
+  for (const char* const name : {node::kKeyringFile, node::kSealingFile})
     paths.push_back(directory + "/" + name);
   for (const std::string& path : paths) {
     struct stat status{};
@@ -215,9 +215,12 @@ Task<Result<void>> BundleKeeper::convert_files(const Layout* layout) {
     if (!converted) all = std::move(converted);
   }
   if (!all || key_id_.empty() || !layout->is_complete) co_return all;
-  const std::vector<std::string> configured{config_.key_file, config_.root_key_file,
-                                            config_.s3_tls_key_file, node::keyring_path_of(config_),
-                                            node::vault_options_of(config_).token_file};
+  const std::vector<std::string> configured{config_.key_file,
+                                            config_.root_key_file,
+                                            config_.s3_tls_key_file,
+                                            node::keyring_path_of(config_),
+                                            node::vault_options_of(config_).token_file,
+                                            config_.data_dir + "/" + node::kSealingFile};
   auto check = [home = home_, configured, devices = layout->drive_devices] {
     return check_encrypted(home, configured, devices);
   };

@@ -7,6 +7,7 @@
 #include "access/identity/record.h"
 #include "drives/saved_files.h"
 #include "features/features.h"
+#include "features/keys/key_bundles.h"
 #include "kms/sealing/sealer.h"
 #include "kms/sealing/sealing_upkeep.h"
 #include "meta/access_records.h"
@@ -49,7 +50,7 @@ std::vector<kms::KeyringLocation> sealing_locations(const Host& host) {
     copy.files = copy.access ? &copy.access->files() : &host.env.files;
     locations.push_back(std::move(copy));
   }
-  return locations;
+  return with_bundle(host, std::move(locations));
 }
 
 void report_exposed_keys(const access::AccessState& state, std::int64_t sealed_since_ms,
