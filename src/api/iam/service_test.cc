@@ -432,6 +432,15 @@ TEST_F(DerivedAccess, a_request_in_flight_cannot_undo_its_revocation) {
   EXPECT_EQ(run(service_(std::move(request))).error_code, "AccessDenied");
 }
 
+TEST_F(DerivedAccess, a_cached_session_cannot_enable_or_rotate_its_disabled_key) {
+  ASSERT_EQ(call(root_, "GetSessionToken"), "");
+  const access::IdentityPtr cached = lookup(here_, issued()).identity;
+  ASSERT_TRUE(run(here_.keys().set_enabled(root_.id, false, soon(), cached.get())));
+  EXPECT_FALSE(run(here_.keys().set_enabled(root_.id, true, soon(), cached.get())));
+  EXPECT_FALSE(run(here_.keys().rotate(root_.id, soon(), cached.get())));
+  EXPECT_FALSE(may(root_, "s3:GetObject"));
+}
+
 TEST_F(DerivedAccess, a_lasting_key_is_found_after_its_creator_is_removed) {
   const TestKey between = key_from(chained_);
   const TestKey lasting = key_from(between);

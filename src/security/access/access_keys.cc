@@ -115,9 +115,11 @@ Task<Result<void>> AccessKeys::create_first(AccessKey key, Instant deadline) {
   co_return Result<void>{};
 }
 
-Task<Result<AccessKey>> AccessKeys::set_enabled(std::string id, bool is_enabled, Instant deadline) {
+Task<Result<AccessKey>> AccessKeys::set_enabled(std::string id, bool is_enabled, Instant deadline,
+                                                const Identity* caller) {
   AccessKey key;
   Edit edit = [&](Transaction& transaction) -> Result<void> {
+    PREDA_CHECK(act_as(transaction, caller));
     PREDA_TRY(key, modify_key(transaction, id, {}, is_enabled));
     return {};
   };
@@ -130,7 +132,7 @@ Task<Result<AccessKey>> AccessKeys::rotate(std::string id, Instant deadline,
   PREDA_CO_TRY(const AccessKey generated, make_access_key());
   AccessKey key;
   Edit edit = [&](Transaction& transaction) -> Result<void> {
-    if (caller != nullptr) transaction.set_key_origin(origin_of(transaction.state(), *caller));
+    PREDA_CHECK(act_as(transaction, caller));
     PREDA_TRY(key, modify_key(transaction, id, generated.secret, std::nullopt));
     return {};
   };

@@ -47,7 +47,8 @@ class AccessKeys {
   // configuration, which must not undo a rotation or deletion.
   Task<Result<void>> create_first(AccessKey key, Instant deadline);
   // Returns the key without its secret.
-  Task<Result<AccessKey>> set_enabled(std::string id, bool is_enabled, Instant deadline);
+  Task<Result<AccessKey>> set_enabled(std::string id, bool is_enabled, Instant deadline,
+                                      const Identity* caller = nullptr);
   // Returns the key with its new secret. A `caller` becomes its creator.
   Task<Result<AccessKey>> rotate(std::string id, Instant deadline,
                                  const Identity* caller = nullptr);

@@ -225,8 +225,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     std::optional<access::Transaction> copy;
     access::Transaction& edited = manifest.dry_run ? copy.emplace(transaction) : transaction;
     edited.mark_as_declaration();
-    if (target.caller != nullptr)
-      edited.set_key_origin(access::origin_of(edited.state(), *target.caller));
+    PREDA_CHECK(access::act_as(edited, target.caller.get()));
     const AccountEditor editor{edited, owner->account.id};
     PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
     PREDA_TRY(applied, planned_changes(edited, buckets));

@@ -8,10 +8,9 @@
 namespace predastore::admin {
 
 Task<Result<void>> edit_identities(const Call& call, access::Edit edit) {
-  access::Edit as_caller = [&](access::Transaction& transaction) {
-    access::pb::KeyOrigin origin;
-    if (call.caller.identity != nullptr)
-      origin = access::origin_of(transaction.state(), *call.caller.identity);
+  access::Edit as_caller = [&](access::Transaction& transaction) -> Result<void> {
+    PREDA_CHECK(access::act_as(transaction, call.caller.identity.get()));
+    auto origin = transaction.key_origin().value_or(access::pb::KeyOrigin{});
     origin.set_creator(call.caller.name());
     transaction.set_key_origin(std::move(origin));
     return edit(transaction);

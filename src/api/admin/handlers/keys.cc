@@ -88,7 +88,8 @@ Task<Result<void>> remove_key(const Call& call) {
 
 Task<Result<api::Key>> set_key_enabled(const Call& call, bool is_enabled) {
   PREDA_CO_TRY(const auto key,
-               co_await call.keys.set_enabled(call.parameters[0], is_enabled, call.deadline()));
+               co_await call.keys.set_enabled(call.parameters[0], is_enabled, call.deadline(),
+                                              call.caller.identity.get()));
   log_key_change(is_enabled ? "enabled an access key" : "disabled an access key", call, key.id);
   co_return key_body(key);
 }
@@ -182,7 +183,8 @@ Task<Result<void>> remove_user_key(const Call& call) {
 Task<Result<api::Key>> change_user_key(const Call& call) {
   PREDA_CO_TRY(api::Key key, co_await find_user_key(call));
   key.enabled = call.parameters[3] == "enable";
-  PREDA_CO_CHECK(co_await call.keys.set_enabled(key.access_key_id, key.enabled, call.deadline()));
+  PREDA_CO_CHECK(co_await call.keys.set_enabled(key.access_key_id, key.enabled, call.deadline(),
+                                                call.caller.identity.get()));
   log_key_change(key.enabled ? "enabled an access key" : "disabled an access key", call,
                  key.access_key_id);
   co_return key;

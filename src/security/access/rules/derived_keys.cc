@@ -60,6 +60,15 @@ pb::KeyOrigin origin_of(const AccessState& state, const Identity& caller) {
   return origin;
 }
 
+Result<void> act_as(Transaction& transaction, const Identity* caller) {
+  if (caller == nullptr) return {};
+  if (caller->session != nullptr &&
+      !is_chain_valid(transaction.state(), chain_of(*caller), transaction.now_ms()))
+    return make_error(ErrorCode::Unauthorized, "the credentials were revoked");
+  transaction.set_key_origin(origin_of(transaction.state(), *caller));
+  return {};
+}
+
 std::vector<std::string> source_ids_of(const AccessState& state, const pb::AccessKey& key) {
   std::vector<std::string> ids;
   for (const std::string& name : key.origin().sources()) {

@@ -11,6 +11,9 @@ namespace predastore::access {
 
 // For the keys that `caller` creates. If its own key ends with a session, so do they.
 pb::KeyOrigin origin_of(const AccessState& state, const Identity& caller);
+// Makes `caller`, unless it is null, the creator of the transaction's keys. Fails if its session
+// has ended: a cached identity must not suffice to undo its own revocation.
+Result<void> act_as(Transaction& transaction, const Identity* caller);
 // The unique ids of the entities, and the ids of the existing keys, that `key` is derived from.
 std::vector<std::string> source_ids_of(const AccessState& state, const pb::AccessKey& key);
 
