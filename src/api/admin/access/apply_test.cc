@@ -118,6 +118,15 @@ TEST_F(ApplyManifest, a_revoked_secret_is_never_installed_again) {
   expect_revoked_until_replaced();
 }
 
+TEST_F(ApplyManifest, a_revoked_secret_is_not_installed_under_another_id) {
+  ASSERT_TRUE(apply());
+  ASSERT_TRUE(run(here_.keys().remove(key_.id, soon())));
+  manifest_.keys[0].first = key_.id = "renamed";
+  EXPECT_EQ(apply()->revoked_keys, std::vector{key_.id});
+  EXPECT_FALSE(run(here_.keys().put({key_.id, crypto::Secret{key_.secret}}, soon())));
+  EXPECT_FALSE(may(key_, "s3:GetObject"));
+}
+
 TEST_F(ApplyManifest, a_file_can_return_to_a_secret_that_it_has_replaced) {
   for (const char* secret : {"first-secret", "second-secret", "first-secret"}) {
     manifest_.keys[0].second.secret_access_key = secret;
