@@ -6,7 +6,9 @@ import tarfile
 
 import harness
 from declared_server import ACCESS_KEY, fetch
-from iam_clients import outcome
+from iam_clients import client, outcome
+from minio_admin_clients import AdminClient, key_of
+from observe import wait_for
 from one_server import ACCOUNT, ROOT, OneServerTest, statement
 
 ALLOW_ALL = statement("Allow", "*")
@@ -62,6 +64,40 @@ class Revocation(OneServerTest):
                 self.assertEqual(self.works(key), not flags, words)
         self.assertTrue(self.works(unrelated))
 
+    def test_minio_keys_end_with_their_session_or_creator(self):
+        self.start()
+        creator = self.user("app", ALLOW_ALL)
+        role = self.role("deploy", {"AWS": ACCOUNT}, statement("Allow", "iam:CreateAccessKey"))
+        for name, key in (("brief", self.assume(ROOT, role)), ("lasting", creator),
+                          ("indirect", key_of("lasting"))):
+            self.assertEqual(AdminClient(self.port, key).add_key(name, targetUser="app"), "ok")
+            self.assertTrue(self.works(key_of(name)))
+        root = AdminClient(self.port, ROOT)
+        root.sdk.user_disable("app")
+        self.cli("role", "revoke", "deploy")
+        root.sdk.user_enable("app")
+        self.assertTrue(self.works(key_of("indirect")))
+        self.assertFalse(self.works(key_of("brief")))
+        self.assertEqual(root.edit_key("brief", newStatus="on"), "400 XMinioAdminInvalidArgument")
+        self.cli("key", "disable", creator["AccessKeyId"], "--derived")
+        self.assertFalse(self.works(key_of("lasting")) or self.works(key_of("indirect")))
+
+    def test_a_restart_keeps_revocations_of_the_minio_api(self):
+        names = "removed", "rotated", "disabled", "kept"
+        file = self.base / "access.toml"
+        file.write_text("".join(
+            f'[users.{name}]\nread = ["data"]\n[keys.{name}]\nuser = "{name}"\n'
+            f'secret = "{name}-secret"\nenabled = true\n' for name in names))
+        self.start(PREDASTORE_APPLY=file)
+        self.assertTrue(all(self.works(key_of(name)) for name in names))
+        root = AdminClient(self.port, ROOT)
+        root.sdk.user_remove("removed")
+        root.sdk.user_disable("disabled")
+        self.assertEqual(root.add_user("rotated", "another-secret"), "ok")
+        self.start(PREDASTORE_APPLY=file)
+        self.assertEqual([name for name in names if self.works(key_of(name))], ["kept"])
+        self.assertTrue(self.works(key_of("rotated", "another-secret")))
+
     def test_an_account_has_a_quota_and_can_be_disabled(self):
         self.start()
         self.cli("cluster", "set", "--minio-profile", "on")
@@ -88,6 +124,30 @@ class Revocation(OneServerTest):
         self.assertEqual(fetch(f"127.0.0.1:{self.port}", link)[0], 403)
         self.cli("account", "enable", "tenant")
         self.assertEqual(fetch(f"127.0.0.1:{self.port}", link)[0], 200)
+
+
+class QuotaAcrossNodes(harness.ClusterTest):
+    def test_each_node_counts_the_writes_and_deletes_of_the_others(self):
+        made = self.cluster.query("account", "create", "tenant")
+        self.cluster.run("account", "set", "tenant", "--quota", "1000", "--dir", self.cluster.dir)
+        tenant = key_of(made["access_key_id"], made["secret_access_key"])
+        first, second, third = (client(self.cluster, "s3", tenant, node) for node in (1, 2, 3))
+        for bucket in ("one", "two"):
+            first.create_bucket(Bucket=bucket)
+        first.put_object(Bucket="one", Key="a", Body=bytes(600))
+
+        def upload(s3, size):
+            result = outcome(s3.put_object, Bucket="two", Key="a", Body=bytes(size))
+            s3.delete_object(Bucket="two", Key="a")
+            return result
+
+        for s3 in (second, third):
+            wait_for("the node applies the quota", lambda s3=s3: upload(s3, 401) == FULL)
+            self.assertEqual(upload(s3, 400), "ok")
+        first.delete_object(Bucket="one", Key="a")
+        self.assertEqual(upload(second, 1000), "ok")
+        third.put_object(Bucket="one", Key="b", Body=bytes(1000))
+        wait_for("the first node sees the write", lambda: upload(first, 1) == FULL)
 
 
 if __name__ == "__main__":

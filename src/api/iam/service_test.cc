@@ -362,6 +362,60 @@ TEST_F(WebIdentityTest, providers_need_https_and_a_remote_address) {
   EXPECT_TRUE(oidc::is_allowed_address("127.0.0.1", true));
 }
 
+// A web session in r opens a session in storage, and creates a key.
+class DerivedWebAccess : public WebIdentityTest {
+ protected:
+  void SetUp() override {
+    user("app", allow_policy("*"));
+    put_role_policy("p", allow_policy("iam:CreateAccessKey"));
+    role("storage", trust("AWS", arn("role/r")));
+    ASSERT_EQ(sign_in(), "");
+    const TestKey session = issued();
+    ASSERT_EQ(assume(session, "storage"), "");
+    chained_ = issued();
+    ASSERT_EQ(call(session, "CreateAccessKey", {{"UserName", "app"}}), "");
+    created_ = issued();
+    expect_access(true);
+  }
+  void put_role_policy(const std::string& name, const std::string& text) {
+    as_root("PutRolePolicy", {{"RoleName", "r"}, {"PolicyName", name}, {"PolicyDocument", text}});
+  }
+  void expect_access(bool is_allowed) {
+    EXPECT_EQ(may(chained_, "s3:GetObject"), is_allowed);
+    EXPECT_EQ(may(created_, "s3:GetObject"), is_allowed);
+  }
+
+  TestKey chained_;
+  TestKey created_;
+};
+
+TEST_F(DerivedWebAccess, ends_when_the_role_is_revoked) {
+  Entity revoked;
+  access::revoke_sessions(revoked, clock_.wall_now().time_since_epoch().count());
+  put_role_policy(revoked.inline_policies(0).name(), revoked.inline_policies(0).text());
+  expect_access(false);
+}
+
+TEST_F(DerivedWebAccess, ends_with_the_provider_even_if_it_is_created_again) {
+  as_root("DeleteOpenIDConnectProvider",
+          {{"OpenIDConnectProviderArn", arn("oidc-provider/idp.test")}});
+  expect_access(false);
+  as_root("CreateOpenIDConnectProvider",
+          {{"Url", "https://idp.test"}, {"ClientIDList.member.1", "app"}});
+  expect_access(false);
+}
+
+TEST_F(DerivedWebAccess, a_disabled_account_rejects_sign_ins) {
+  for (const bool is_disabled : {true, false}) {
+    ASSERT_TRUE(change([&](access::Transaction& transaction) {
+      return access::set_account_limits(transaction, kAccount, {is_disabled});
+    }));
+    EXPECT_EQ(sign_in(), is_disabled ? "AccessDenied" : "");
+    EXPECT_EQ(may(chained_, "s3:GetObject"), !is_disabled);
+    EXPECT_FALSE(may(created_, "s3:GetObject"));
+  }
+}
+
 // runner opens a session in deploy. That opens one in storage, and creates a key.
 class DerivedAccess : public IamTest {
  protected:
