@@ -362,6 +362,60 @@ TEST_F(WebIdentityTest, providers_need_https_and_a_remote_address) {
   EXPECT_TRUE(oidc::is_allowed_address("127.0.0.1", true));
 }
 
+// A web session in r opens a session in storage, and creates a key.
+class DerivedWebAccess : public WebIdentityTest {
+ protected:
+  void SetUp() override {
+    user("app", allow_policy("*"));
+    put_role_policy("p", allow_policy("iam:CreateAccessKey"));
+    role("storage", trust("AWS", arn("role/r")));
+    ASSERT_EQ(sign_in(), "");
+    const TestKey session = issued();
+    ASSERT_EQ(assume(session, "storage"), "");
+    chained_ = issued();
+    ASSERT_EQ(call(session, "CreateAccessKey", {{"UserName", "app"}}), "");
+    created_ = issued();
+    expect_access(true);
+  }
+  void put_role_policy(const std::string& name, const std::string& text) {
+    as_root("PutRolePolicy", {{"RoleName", "r"}, {"PolicyName", name}, {"PolicyDocument", text}});
+  }
+  void expect_access(bool is_allowed) {
+    EXPECT_EQ(may(chained_, "s3:GetObject"), is_allowed);
+    EXPECT_EQ(may(created_, "s3:GetObject"), is_allowed);
+  }
+
+  TestKey chained_;
+  TestKey created_;
+};
+
+TEST_F(DerivedWebAccess, ends_when_the_role_is_revoked) {
+  Entity revoked;
+  access::revoke_sessions(revoked, clock_.wall_now().time_since_epoch().count());
+  put_role_policy(revoked.inline_policies(0).name(), revoked.inline_policies(0).text());
+  expect_access(false);
+}
+
+TEST_F(DerivedWebAccess, ends_with_the_provider_even_if_it_is_created_again) {
+  as_root("DeleteOpenIDConnectProvider",
+          {{"OpenIDConnectProviderArn", arn("oidc-provider/idp.test")}});
+  expect_access(false);
+  as_root("CreateOpenIDConnectProvider",
+          {{"Url", "https://idp.test"}, {"ClientIDList.member.1", "app"}});
+  expect_access(false);
+}
+
+TEST_F(DerivedWebAccess, a_disabled_account_rejects_sign_ins) {
+  for (const bool is_disabled : {true, false}) {
+    ASSERT_TRUE(change([&](access::Transaction& transaction) {
+      return access::set_account_limits(transaction, kAccount, {is_disabled});
+    }));
+    EXPECT_EQ(sign_in(), is_disabled ? "AccessDenied" : "");
+    EXPECT_EQ(may(chained_, "s3:GetObject"), !is_disabled);
+    EXPECT_FALSE(may(created_, "s3:GetObject"));
+  }
+}
+
 // runner opens a session in deploy. That opens one in storage, and creates a key.
 class DerivedAccess : public IamTest {
  protected:
@@ -430,6 +484,15 @@ TEST_F(DerivedAccess, a_request_in_flight_cannot_undo_its_revocation) {
   request.identity = lookup(here_, chained_).identity;
   revoke_deploy();
   EXPECT_EQ(run(service_(std::move(request))).error_code, "AccessDenied");
+}
+
+TEST_F(DerivedAccess, a_cached_session_cannot_enable_or_rotate_its_disabled_key) {
+  ASSERT_EQ(call(root_, "GetSessionToken"), "");
+  const access::IdentityPtr cached = lookup(here_, issued()).identity;
+  ASSERT_TRUE(run(here_.keys().set_enabled(root_.id, false, soon(), cached.get())));
+  EXPECT_FALSE(run(here_.keys().set_enabled(root_.id, true, soon(), cached.get())));
+  EXPECT_FALSE(run(here_.keys().rotate(root_.id, soon(), cached.get())));
+  EXPECT_FALSE(may(root_, "s3:GetObject"));
 }
 
 TEST_F(DerivedAccess, a_lasting_key_is_found_after_its_creator_is_removed) {
