@@ -3,8 +3,11 @@
 
 import concurrent.futures
 import contextlib
+import http.client
 import shutil
+import ssl
 import threading
+import tomllib
 import unittest
 
 import harness
@@ -35,6 +38,20 @@ def load(s3):
         result.result()
 
 
+def connect_admin(etc, context):
+    context.load_verify_locations(etc / "ca.pem")
+    address = tomllib.loads((etc / "predastore.toml").read_text())["nodes"][0]["admin"]
+    return contextlib.closing(http.client.HTTPSConnection(address, context=context, timeout=60))
+
+
+def responds(connection):
+    try:
+        connection.request("GET", "/")
+        return bool(connection.getresponse().read())
+    except (OSError, http.client.HTTPException):
+        return False
+
+
 class Authority(unittest.TestCase):
     def test_running_nodes_change_their_ca(self):
         machines = PackageMachines()
@@ -44,6 +61,10 @@ class Authority(unittest.TestCase):
         machines.wait_for_jobs()
         machines.boto3(1).create_bucket(Bucket="files")
         operator = {path: path.read_text() for path in machines.path(1, "etc").glob("operator.*")}
+        etc = machines.path(1, "etc")
+        old_operator = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        old_operator.check_hostname = False
+        old_operator.load_cert_chain(etc / "operator.pem", etc / "operator.key")
         machines.run(1, "cert", "init", "--dir", "new", "--cluster-id", cluster)
         for number in (2, 3):
             shutil.copytree(machines.path(1, "new"), machines.path(number, "new"))
@@ -57,8 +78,11 @@ class Authority(unittest.TestCase):
                 rotate(2, step)
                 self.assertIn("n3: ", rotate(1, following, check=False).stderr)
                 rotate(3, step)
-            for number in (1, 2, 3):
-                rotate(number, "finish")
+            with connect_admin(etc, old_operator) as connection:
+                self.assertTrue(responds(connection))
+                for number in (1, 2, 3):
+                    rotate(number, "finish")
+                harness.wait_for("the old connection ends", lambda: not responds(connection))
         machines.stop(3)
         machines.start(3)
         machines.wait_healthy()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "crypto/trust.h"
 #include "telemetry/log.h"
 
 namespace predastore::http {
@@ -113,6 +114,11 @@ void Connection::close_if_waiting() {
   stream_->close();
 }
 
+bool Connection::has_dropped_ca() const {
+  return !shared_.reloaded_client_cas.empty() && !context_.peer_certificate_pem.empty() &&
+         !crypto::is_pem_still_trusted(context_.peer_certificate_pem, shared_.reloaded_client_cas);
+}
+
 Task<void> Connection::run() {
   if (context_.is_tls) {
     set_waits(Waits::unfinished);
@@ -125,6 +131,7 @@ Task<void> Connection::run() {
       co_return;
     }
     context_.peer_certificate_pem = stream_->peer_certificate_pem();
+    if (has_dropped_ca()) co_return;  // during the handshake
     context_.tls_session = stream_->tls_session();
   }
   while (true) {

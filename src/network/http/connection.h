@@ -49,6 +49,7 @@ struct ServerShared {
   // Requests beyond this number use reserved connections and must send their bodies quickly, so
   // that slow uploads cannot occupy every connection. Set by the listening server's thread.
   std::atomic<std::size_t> slow_requests_max;
+  std::string reloaded_client_cas;  // empty until reload_tls() changes them
   bool is_draining = false;
   ServerCounts stats;
   TransferBalance balance;
@@ -74,6 +75,7 @@ class Connection {
   void close_if_waiting();  // idle or unfinished
   Instant waits_since() const { return waits_since_; }
   void close() { stream_->close(); }
+  bool has_dropped_ca() const;
 
  private:
   enum class HeadState { complete, closed, refused };

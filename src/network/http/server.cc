@@ -165,6 +165,12 @@ class AsioServer final : public Server {
     if (tls_ == nullptr)
       return make_error(ErrorCode::InvalidArgument, "TLS is not enabled on this server");
     PREDA_TRY(tls_, make_server_context(tls));
+    std::optional<TlsServerOptions>& current = shared_.options.tls;
+    if (!current || current->client_ca_pem == tls.client_ca_pem) return {};
+    shared_.reloaded_client_cas = current->client_ca_pem = tls.client_ca_pem;
+    for (Connection* connection : shared_.connections) {
+      if (connection->has_dropped_ca()) connection->close();
+    }
     return {};
   }
 

@@ -139,11 +139,17 @@ Result<void> DualTransport::use_certificate(const crypto::CertificatePair& pair)
   PREDA_TRY(SslContext tls, make_lane_context(lane_->common.ca_pem, pair));
   PREDA_CHECK(quic_->use_certificate(pair));
   lane_->tls = std::move(tls);
+  if (lane_->changed_cas || crypto::split_certificates(lane_->common.ca_pem).size() > 1) {
+    bulk_pool_->replace_connections();
+    shard_pool_->replace_connections();
+  }
   return {};
 }
 
 void DualTransport::set_trusted(const std::string& ca_pem) {
-  lane_->common.ca_pem = ca_pem;
+  if (std::exchange(lane_->common.ca_pem, ca_pem) == ca_pem) return;
+  lane_->changed_cas = std::make_shared<const std::string>(ca_pem);
+  lane_->changed_cas_from = lane_->env.clock.now() + lane_->common.dropped_ca_grace;
   quic_->set_trusted(ca_pem);
 }
 

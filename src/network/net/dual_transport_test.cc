@@ -302,6 +302,49 @@ TEST_F(TcpLaneTest, revocation_ends_open_streams_until_the_certificate_is_replac
   EXPECT_TRUE(reaches_tcp(kCleo));
 }
 
+TEST_F(TcpLaneTest, dropping_a_ca_ends_only_the_connections_of_its_certificates) {
+  replace(kBert, [](QuicOptions& options, TcpOptions&) { options.dropped_ca_grace = 0s; });
+  case_.serve_echo(kBert);
+  ASSERT_TRUE(reaches_tcp(kAnna) && reaches_tcp(kCleo));
+  const auto open = [&](NodeId from) {
+    std::vector<std::unique_ptr<Stream>> streams;
+    for (const Lane lane : {Lane::data, Lane::bulk}) {
+      streams.push_back(run(cluster().dual(from).open(kBert, lane, case_.soon())).value());
+      EXPECT_TRUE(run(ContractCase::write(*streams.back(), "open", case_.soon())));
+    }
+    return streams;
+  };
+  const auto use = [&](NodeId node, const std::string& cas, const crypto::CertificatePair& pair) {
+    cluster().dual(node).set_trusted(cas);
+    EXPECT_TRUE(cluster().dual(node).use_certificate(pair));
+    run(sleep_for(case_.clock(), 1ms));  // runs Bert's timer
+  };
+  const auto completes = [&](Stream& stream) {
+    return run(stream.finish()) && run(ContractCase::read_all(stream, case_.soon()));
+  };
+  const auto next = make_authority();
+  const std::string both = cluster().authority().cert_pem() + next.cert_pem();
+  const auto of_old_ca = open(kCleo);
+  const auto before_switch = open(kAnna);
+  const QuicTransport& bert = cluster().dual(kBert).quic();
+  const auto connection_count = bert.counts().connections;
+  use(kBert, both, cluster().identity_of(kBert));
+  use(kAnna, both, next.issue(kAnna, {}).value());
+  ASSERT_TRUE(eventually([&] {
+    return bert.counts().connections > connection_count && bert.counts().half_open == 0;
+  }));
+  for (const auto& stream : before_switch) EXPECT_TRUE(completes(*stream));
+
+  const auto after_switch = open(kAnna);
+  use(kBert, next.cert_pem(), next.issue(kBert, {}).value());
+  for (const auto& stream : of_old_ca) {
+    const Instant deadline = case_.soon();
+    EXPECT_FALSE(run(ContractCase::read_all(*stream, deadline)));
+    EXPECT_TRUE(case_.clock().now() < deadline);
+  }
+  for (const auto& stream : after_switch) EXPECT_TRUE(completes(*stream));
+}
+
 TEST_F(TcpLaneTest, silent_connections_are_limited_and_members_still_connect) {
   case_.serve_echo(kBert);
   std::vector<TcpSocket> silent;

@@ -78,6 +78,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   NodeId peer() const { return peer_; }
   NodeId certified_peer() const { return tls_->peer().value_or(crypto::Holder{}).node; }
   bool is_peer_admitted() const;  // still: it may have departed since
+  bool is_trusted_by(const std::string& ca_pem) const { return tls_->is_trusted_by(ca_pem); }
   Lane lane() const { return lane_; }
   const SocketAddress& remote() const { return remote_; }
   bool is_peer_restarted() const { return is_peer_restarted_; }  // and has said so

@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <cstring>
 
+#include "crypto/trust.h"
 #include "telemetry/log.h"
 
 namespace predastore::net {
@@ -48,8 +49,18 @@ QuicEndpoint::QuicEndpoint(Environment env, QuicOptions options,
 
 Result<void> QuicEndpoint::use_certificate(const crypto::CertificatePair& pair) {
   PREDA_CHECK(check_own_certificate(pair.cert_pem, options_.self));
+  const bool has_new_cas = credentials_->ca_pem() != options_.ca_pem;
   PREDA_TRY(credentials_, TlsCredentials::load(options_.ca_pem, pair.cert_pem, pair.key_pem));
   if (shard_server_) shard_server_->credentials_ = credentials_;
+  const bool is_new = std::exchange(options_.cert_pem, pair.cert_pem) != pair.cert_pem;
+  dial_successors(is_new && crypto::split_certificates(options_.ca_pem).size() > 1);
+  if (!has_new_cas) return {};
+  // A timer of an earlier change must not shorten the grace period.
+  env_.clock.cancel(distrust_timer_);
+  distrust_timer_ =
+      env_.clock.call_at(env_.clock.now() + options_.dropped_ca_grace, [weak = weak_from_this()] {
+        if (const auto self = weak.lock()) self->close_untrusted(self->credentials_->ca_pem());
+      });
   return {};
 }
 
@@ -284,6 +295,8 @@ void QuicEndpoint::on_ready(QuicConnection& connection) {
     if (key.first == kAnyPeer) connection.streams_changed().notify_all();
     const auto found = links_.find(key);
     if (found == links_.end()) return;
+    if (found->second->successor.lock().get() == &connection)
+      promote_successor(*found->second, key);
     found->second->has_failed = false;
     found->second->untried.clear();
     found->second->reached = connection.remote();

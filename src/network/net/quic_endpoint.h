@@ -65,12 +65,13 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
  private:
   using LinkKey = std::pair<NodeId, Lane>;
-  // The way to one lane of one peer: at most one connection that this side dialled.
+  // The way to one lane of one peer: the dialled connection that gets new streams.
   struct Link {
     explicit Link(Clock& clock) : changed(clock) {}
     std::shared_ptr<QuicConnection> connection;
-    std::deque<SocketAddress> untried;  // more addresses of the peer's name
-    SocketAddress reached;              // the last one that answered: the next time it is first
+    std::weak_ptr<QuicConnection> successor;  // replaces `connection` when it is ready
+    std::deque<SocketAddress> untried;        // more addresses of the peer's name
+    SocketAddress reached;  // the last one that answered: the next time it is first
     bool is_dialling = false;
     bool has_failed = false;  // since the last time it was connected
     Instant refuse_until{};
@@ -106,6 +107,9 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   Task<Result<Listener>> find_listener(std::string address);
   // Begins a connection to the next address that was not tried; an error when there is none.
   Result<void> dial_next(Link& link, LinkKey key);
+  void dial_successors(bool has_new_identity);
+  void promote_successor(Link& link, LinkKey key);
+  void close_untrusted(const std::string& ca_pem);
   void fail_link(Link& link, LinkKey key, const Error& why);
   std::string name_of(NodeId node) const;
   void note_reached(LinkKey key, const std::string& address);
@@ -145,6 +149,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   TaskGroup dials_;
   bool is_stopped_ = false;
   bool is_closed_ = false;
+  Clock::TimerId distrust_timer_ = 0;
   Instant refusal_logged_at_{};
 };
 

@@ -108,6 +108,39 @@ std::shared_ptr<QuicConnection> QuicEndpoint::shard_connection(const QuicConnect
   return nullptr;
 }
 
+// Replaces the connections that either side will close when it drops a CA. No request waits for
+// that, and open streams continue on the old connection.
+void QuicEndpoint::dial_successors(bool has_new_identity) {
+  if (is_stopped_) return;
+  for (const auto& [key, link] : links_) {
+    const std::shared_ptr<QuicConnection> old = link->connection;
+    if (!old || !old->is_ready() || key.second == Lane::shard ||
+        (!has_new_identity && old->is_trusted_by(options_.ca_pem)))
+      continue;
+    if (const auto pending = link->successor.lock())
+      pending->close(gone("the certificates have changed"), true);
+    auto next = QuicConnection::dial(*this, credentials_, key.first, key.second, old->remote());
+    if (!next) continue;
+    link->successor = *next;
+    want_flush(*std::move(next));
+  }
+}
+
+void QuicEndpoint::promote_successor(Link& link, LinkKey key) {
+  link.connection = std::exchange(link.successor, {}).lock();
+  // shard_connection() would close the older connection with its streams.
+  const auto shard = links_.find({key.first, Lane::shard});
+  if (key.second == Lane::data && shard != links_.end()) shard->second->connection.reset();
+}
+
+void QuicEndpoint::close_untrusted(const std::string& ca_pem) {
+  for (const auto& connection : connections()) {
+    if (connection->is_open() && !connection->is_trusted_by(ca_pem))
+      connection->close(gone("the CA of the peer's certificate is no longer trusted"), true);
+  }
+  if (shard_server_) shard_server_->close_untrusted(ca_pem);
+}
+
 Task<void> QuicEndpoint::dial(std::shared_ptr<QuicEndpoint> self, std::shared_ptr<Link> link,
                               LinkKey key) {
   auto addresses = co_await self->find_addresses(self->addresses_[key.first]);
@@ -220,6 +253,7 @@ void QuicEndpoint::close() {
     link->changed.notify_all();
   }
   resolver_.stop();
+  env_.clock.cancel(distrust_timer_);
   is_closed_ = true;
   dirty_.clear();
   pending_send_.reset();

@@ -8,6 +8,7 @@
 
 #include "crypto/certificates.h"
 #include "crypto/self_renewal.h"
+#include "crypto/trust.h"
 
 namespace predastore::net {
 namespace {
@@ -147,6 +148,14 @@ std::optional<Lane> TlsSession::lane() const {
   if (name == kRaftProtocol) return Lane::raft;
   if (name == kShardProtocol) return Lane::shard;
   return std::nullopt;
+}
+
+bool TlsSession::is_trusted_by(const std::string& ca_pem) const {
+  if (credentials_->ca_pem() == ca_pem) return true;
+  unsigned count = 0;
+  const gnutls_datum_t* chain = gnutls_certificate_get_peers(handle_, &count);
+  if (!peer_ || chain == nullptr || count == 0) return false;
+  return crypto::is_still_trusted(std::as_bytes(std::span{chain[0].data, chain[0].size}), ca_pem);
 }
 
 int TlsSession::refuse(std::string why) {

@@ -50,6 +50,8 @@ class TlsSession {
   TlsSession& operator=(const TlsSession&) = delete;
 
   void attach(ngtcp2_conn* connection);
+  // False also for an unfinished handshake that trusts other CAs.
+  bool is_trusted_by(const std::string& ca_pem) const;
   const std::optional<crypto::Holder>& peer() const { return peer_; }  // once proved
   std::optional<Lane> lane() const;                                    // once agreed
   const std::string& refusal() const { return refusal_; }              // why it was not believed

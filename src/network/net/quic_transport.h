@@ -53,6 +53,7 @@ struct QuicOptions {
   Duration silence_max = 3s;
   Duration retry_after =
       1s;  // how long open() answers Unavailable at once after a connection failed
+  Duration dropped_ca_grace = 5s;  // for the open streams; see set_trusted()
 };
 
 // What an endpoint holds at this moment.
@@ -78,7 +79,8 @@ class QuicTransport : public Transport, public Prober {
   // Shown on connections that begin from now on. InvalidArgument: it is not this node's, or cannot
   // be used; the old one stays.
   virtual Result<void> use_certificate(const crypto::CertificatePair& pair) = 0;
-  // Takes effect with the next use_certificate().
+  // Takes effect with the next use_certificate(). New streams then move to new connections, and
+  // those of a dropped CA are closed after `dropped_ca_grace`.
   virtual void set_trusted(const std::string& ca_pem) = 0;
   // Lets this node's transports on other loops call join_port().
   virtual Result<std::shared_ptr<SharedPort>> share_port() = 0;

@@ -18,7 +18,11 @@ Error unneeded() { return make_error(ErrorCode::Cancelled, "the connection is no
 }  // namespace
 
 void TcpPool::set_protocol(std::optional<TcpProtocol> protocol) {
-  if (std::exchange(protocol_, protocol) == protocol) return;
+  if (std::exchange(protocol_, protocol) != protocol) replace_connections();
+}
+
+void TcpPool::replace_connections() {
+  ++generation_;
   for (auto& [node, peer] : peers_) {
     close_idle(peer);
     peer.failure_count = 0;
@@ -98,6 +102,7 @@ Task<void> TcpPool::run(std::shared_ptr<TcpPool> self, NodeId node,
                         std::shared_ptr<TcpConnection> connection) {
   const TcpLane& lane = *self->lane_;
   Peer& peer = self->peers_.at(node);
+  const std::uint64_t generation = self->generation_;
   Result<void> usable = co_await self->establish(node, connection);
   --peer.dialling_count;
   if (usable) {
@@ -105,7 +110,8 @@ Task<void> TcpPool::run(std::shared_ptr<TcpPool> self, NodeId node,
   } else {
     self->note_failure(node, peer, usable.error());
   }
-  while (usable && self->protocol_ == connection->peer().protocol) {
+  while (usable && generation == self->generation_ &&
+         self->protocol_ == connection->peer().protocol) {
     peer.idle.push_back(connection);
     peer.changed.notify_one();
     const bool is_open = co_await connection->wait_for_release();

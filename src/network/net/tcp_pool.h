@@ -22,6 +22,7 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   // None disables the pool. A change closes idle connections now, and the others when their
   // streams end.
   void set_protocol(std::optional<TcpProtocol> protocol);
+  void replace_connections();  // likewise
   bool is_enabled() const { return protocol_.has_value(); }
   // Null if the caller must use QUIC. Waits briefly for a connection, unless the last one failed.
   Task<std::unique_ptr<Stream>> open(NodeId node, Instant deadline);
@@ -64,6 +65,7 @@ class TcpPool : public std::enable_shared_from_this<TcpPool> {
   std::optional<TcpProtocol> protocol_;
   std::map<NodeId, Peer> peers_;  // never erased: coroutines refer to the entries
   std::uint64_t stream_count_ = 0;
+  std::uint64_t generation_ = 0;  // connections of an earlier one get no further streams
   TaskGroup tasks_;
 };
 

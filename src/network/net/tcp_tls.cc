@@ -133,7 +133,7 @@ Result<TcpPeer> authenticated_node(const SSL* ssl) {
   auto holder = crypto::holder_of_der(std::as_bytes(std::span{der}));
   if (!holder || holder->role != crypto::Role::node)
     return make_error(ErrorCode::Unauthorized, "the peer's certificate is not a node certificate");
-  return TcpPeer{*std::move(holder), *protocol};
+  return TcpPeer{*std::move(holder), *protocol, std::move(der)};
 }
 
 std::string take_tls_error() {

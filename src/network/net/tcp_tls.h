@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "crypto/certificates.h"
@@ -27,6 +28,8 @@ enum class TcpProtocol : std::uint8_t {
 struct TcpPeer {
   crypto::Holder holder{};
   TcpProtocol protocol = TcpProtocol::bulk;
+  std::vector<unsigned char> certificate{};                    // DER
+  mutable std::shared_ptr<const std::string> verified_with{};  // caches TcpLane::trusts()
 };
 
 // TLS 1.3 for both sides of the TCP lane: mutual authentication, AES-128-GCM, no resumption.

@@ -166,8 +166,8 @@ class CaRotation {
     PREDA_CHECK(check_members(pair, new_ca_, "switch"));
     PREDA_CHECK(replace_file(config_.ca_file, new_ca_));
     fmt::print(
-        "removed the old CA from {}\nOpen connections are not verified again. If a key has leaked, "
-        "restart the nodes one at a time\n",
+        "removed the old CA from {}\nThe node closes the connections of old certificates "
+        "within seconds\n",
         config_.ca_file);
     return {};
   }
