@@ -5,20 +5,23 @@ import os
 import shutil
 import subprocess
 import sys
+import tomllib
 import unittest
 
 import harness
 from declared_server import ROOT_KEY, DeclaredServerTest, kill, s3_client
 from harness import BINARY, KIB, Ledger, Pattern
 from lost_metadata import wait_for_recovery_point
+from test_sealed_secrets import files_with
 
+HEADER = b"predastore-encrypted"
 PRIVATE_MOUNTS = "PREDASTORE_TEST_PRIVATE_MOUNTS"
 
 
 def is_encrypted(directory):
     names = ("ca.key", "node.key", "operator.key", "keyring", "secrets.seal")
     paths = [directory / name for name in names]
-    return all(path.exists() and b"predastore-encrypted" in path.read_bytes() for path in paths)
+    return all(path.exists() and HEADER in path.read_bytes() for path in paths)
 
 
 @unittest.skipUnless(PRIVATE_MOUNTS in os.environ, "mounts need root")
@@ -89,10 +92,59 @@ class KeyBundles(DeclaredServerTest):
         self.start("abc", {})
         self.wait_for_problem("root_key.toml off the drives", code="drive_reveals_keys")
         self.assertIn("PRIVATE KEY", (self.base / "a/ca.key").read_text())
-        kill(self.server)
-        (self.base / "a/root_key.toml").unlink()
-        self.start("abc", {})
+        ca_key = (self.base / "a/ca.key").read_text().splitlines()[2]
+        moved = shutil.move(self.base / "a/root_key.toml", self.base / "root_key.toml")
+        key = tomllib.loads(moved.read_text())
         self.wait_encrypted()
+        kill(self.server)
+        for name in "abc":
+            self.assertEqual(files_with(self.base / name, ca_key, key["secret_access_key"]), set())
+        self.start("abc", {})
+        address = f"127.0.0.1:{self.port}"
+        s3_client(address, key["access_key_id"], key["secret_access_key"]).list_buckets()
+
+    def keep_only_the_last_drive(self):
+        kill(self.server)
+        self.mount("a")
+        self.mount("b")
+        done = self.execute([BINARY, "recover", *"abc", "--yes", "--allow-missing-drives"], {})
+        self.assertEqual(done.returncode, 0, done)
+
+    def test_the_last_drive_has_the_access_keys_after_successive_failures(self):
+        self.create("abc")
+        self.wait_encrypted()
+        kill(self.server)
+        subprocess.run(["mount", "-oremount,ro", self.base / "b"], check=True)
+        self.start("abc", {})
+        files = [self.base / "c/metadata/node" / name for name in ("keyring", "secrets.seal")]
+        self.wait_for("plaintext", lambda: all(HEADER not in path.read_bytes() for path in files))
+        self.wait_for_problem("a single drive", code="drive_reveals_keys")
+        self.keep_only_the_last_drive()
+        self.start("abc", {})
+        self.assertEqual(self.s3.list_objects_v2(Bucket="files")["KeyCount"], 1)
+
+    def test_the_last_drive_has_readable_metadata_after_simultaneous_failures(self):
+        self.create("abc")
+        self.wait_encrypted()
+        self.keep_only_the_last_drive()
+        for name in ("keyring", "secrets.seal"):
+            shutil.move(self.base / "c/metadata/node" / name, self.base / name)
+        self.server = self.spawn(self.server.args, {})
+        self.wait_for_problem("sealing key", code="sealing_key_missing")
+        done = self.run_admin("kms", "reseal", "--discard-lost")
+        self.assertEqual(done.returncode, 0, done)
+        kill(self.server)
+        self.start("abc", ROOT_KEY)
+        self.assertEqual(self.s3.list_objects_v2(Bucket="files")["KeyCount"], 1)
+
+    def test_a_removed_drive_keeps_no_keys_or_metadata(self):
+        self.create("abcd")
+        self.wait_encrypted()
+        done = self.run_admin("drive", "remove", self.base / "d")
+        self.assertEqual(done.returncode, 0, done)
+        parts = [self.base / "d" / part for part in ("metadata/node", "metadata/copy", "journal")]
+        self.wait_for("the drive is erased", lambda: not any(part.exists() for part in parts))
+        self.ledger.verify(self.s3)
 
     def test_one_of_two_drives_restores_the_keys(self):
         self.create("ab")

@@ -73,8 +73,9 @@ Result<void> convert_directory(const std::string& directory, const std::string& 
   }
   if (!result || key_id.empty()) return result;
   if (!stays_plain) return check_encrypted(directory, {}, devices);
-  return make_error(ErrorCode::Conflict,
-                    "move " + root_key + " off the drives; the keys next to it are then encrypted");
+  return make_error(
+      ErrorCode::Conflict,
+      "move " + root_key + " off the drives; the running node then encrypts the keys next to it");
 }
 
 }  // namespace
@@ -98,6 +99,11 @@ std::string BundleKeeper::key_id_for(const std::string& path) const {
 Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t drive_count) {
   Layout layout = co_await load_layout(std::move(working), drive_count);
   Result<void> done = co_await store_shares(&layout);
+  // Needs no metadata, which may have been on the failed drive.
+  const bool lacks_spare_share = config_.startup.bundle_key_id.empty() && !layout.is_complete &&
+                                 layout.device_count < kSharingDevicesMin;
+  has_plain_keyrings_ =
+      !key_id_.empty() && (lacks_spare_share || policy == BundlePolicy::plain_keyrings);
   if (done && key_id_.empty() && policy == BundlePolicy::unknown) co_return;
   if (done) {
     has_run_ = true;
@@ -106,6 +112,9 @@ Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t dri
     telemetry::log_warn("failed to store the key shares", {{"error", done.error().detail}});
   }
   exposure_ = done ? layout_problem(layout) : done.error().detail;
+  if (has_plain_keyrings_)
+    exposure_ = lacks_spare_share ? "the keyrings must survive another drive failure"
+                                  : "writes during an outage must be recoverable from one volume";
 }
 
 Task<BundleKeeper::Layout> BundleKeeper::load_layout(std::vector<SaveTarget> working,

@@ -14,7 +14,13 @@
 namespace predastore::drives {
 
 // Whether the state of the cluster allows encrypted key files.
-enum class BundlePolicy : std::uint8_t { unknown, may_downgrade, one_drive_suffices, encrypt };
+enum class BundlePolicy : std::uint8_t {
+  unknown,
+  may_downgrade,
+  one_drive_suffices,
+  plain_keyrings,  // a peer's volume suffices for some objects, but must not reveal the CA key
+  encrypt,
+};
 
 struct SaveTarget {
   DriveId id;  // zero for a directory that is not a drive
@@ -35,6 +41,8 @@ class BundleKeeper {
   // For the key files on the drives. Empty: plaintext.
   const std::string& key_id() const { return key_id_; }
   std::string key_id_for(const std::string& path) const;
+  // Whether one drive must yield the master keys and access keys, even if key_id() is set.
+  bool has_plain_keyrings() const { return has_plain_keyrings_; }
   bool has_run() const { return has_run_; }
   // Why one drive reveals keys. Empty if none does, or if that is not known yet.
   const std::string& exposure() const { return exposure_; }
@@ -66,6 +74,7 @@ class BundleKeeper {
   crypto::Secret fresh_key_;  // reused after a failure, so that shares do not accumulate
   std::optional<crypto::KeyHandover> handover_;
   bool encrypts_home_ = false;
+  bool has_plain_keyrings_ = false;
   bool has_run_ = false;
 };
 

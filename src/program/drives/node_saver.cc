@@ -77,11 +77,20 @@ Instant NodeSaver::next_run(Instant now) {
   return is_converting ? now + 1s : PeriodicTask::next_run(now);
 }
 
+void NodeSaver::set_policy(BundlePolicy policy) {
+  if (std::exchange(bundle_.policy, policy) == policy) return;
+  wake();
+  if (bundle_.key_id().empty()) return;
+  converting_until_ = env_.clock.now() + 15s;
+  if (on_drive_change) on_drive_change();
+}
+
 Task<void> NodeSaver::update_bundle() {
   const std::string previous = bundle_.has_run() ? bundle_.key_id() : "";
   const std::size_t drive_count = drives_.drives().size();
+  const bool had_plain_keyrings = bundle_.has_plain_keyrings();
   co_await bundle_.update(targets(), drive_count);
-  if (bundle_.key_id() == previous) co_return;
+  if (bundle_.key_id() == previous && bundle_.has_plain_keyrings() == had_plain_keyrings) co_return;
   if (!bundle_.key_id().empty()) converting_until_ = env_.clock.now() + 15s;
   if (on_drive_change) on_drive_change();
 }

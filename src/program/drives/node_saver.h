@@ -30,7 +30,8 @@ class NodeSaver final : public PeriodicTask {
   // Returns when the drives are current, or after a few seconds if a drive is slow.
   Task<void> save_now();
 
-  BundleKeeper& bundle() { return bundle_; }
+  void set_policy(BundlePolicy policy);
+  const BundleKeeper& bundle() const { return bundle_; }
   bool trusts_several_cas() const { return trusts_several_cas_; }
 
   // Called by save_now(), and when the bundle key changes. May be empty.

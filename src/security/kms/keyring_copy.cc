@@ -33,7 +33,9 @@ Task<void> KeyringCopy::read() {
   stored_key_id_ = crypto::key_id_of_file(text->text());
   Result<std::string> decrypted = crypto::decrypt_key_file(text->text());
   if (!decrypted) {
-    problem_ = fmt::format("failed to read the keyring {}: {}", path, decrypted.error().detail);
+    problem_ =
+        fmt::format("failed to read the keyring {}: {}. If it cannot be recovered, move it away",
+                    path, decrypted.error().detail);
     co_return;
   }
   const crypto::Secret plain{*std::move(decrypted)};

@@ -15,7 +15,8 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Encrypt the disks, or erase each disk before it leaves. See \"Keys on data drives\" in the "
+    "Move a file that the warning names. Otherwise encrypt the disks, or erase each disk before it "
+    "leaves. See \"Keys on data drives\" in the "
     "security guide."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
@@ -28,9 +29,12 @@ class BundlePolicyTask final : public PeriodicTask {
  private:
   // Without metadata, the previous policy stays.
   Task<Result<void>> run_once() override {
-    const auto policy = co_await fetch_policy(host_.env.clock.now() + 5s);
-    if (policy && std::exchange(host_.saver.bundle().policy, *policy) != *policy)
+    const auto failed = std::ranges::count(host_.drives.drives(), shard::DriveState::failed,
+                                           &shard::DriveInfo::state);
+    if (std::exchange(failed_drives_, failed) != failed && !host_.saver.bundle().key_id().empty())
       host_.saver.wake();
+    const auto policy = co_await fetch_policy(host_.env.clock.now() + 5s);
+    if (policy) host_.saver.set_policy(*policy);
     co_return Result<void>{};
   }
 
@@ -47,10 +51,11 @@ class BundlePolicyTask final : public PeriodicTask {
     PREDA_CO_TRY(const bool is_final,
                  co_await host_.meta.has_reached(feature::kKeyBundles, deadline));
     if (!is_final) co_return drives::BundlePolicy::may_downgrade;
+    const bool has_mirrored_chunks = std::ranges::any_of(topology.schemes, is_mirrored);
     if (host_.saver.bundle().key_id().empty()) {
       topology.schemes.insert(host_.bucket_rs());  // may be outdated after a start
     } else if (!host_.options.config.startup.bundle_key_id.empty()) {
-      topology.schemes.clear();  // the cluster secret suffices for what an outage has mirrored
+      topology.schemes.clear();  // every rolling restart mirrors some chunks
     }
     for (const auto& storage_class : topology.classes) {
       if (storage_class.rs) topology.schemes.insert(*storage_class.rs);
@@ -62,13 +67,15 @@ class BundlePolicyTask final : public PeriodicTask {
       has_mirrored_bucket_ = std::ranges::any_of(buckets, is_mirrored, &BucketRecord::rs);
       buckets_due_ = host_.env.clock.now() + (10ms * std::ssize(buckets));  // limits the load
     }
-    co_return has_mirrored_bucket_ ? drives::BundlePolicy::one_drive_suffices
-                                   : drives::BundlePolicy::encrypt;
+    if (has_mirrored_bucket_) co_return drives::BundlePolicy::one_drive_suffices;
+    co_return has_mirrored_chunks ? drives::BundlePolicy::plain_keyrings
+                                  : drives::BundlePolicy::encrypt;
   }
 
   static bool is_mirrored(RsConfig rs) { return rs.data_shards == 1; }
 
   const Host& host_;
+  std::ptrdiff_t failed_drives_ = 0;
   Instant buckets_due_{};
   bool has_mirrored_bucket_ = false;
 };
@@ -117,8 +124,12 @@ std::vector<kms::KeyringLocation> with_bundle(const Host& host,
                                               std::vector<kms::KeyringLocation> locations) {
   const drives::BundleKeeper& bundle = host.saver.bundle();
   for (kms::KeyringLocation& location : locations) {
-    location.bundle_key_id = bundle.key_id_for(location.path);
-    if (!bundle.has_run()) continue;
+    const bool is_plain =
+        bundle.has_plain_keyrings() || bundle.policy == drives::BundlePolicy::plain_keyrings;
+    if (!is_plain) location.bundle_key_id = bundle.key_id_for(location.path);
+    // A plaintext keyring stays until the metadata shows that no object depends on it.
+    if (!is_plain && (!bundle.has_run() || bundle.policy == drives::BundlePolicy::unknown))
+      continue;
     Blocking* const threads = location.access ? &location.access->threads() : &host.env.blocking;
     location.convert = [threads, path = location.path, id = location.bundle_key_id] {
       return run_blocking(*threads, [path, id] { return drives::convert_key_file(path, id); });
