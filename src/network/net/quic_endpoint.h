@@ -37,6 +37,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   void close();  // everything, at once
   QuicCounts counts() const;
   Result<void> use_certificate(const crypto::CertificatePair& pair);
+  void set_trusted(const std::string& ca_pem) { options_.ca_pem = ca_pem; }
   Result<std::shared_ptr<SharedPort>> share_port();
   Result<void> join_port(boost::asio::io_context& io, std::shared_ptr<SharedPort> port);
   // From the socket, or from another member of the shared port.
@@ -65,12 +66,13 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
 
  private:
   using LinkKey = std::pair<NodeId, Lane>;
-  // The way to one lane of one peer: at most one connection that this side dialled.
+  // The way to one lane of one peer: the dialled connection that gets new streams.
   struct Link {
     explicit Link(Clock& clock) : changed(clock) {}
     std::shared_ptr<QuicConnection> connection;
-    std::deque<SocketAddress> untried;  // more addresses of the peer's name
-    SocketAddress reached;              // the last one that answered: the next time it is first
+    std::weak_ptr<QuicConnection> successor;  // replaces `connection` when it is ready
+    std::deque<SocketAddress> untried;        // more addresses of the peer's name
+    SocketAddress reached;  // the last one that answered: the next time it is first
     bool is_dialling = false;
     bool has_failed = false;  // since the last time it was connected
     Instant refuse_until{};
@@ -106,6 +108,9 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   Task<Result<Listener>> find_listener(std::string address);
   // Begins a connection to the next address that was not tried; an error when there is none.
   Result<void> dial_next(Link& link, LinkKey key);
+  void dial_successors(bool has_new_identity);
+  void promote_successor(Link& link, LinkKey key);
+  void close_untrusted(const std::string& ca_pem);
   void fail_link(Link& link, LinkKey key, const Error& why);
   std::string name_of(NodeId node) const;
   void note_reached(LinkKey key, const std::string& address);
@@ -146,6 +151,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   TaskGroup dials_;
   bool is_stopped_ = false;
   bool is_closed_ = false;
+  Clock::TimerId distrust_timer_ = 0;
   Instant refusal_logged_at_{};
 };
 

@@ -133,6 +133,9 @@ struct StartupOptions {
   std::string bulk_transport{};  // of this node, unless the cluster has the setting
   kms::VaultOptions vault{};     // with an address, it replaces the section of the file
   MinioStartup minio{};
+  std::string
+      bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
+  std::uint8_t share_index = 0;  // of this peer
 };
 
 inline constexpr std::uint32_t kLoopsMax = 64;
@@ -232,6 +235,7 @@ struct ConfigCheck {
 std::uint32_t copies_for(RsConfig rs, std::size_t drive_count);
 // The drives of the node, wherever the configuration names them.
 std::vector<DriveEntry> drives_of(const Config& config);
+inline constexpr const char* kSealingFile = "secrets.seal";
 inline constexpr const char* kKeyringFile = "keyring";
 // Next to the configuration: `keyring`, or CONFIG.keyring if that is not named predastore.toml.
 std::string default_keyring_path(const std::string& config_path);

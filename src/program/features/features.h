@@ -6,6 +6,10 @@
 #include "journal/journal.h"
 #include "kms/key_manager.h"
 
+namespace predastore::drives {
+class NodeSaver;
+}  // namespace predastore::drives
+
 namespace predastore::features {
 
 class SettingsSync;
@@ -24,11 +28,13 @@ struct Host : LoopParts {
   std::function<bool()> is_leader;
   std::function<bool()> has_metadata;
   std::function<RsConfig()> bucket_rs;  // of new buckets
+  drives::NodeSaver& saver;
 };
 
 // The services that features offer to each other and to the node. None is null after attach_all().
 struct Shared {
   backup::ScheduledBackups* backups = nullptr;
+  kms::SealingKeys* sealing = nullptr;
   kms::KeyManager* keys = nullptr;
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
@@ -37,6 +43,7 @@ struct Shared {
 
 void attach_read_only(Registry& registry, const Host& host, Shared& shared);
 void attach_backups(Registry& registry, const Host& host, Shared& shared);
+void attach_secrets(Registry& registry, const Host& host, Shared& shared);
 void attach_keys(Registry& registry, const Host& host, Shared& shared);
 void attach_settings(Registry& registry, const Host& host, Shared& shared);
 void attach_journal(Registry& registry, const Host& host, Shared& shared);
@@ -44,12 +51,13 @@ void attach_import(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
 void attach_replication(Registry& registry, const Host& host, Shared& shared);
+void attach_declared_keys(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
-  for (const auto attach :
-       {attach_read_only, attach_backups, attach_keys, attach_journal, attach_import,
-        attach_notifications, attach_standby, attach_replication, attach_settings})
+  for (const auto attach : {attach_read_only, attach_backups, attach_secrets, attach_keys,
+                            attach_journal, attach_import, attach_notifications, attach_standby,
+                            attach_replication, attach_settings, attach_declared_keys})
     attach(registry, host, shared);
 }
 
