@@ -76,7 +76,8 @@ predastore_folder(journal COLD USES backup cluster kms meta raft rpc erasure rin
 
 predastore_group(transfer)
 predastore_folder(events USES access meta outbound s3wire http model telemetry env digest base
-                  LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq)
+                  LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq
+                  library::hiredis)
 predastore_folder(copy COLD USES events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
                   crypto telemetry env digest base
                   LINKS Boost::json library::pugixml)
@@ -93,10 +94,10 @@ predastore_folder(s3 READS_TIMES USES standby replication events kms access life
                   digest base
                   LINKS Boost::json library::pugixml PkgConfig::ZLIB)
 predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs shard meta http model crypto
+predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs shard meta s3wire http model crypto
                   telemetry env base
                   LINKS Boost::json library::prometheus-cpp)
-predastore_folder(minio_admin COLD USES admin iam s3 importer copy access s3wire model crypto env base
+predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access s3wire model crypto env base
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console COLD USES admin iam s3 access meta outbound s3wire http crypto telemetry env digest base
