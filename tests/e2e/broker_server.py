@@ -23,6 +23,14 @@ if not (INSTALLED / "pom.xml").exists():
     raise outcomes.SetupFailure("no brokers found; run scripts/install_dependencies --brokers")
 
 
+def redis_command(directory: pathlib.Path) -> list[str]:
+    """Debian's package redis-server adds only this link, and a service, to redis-tools."""
+    link = directory / "redis-server"
+    if not link.is_symlink():
+        link.symlink_to("/usr/bin/redis-check-rdb")
+    return [str(link), "--bind", "127.0.0.1", "--save", ""]
+
+
 class Broker(abc.ABC):
     """`port` requires TLS, a client certificate and a password.
 

@@ -118,6 +118,14 @@ class AmqpTest(broker_cases.BrokerTest):
             channel.queue_bind(self.destination, "declared", "any")
         self.expect(None, url)
 
+    def test_an_exchange_can_have_minios_properties(self) -> None:
+        with self.broker.channel() as channel:
+            channel.exchange_declare("transient", "fanout", durable=False, auto_delete=True)
+            channel.queue_bind(self.destination, "transient", "any")
+        url = self.url.replace("amq.direct", "transient") + "&exchange_type=fanout"
+        self.expect("PRECONDITION_FAILED", url)
+        self.expect(None, url + "&durable=off&auto_delete=on")
+
     def test_a_full_queue_is_an_error(self) -> None:
         self.broker.create("full", {"x-max-length": 0, "x-overflow": "reject-publish"})
         self.expect("a queue may be full", self.broker.url("full"))

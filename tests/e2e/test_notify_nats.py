@@ -101,6 +101,10 @@ class NatsTest(broker_cases.BrokerTest):
     def test_a_missing_permission_is_named(self) -> None:
         self.expect("needs permission", self.broker.url("denied"))
 
+    def test_plain_nats_needs_no_stream_but_the_permission(self) -> None:
+        self.expect(None, self.broker.url("nowhere?jetstream=off"))
+        self.expect("needs permission", self.broker.url("denied?jetstream=off"))
+
     def test_a_token_without_tls(self) -> None:
         port = self.broker.reserve_port()
         self.broker.spawn(PROGRAM, "-a", "127.0.0.1", "-p", port, "--auth", "right", log="other")

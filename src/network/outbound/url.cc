@@ -110,6 +110,10 @@ bool is_webhook_address(std::string_view address) {
   boost::system::error_code error;
   const ip::address parsed = ip::make_address(std::string{address}, error);
   if (error) return false;
+  // The metadata services of AWS, Google Cloud and Alibaba Cloud that are not link-local.
+  if (list_contains("fd00:ec2::254 fd20:ce::254 100.100.100.200 ::ffff:100.100.100.200", ' ',
+                    parsed.to_string()))
+    return false;
   if (parsed.is_v6() && !parsed.to_v6().is_v4_mapped()) return !parsed.to_v6().is_link_local();
   const ip::address_v4 v4 =
       parsed.is_v4() ? parsed.to_v4() : ip::make_address_v4(ip::v4_mapped, parsed.to_v6());

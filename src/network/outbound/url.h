@@ -25,7 +25,8 @@ Result<Url> parse_endpoint(std::string_view text);
 // Whether a value of no_proxy lists the URL's host. See docs/reference/outbound.md.
 bool matches_no_proxy(std::string_view list, const Url& url);
 
-// False for link-local IP addresses, where cloud providers serve the credentials of a machine.
+// False for link-local and other addresses where cloud providers serve the credentials of a
+// machine.
 bool is_webhook_address(std::string_view address);
 
 }  // namespace predastore::outbound

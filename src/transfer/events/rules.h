@@ -63,6 +63,10 @@ bool matches_type(const Rule& rule, const Target& target);
 Task<Result<std::optional<Target>>> fetch_rule_target(meta::Client& meta, std::string name,
                                                       Instant deadline);
 
+// If the name in a rule's MinIO ARN is not that of a target of its type, but the qualified_name()
+// is, the latter becomes the rule's target.
+Task<Result<void>> resolve_targets(meta::Client& meta, std::span<Rule> rules, Instant deadline);
+
 struct RulesChange {
   std::string bucket{};
   std::vector<Rule> rules{};

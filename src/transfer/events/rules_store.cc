@@ -1,7 +1,10 @@
+#include <array>
+#include <map>
 #include <utility>
 
 #include "events/message.h"
 #include "events/rules.h"
+#include "events/target_checks.h"
 #include "meta/bucket_service.h"
 #include "meta/client/requests.h"
 
@@ -22,8 +25,30 @@ Task<Result<std::optional<Target>>> fetch_rule_target(meta::Client& meta, std::s
   co_return kTarget.decode(found.value(), name);
 }
 
+Task<Result<void>> resolve_targets(meta::Client& meta, std::span<Rule> rules, Instant deadline) {
+  std::map<std::string, std::optional<Target>> targets;
+  for (Rule& rule : rules) {
+    if (!rule.has_minio_arn()) continue;
+    PREDA_CO_TRY(const bool is_supported,
+                 co_await meta.has_reached(feature::kMinioTargets, deadline));
+    if (!is_supported) break;
+    const std::array names{rule.target, qualified_name(rule.target, rule.target_type)};
+    for (const std::string& name : names) {
+      if (!targets.contains(name) && check_target_name(name)) {
+        PREDA_CO_TRY(targets[name], co_await fetch_rule_target(meta, name, deadline));
+      }
+      const std::optional<Target>& target = targets[name];
+      if (!target || !matches_type(rule, *target)) continue;
+      rule.target = name;
+      break;
+    }
+  }
+  co_return Result<void>{};
+}
+
 Task<Result<void>> store_rules(meta::Client& meta, RulesChange change,
                                meta::WriteDeadline deadline) {
+  PREDA_CO_CHECK(co_await resolve_targets(meta, change.rules, deadline.at));
   meta::pb::SetFeedRules command;
   command.set_bucket(change.bucket);
   if (!change.rules.empty()) command.set_document(rules_xml(change.rules));

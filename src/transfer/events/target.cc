@@ -9,7 +9,7 @@ namespace predastore::events {
 // The stored form is {"version":1,"target":{...}}, with these names. A new member needs a feature
 // level, because a node must not deliver with settings that it does not understand.
 constexpr auto json_names(TargetType /*tag*/) {
-  return std::to_array<std::string_view>({"webhook", "kafka", "nats", "amqp", "s3"});
+  return std::to_array<std::string_view>({"webhook", "kafka", "nats", "amqp", "s3", "redis"});
 }
 constexpr auto json_names(MessageFormat /*tag*/) {
   return std::to_array<std::string_view>({"aws", "minio"});
@@ -39,6 +39,10 @@ std::optional<Target> Target::decode(std::string_view text) {
 
 std::string_view name_of(TargetType type) {
   return json_names(type).at(static_cast<std::size_t>(type));
+}
+
+std::string qualified_name(std::string_view name, std::string_view type) {
+  return std::string{name}.append(".").append(type);
 }
 
 bool allows_account(const Target& target, std::string_view account_id) {

@@ -10,7 +10,7 @@
 
 namespace predastore::events {
 
-enum class TargetType : std::uint8_t { webhook, kafka, nats, amqp, s3 };
+enum class TargetType : std::uint8_t { webhook, kafka, nats, amqp, s3, redis };
 enum class MessageFormat : std::uint8_t { aws, minio };
 
 // Receives notifications or replicas. Only operators define it; buckets refer to it by name.
@@ -20,8 +20,9 @@ struct Target {
   // Without credentials.
   //   http[s]://HOST[:PORT]/PATH
   //   kafka[+tls]://HOST[:PORT]/TOPIC[?broker=HOST:PORT&...][&sasl=MECHANISM]
-  //   nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...]
+  //   nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT&...][&jetstream=off]
   //   amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY[&exchange_type=TYPE]
+  //   redis[s]://HOST[:PORT]/KEY[?layout=access|namespace][&db=NUMBER]
   //   s3+http[s]://HOST[:PORT]/BUCKET, as in events/s3_target.h
   std::string url{};
   MessageFormat format = MessageFormat::aws;
@@ -49,6 +50,8 @@ struct Target {
 inline constexpr meta::Setting<Target> kTarget{meta::settings::kTargetName};
 
 std::string_view name_of(TargetType type);
+// MinIO's targets of different types can share a name. Here, all but one of them are NAME.TYPE.
+std::string qualified_name(std::string_view name, std::string_view type);
 bool allows_account(const Target& target, std::string_view account_id);
 
 }  // namespace predastore::events

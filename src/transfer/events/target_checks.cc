@@ -28,14 +28,16 @@ Error invalid_target(std::string reason) {
 Result<TargetType> type_of_url(std::string_view url) {
   using enum TargetType;
   if (url.starts_with("s3+http://") || url.starts_with("s3+https://")) return TargetType::s3;
-  for (const TargetType type : {webhook, kafka, nats, amqp}) {
+  for (const TargetType type : {webhook, kafka, nats, amqp, redis}) {
     const std::string scheme{type == webhook ? "http" : name_of(type)};
     const char* const tls = type == kafka || type == nats ? "+tls://" : "s://";
     if (url.starts_with(scheme + "://") || url.starts_with(scheme + tls)) return type;
   }
   return invalid_target(
-      "the URL must start with http://, kafka://, nats:// or amqp://, or for TLS with https://, "
-      "kafka+tls://, nats+tls:// or amqps://. For replication, use s3+https://HOST/BUCKET");
+      "the URL must start with http://, kafka://, nats://, amqp:// or redis://, or for TLS with "
+      "https://, "
+      "kafka+tls://, nats+tls://, amqps:// or rediss://. For replication, use "
+      "s3+https://HOST/BUCKET");
 }
 
 Result<void> set_url_credentials(std::string_view text, TargetUrl& url) {
@@ -135,7 +137,7 @@ Result<void> check_target(const Target& target) {
     if (!access::check_text(what, *value, kCredentialMaxBytes))
       return invalid_target(fmt::format("the {} must be one line of at most 8 KiB", what));
   }
-  if (!target.password.empty() && target.user.empty())
+  if (!target.password.empty() && target.user.empty() && target.type != TargetType::redis)
     return invalid_target("a password requires a user");
   if (!target.token.empty() && !target.user.empty() && target.type != TargetType::s3)
     return invalid_target("a target has either a token or a user. Unset one of them");

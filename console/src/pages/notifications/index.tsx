@@ -38,7 +38,7 @@ function NoTargets() {
     <Card flush>
       <Empty icon="bell" title="No targets">
         <div class="stack">
-          <p>Add a webhook, Kafka, NATS or AMQP target. Then add a rule in the settings of a bucket.</p>
+          <p>Add a webhook or a message broker as a target. Then add a rule in the settings of a bucket.</p>
           <Command title="Add a target" words={["predastore", "target", "add", "NAME", "URL"]} />
         </div>
       </Empty>

@@ -61,7 +61,7 @@ BOOST_DESCRIBE_STRUCT(Subscription, (DeliveryState),
 
 struct TargetName {
   std::string name{};
-  std::string type{};       // One of: webhook, kafka, nats, amqp, s3.
+  std::string type{};       // One of: webhook, kafka, nats, amqp, redis, s3.
   std::string arn{};        // For rules. A final `*` stands for the rest of a bucket name.
   std::string minio_arn{};  // The form that `mc event add` expects. Empty for s3.
 };

@@ -72,6 +72,13 @@ bool needs_adaptive_delivery(const events::Target& target) {
   return config && !config->exchange_type.empty();
 }
 
+bool needs_minio_targets(const events::Target& target) {
+  if (target.type != events::TargetType::nats && target.type != events::TargetType::amqp)
+    return target.type == events::TargetType::redis;
+  const auto config = notify::parse_broker_config(target);
+  return config && !(config->jetstream + config->durable + config->auto_delete).empty();
+}
+
 // The client libraries check certificates and their own settings. Nothing connects.
 Result<void> check_with_client(const Environment& env, const events::Target& target) {
   if (target.type == events::TargetType::s3) {
@@ -125,6 +132,9 @@ Task<Result<void>> TargetPlan::load(Instant deadline) {
   delivery_support_ = co_await meta_.require_level(
       feature::kAdaptiveDelivery, "a concurrency, timeout or exchange type", deadline);
   if (!delivery_support_ && is_transient(delivery_support_.error())) co_return delivery_support_;
+  minio_support_ = co_await meta_.require_level(
+      feature::kMinioTargets, "Redis, plain NATS or an option of an exchange", deadline);
+  if (!minio_support_ && is_transient(minio_support_.error())) co_return minio_support_;
   PREDA_CO_TRY(const meta::pb::FeedList list, co_await meta::fetch_feeds(meta_, deadline));
   for (const meta::pb::Feed& feed : list.feeds()) {
     for (const meta::pb::Subscription& subscription : feed.subscriptions())
@@ -166,6 +176,7 @@ Result<bool> TargetPlan::put(const std::string& name, const api::TargetSettings&
   }
   if (target == before) return false;
   if (!delivery_support_ && needs_adaptive_delivery(target)) return delivery_support_.error();
+  if (!minio_support_ && needs_minio_targets(target)) return minio_support_.error();
   PREDA_CHECK(check_users(target, state));
   const auto address = events::parse_s3_address(target.url);
   if (address && (address->accepts_plaintext || !target.token.empty()) && !s3_options_support_)

@@ -47,6 +47,7 @@ class TargetPlan {
   std::map<std::string, events::Target> planned_;  // all targets
   std::vector<User> users_;
   Result<void> delivery_support_;
+  Result<void> minio_support_;
   Result<void> s3_support_;          // an error below feature::kReplication
   Result<void> s3_options_support_;  // the same for feature::kAdaptiveReplication
 };

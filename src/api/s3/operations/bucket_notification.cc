@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "events/rules.h"
@@ -24,15 +25,24 @@ S3Error unusable_destination(const events::Rule& rule) {
 }
 
 // The permission is checked first, so a caller without it learns nothing about a target.
-Task<S3Result<RuleTargets>> fetch_usable_targets(Call& call,
-                                                 const std::vector<events::Rule>& rules) {
+Task<S3Result<RuleTargets>> fetch_usable_targets(Call& call, std::vector<events::Rule>& rules) {
   const Instant deadline = call.deadline();
+  std::set<std::string> permitted;
+  const auto authorize = [&]() -> S3Result<void> {
+    for (const events::Rule& rule : rules) {
+      if (!permitted.insert(rule.target).second) continue;
+      PREDA_CHECK(call.permit.require_target(rule.target));
+    }
+    return {};
+  };
+  PREDA_CO_CHECK(authorize());
+  PREDA_CO_CHECK(as_s3(co_await events::resolve_targets(call.buckets(), rules, deadline)));
+  PREDA_CO_CHECK(authorize());  // the qualified names
   RuleTargets targets;
   for (const events::Rule& rule : rules) {
     const bool is_new = !targets.contains(rule.target);
     std::optional<events::Target>& target = targets[rule.target];
     if (is_new) {
-      PREDA_CO_CHECK(call.permit.require_target(rule.target));
       PREDA_CO_TRY(
           target, as_s3(co_await events::fetch_rule_target(call.buckets(), rule.target, deadline)));
     }

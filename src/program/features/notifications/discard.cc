@@ -160,6 +160,7 @@ class EventDiscarder {
     auto rules = events::parse_rules(*document.value, events::Overlaps::allowed);
     if (!rules) co_return make_error(ErrorCode::Corruption, "its notification rules are invalid");
     events::RulesChange change{loss.bucket, *std::move(rules)};
+    PREDA_CO_CHECK(co_await events::resolve_targets(call_.meta, change.rules, deadline_));
     std::erase_if(change.rules, [this](const auto& rule) { return rule.target == target_; });
     meta::WriteDeadline until{deadline_};
     until.incarnation = loss.incarnation;

@@ -18,8 +18,8 @@ std::string rule_target_problem(const events::Rule& rule,
   using enum events::TargetType;
   const auto is_named = [&](events::TargetType type) { return name_of(type) == rule.target_type; };
   if (rule.has_minio_arn() &&
-      std::ranges::none_of(std::array{webhook, kafka, nats, amqp}, is_named))
-    return fmt::format("{} targets are not supported. Use a webhook, Kafka, NATS or AMQP",
+      std::ranges::none_of(std::array{webhook, kafka, nats, amqp, redis}, is_named))
+    return fmt::format("{} targets are not supported. Use a webhook, Kafka, NATS, AMQP or Redis",
                        rule.target_type);
   const std::string& account = access::owning_account(*translation.identities, translation.owner);
   if (!target) {
@@ -96,6 +96,7 @@ Task<Result<void>> translate_notification_rules(meta::Client* metadata,
   }
   PREDA_CO_TRY(const bool supports_wildcards,
                co_await metadata->has_reached(feature::kAdaptiveDelivery, deadline));
+  PREDA_CO_CHECK(co_await events::resolve_targets(*metadata, rules, deadline));
   std::vector<events::Rule> kept;
   for (events::Rule& rule : rules) {
     PREDA_CO_TRY(const auto target,

@@ -32,8 +32,20 @@ Result<void> check_webhook_url(const std::string& text) {
     return invalid_webhook(
         "invalid webhook URL: use http[s]://HOST[:PORT]/PATH, without credentials or spaces");
   if (!url->ip_address.empty() && !outbound::is_webhook_address(url->ip_address))
-    return invalid_webhook("a webhook cannot use a link-local address; specify another host");
+    return invalid_webhook(
+        "a webhook cannot use a link-local address or a cloud metadata service. For the host of a "
+        "Podman container, specify host.containers.internal");
   return {};
+}
+
+// Rootless Podman gives its host a link-local address. The operator allows that one address by
+// specifying Podman's name for it. No other name may resolve to it.
+std::function<bool(std::string_view)> address_filter_for(const outbound::Url& url) {
+  const std::string host = http::to_lower(url.server.host);
+  const bool names_host = host == "host.containers.internal" || host == "host.docker.internal";
+  return [names_host](std::string_view address) {
+    return outbound::is_webhook_address(address) || (names_host && address == "169.254.1.2");
+  };
 }
 
 // As in MinIO, a token of several words includes its scheme.
@@ -189,13 +201,14 @@ Result<std::unique_ptr<Sink>> make_webhook_sink(Environment env, const events::T
   PREDA_TRY(settings.signing_key, signing_key_of(target.signing_secret));
   settings.window = target.concurrency.value_or(kWebhookConnections);
   settings.timeout = send_timeout_of(target);
-  outbound::Options options{.ca_pem = target.ca_pem,
-                            .idle_timeout = settings.timeout,
-                            .request_timeout = settings.timeout,
-                            .connections_max = settings.window,
-                            .allows_address = outbound::is_webhook_address,
-                            .client_cert_pem = target.client_cert_pem,
-                            .client_key_pem = target.client_key_pem};
+  outbound::Options options{
+      .ca_pem = target.ca_pem,
+      .idle_timeout = settings.timeout,
+      .request_timeout = settings.timeout,
+      .connections_max = settings.window,
+      .allows_address = address_filter_for(outbound::parse_url(target.url).value()),
+      .client_cert_pem = target.client_cert_pem,
+      .client_key_pem = target.client_key_pem};
   PREDA_TRY(auto client, outbound::make_client(env, std::move(options)));
   return std::unique_ptr<Sink>{
       std::make_unique<WebhookSink>(env.clock, std::move(client), std::move(settings))};

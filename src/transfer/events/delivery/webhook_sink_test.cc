@@ -110,9 +110,19 @@ TEST_F(WebhookSinkTest, invalid_targets_are_rejected) {
   EXPECT_TRUE(hook_.requests.empty());
 }
 
+TEST_F(WebhookSinkTest, podmans_host_name_allows_only_podmans_host_address) {
+  FakeWebhook host{network_, world_.loop.get_executor(), world_.clock, "host.containers.internal"};
+  ASSERT_TRUE(send({.url = "http://host.containers.internal/"}));
+  EXPECT_TRUE(options_.allows_address("169.254.1.2"));
+  for (const char* address :
+       {"169.254.169.254", "169.254.170.2", "fd00:ec2::254", "100.100.100.200"})
+    EXPECT_FALSE(options_.allows_address(address)) << address;
+}
+
 TEST_F(WebhookSinkTest, a_name_must_not_resolve_to_a_link_local_address) {
   ASSERT_TRUE(send());
-  for (const char* address : {"169.254.7.7", "::ffff:169.254.7.7", "fe80::7", "fe80::7%1"})
+  for (const char* address :
+       {"169.254.1.2", "169.254.7.7", "::ffff:169.254.7.7", "fe80::7", "fe80::7%1"})
     EXPECT_FALSE(options_.allows_address(address)) << address;
   for (const char* address : {"127.0.0.1", "::1", "192.0.2.1"})
     EXPECT_TRUE(options_.allows_address(address)) << address;

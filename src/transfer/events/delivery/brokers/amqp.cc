@@ -111,8 +111,9 @@ class AmqpConnection final : public BrokerConnection {
   Result<void> declare_exchange() {
     if (config_.exchange_type.empty()) return {};
     amqp_exchange_declare(state_.get(), kAmqpChannel, to_amqp(config_.exchange),
-                          to_amqp(config_.exchange_type), /*passive=*/0, /*durable=*/1,
-                          /*auto_delete=*/0, /*internal=*/0, amqp_empty_table);
+                          to_amqp(config_.exchange_type), /*passive=*/0,
+                          config_.durable == "off" ? 0 : 1, config_.auto_delete == "on" ? 1 : 0,
+                          /*internal=*/0, amqp_empty_table);
     return check_amqp(amqp_get_rpc_reply(state_.get()));
   }
 

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/url/parse.hpp>
 
+#include "base/parse.h"
 #include "http/stream.h"
 
 namespace predastore::notify {
@@ -24,6 +26,25 @@ struct UrlSyntax {
   std::string_view form;
 };
 
+struct UrlParameter {
+  TargetType type;
+  std::string_view name;
+  std::string BrokerConfig::* field;
+  std::string_view values{};  // empty: any
+};
+constexpr auto kUrlParameters = std::to_array<UrlParameter>({
+    {TargetType::kafka, "sasl", &BrokerConfig::sasl_mechanism},
+    {TargetType::nats, "jetstream", &BrokerConfig::jetstream, "on off"},
+    {TargetType::amqp, "exchange", &BrokerConfig::exchange},
+    {TargetType::amqp, "routing_key", &BrokerConfig::routing_key},
+    {TargetType::amqp, "exchange_type", &BrokerConfig::exchange_type,
+     "direct fanout topic headers"},
+    {TargetType::amqp, "durable", &BrokerConfig::durable, "on off"},
+    {TargetType::amqp, "auto_delete", &BrokerConfig::auto_delete, "on off"},
+    {TargetType::redis, "layout", &BrokerConfig::layout, "access namespace"},
+    {TargetType::redis, "db", &BrokerConfig::database},
+});
+
 UrlSyntax syntax_of(TargetType type) {
   if (type == TargetType::kafka) {
     return {"kafka", "kafka+tls", 9092, 9092,
@@ -31,6 +52,8 @@ UrlSyntax syntax_of(TargetType type) {
   }
   if (type == TargetType::nats)
     return {"nats", "nats+tls", 4222, 4222, "nats[+tls]://HOST[:PORT]/SUBJECT[?broker=HOST:PORT]"};
+  if (type == TargetType::redis)
+    return {"redis", "rediss", 6379, 6379, "redis[s]://HOST[:PORT]/KEY[?layout=LAYOUT&db=NUMBER]"};
   return {"amqp", "amqps", 5672, 5671,
           "amqp[s]://HOST[:PORT][/VHOST]?exchange=NAME&routing_key=KEY[&broker=HOST:PORT]"};
 }
@@ -66,18 +89,16 @@ Result<void> add_broker(BrokerConfig& config, std::string_view address) {
 
 Result<void> add_parameter(BrokerConfig& config, const boost::urls::param& parameter) {
   if (parameter.key == "broker") return add_broker(config, parameter.value);
-  const TargetType type = config.target.type;
-  std::string* field = nullptr;
-  if (type == TargetType::kafka && parameter.key == "sasl") field = &config.sasl_mechanism;
-  if (type == TargetType::amqp && parameter.key == "exchange") field = &config.exchange;
-  if (type == TargetType::amqp && parameter.key == "routing_key") field = &config.routing_key;
-  if (type == TargetType::amqp && parameter.key == "exchange_type") field = &config.exchange_type;
-  if (field == nullptr) return bad_url(config, "has an unknown parameter");
-  if (!field->empty()) return bad_url(config, "repeats the parameter " + parameter.key);
-  *field = parameter.value;
-  if (field == &config.exchange_type && *field != "direct" && *field != "fanout" &&
-      *field != "topic" && *field != "headers")
-    return bad_config("the parameter exchange_type must be direct, fanout, topic or headers");
+  const auto known = std::ranges::find_if(kUrlParameters, [&](const UrlParameter& each) {
+    return each.type == config.target.type && each.name == parameter.key;
+  });
+  if (known == kUrlParameters.end()) return bad_url(config, "has an unknown parameter");
+  std::string& field = config.*known->field;
+  if (!field.empty()) return bad_url(config, "repeats the parameter " + parameter.key);
+  field = parameter.value;
+  if (!known->values.empty() && !list_contains(known->values, ' ', field))
+    return bad_config(
+        fmt::format("the parameter {} must be one of: {}", known->name, known->values));
   return {};
 }
 
@@ -109,7 +130,8 @@ Result<void> check_broker_options(const events::Target& target) {
   if (!target.skip_statuses.empty()) return bad_config("only a webhook has statuses to skip");
   if (!target.token.empty() && target.type != TargetType::nats)
     return bad_config("this broker takes no token; set a user and a password");
-  if (target.user.empty() != target.password.empty())
+  const bool has_default_user = target.type == TargetType::redis && target.user.empty();
+  if (target.user.empty() != target.password.empty() && !has_default_user)
     return bad_config("set both a user and a password");
   if (!target.token.empty() && !target.user.empty())
     return bad_config("set either a token, or a user and a password");
@@ -164,9 +186,18 @@ Result<BrokerConfig> complete_amqp(BrokerConfig config) {
     return bad_url(config, "needs an exchange or a routing key");
   if (config.exchange.empty() && !config.exchange_type.empty())
     return bad_url(config, "has an exchange type, but no exchange");
+  if (config.exchange_type.empty() && !(config.durable.empty() && config.auto_delete.empty()))
+    return bad_config("the parameters durable and auto_delete require exchange_type");
   if (config.target.user.empty() && config.target.client_cert_pem.empty())
     return bad_config("AMQP requires a user and a password, or a client certificate");
   if (config.path.empty()) config.path.push_back('/');
+  return config;
+}
+
+Result<BrokerConfig> complete_redis(BrokerConfig config) {
+  if (config.path.empty()) return bad_url(config, "needs a key");
+  if (!config.database.empty() && !parse_integer<std::uint16_t>(config.database))
+    return bad_config("the parameter db must be the number of a database");
   return config;
 }
 
@@ -179,6 +210,7 @@ Result<BrokerConfig> parse_broker_config(const events::Target& target) {
   PREDA_CHECK(check_broker_certificates(config));
   if (target.type == TargetType::kafka) return complete_kafka(std::move(config));
   if (target.type == TargetType::nats) return complete_nats(std::move(config));
+  if (target.type == TargetType::redis) return complete_redis(std::move(config));
   return complete_amqp(std::move(config));
 }
 

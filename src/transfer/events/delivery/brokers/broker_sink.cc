@@ -81,10 +81,11 @@ class ConnectionWorker {
     return broker_error(fmt::format("failed to connect to {}", fmt::join(failures, "; ")));
   }
 
-  // librabbitmq would stop at the first address that times out.
+  // librabbitmq and hiredis would stop at the first address that times out.
   Result<void> connect_to(const HostPort& broker, const TlsFiles& tls, std::size_t turn) {
     std::vector<std::string> addresses(1);
-    if (config_.target.type == events::TargetType::amqp) {
+    if (config_.target.type == events::TargetType::amqp ||
+        config_.target.type == events::TargetType::redis) {
       PREDA_TRY(addresses, resolve_broker(broker.host));
     }
     std::vector<std::string> failures;

@@ -28,7 +28,7 @@ inline constexpr std::chrono::milliseconds kBrokerConnectTimeout = 5s;
 
 struct BrokerAddress {
   HostPort name;   // for TLS
-  std::string ip;  // only for AMQP; the other libraries try each address
+  std::string ip;  // only for AMQP and Redis; the other libraries try each address
 };
 
 // One connection to a broker. It has its own thread, so every call may block, including

@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace predastore;
   using enum events::TargetType;
   const std::string url{as_text(std::as_bytes(std::span{data, size}))};
-  for (const events::TargetType type : {kafka, nats, amqp}) {
+  for (const events::TargetType type : {kafka, nats, amqp, redis}) {
     const auto config =
         notify::parse_broker_config({.type = type, .url = url, .user = "u", .password = "p"});
     if (!config) continue;

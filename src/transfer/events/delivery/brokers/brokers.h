@@ -10,5 +10,6 @@ namespace predastore::notify {
 Result<std::unique_ptr<Sink>> make_kafka_sink(Environment env, const events::Target& target);
 Result<std::unique_ptr<Sink>> make_nats_sink(Environment env, const events::Target& target);
 Result<std::unique_ptr<Sink>> make_amqp_sink(Environment env, const events::Target& target);
+Result<std::unique_ptr<Sink>> make_redis_sink(Environment env, const events::Target& target);
 
 }  // namespace predastore::notify

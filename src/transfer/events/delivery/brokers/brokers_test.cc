@@ -19,6 +19,7 @@ events::Target broker_target(const std::string& url) {
   events::Target target{.type = events::TargetType::amqp, .url = url, .user = "u", .password = "p"};
   if (url.starts_with("kafka")) target.type = events::TargetType::kafka;
   if (url.starts_with("nats")) target.type = events::TargetType::nats;
+  if (url.starts_with("redis")) target.type = events::TargetType::redis;
   return target;
 }
 
@@ -40,12 +41,30 @@ TEST(BrokerUrl, an_exchange_type_must_be_known) {
 }
 
 TEST(BrokerUrl, an_invalid_url_is_rejected_and_not_quoted) {
-  for (const char* url :
-       {"kafka:///t", "kafka://a", "kafka://a/t/u", "kafka://a,b/t", "kafkas://a/t",
-        "kafka://a:0/t", "kafka://u:hidden@a/t", "kafka://a/t?password=hidden",
-        "kafka://a/t?sasl=hidden", "kafka://a/t?broker=", "nats://a/", "nats://a/b.*",
-        "nats://a/b..c", "nats://a/b%0D%0APUB", "nats://a/b%00", "nats://a/b?sasl=plain",
-        "amqp://a", "amqp://a?exchange=b&exchange=c", "amqp://a?routing_key=b.#"}) {
+  for (const char* url : {"kafka:///t",
+                          "kafka://a",
+                          "kafka://a/t/u",
+                          "kafka://a,b/t",
+                          "kafkas://a/t",
+                          "kafka://a:0/t",
+                          "kafka://u:hidden@a/t",
+                          "kafka://a/t?password=hidden",
+                          "kafka://a/t?sasl=hidden",
+                          "kafka://a/t?broker=",
+                          "nats://a/",
+                          "nats://a/b.*",
+                          "nats://a/b..c",
+                          "nats://a/b%0D%0APUB",
+                          "nats://a/b%00",
+                          "nats://a/b?sasl=plain",
+                          "nats://a/b?jetstream=hidden",
+                          "redis://a",
+                          "redis://a/k?db=hidden",
+                          "redis://a/k?layout=hidden",
+                          "amqp://a?exchange=e&durable=off",
+                          "amqp://a",
+                          "amqp://a?exchange=b&exchange=c",
+                          "amqp://a?routing_key=b.#"}) {
     const auto config = parse_broker_config(broker_target(url));
     ASSERT_FALSE(config) << url;
     EXPECT_THAT(config.error().detail, ::testing::Not(::testing::HasSubstr("hidden")));
@@ -139,7 +158,8 @@ TEST_P(BrokerSinkTest, stop_does_not_wait_for_a_silent_broker) {
   EXPECT_EQ(run_until_done(host_.loop, send()).error().code, ErrorCode::Cancelled);
 }
 
-INSTANTIATE_TEST_SUITE_P(Brokers, BrokerSinkTest, ::testing::Values("kafka", "nats", "amqp"));
+INSTANTIATE_TEST_SUITE_P(Brokers, BrokerSinkTest,
+                         ::testing::Values("kafka", "nats", "amqp", "redis"));
 
 }  // namespace
 }  // namespace predastore::notify

@@ -58,8 +58,10 @@ struct NatsReplyHandler {
 
   Result<Receipt> outcome_of(natsMsg* reply) const {
     if (natsMsg_IsNoResponders(reply)) {
-      return broker_error(fmt::format(
-          "no JetStream stream is available for the subject {}; check that one exists", subject));
+      return broker_error(
+          fmt::format("no JetStream stream is available for the subject {}; create one, or add "
+                      "jetstream=off to the URL",
+                      subject));
     }
     const auto size = static_cast<std::size_t>(natsMsg_GetDataLength(reply));
     return parse_jetstream_reply({natsMsg_GetData(reply), size});
@@ -80,7 +82,7 @@ class NatsConnection final : public BrokerConnection {
       PREDA_CHECK(configure_tls(options, broker.name, tls));
     }
     PREDA_CHECK(connect(options, broker.name.host));
-    return subscribe();
+    return uses_jetstream() ? subscribe() : Result<void>{};
   }
 
   Result<void> step() override {
@@ -88,16 +90,36 @@ class NatsConnection final : public BrokerConnection {
       if (const Result<void> sent = publish(letter); !sent)
         return publish_error(sent.error().detail);
     }
+    PREDA_CHECK(confirm_plain_messages());
     mailbox_->wait();
-    // The server reports a missing permission for the connection, and sends no reply.
+    return check_connection();
+  }
+
+ private:
+  bool uses_jetstream() const { return config_.jetstream != "off"; }
+
+  // The server reports a missing permission for the connection, and sends no reply.
+  Result<void> check_connection() const {
     const char* unused = nullptr;
     if (natsConnection_GetLastError(connection_.get(), &unused) == NATS_NOT_PERMITTED)
-      return publish_error("the user needs permission to publish, and to subscribe to _INBOX.>");
+      return publish_error(fmt::format("the user needs permission to publish{}",
+                                       uses_jetstream() ? ", and to subscribe to _INBOX.>" : ""));
     if (natsConnection_IsClosed(connection_.get())) return publish_error("the connection was lost");
     return {};
   }
 
- private:
+  // The server responds to a PING after it has processed, or denied, all earlier messages.
+  Result<void> confirm_plain_messages() {
+    if (unconfirmed_.empty()) return {};
+    const Result<void> flushed = check_nats(
+        natsConnection_FlushTimeout(connection_.get(), send_timeout_of(config_.target) / 1ms));
+    PREDA_CHECK(check_connection());
+    if (!flushed) return publish_error(flushed.error().detail);
+    for (const Mailbox::Ticket ticket : unconfirmed_) mailbox_->complete(ticket, Receipt{});
+    unconfirmed_.clear();
+    return {};
+  }
+
   Result<void> connect(natsOptions* options, const std::string& host) {
     // Also for nats://, because the library starts TLS if the server requires it.
     HandshakeGuard guard{host};
@@ -174,11 +196,15 @@ class NatsConnection final : public BrokerConnection {
     const std::string reply_to = fmt::format("{}.{}", inbox_, letter.ticket);
     const std::string& body = letter.message.body;
     natsMsg* request = nullptr;
-    PREDA_CHECK(check_nats(natsMsg_Create(&request, config_.path.c_str(), reply_to.c_str(),
+    PREDA_CHECK(check_nats(natsMsg_Create(&request, config_.path.c_str(),
+                                          uses_jetstream() ? reply_to.c_str() : nullptr,
                                           body.data(), static_cast<int>(body.size()))));
     const NatsMessage owned{request};
-    PREDA_CHECK(check_nats(natsMsgHeader_Set(request, "Nats-Msg-Id", letter.message.id.c_str())));
+    if (uses_jetstream()) {
+      PREDA_CHECK(check_nats(natsMsgHeader_Set(request, "Nats-Msg-Id", letter.message.id.c_str())));
+    }
     const natsStatus status = natsConnection_PublishMsg(connection_.get(), request);
+    if (status == NATS_OK && !uses_jetstream()) unconfirmed_.push_back(letter.ticket);
     // Without a limit from the server, the library considers every message too large.
     if (status != NATS_MAX_PAYLOAD || natsConnection_GetMaxPayload(connection_.get()) <= 0)
       return check_nats(status);
@@ -194,6 +220,7 @@ class NatsConnection final : public BrokerConnection {
   const BrokerConfig& config_;
   const std::shared_ptr<Mailbox> mailbox_;
   std::string inbox_;
+  std::vector<Mailbox::Ticket> unconfirmed_;  // only without JetStream
   LibraryHandle<natsConnection, natsConnection_Destroy> connection_;
   LibraryHandle<natsSubscription, natsSubscription_Destroy> replies_;
 };
