@@ -33,6 +33,7 @@ USER_AND_KEY_ROUTES = (
     "GET list-service-accounts?user=app",
     "GET list-access-keys-bulk?listType=all&users=app",
 )
+CONFIG_ROUTES = ("PUT set-config-kv", "DELETE del-config-kv", "POST service?action=restart")
 OTHER_ROUTES = (
     "PUT add-user?accessKey=app",
     "GET list-users",
@@ -71,6 +72,15 @@ class Access(OneServerTest):
 
     def user_names(self) -> list[str]:
         return [user["UserName"] for user in self.iam.list_users()["Users"]]
+
+    def test_only_the_operator_configures_targets(self) -> None:
+        everything = policy(statement("Allow", ["*", "predastore:*"]))
+        self.iam.put_user_policy(UserName="app", PolicyName="all", PolicyDocument=everything)
+        administrator = self.iam.create_access_key(UserName="app")["AccessKey"]
+        tenant = self.query("account", "create", "tenant")
+        for key in administrator, key_of(tenant["access_key_id"], tenant["secret_access_key"]):
+            self.assert_denied(self.admin(key), CONFIG_ROUTES)
+        self.assertEqual(self.root.send("POST service?action=stop").outcome, "501 NotImplemented")
 
     def test_every_route_needs_its_permission(self) -> None:
         self.root.add_key("job", targetUser="app")

@@ -291,8 +291,8 @@ class OneNode(OneServerTest):
         self.start(**variables, MINIO_NOTIFY_KAFKA_ENABLE="on")
         put_rules(self.s3, "data", minio_rule("MY_APP"))
         self.put("a")
-        self.expect_log(WEBHOOK + "ENDPOINT_BAD: must be")
-        self.expect_log("predastore target add NAME kafka://")
+        self.expect_log(WEBHOOK + "*_BAD: endpoint: must be")
+        self.expect_log("MINIO_NOTIFY_KAFKA_*: brokers: must be set")
         self.expect_not_logged("hidden")
         self.expect_not_logged("QUEUE_DIR")
 

@@ -2,10 +2,11 @@
 #include <cstdint>
 
 #include "access/policy/parse.h"
+#include "minio_admin/config_line.h"
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 
-// The JSON bodies of all routes.
+// The bodies of all routes.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;
   using namespace predastore::minio_admin;
@@ -27,5 +28,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   PREDA_ASSERT(!attachment || (!attachment->holder.empty() && !attachment->policies.empty()));
   const auto quota = parse_quota_request(input);
   PREDA_ASSERT(!quota || !user);
+  for (const admin::MinioTargetType& type : admin::minio_target_types()) {
+    const auto line = parse_config_line(std::string{"notify_"}.append(type.name).append(input));
+    if (!line) continue;
+    const auto settings = admin::translate_minio_target(*line->type, line->values);
+    PREDA_ASSERT(!settings || (settings->url && !settings->ca && !settings->client_key));
+  }
   return 0;
 }

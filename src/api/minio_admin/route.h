@@ -52,6 +52,8 @@ struct ClusterRoute {
   std::string_view path;
   std::string_view operation;
   Task<Result<void>> (*handler)(const ClusterCall&);
+  // Only for a route with an encrypted body: authorizes the caller before the decryption.
+  Task<Result<void>> (*authorize_decryption)(const ClusterCall&) = nullptr;
 };
 
 // docs/reference/minio_admin.md lists the same routes.
@@ -61,5 +63,6 @@ std::span<const IdentityRoute> policy_routes();
 std::span<const IdentityRoute> attachment_routes();
 std::span<const IdentityRoute> service_account_routes();
 std::span<const ClusterRoute> cluster_routes();
+std::span<const ClusterRoute> config_routes();
 
 }  // namespace predastore::minio_admin

@@ -63,7 +63,8 @@ s3::MinioAdminResponse unknown_route(const s3::MinioAdminRequest& request) {
   return {
       426,
       fmt::format("Predastore does not implement {} {} of MinIO's admin API. It supports users, "
-                  "groups, policies, access keys, bucket quotas and info. For other tasks, see "
+                  "groups, policies, access keys, bucket quotas, info and setting notification "
+                  "targets. For other tasks, see "
                   "`predastore --help`",
                   request.method, s3::encode_uri(request.route, true)),
       "XMinioAdminVersionMismatch"};
@@ -104,10 +105,12 @@ class RequestRun {
 
   Task<Result<void>> run(const ClusterRoute& route) {
     PREDA_CO_CHECK(co_await load_state());
-    const Call call = new_call(nullptr);
-    const ClusterCall context{call, parts_.cluster, state_};
-    const auto handle = [&] { return route.handler(context); };
-    co_return co_await call_on(parts_.keys.home(), handle);
+    if (route.authorize_decryption != nullptr) {
+      PREDA_CO_CHECK(co_await run_at_home(route.authorize_decryption));
+      PREDA_CO_CHECK(co_await decrypt_request());
+      PREDA_CO_CHECK(co_await load_state());  // the key may have been revoked in the queue
+    }
+    co_return co_await run_at_home(route.handler);
   }
 
   s3::MinioAdminResponse finish(std::string_view operation, const Result<void>& result) && {
@@ -126,6 +129,13 @@ class RequestRun {
   bool writes() const { return request_.method != "GET"; }
   Instant deadline() const { return parts_.env.clock.now() + kStepTimeout; }
   std::int64_t now_ms() const { return parts_.env.clock.wall_now().time_since_epoch().count(); }
+
+  Task<Result<void>> run_at_home(decltype(ClusterRoute::handler) handler) {
+    const Call call = new_call(nullptr);
+    const ClusterCall context{call, parts_.cluster, state_};
+    const auto handle = [&] { return handler(context); };
+    co_return co_await call_on(parts_.keys.home(), handle);
+  }
 
   Task<Result<void>> load_state() {
     PREDA_CO_TRY(state_, co_await parts_.identities.latest(deadline()));
@@ -198,6 +208,7 @@ class RequestRun {
 Task<s3::MinioAdminResponse> serve(ServiceParts parts, s3::MinioAdminRequest request) {
   const IdentityRoute* identity_route = find_identity_route(request);
   const ClusterRoute* cluster_route = find_route(cluster_routes(), request);
+  if (cluster_route == nullptr) cluster_route = find_route(config_routes(), request);
   if (identity_route == nullptr && cluster_route == nullptr) co_return unknown_route(request);
   RequestRun current{parts, std::move(request)};
   if (identity_route != nullptr) {

@@ -3,65 +3,17 @@
 #include <utility>
 
 #include "admin/api/options.h"
-#include "admin/dispatcher.h"
-#include "admin/session_access.h"
+#include "admin/api/targets.h"
 #include "admin/status.h"
 #include "minio_admin/requests.h"
-#include "minio_admin/route.h"
+#include "minio_admin/routes/admin_calls.h"
 #include "model/rs_scheme.h"
 #include "s3wire/dates.h"
 
 namespace predastore::minio_admin {
 namespace {
 
-namespace api = admin::api;
-
 constexpr Duration kNodePollTimeout = 1500ms;
-
-admin::Caller admin_caller(const Call& call) {
-  return {.address = call.request.context.source_ip,
-          .identity = call.request.identity,
-          .context = std::make_shared<access::RequestContext>(call.request.context)};
-}
-
-admin::RouteMatch match_of(const ClusterCall& context, const auto& endpoint,
-                           const std::string& bucket = {}) {
-  admin::RouteMatch match = context.cluster.dispatcher.find_route(endpoint.method, endpoint.path);
-  PREDA_ASSERT(match.route != nullptr);
-  if (!bucket.empty()) match.parameters.at(0) = bucket;
-  return match;
-}
-
-// Decides as for a console session of the same identity.
-Task<Result<void>> authorize_admin(const ClusterCall& context, const admin::RouteMatch& match) {
-  PREDA_CO_TRY(const std::string owner,
-               co_await context.cluster.dispatcher.fetch_bucket_account(match, context.state));
-  const Result<std::string> decision = admin::authorize_session(
-      *match.route, match.parameters, owner, admin_caller(context.call), *context.state);
-  s3::AccessCheck& check = context.call.response.checks.emplace_back();
-  check.action = match.route->action;
-  check.resource = match.parameters.empty() ? "*" : "arn:aws:s3:::" + match.parameters[0];
-  check.is_allowed = decision.has_value();
-  check.reason = decision ? *decision : decision.error().detail;
-  if (!decision) co_return decision.error();
-  co_return Result<void>{};
-}
-
-template <class Body>
-Task<Result<Body>> call_admin(const ClusterCall& context, const admin::RouteMatch& match,
-                              std::string_view request) {
-  PREDA_CO_CHECK(co_await authorize_admin(context, match));
-  auto dispatching =
-      context.cluster.dispatcher.dispatch(match, admin_caller(context.call), std::string{request});
-  const Result<admin::Response> response = co_await std::move(dispatching);
-  if (!response && response.error().code == ErrorCode::NotFound)
-    co_return context.call.fail("NoSuchBucket",
-                                make_error(ErrorCode::NotFound, "the bucket does not exist"));
-  if (!response) co_return response.error();
-  Body body;
-  PREDA_CO_CHECK(decode_json(response->body, body));
-  co_return body;
-}
 
 Task<Result<void>> set_quota(const ClusterCall& context) {
   PREDA_CO_TRY(const std::string bucket, context.call.parameter("bucket"));
@@ -201,6 +153,14 @@ json::object describe_cluster(const cluster::ClusterReport& report, const api::B
   return info;
 }
 
+json::array minio_arns(const api::TargetList& list) {
+  json::array arns;
+  for (const api::TargetDetails& target : list.targets) {
+    if (!target.minio_arn.empty()) arns.emplace_back(target.minio_arn);
+  }
+  return arns;
+}
+
 Task<Result<void>> show_info(const ClusterCall& context) {
   const admin::RouteMatch status = match_of(context, api::kGetStatus);
   const admin::RouteMatch buckets = match_of(context, api::kListBuckets);
@@ -208,7 +168,14 @@ Task<Result<void>> show_info(const ClusterCall& context) {
   PREDA_CO_TRY(const auto list, co_await call_admin<api::BucketList>(context, buckets, ""));
   const cluster::ClusterReport report =
       co_await context.cluster.view.look(context.cluster.clock.now() + kNodePollTimeout);
-  context.call.respond(describe_cluster(report, list));
+  json::object info = describe_cluster(report, list);
+  // Scripts read the ARN of a target that they have defined, which only root can do.
+  if (context.call.caller().type == access::Identity::Type::root) {
+    const admin::RouteMatch match = match_of(context, api::kListTargets);
+    const auto listed = co_await call_admin<api::TargetList>(context, match, "");
+    if (listed) info["sqsARN"] = minio_arns(*listed);
+  }
+  context.call.respond(info);
   co_return Result<void>{};
 }
 

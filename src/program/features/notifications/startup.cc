@@ -1,6 +1,7 @@
 #include "features/notifications/startup.h"
 
 #include "admin/targets/declared_notifications.h"
+#include "admin/targets/minio_target.h"
 #include "events/target_checks.h"
 #include "telemetry/log.h"
 
@@ -13,6 +14,11 @@ constexpr cluster::Advice kDeferredAdvice{
     "Upgrade all nodes, and then raise the feature level. After that, a downgrade is impossible.",
     "cluster set --upgrade now"};
 
+FeatureLevel level_of_variables(const api::TargetSettings& settings) {
+  const bool is_webhook = settings.url.value_or("").starts_with("http");
+  return is_webhook ? feature::kChangeFeed : feature::kMinioTargets;
+}
+
 class DeferredTargets final : public PeriodicTask {
  public:
   explicit DeferredTargets(const Host& host)
@@ -23,15 +29,24 @@ class DeferredTargets final : public PeriodicTask {
     if (is_deferred_)
       health.findings.push_back(
           {{.advice = &kDeferredAdvice},
-           "the declared notifications wait for the upgrade, so writes cause no events yet"});
+           "the declared notifications wait for the upgrade, so their targets get no events yet"});
     co_return health;
   }
 
  private:
+  FeatureLevel required_level() const {
+    FeatureLevel level = feature::kChangeFeed;
+    if (const api::Manifest* declared = host_.options.config.startup.minio.webhooks.get()) {
+      for (const auto& entry : *declared->targets)
+        level = std::max(level, level_of_variables(entry.second));
+    }
+    return level;
+  }
+
   Task<Result<void>> run_once() override {
     const Instant deadline = host_.env.clock.now() + kMinioTargetTimeout;
     PREDA_CO_TRY(const bool is_supported,
-                 co_await host_.meta.has_reached(feature::kChangeFeed, deadline));
+                 co_await host_.meta.has_reached(required_level(), deadline));
     if (!is_supported) {
       is_deferred_ = true;
       co_return Result<void>{};
@@ -66,23 +81,34 @@ class DeferredTargets final : public PeriodicTask {
 };
 
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,
-                                      const access::AccessState& state, const std::string& name,
-                                      api::TargetSettings settings) {
+                                      const access::AccessState& state,
+                                      const std::string& minio_name, api::TargetSettings settings) {
   const Instant deadline = env.clock.now() + kMinioTargetTimeout;
+  PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
+  PREDA_CO_CHECK(
+      co_await meta.require_level(level_of_variables(settings), "this target", deadline));
   admin::TargetPlan plan{env, meta};
   PREDA_CO_CHECK(co_await plan.load(deadline));
+  const auto type_of = [&plan](const std::string& each) {
+    const events::Target* found = plan.find(each);
+    return found == nullptr ? std::string_view{} : events::name_of(found->type);
+  };
+  const std::string_view type = events::name_of(url.type);
+  const std::string name = admin::stored_target_name(minio_name, type, type_of);
   if (const events::Target* stored = plan.find(name)) {
     PREDA_CO_TRY(const auto before, events::parse_target_url(stored->url));
-    PREDA_CO_TRY(const auto url, events::parse_target_url(settings.url.value_or("")));
     // Credentials belong to their host. Rejecting the change would keep events going there.
     if (url.recipients != before.recipients) {
       if (!settings.token) settings.token.emplace();
-      if (!url.user) settings.user.emplace();
-      if (!url.password) settings.password.emplace();
+      if (!url.user && !settings.user) settings.user.emplace();
+      if (!url.password && !settings.password) settings.password.emplace();
     }
   }
   PREDA_CO_CHECK(plan.put(name, settings, state, state.first_account().id));
-  co_return co_await plan.store(deadline);
+  PREDA_CO_CHECK(co_await plan.store(deadline));
+  const std::string arn = fmt::format("arn:minio:sqs::{}:{}", minio_name, type);
+  telemetry::log_info("defined a target from MinIO variables", {{"arn", arn}, {"target", name}});
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -93,10 +119,8 @@ Task<Result<void>> store_minio_targets(Environment env, meta::SettingsService* m
   for (const auto& entry : *declared->targets) {
     const std::string& name = entry.first;
     Result<void> stored = co_await store_minio_target(env, *meta, *state, name, entry.second);
-    if (stored) {
-      telemetry::log_info("defined a target from MinIO variables",
-                          {{"arn", "arn:minio:sqs::" + name + ":webhook"}});
-    } else if (stored.error().code == ErrorCode::Unsupported) {
+    if (stored) continue;
+    if (stored.error().code == ErrorCode::Unsupported) {
       telemetry::log_warn("deferred a target from MinIO variables until the upgrade has finished",
                           {{"target", name}});
     } else if (admin::is_transient(stored.error())) {

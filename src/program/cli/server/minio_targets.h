@@ -5,8 +5,8 @@
 
 namespace predastore::cli {
 
-// Turns MINIO_NOTIFY_WEBHOOK_* into targets, except those that the apply file declares. Earlier
+// Turns MINIO_NOTIFY_* into targets, except those that the apply file declares. Earlier
 // releases ignored these variables, so an invalid target is only logged.
-void load_minio_webhooks(Variables& variables, node::StartupOptions& startup);
+void load_minio_targets(Variables& variables, node::StartupOptions& startup);
 
 }  // namespace predastore::cli
