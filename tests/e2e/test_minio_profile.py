@@ -15,7 +15,7 @@ import urllib3
 import harness
 import minio_server
 from containers import output
-from iam_clients import allow, client
+from iam_clients import allow, client, outcome
 from s3_store import Store, sha256_header
 
 SNOWBALL = {"x-amz-meta-snowball-auto-extract": "true"}
@@ -216,6 +216,31 @@ class MinioProfile(harness.ClusterTest):
         self.s3.delete_bucket_ownership_controls(Bucket="with-acl")  # enables ACLs
         for key in "", "a", "b":
             self.assertEqual(send("GET", f"{self.root.endpoint}/with-acl/{key}").status, 403)
+
+    def test_an_unsigned_acl_is_neither_applied_nor_seen_by_policies(self):
+        self.s3.delete_bucket_ownership_controls(Bucket=self.name)  # enables ACLs
+        target, acl = {"Bucket": self.name, "Key": "a"}, {"x-amz-acl": "public-read"}
+        url = self.s3.generate_presigned_url("put_object", target)
+        self.assertEqual(send("PUT", url, b"1", acl).status, 200)
+        self.assertEqual(send("GET", self.url + "/a").status, 403)
+        condition = {"StringEquals": {"s3:x-amz-acl": "public-read"}}
+        self.set_policy(self.statement("Allow", "s3:*", "/*", Condition=condition))
+        url = self.tenant.boto3().generate_presigned_url("put_object", target)
+        self.assertEqual(send("PUT", url, b"1", acl).status, 403)
+
+    def test_a_deny_of_listing_still_conceals_missing_keys(self):
+        read = self.statement("Allow", "s3:GetObject", "/*")
+        for more, status in ([], 404), ([self.statement("Deny", "s3:ListBucket", "")], 403):
+            self.set_policy(read, *more)
+            self.assertEqual(self.tenant.request("GET", self.name, "missing").status, status)
+
+    def test_a_placeholder_role_needs_an_account_without_roles(self):
+        iam, sts = client(self.cluster, "iam"), client(self.cluster, "sts")
+        role = {"RoleArn": "arn:aws:iam::000000000000:role/any", "RoleSessionName": "app"}
+        sts.assume_role(**role)
+        trust = {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "0" * 12}}
+        iam.create_role(RoleName="real", AssumeRolePolicyDocument=json.dumps({"Statement": trust}))
+        self.assertIn("AccessDenied", outcome(sts.assume_role, **role))
 
     def test_metadata_is_returned_as_sent(self):
         sent = {"x-amz-meta-a": "Zürich".encode(), "x-amz-meta-b": b"=?UTF-8?B?WsO8?="}

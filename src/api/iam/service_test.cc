@@ -8,6 +8,7 @@
 #include <map>
 #include <sstream>
 
+#include "access/identity/session_token.h"
 #include "access/testing/access_fixture.h"
 #include "iam/action.h"
 #include "outbound/testing/fake_network.h"
@@ -260,6 +261,22 @@ TEST_F(IamTest, minio_clients_get_their_own_permissions_without_a_role) {
   EXPECT_FALSE(may(issued(), "s3:PutObject"));
   EXPECT_FALSE(may(issued(), "s3:GetBucketAcl"));
   EXPECT_EQ(call(issued(), "AssumeRole"), "AccessDenied");
+}
+
+TEST_F(IamTest, a_session_of_the_minio_profile_outlives_a_week_of_key_rotations) {
+  const TestKey ann = user("ann", allow_policy("s3:*"));
+  const Fields week{{"DurationSeconds", "604800"}};
+  EXPECT_EQ(call(ann, "GetSessionToken", week), "ValidationError");
+  ASSERT_TRUE(change([](access::Transaction& transaction) {
+    return access::set_options(transaction, {.has_minio_profile = true});
+  }));
+  ASSERT_EQ(call(ann, "AssumeRole", week), "");
+  const TestKey session = issued();
+  for (int day = 1; day <= 7; ++day) {
+    advance(24h + 1s);
+    ASSERT_TRUE(change(access::rotate_token_keys));
+    EXPECT_EQ(lookup(here_, session).status == access::Credential::Status::valid, day < 7) << day;
+  }
 }
 
 class WebIdentityTest : public IamTest {

@@ -194,7 +194,7 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
   }
   // Before the signature: a page is to see what is wrong with it.
   if (head.headers.find("origin") != nullptr) trace.cors = co_await find_cors_headers(head);
-  PREDA_CO_TRY(const ParsedRequest parsed, ParsedRequest::parse(head, "events"));
+  PREDA_CO_TRY(ParsedRequest parsed, ParsedRequest::parse(head, "events"));
   if (is_query_protocol(parsed)) co_return co_await serve_query(exchange, parsed, trace);
   if (std::optional<std::string> boundary = boundary_of_form(parsed))
     co_return co_await serve_form(exchange, *std::move(boundary), trace);
@@ -204,6 +204,7 @@ Task<S3Result<Reply>> Gateway::serve(http::Exchange& exchange, Trace& trace) {
     co_return from_auth_error(*refused);
   auto& request = *std::get<std::unique_ptr<AuthenticatedRequest>>(outcome);
   trace.caller = request.signer().credential;
+  if (request.signer().has_minio_profile()) parsed.remove_empty_version_ids();
   S3Result<Route> routed = find_route(parsed, trace);
   if (request.signer().is_anonymous()) {
     trace.key = redact_credentials(trace.key);

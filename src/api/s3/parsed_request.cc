@@ -98,6 +98,15 @@ S3Result<ParsedRequest> ParsedRequest::parse(const http::RequestHead& sent,
   return request;
 }
 
+void ParsedRequest::remove_empty_version_ids() {
+  query_.remove_if_empty("versionId");
+  query_.remove_if_empty("version-id-marker");
+  const std::string_view source = headers().get("x-amz-copy-source");
+  if (!source.ends_with("?versionId=")) return;
+  if (!rewritten_) rewritten_ = *sent_;
+  rewritten_->headers.set("x-amz-copy-source", std::string{source.substr(0, source.rfind('?'))});
+}
+
 bool is_v2_signed_header(std::string_view name) {
   return name.starts_with("x-amz-") || name == "content-type" || name == "content-md5";
 }

@@ -30,6 +30,9 @@ class ParsedRequest {
   // The request claims a Version 2 signature, and no other.
   bool is_version_2() const { return is_version_2_; }
 
+  // For the MinIO profile, between the signature check and the router.
+  void remove_empty_version_ids();
+
  private:
   explicit ParsedRequest(const http::RequestHead& sent) : sent_(&sent) {}
 

@@ -82,6 +82,11 @@ const std::string* Query::find(std::string_view name) const {
   return at == parameters_.end() ? nullptr : &at->value;
 }
 
+void Query::remove_if_empty(std::string_view name) {
+  std::erase_if(parameters_,
+                [name](const Parameter& each) { return each.name == name && each.value.empty(); });
+}
+
 std::string Query::get(std::string_view name) const {
   const std::string* value = find(name);
   return value == nullptr ? std::string{} : *value;

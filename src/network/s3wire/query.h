@@ -35,6 +35,7 @@ class Query {
   bool has(std::string_view name) const { return find(name) != nullptr; }
   std::string get(std::string_view name) const;  // empty when it is not there
   const std::vector<Parameter>& parameters() const { return parameters_; }
+  void remove_if_empty(std::string_view name);
 
  private:
   std::vector<Parameter> parameters_;

@@ -47,6 +47,7 @@ struct ClaimRules {
   Duration presigned_max = 604800s;
   std::string_view service = "s3";
   bool accepts_any_region = false;
+  bool accepts_unsigned_acl = false;  // the caller must then ignore that header
 };
 // What the fields of a browser's form say. What is signed is the policy, as it was sent.
 std::variant<SigV4Claim, AuthError> parse_form_claim(const http::Headers& fields,

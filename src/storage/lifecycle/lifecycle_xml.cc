@@ -102,10 +102,13 @@ S3Result<lifecycle::Step> read_step(const Element& element) {
   return step;
 }
 
-S3Result<lifecycle::Filter> read_rule_filter(const Element& rule) {
+S3Result<lifecycle::Filter> read_rule_filter(const Element& rule, MissingFilter missing) {
   lifecycle::Filter filter;
   const Element* conditions = rule.find("Filter");
   filter.is_legacy = rule.find("Prefix") != nullptr;
+  if (missing == MissingFilter::matches_all && conditions == nullptr && !filter.is_legacy &&
+      !rule.has_stray_text)
+    return filter;
   if (filter.is_legacy == (conditions != nullptr))
     return S3Error{S3Code::MalformedXML, "A rule must have either a Filter or a Prefix"};
   if (conditions == nullptr) {
@@ -152,13 +155,13 @@ S3Result<void> read_expiration(const Element& element, lifecycle::Rule& rule) {
   return {};
 }
 
-S3Result<lifecycle::Rule> read_lifecycle_rule(const Element& element) {
+S3Result<lifecycle::Rule> read_lifecycle_rule(const Element& element, MissingFilter missing) {
   lifecycle::Rule rule;
   rule.id = element.text_of("ID");
   const std::string_view status = element.text_of("Status");
   if (status != "Enabled" && status != "Disabled") return S3Code::MalformedXML;
   rule.is_enabled = status == "Enabled";
-  PREDA_TRY(rule.filter, read_rule_filter(element));
+  PREDA_TRY(rule.filter, read_rule_filter(element, missing));
   for (const Element& child : element.children) {
     if (child.name == "Expiration") {
       PREDA_CHECK(read_expiration(child, rule));
@@ -221,12 +224,13 @@ void write_step(XmlWriter& xml, std::string_view name, const lifecycle::Step& st
 
 }  // namespace
 
-S3Result<lifecycle::Configuration> parse_lifecycle(std::string_view document) {
+S3Result<lifecycle::Configuration> parse_lifecycle(std::string_view document,
+                                                   MissingFilter missing) {
   PREDA_TRY(const Element root, parse_by(lifecycle_schema::kRoot, document));
   const std::string hash = to_hex(as_bytes(digest::sha256(document))).substr(0, 16);
   lifecycle::Configuration configuration;
   for (const Element& element : root.children) {
-    PREDA_TRY(lifecycle::Rule rule, read_lifecycle_rule(element));
+    PREDA_TRY(lifecycle::Rule rule, read_lifecycle_rule(element, missing));
     if (rule.id.empty()) rule.id = fmt::format("{}-{}", hash, configuration.rules.size() + 1);
     configuration.rules.push_back(std::move(rule));
   }

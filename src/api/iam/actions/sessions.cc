@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::uint32_t kHourS = 3600;
 constexpr std::uint32_t kSessionMinS = 900;
-constexpr std::uint32_t kUserSessionMaxS = access::kSessionMax.count();
 constexpr std::size_t kSessionPolicyMaxBytes = 2048;
 constexpr std::size_t kSubjectMaxBytes = 255;
 // Before encryption and Base64. Claims that no policy of the session tests must fit into this.
@@ -116,8 +115,9 @@ Result<void> open_user_session(Call& call, std::uint32_t default_s) {
   if (call.caller.session != nullptr)
     return make_error(ErrorCode::Unauthorized,
                       "this request needs a long-term access key, not temporary credentials");
+  const auto max_s = static_cast<std::uint32_t>(access::longest_session(call.state).count());
   PREDA_TRY(const auto duration_s,
-            call.parameters.number("DurationSeconds", default_s, {kSessionMinS, kUserSessionMaxS}));
+            call.parameters.number("DurationSeconds", default_s, {kSessionMinS, max_s}));
   pb::SessionToken session = session_from(call.caller);
   PREDA_CHECK(add_session_policies(call, session, call.account()));
   return write_credentials(call, session, duration_s);
@@ -216,8 +216,14 @@ void keep_claims(const Call& call, const Record& role, pb::SessionToken& session
 // MinIO's clients send no role, or a made-up ARN such as arn:xxx:xxx:xxx:xxxx.
 bool is_minio_request(const Call& call) {
   const std::string arn = call.parameters.get("RoleArn");
-  return call.state.options().serves_minio_clients() &&
-         call.state.find_account(access::account_of_arn(arn)) == nullptr;
+  const std::string_view account = access::account_of_arn(arn);
+  if (call.state.find_account(account) == nullptr)
+    return call.state.options().serves_minio_clients();
+  // The usual placeholder is also the default id of the first account. Once that has roles, a
+  // mistyped name must not yield the caller's own permissions.
+  return call.state.options().has_minio_profile && account == "000000000000" &&
+         account == call.account() &&
+         access::list_entities(call.state, Entity::ROLE, account).empty();
 }
 
 }  // namespace

@@ -143,6 +143,40 @@ bool is_anonymous_form(const http::Headers& fields) {
                               [&](const char* name) { return fields.find(name) != nullptr; });
 }
 
+// Under the MinIO profile, a request without x-amz-content-sha256 has signed an empty body.
+Payload empty_payload() {
+  constexpr std::string_view kHash =
+      "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+  return {PayloadMode::hash, kHash, true, false, digest::sha256(std::string_view{})};
+}
+
+bool has_unsigned_acl(const SigV4Claim& claim, const http::Headers& sent) {
+  return sent.find("x-amz-acl") != nullptr &&
+         std::ranges::count(claim.signed_headers, "x-amz-acl") == 0;
+}
+
+// The headers without those that the MinIO profile ignores. No value if there are none. An ACL in
+// the query of a presigned URL is signed, and replaces an unsigned one.
+std::optional<http::Headers> without_ignored_headers(const ParsedRequest& request,
+                                                     const Signer& signer, bool is_acl_unsigned) {
+  std::optional<http::Headers> kept;
+  if (is_acl_unsigned) {
+    kept.emplace(request.headers()).remove("x-amz-acl");
+    for (const Query::Parameter& each : request.query().parameters()) {
+      if (signer.place == Signer::Place::query && http::equal_ignoring_case(each.name, "x-amz-acl"))
+        kept->set("x-amz-acl", each.value);
+    }
+  }
+  if (!signer.has_minio_profile()) return kept;
+  for (const char* name : {"x-amz-acl", "x-amz-storage-class"}) {
+    const std::string* value = (kept ? *kept : request.headers()).find(name);
+    if (value == nullptr || !value->empty()) continue;
+    if (!kept) kept = request.headers();
+    kept->remove(name);
+  }
+  return kept;
+}
+
 class Authenticated final : public AuthenticatedRequest {
  public:
   Authenticated(Signer signer, const http::RequestHead& head, bool announces_body,
@@ -153,7 +187,7 @@ class Authenticated final : public AuthenticatedRequest {
         has_integrity_(has_integrity),
         body_(std::move(body)) {}
 
-  // Of a form, whose fields they are.
+  // Replaces those that were sent, for example with the fields of a form.
   void set_headers(http::Headers headers) { all_ = std::move(headers); }
 
   const Signer& signer() const override { return signer_; }
@@ -242,7 +276,8 @@ struct Authenticator::Impl {
   }
 
   AuthOutcome admit(http::Exchange& exchange, const ParsedRequest& request, Signer signer,
-                    const Payload& payload, std::optional<ChunkSigner> chunks = {}) {
+                    const Payload& payload, std::optional<ChunkSigner> chunks = {},
+                    bool is_acl_unsigned = false) {
     const http::RequestHead& head = request.head();
     auto promise = body_promise_of(request, payload.has_trailer);
     if (auto* error = std::get_if<AuthError>(&promise)) return std::move(*error);
@@ -262,8 +297,11 @@ struct Authenticator::Impl {
         plan.promise.content_md5.has_value() || plan.promise.algorithm != ChecksumAlgorithm::none;
     auto body =
         std::make_unique<VerifiedBody>(env, exchange, options.hash_aside_bytes, std::move(plan));
-    return std::make_unique<Authenticated>(std::move(signer), head, announces_body, has_integrity,
-                                           std::move(body));
+    auto admitted = std::make_unique<Authenticated>(std::move(signer), head, announces_body,
+                                                    has_integrity, std::move(body));
+    if (auto kept = without_ignored_headers(request, admitted->signer(), is_acl_unsigned))
+      admitted->set_headers(*std::move(kept));
+    return std::unique_ptr<AuthenticatedRequest>(std::move(admitted));
   }
 
   AuthOutcome admit_form(http::Exchange& exchange, Signer signer, FormUpload& form,
@@ -319,6 +357,7 @@ struct Authenticator::Impl {
     PREDA_CO_TRY(const auto state, co_await credentials.state(deadline));
     ClaimRules rules = claim_rules();
     rules.accepts_any_region = state->is_enabled() && state->options().has_minio_profile;
+    rules.accepts_unsigned_acl = rules.accepts_any_region;
     co_return rules;
   }
 
@@ -420,13 +459,19 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
   // Headers from the query are signed with the query; only the others must be in SignedHeaders.
   const WallTime now = impl_->env.clock.wall_now();
   auto rejection = check_claim(claim, exchange.request(), impl_->claim_rules(), now);
-  if (rejection && claim.region != impl_->options.region) {
+  const bool is_acl_unsigned = has_unsigned_acl(claim, exchange.request().headers);
+  if (rejection && (claim.region != impl_->options.region || is_acl_unsigned)) {
     const auto rules = co_await impl_->cluster_claim_rules(deadline);
     if (!rules) co_return metadata_unavailable(rules.error());
     rejection = check_claim(claim, exchange.request(), *rules, now);
   }
   if (rejection) co_return *std::move(rejection);
   auto mode = read_payload_mode(head, claim.is_presigned);
+  if (std::holds_alternative<AuthError>(mode) && head.headers.count("x-amz-content-sha256") == 0) {
+    const auto state = co_await impl_->credentials.state(deadline);
+    if (!state) co_return metadata_unavailable(state.error());
+    if ((*state)->is_enabled() && (*state)->options().has_minio_profile) mode = empty_payload();
+  }
   if (auto* error = std::get_if<AuthError>(&mode)) co_return std::move(*error);
   const Payload payload = std::get<Payload>(std::move(mode));
 
@@ -439,7 +484,8 @@ Task<AuthOutcome> Authenticator::authenticate(http::Exchange& exchange,
                 claim.time};
   std::optional<ChunkSigner> chunks;
   if (payload.mode == PayloadMode::aws_chunked && payload.is_signed) chunks.emplace(key, claim);
-  co_return impl_->admit(exchange, request, std::move(signer), payload, std::move(chunks));
+  co_return impl_->admit(exchange, request, std::move(signer), payload, std::move(chunks),
+                         is_acl_unsigned);
 }
 
 Task<AuthOutcome> Authenticator::authenticate_form(http::Exchange& exchange, FormUpload& form,

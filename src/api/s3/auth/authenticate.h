@@ -39,6 +39,10 @@ struct Signer {
   std::optional<WallTime> v4_time{};  // none for Signature Version 2
   std::string service{};              // of an IAM or STS request
 
+  bool has_minio_profile() const {
+    return credential.state != nullptr && credential.state->is_enabled() &&
+           credential.state->options().has_minio_profile;
+  }
   bool is_anonymous() const { return place == Place::none; }
 };
 

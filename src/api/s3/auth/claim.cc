@@ -268,7 +268,8 @@ std::optional<AuthError> check_time(const SigV4Claim& claim, const ClaimRules& r
 }
 
 std::optional<AuthError> check_signed_headers(const SigV4Claim& claim,
-                                              const http::RequestHead& head) {
+                                              const http::RequestHead& head,
+                                              const ClaimRules& rules) {
   const auto is_signed = [&](std::string_view name) {
     return std::ranges::find(claim.signed_headers, name) != claim.signed_headers.end();
   };
@@ -278,6 +279,7 @@ std::optional<AuthError> check_signed_headers(const SigV4Claim& claim,
     if (!http::starts_ignoring_case(header.name, "x-amz-")) continue;
     const std::string name = http::to_lower(header.name);
     if (name == "x-amz-content-sha256" || is_signed(name)) continue;
+    if (name == "x-amz-acl" && rules.accepts_unsigned_acl) continue;
     if (!missing.empty()) missing += ", ";
     missing += name;
   }
@@ -350,7 +352,7 @@ std::optional<AuthError> check_claim(const SigV4Claim& claim, const http::Reques
                                      const ClaimRules& rules, WallTime now) {
   if (auto error = check_scope(claim, rules)) return error;
   if (auto error = check_time(claim, rules, now)) return error;
-  return check_signed_headers(claim, head);
+  return check_signed_headers(claim, head, rules);
 }
 
 }  // namespace predastore::s3

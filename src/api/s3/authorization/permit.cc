@@ -402,8 +402,15 @@ S3Error Permit::conceal(S3Error error) {
   const std::optional<CopySource>& source = request_.targets.source;
   const bool is_missing = error.code == S3Code::NoSuchKey || error.code == S3Code::NoSuchVersion;
   if (!is_missing || !(source || request_.operation.is_read())) return error;
-  const auto listable =
-      require({"s3:ListBucket", *source_bucket_}, {.prefix = source ? source->key : object_key()});
+  const BucketAction list{"s3:ListBucket", *source_bucket_};
+  const ActionScope scope{.prefix = source ? std::string_view{source->key} : object_key()};
+  // The caller may read this key. For MinIO that is sufficient, but a Deny keeps its effect.
+  if (has_minio_profile()) {
+    const Decision::Reason reason = decide(list, scope).reason;
+    if (reason != Decision::Reason::explicit_deny && reason != Decision::Reason::too_complex)
+      return error;
+  }
+  const auto listable = require(list, scope);
   if (!listable) return listable.error();
   return error;
 }

@@ -3,8 +3,11 @@
 namespace predastore::s3 {
 
 Task<S3Result<Reply>> abort_multipart_upload(Call& call) {
-  PREDA_CO_CHECK(as_s3(co_await call.objects().abort_upload(
-      call.bucket(), call.key(), call.query.get("uploadId"), call.write_deadline())));
+  const auto aborted = as_s3(co_await call.objects().abort_upload(
+      call.bucket(), call.key(), call.query.get("uploadId"), call.write_deadline()));
+  if (!aborted &&
+      !(aborted.error().code == S3Code::NoSuchUpload && call.permit.has_minio_profile()))
+    co_return aborted.error();
   Reply reply;
   reply.status = 204;
   co_return reply;

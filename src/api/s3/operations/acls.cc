@@ -43,9 +43,12 @@ Task<S3Result<Reply>> get_bucket_acl(Call& call) {
 }
 
 Task<S3Result<Reply>> put_bucket_acl(Call& call) {
-  if (!call.permit.bucket().has_acls()) co_return S3Code::AccessControlListNotSupported;
+  const bool has_acls = call.permit.bucket().has_acls();
+  if (!has_acls && !call.permit.has_minio_profile())
+    co_return S3Code::AccessControlListNotSupported;
   PREDA_CO_TRY(const Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(auto acl, acl_to_store(call, document.text(), call.permit.bucket_account()));
+  if (!has_acls) co_return Reply{};  // the ACL is private, as the bucket is
   co_return co_await store_setting(call, std::move(acl), 200);
 }
 

@@ -31,7 +31,7 @@ Task<S3Result<Reply>> get_bucket_encryption(Call& call) {
     if (context.encrypts_by_default) encryption.mode = EncryptionMode::sse_s3;
   }
   if (encryption == BucketEncryption{}) co_return unset_setting(call);
-  co_return xml_reply(encryption_configuration_xml(encryption));
+  co_return xml_reply(encryption_configuration_xml(encryption, call.permit.has_minio_profile()));
 }
 
 // Unlike AWS, this checks the key: with a wrong name, every later upload would fail.

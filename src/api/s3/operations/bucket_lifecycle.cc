@@ -37,7 +37,9 @@ Task<S3Result<Reply>> put_bucket_lifecycle(Call& call) {
   }
   PREDA_CO_TRY(const std::string mode, minimum_size_mode(call.headers()));
   PREDA_CO_TRY(const Buffer document, co_await read_document(call, kLifecycleXmlMaxBytes));
-  PREDA_CO_TRY(lifecycle::Configuration configuration, parse_lifecycle(document.text()));
+  const auto missing =
+      call.permit.has_minio_profile() ? MissingFilter::matches_all : MissingFilter::rejected;
+  PREDA_CO_TRY(lifecycle::Configuration configuration, parse_lifecycle(document.text(), missing));
   configuration.minimum_size_mode = mode;
   meta::LifecycleRulesChange change = lifecycle::rules_change(call.bucket(), configuration);
   if (change.document.size() > meta::kLifecycleDocumentMaxBytes)

@@ -1,11 +1,25 @@
 #include <utility>
 
+#include "access/policy/json_tree.h"
 #include "access/policy/parse.h"
 #include "s3/authorization/authorizer.h"
 #include "s3/operations/operations.h"
 #include "s3wire/xml_writer.h"
 
 namespace predastore::s3 {
+namespace {
+
+// MinIO's "ID" is stored as AWS's "Id", which every release can parse.
+std::string with_standard_policy_id(const std::string& text) {
+  auto root = access::policy::parse_json_tree(text);
+  if (!root || root->find("ID") == nullptr) return text;
+  for (access::policy::JsonNode& member : root->children) {
+    if (member.name == "ID") member.name.back() = 'd';
+  }
+  return access::policy::json_text(*root);
+}
+
+}  // namespace
 
 Task<S3Result<Reply>> get_bucket_policy(Call& call) {
   PREDA_CO_CHECK(co_await find_bucket(call));
@@ -40,7 +54,9 @@ Task<S3Result<Reply>> put_bucket_policy(Call& call) {
   // The policy may name a user that was just created through another node.
   PREDA_CO_TRY(const auto state,
                as_s3(co_await call.authorizer.identities().latest(call.deadline())));
-  auto encoded = access::encode_bucket_policy(document->text(), call.permit.bucket(), *state);
+  std::string text{document->text()};
+  if (call.permit.has_minio_profile()) text = with_standard_policy_id(text);
+  auto encoded = access::encode_bucket_policy(text, call.permit.bucket(), *state);
   if (!encoded) {
     const bool is_blocked = encoded.error().code == ErrorCode::Unauthorized;
     co_return S3Error{is_blocked ? S3Code::AccessDenied : S3Code::MalformedPolicy,

@@ -97,7 +97,8 @@ Task<S3Result<Reply>> put_setting(Call& call) {
   }
   std::optional<std::string> stored;
   if (!value.empty()) stored = std::move(value);
-  const unsigned status = kind.name == kTaggingSetting ? 204 : 200;
+  const unsigned status =
+      kind.name == kTaggingSetting && !call.permit.has_minio_profile() ? 204 : 200;
   co_return co_await store_setting(call, std::move(stored), status);
 }
 

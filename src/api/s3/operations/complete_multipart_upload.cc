@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "s3/complete_plan.h"
@@ -91,11 +92,22 @@ std::string result_xml(const Call& call, const ObjectRecord& record, std::size_t
   return std::move(xml).take();
 }
 
+// minio-java discards a result that has the default checksum, whose element it does not know.
+bool hides_checksum(const Call& call, const ObjectRecord& record,
+                    const std::vector<CompleteEntry>& entries) {
+  return call.permit.has_minio_profile() &&
+         record.checksum.algorithm == ChecksumAlgorithm::crc64nvme &&
+         call.headers().find("x-amz-checksum-crc64nvme") == nullptr &&
+         std::ranges::none_of(entries, [](const auto& each) { return each.checksum.has_value(); });
+}
+
 // The key comes from the record, because a repeated completion finds no upload.
-Task<S3Result<Reply>> completion_reply(Call& call, ObjectRecord record, std::size_t part_count) {
+Task<S3Result<Reply>> completion_reply(Call& call, ObjectRecord record,
+                                       const std::vector<CompleteEntry>& entries) {
   PREDA_CO_TRY(const crypto::Secret key, co_await upload_checksum_key(call, record.encryption));
   PREDA_CO_CHECK(open_or_omit_checksum(key, record.checksum));
-  Reply reply = xml_reply(result_xml(call, record, part_count));
+  if (hides_checksum(call, record, entries)) record.checksum = {};
+  Reply reply = xml_reply(result_xml(call, record, entries.size()));
   reply.headers.add(encryption_headers(record.encryption, call.headers()));
   report_new_version(call, record, reply);
   if (has_lifecycle(call)) co_await add_expiration_header(call, record, reply.headers);
@@ -121,7 +133,7 @@ Task<S3Result<Reply>> complete_multipart_upload(Call& call) {
       call.objects().complete_upload(std::move(command), call.event_deadline()));
   S3Result<Reply> outcome = S3Code::InternalError;
   if (record) {
-    outcome = co_await completion_reply(call, *std::move(record), entries.size());
+    outcome = co_await completion_reply(call, *std::move(record), entries);
   } else {
     outcome = condition.explain(to_s3_error(record.error(), ErrorContext::complete));
   }

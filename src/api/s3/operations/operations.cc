@@ -33,6 +33,15 @@ void use_raw_metadata(const ObjectRecord& record, http::Headers& headers) {
   }
 }
 
+// Whether a response-* parameter cannot make a browser render what it would otherwise download.
+bool is_harmless_override(const Query::Parameter& parameter, const ObjectRecord& record) {
+  const auto& [name, value] = parameter;
+  if (name == "response-content-type") return value == "application/octet-stream";
+  if (name != "response-content-disposition") return name != "response-content-encoding";
+  return value == "attachment" || value.starts_with("attachment;") ||
+         !record.headers.contains("content-disposition");
+}
+
 }  // namespace
 
 Task<S3Result<BucketRecord>> find_bucket(Call& call) {
@@ -76,7 +85,8 @@ S3Result<ReadPlan> plan_permitted_read(Call& call, const ObjectRecord& record,
   if (call.page != nullptr) return call.page->plan(record, call.headers());
   // Otherwise anyone could have a public object served as a web page.
   for (const Query::Parameter& parameter : call.query.parameters()) {
-    if (parameter.name.starts_with("response-") && call.request.signer().is_anonymous()) {
+    if (parameter.name.starts_with("response-") && call.request.signer().is_anonymous() &&
+        !(call.permit.has_minio_profile() && is_harmless_override(parameter, record))) {
       return S3Error{
           S3Code::InvalidRequest,
           "Request specific response headers cannot be used for anonymous GET requests."};

@@ -57,7 +57,7 @@ S3Result<BucketEncryption> parse_encryption_configuration(std::string_view docum
   return encryption;
 }
 
-std::string encryption_configuration_xml(const BucketEncryption& encryption) {
+std::string encryption_configuration_xml(const BucketEncryption& encryption, bool omits_defaults) {
   XmlWriter xml;
   xml.open_root(kSseDocument.name).open("Rule");
   if (encryption.mode != EncryptionMode::none) {
@@ -66,7 +66,8 @@ std::string encryption_configuration_xml(const BucketEncryption& encryption) {
     if (!encryption.kms_key_id.empty()) xml.element("KMSMasterKeyID", encryption.kms_key_id);
     xml.close();
   }
-  xml.element("BucketKeyEnabled", encryption.is_bucket_key_enabled);
+  if (encryption.is_bucket_key_enabled || !omits_defaults)
+    xml.element("BucketKeyEnabled", encryption.is_bucket_key_enabled);
   if (encryption.blocked != BlockedEncryption::unspecified) {
     const std::string_view type = encryption.blocked == BlockedEncryption::none ? "NONE" : "SSE-C";
     xml.open("BlockedEncryptionTypes").element("EncryptionType", type).close();

@@ -17,8 +17,6 @@ namespace {
 constexpr std::uint8_t kTokenVersion = 1;
 constexpr std::size_t kTokenKeyLength = 43;  // 256 bits
 constexpr std::chrono::milliseconds kTokenKeyUse = 24h;
-// With an hour for clock differences.
-constexpr std::chrono::milliseconds kTokenKeyLife = kTokenKeyUse + kSessionMax + 1h;
 
 const pb::TokenKey* newest_token_key(const AccessState& state) {
   const pb::TokenKey* newest = nullptr;
@@ -40,6 +38,13 @@ crypto::Secret session_secret(const pb::TokenKey& key, std::string_view key_id) 
 }
 
 }  // namespace
+
+// Older nodes would delete the token key of a longer session.
+std::chrono::seconds longest_session(const AccessState& state) {
+  if (state.feature_level() >= feature::kMinioTargets && state.options().has_minio_profile)
+    return 7 * 24h;
+  return kSessionMax;
+}
 
 Result<TemporaryCredentials> issue_token(const AccessState& state, const pb::SessionToken& session,
                                          std::string_view key_id_prefix) {
@@ -80,9 +85,10 @@ bool needs_token_key(const AccessState& state, std::int64_t now_ms) {
 Result<void> rotate_token_keys(Transaction& transaction) {
   const std::int64_t now_ms = transaction.now_ms();
   if (!needs_token_key(transaction.state(), now_ms)) return {};
+  // With an hour for clock differences.
+  const std::chrono::milliseconds life = kTokenKeyUse + longest_session(transaction.state()) + 1h;
   for (const Record* record : transaction.state().list(records::kTokenKeys)) {
-    if (now_ms - record->stored.token_key().created_ms() > kTokenKeyLife.count())
-      transaction.erase(*record);
+    if (now_ms - record->stored.token_key().created_ms() > life.count()) transaction.erase(*record);
   }
   PREDA_TRY(const crypto::Secret secret, crypto::random_secret_text(kTokenKeyLength));
   pb::AccessRecord stored;
