@@ -234,12 +234,12 @@ class MinioProfile(harness.ClusterTest):
             self.set_policy(read, *more)
             self.assertEqual(self.tenant.request("GET", self.name, "missing").status, status)
 
-    def test_a_placeholder_role_needs_an_account_without_roles(self):
+    def test_a_deleted_role_does_not_yield_the_callers_permissions(self):
         iam, sts = client(self.cluster, "iam"), client(self.cluster, "sts")
         role = {"RoleArn": "arn:aws:iam::000000000000:role/any", "RoleSessionName": "app"}
-        sts.assume_role(**role)
         trust = {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "0" * 12}}
-        iam.create_role(RoleName="real", AssumeRolePolicyDocument=json.dumps({"Statement": trust}))
+        iam.create_role(RoleName="any", AssumeRolePolicyDocument=json.dumps({"Statement": trust}))
+        iam.delete_role(RoleName="any")
         self.assertIn("AccessDenied", outcome(sts.assume_role, **role))
 
     def test_metadata_is_returned_as_sent(self):

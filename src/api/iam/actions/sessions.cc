@@ -216,14 +216,8 @@ void keep_claims(const Call& call, const Record& role, pb::SessionToken& session
 // MinIO's clients send no role, or a made-up ARN such as arn:xxx:xxx:xxx:xxxx.
 bool is_minio_request(const Call& call) {
   const std::string arn = call.parameters.get("RoleArn");
-  const std::string_view account = access::account_of_arn(arn);
-  if (call.state.find_account(account) == nullptr)
-    return call.state.options().serves_minio_clients();
-  // The usual placeholder is also the default id of the first account. Once that has roles, a
-  // mistyped name must not yield the caller's own permissions.
-  return call.state.options().has_minio_profile && account == "000000000000" &&
-         account == call.account() &&
-         access::list_entities(call.state, Entity::ROLE, account).empty();
+  return call.state.options().serves_minio_clients() &&
+         call.state.find_account(access::account_of_arn(arn)) == nullptr;
 }
 
 }  // namespace
