@@ -8,6 +8,7 @@ import socket
 import minio_server
 from broker_server import INSTALLED, redis_command
 from containers import output
+from iam_clients import outcome
 from notification_lab import Receiver, key_of, put_rules, rule
 from one_server import OneServerTest
 from s3_store import Store
@@ -98,6 +99,15 @@ class MinioTargets(OneServerTest):
             published.append(json.loads(next(x for x in self.nats_lines if x.startswith(b"{"))))
         self.assertEqual(list(published[0]), ["EventName", "Key", "Records"])
 
+    def check_tenant_is_excluded(self):
+        tenant = self.client("s3", self.cli_key("account", "create", "tenant"))
+        tenant.create_bucket(Bucket="rented")
+        put = tenant.put_bucket_notification_configuration
+        for arn in *ARNS, "arn:minio:sqs::A.webhook:webhook":
+            rules = {"QueueConfigurations": [rule(arn)]}
+            result = outcome(put, Bucket="rented", NotificationConfiguration=rules)
+            self.assertEqual(result, "400 InvalidArgument", arn)
+
     def test_minio(self):
         minio = minio_server.MinioServer(variables=self.variables)
         self.addCleanup(minio.close)
@@ -120,6 +130,7 @@ class MinioTargets(OneServerTest):
             self.configure()
             self.admin("service", "restart", "s")
         self.check_delivery()
+        self.check_tenant_is_excluded()
 
         self.admin("config", "set", "s", "api", "requests_max=1", error="supports only notify_")
         self.admin("config", "reset", "s", "notify_webhook:A", error="target rm A.webhook")

@@ -372,7 +372,8 @@ TEST_F(WebIdentityTest, providers_need_https_and_a_remote_address) {
        {"http://other.test", "https://127.0.0.1:1", "https://aws", "ftp://a.test"})
     EXPECT_EQ(call(root_, "CreateOpenIDConnectProvider", {{"Url", url}}), "ValidationError") << url;
   for (const char* address :
-       {"127.1.2.3", "::1", "::ffff:127.0.0.1", "0.0.0.0", "169.254.0.1", "fe80::1"})
+       {"127.1.2.3", "::1", "::ffff:127.0.0.1", "0.0.0.0", "169.254.0.1", "fe80::1", "169.254.1.2",
+        "::ffff:169.254.1.2", "fd00:ec2::254", "100.100.100.200"})
     EXPECT_FALSE(oidc::is_allowed_address(address, false)) << address;
   EXPECT_TRUE(oidc::is_allowed_address("192.0.2.1", false));
   EXPECT_TRUE(oidc::is_allowed_address("127.0.0.1", true));

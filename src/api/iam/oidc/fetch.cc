@@ -32,7 +32,7 @@ bool is_allowed_address(std::string_view address, bool allows_loopback) {
   if (!parsed) return false;
   const auto is_in = [&](const char* range) { return IpRange::parse(range)->contains(*parsed); };
   if (is_in("127.0.0.0/8") || is_in("::1")) return allows_loopback;
-  return !is_in("0.0.0.0/8") && !is_in("::") && !is_in("169.254.0.0/16") && !is_in("fe80::/10");
+  return !is_in("0.0.0.0/8") && !is_in("::") && outbound::is_webhook_address(address);
 }
 
 Task<Result<std::string>> ProviderClient::fetch(outbound::Request request, bool allows_loopback) {
