@@ -29,10 +29,10 @@ TEST(MinioConfig, a_value_extends_to_its_quote_or_to_the_next_key) {
 TEST(MinioConfig, brokers_get_minios_defaults) {
   const std::vector<std::array<std::string, 3>> cases{
       {"notify_kafka brokers=a:1,b:2 topic=t sasl_username=u sasl_password=p",
-       "kafka://a:1/t?broker=b%3A2", ":"},
+       "kafka://a:1/t?broker=b%3A2&create_topic=on", ":"},
       {"notify_kafka brokers=a topic=t tls=on sasl=on sasl_mechanism=sha512 sasl_username=u "
        "sasl_password=p",
-       "kafka+tls://a/t?sasl=scram-sha-512", "u:p"},
+       "kafka+tls://a/t?sasl=scram-sha-512&create_topic=on", "u:p"},
       {"notify_nats address=a subject=s username=u password=p token=", "nats://a/s?jetstream=off",
        "u:p"},
       {"notify_nats address=a subject=s jetstream=on tls=on", "nats+tls://a/s", ":"},

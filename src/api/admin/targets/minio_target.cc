@@ -79,6 +79,7 @@ Result<api::TargetSettings> translate_kafka(const MinioValues& values) {
     settings.user.emplace();
     settings.password.emplace();
   }
+  add_url_parameter(url, "create_topic", "on");
   settings.url = std::move(url);
   return settings;
 }

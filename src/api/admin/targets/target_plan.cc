@@ -73,10 +73,13 @@ bool needs_adaptive_delivery(const events::Target& target) {
 }
 
 bool needs_minio_targets(const events::Target& target) {
-  if (target.type != events::TargetType::nats && target.type != events::TargetType::amqp)
-    return target.type == events::TargetType::redis;
+  if (target.type == events::TargetType::redis) return true;
+  if (target.type == events::TargetType::webhook || target.type == events::TargetType::s3)
+    return false;
   const auto config = notify::parse_broker_config(target);
-  return config && !(config->jetstream + config->durable + config->auto_delete).empty();
+  return config &&
+         !(config->create_topic + config->jetstream + config->durable + config->auto_delete)
+              .empty();
 }
 
 // The client libraries check certificates and their own settings. Nothing connects.
@@ -133,7 +136,7 @@ Task<Result<void>> TargetPlan::load(Instant deadline) {
       feature::kAdaptiveDelivery, "a concurrency, timeout or exchange type", deadline);
   if (!delivery_support_ && is_transient(delivery_support_.error())) co_return delivery_support_;
   minio_support_ = co_await meta_.require_level(
-      feature::kMinioTargets, "Redis, plain NATS or an option of an exchange", deadline);
+      feature::kMinioTargets, "Redis, plain NATS or an option of a topic or exchange", deadline);
   if (!minio_support_ && is_transient(minio_support_.error())) co_return minio_support_;
   PREDA_CO_TRY(const meta::pb::FeedList list, co_await meta::fetch_feeds(meta_, deadline));
   for (const meta::pb::Feed& feed : list.feeds()) {

@@ -34,6 +34,7 @@ struct UrlParameter {
 };
 constexpr auto kUrlParameters = std::to_array<UrlParameter>({
     {TargetType::kafka, "sasl", &BrokerConfig::sasl_mechanism},
+    {TargetType::kafka, "create_topic", &BrokerConfig::create_topic, "on off"},
     {TargetType::nats, "jetstream", &BrokerConfig::jetstream, "on off"},
     {TargetType::amqp, "exchange", &BrokerConfig::exchange},
     {TargetType::amqp, "routing_key", &BrokerConfig::routing_key},

@@ -19,11 +19,12 @@ struct BrokerConfig {
   std::string routing_key{};        // AMQP
   std::string exchange_type{};      // AMQP; not empty: the exchange is declared
   // From feature::kMinioTargets. Each is empty unless the URL specifies it.
-  std::string durable{};      // AMQP; on by default
-  std::string auto_delete{};  // AMQP; off by default
-  std::string jetstream{};    // NATS; on by default
-  std::string layout{};       // Redis
-  std::string database{};     // Redis
+  std::string create_topic{};  // Kafka; off by default
+  std::string durable{};       // AMQP; on by default
+  std::string auto_delete{};   // AMQP; off by default
+  std::string jetstream{};     // NATS; on by default
+  std::string layout{};        // Redis
+  std::string database{};      // Redis
 };
 
 // Errors do not quote the URL, in which a secret may have been misplaced.

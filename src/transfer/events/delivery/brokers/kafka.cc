@@ -26,8 +26,9 @@ std::map<std::string, std::string> kafka_properties(const BrokerConfig& config,
       {"client.id", "predastore"},
       {"security.protocol", config.uses_tls ? "ssl" : "plaintext"},
       {"acks", "all"},
-      {"allow.auto.create.topics", "false"},  // a mistyped topic must fail
-      {"partitioner", "murmur2_random"},      // as in the Java client
+      // By default, a mistyped topic must fail.
+      {"allow.auto.create.topics", config.create_topic == "on" ? "true" : "false"},
+      {"partitioner", "murmur2_random"},  // as in the Java client
       {"linger.ms", "1"},
       {"socket.nagle.disable", "true"},
       {"socket.keepalive.enable", "true"},
