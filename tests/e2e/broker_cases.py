@@ -8,8 +8,10 @@ import socket
 import ssl
 import threading
 import time
+from collections.abc import Callable
 from typing import Any
 
+import minio_server
 import outcomes
 from broker_server import PASSWORD, USER, Broker
 from notification_lab import Record, add_target, key_of, put_rules, rule
@@ -88,6 +90,34 @@ class BrokerTest(OneServerTest):
 
     def keys(self, destination: str | None = None) -> list[str]:
         return sorted(map(key_of, self.records(destination)))
+
+    def start_minio(self, **variables: str) -> None:
+        minio = minio_server.MinioServer(variables=variables)
+        self.addCleanup(minio.close)
+        minio.store.create_bucket("data")
+        self.s3 = minio.store.boto3()
+
+    def check_variables(
+        self, start: Callable[..., None], kind: str, destination: str, **values: object
+    ) -> None:
+        """Starts a server with MinIO's variables, and expects MinIO's message for an upload."""
+        variables = {
+            f"MINIO_NOTIFY_{kind}_{key}_A".upper(): str(value)
+            for key, value in (values | {"enable": "on"}).items()
+        }
+        start(SSL_CERT_FILE=str(self.broker.dir / "ca.pem"), **variables)
+        put_rules(self.s3, "data", rule(f"arn:minio:sqs::A:{kind}"))
+        self.put("a ü")
+        bodies: list[bytes] = []
+
+        def has_arrived() -> bool:
+            bodies.extend(self.broker.read(destination))
+            return bool(bodies)
+
+        self.wait_for("the message", has_arrived)
+        message = json.loads(bodies[0])
+        self.assertEqual(list(map(key_of, message.pop("Records"))), ["a ü"])
+        self.assertEqual(message, {"EventName": "s3:ObjectCreated:Put", "Key": "data/a ü"})
 
     def has_unread_input(self) -> bool:
         """Whether bytes or new connections are queued for the broker."""

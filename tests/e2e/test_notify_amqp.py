@@ -5,13 +5,14 @@ import contextlib
 import json
 import os
 import subprocess
+import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
 import pika
 
 import broker_cases
-import harness
+import minio_server
 from broker_cases import WITHOUT_TLS, WITHOUT_USER
 from broker_server import INSTALLED, PASSWORD, SIZE_LIMIT, USER, Broker
 
@@ -126,6 +127,23 @@ class AmqpTest(broker_cases.BrokerTest):
         self.expect("PRECONDITION_FAILED", url)
         self.expect(None, url + "&durable=off&auto_delete=on")
 
+    def check_minio_setup(self, start, **more: object) -> None:
+        """The consumer has declared a transient exchange, so other properties would fail."""
+        name = self.destination
+        with self.broker.channel() as channel:
+            channel.exchange_declare(name, "direct", durable=False)
+            channel.queue_bind(name, name, "new & old")
+        url = f"amqp://{USER}:{urllib.parse.quote(PASSWORD)}@127.0.0.1:{self.broker.plain_port}"
+        route = {"exchange": name, "exchange_type": "direct", "routing_key": "new & old"}
+        self.check_variables(start, "amqp", name, url=url, **route, **more)
+
+    def test_minios_variables(self) -> None:
+        self.check_minio_setup(self.start)
+
+    @minio_server.needs_minio
+    def test_the_same_variables_on_minio(self) -> None:
+        self.check_minio_setup(self.start_minio, queue_dir=self.base / "queue")
+
     def test_a_full_queue_is_an_error(self) -> None:
         self.broker.create("full", {"x-max-length": 0, "x-overflow": "reject-publish"})
         self.expect("a queue may be full", self.broker.url("full"))
@@ -145,4 +163,4 @@ class AmqpTest(broker_cases.BrokerTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    minio_server.main()

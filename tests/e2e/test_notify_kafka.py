@@ -10,6 +10,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 import broker_cases
 import harness
+import minio_server
 from broker_cases import WITHOUT_TLS, WITHOUT_USER
 from broker_server import INSTALLED, PASSWORD, SIZE_LIMIT, USER, Broker
 from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba
@@ -52,6 +53,7 @@ class Kafka(Broker):
             {secure}.scram-sha-256.sasl.jaas.config={modules}.scram.ScramLoginModule required;
             {secure}.scram-sha-512.sasl.jaas.config={modules}.scram.ScramLoginModule required;
             auto.create.topics.enable=true
+            num.partitions={PARTITIONS}
             initial.broker.registration.timeout.ms=300000
             log.cleaner.enable=false
             num.network.threads=1
@@ -98,6 +100,9 @@ class Kafka(Broker):
         return messages
 
     def read(self, destination: str) -> list[bytes]:
+        admin = AdminClient(self.client)
+        if destination not in admin.list_topics(timeout=120).topics:
+            return []
         return [message.value() for message in self.messages(destination)]
 
 
@@ -127,6 +132,31 @@ class KafkaTest(broker_cases.BrokerTest):
             self.expect("invalid credentials", f"{self.url}?sasl={mechanism}")
             self.expect(None, f"{self.url}?sasl={mechanism}", password_file=password)
 
+    def check_minio_setup(self, start, **more: object) -> None:
+        topic = self.destination + "_absent"
+        brokers = f"127.0.0.1:{self.broker.plain_port}"
+        self.check_variables(start, "kafka", topic, brokers=brokers, topic=topic, **more)
+
+    def test_minios_variables_for_tls_and_sasl(self) -> None:
+        values = {
+            "brokers": f"127.0.0.1:{self.broker.port}",
+            "topic": self.destination,
+            "tls": "on",
+            "tls_client_cert": self.broker.dir / "chain.pem",
+            "tls_client_key": self.broker.dir / f"{USER}.key",
+            "sasl": "on",
+            "sasl_username": USER,
+            "sasl_password": PASSWORD,
+        }
+        self.check_variables(self.start, "kafka", self.destination, **values)
+
+    def test_minios_variables(self) -> None:
+        self.check_minio_setup(self.start)
+
+    @minio_server.needs_minio
+    def test_the_same_variables_on_minio(self) -> None:
+        self.check_minio_setup(self.start_minio, queue_dir=self.base / "queue")
+
     def test_bucket_and_key_select_the_partition(self) -> None:
         url = f"kafka://localhost:{self.broker.plain_port}/{self.destination}"
         self.subscribe(url, **WITHOUT_TLS, **WITHOUT_USER)
@@ -143,4 +173,4 @@ class KafkaTest(broker_cases.BrokerTest):
 if __name__ == "__main__":
     if HAS_MICROMAMBA:
         conda_prefix("rdkafka")  # before the network is isolated
-    harness.main()
+    minio_server.main()
