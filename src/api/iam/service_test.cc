@@ -8,6 +8,7 @@
 #include <map>
 #include <sstream>
 
+#include "access/identity/session_token.h"
 #include "access/rules/derived_keys.h"
 #include "access/testing/access_fixture.h"
 #include "iam/action.h"
@@ -263,6 +264,22 @@ TEST_F(IamTest, minio_clients_get_their_own_permissions_without_a_role) {
   EXPECT_EQ(call(issued(), "AssumeRole"), "AccessDenied");
 }
 
+TEST_F(IamTest, a_session_of_the_minio_profile_outlives_a_week_of_key_rotations) {
+  const TestKey ann = user("ann", allow_policy("s3:*"));
+  const Fields week{{"DurationSeconds", "604800"}};
+  EXPECT_EQ(call(ann, "GetSessionToken", week), "ValidationError");
+  ASSERT_TRUE(change([](access::Transaction& transaction) {
+    return access::set_options(transaction, {.has_minio_profile = true});
+  }));
+  ASSERT_EQ(call(ann, "AssumeRole", week), "");
+  const TestKey session = issued();
+  for (int day = 1; day <= 7; ++day) {
+    advance(24h + 1s);
+    ASSERT_TRUE(change(access::rotate_token_keys));
+    EXPECT_EQ(lookup(here_, session).status == access::Credential::Status::valid, day < 7) << day;
+  }
+}
+
 class WebIdentityTest : public IamTest {
  protected:
   WebIdentityTest() {
@@ -356,7 +373,8 @@ TEST_F(WebIdentityTest, providers_need_https_and_a_remote_address) {
        {"http://other.test", "https://127.0.0.1:1", "https://aws", "ftp://a.test"})
     EXPECT_EQ(call(root_, "CreateOpenIDConnectProvider", {{"Url", url}}), "ValidationError") << url;
   for (const char* address :
-       {"127.1.2.3", "::1", "::ffff:127.0.0.1", "0.0.0.0", "169.254.0.1", "fe80::1"})
+       {"127.1.2.3", "::1", "::ffff:127.0.0.1", "0.0.0.0", "169.254.0.1", "fe80::1", "169.254.1.2",
+        "::ffff:169.254.1.2", "fd00:ec2::254", "100.100.100.200"})
     EXPECT_FALSE(oidc::is_allowed_address(address, false)) << address;
   EXPECT_TRUE(oidc::is_allowed_address("192.0.2.1", false));
   EXPECT_TRUE(oidc::is_allowed_address("127.0.0.1", true));
