@@ -11,19 +11,29 @@
 // Parts of stored records and of orders, as JSON. See docs/internals/formats/import.md.
 namespace predastore::copy {
 
+// MinIO's drives or a tree of files, which one node can read.
+struct DirectorySpec {
+  std::vector<std::string> paths{};  // absolute
+  std::string node{};                // its name; empty in a request: the node that receives it
+  std::uint64_t node_id = 0;         // set by validate_source()
+  friend bool operator==(const DirectorySpec&, const DirectorySpec&) = default;
+};
+BOOST_DESCRIBE_STRUCT(DirectorySpec, (), (paths, node, node_id))
+
 struct SourceSpec {
-  std::string endpoint{};  // http(s)://HOST[:PORT]
+  std::string endpoint{};  // http(s)://HOST[:PORT], or NODE:PATH for directories
   std::string region{};
   std::string access_key_id{};
   std::string secret_access_key{};
   std::string session_token{};
   std::string ca_pem{};            // empty: the system's CAs
   bool is_virtual_hosted = false;  // from feature::kImportMarks on
+  std::optional<DirectorySpec> directories{};  // from feature::kDirectoryImport on
   friend bool operator==(const SourceSpec&, const SourceSpec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(SourceSpec, (),
                       (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem,
-                       is_virtual_hosted))
+                       is_virtual_hosted, directories))
 
 // Versions include delete markers.
 struct Amount {

@@ -1,16 +1,17 @@
 #pragma once
 
-#include "admin/api/endpoint.h"
+#include "admin/api/imports.h"
 
 namespace predastore::admin::api {
 
 struct ImportIam {
-  // Required. The ZIP archive of `mc admin cluster iam export`, in base64; at most 8 MiB before.
+  // The ZIP archive of `mc admin cluster iam export`, in base64; at most 8 MiB before.
   std::string archive{};
   std::string root_user{};  // MinIO's root user. Without it, its service accounts are skipped.
   bool dry_run = false;     // Report the result without changing anything.
+  std::optional<ImportDirectories> directories{};  // MinIO's drives, instead of `archive`.
 };
-BOOST_DESCRIBE_STRUCT(ImportIam, (), (archive, root_user, dry_run))
+BOOST_DESCRIBE_STRUCT(ImportIam, (), (archive, root_user, dry_run, directories))
 
 struct IamImportChange {
   std::string detail{};

@@ -100,19 +100,35 @@ struct ImportDifferences {
 };
 BOOST_DESCRIBE_STRUCT(ImportDifferences, (), (differences))
 
+// MinIO's drives, or one directory whose subdirectories become buckets.
+struct ImportDirectories {
+  std::vector<std::string> paths{};  // Required. Absolute paths on the node.
+  std::string node{};                // Its name. Empty for the node that receives the request.
+};
+BOOST_DESCRIBE_STRUCT(ImportDirectories, (), (paths, node))
+
 // An S3 service and its credentials. No response contains the credentials.
 struct ImportSource {
-  std::string endpoint{};           // Required. http(s)://HOST[:PORT]
+  std::string endpoint{};           // http(s)://HOST[:PORT]
   std::string region{};             // Empty to detect it.
-  std::string access_key_id{};      // Required.
-  std::string secret_access_key{};  // Required.
+  std::string access_key_id{};      // Needed with an endpoint.
+  std::string secret_access_key{};  // Needed with an endpoint.
   std::string session_token{};
   std::string ca_pem{};                  // Empty for the CAs of the nodes' operating system.
   std::optional<bool> virtual_hosted{};  // Address buckets as BUCKET.HOST.
+  std::optional<ImportDirectories> directories{};  // Replaces all other fields. Only for imports.
 };
 BOOST_DESCRIBE_STRUCT(ImportSource, (),
                       (endpoint, region, access_key_id, secret_access_key, session_token, ca_pem,
-                       virtual_hosted))
+                       virtual_hosted, directories))
+
+struct DirectorySummary {
+  std::string node{};
+  std::string endpoint{};  // The name of the source in the list of imports.
+  std::vector<std::string> notes{};  // What loses nothing, such as a missing drive.
+  std::vector<std::string> omitted{};  // Why entries outside of all buckets are not imported.
+};
+BOOST_DESCRIBE_STRUCT(DirectorySummary, (), (node, endpoint, notes, omitted))
 
 struct SourceBucketList {
   std::vector<std::string> buckets{};
@@ -250,6 +266,8 @@ inline constexpr Endpoint<Empty, SourceBucketList> kListImportSourceBuckets{
     "GET", "/v1/buckets/{bucket}/import/source-buckets"};
 inline constexpr Endpoint<ImportSource, SourceBucketList> kListSourceBuckets{
     "POST", "/v1/import-plan/buckets"};
+inline constexpr Endpoint<ImportDirectories, DirectorySummary> kInspectDirectories{
+    "POST", "/v1/import-plan/directories"};
 inline constexpr Endpoint<ImportRequest, ImportCheck> kCheckImport{"POST", "/v1/import-plan/check"};
 inline constexpr Endpoint<ImportScanRequest, ImportScanPage> kScanImport{"POST",
                                                                          "/v1/import-plan/scan"};
