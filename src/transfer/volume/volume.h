@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/read_only_tree.h"
+
+// Reads MinIO's drives, and plain trees of files. See docs/internals/formats/minio.md. All calls
+// block, and none writes. Constant objects work on any thread.
+namespace predastore::volume {
+
+inline constexpr const char* kSystemBucket = ".minio.sys";
+inline constexpr const char* kNullId = "null";
+inline constexpr const char* kUnknownId = "unknown";  // stands for a key's unreadable history
+inline constexpr const char* kUseOnlineImport =
+    "Start MinIO, and import from it with `predastore import start URL`";
+
+// The bytes of a version.
+class Content {
+ public:
+  virtual ~Content() = default;
+  // Whether enough files of the right size exist. It reads none.
+  virtual Result<void> check() const = 0;
+  // From an offset within the version to the end of a block.
+  virtual Result<Buffer> read(std::uint64_t offset_bytes) const = 0;
+};
+
+struct Part {
+  std::uint32_t number = 0;
+  std::uint64_t size_bytes = 0;
+  friend bool operator==(const Part&, const Part&) = default;
+};
+
+struct Version {
+  std::string id = kNullId;
+  std::int64_t modified_ns = 0;
+  bool is_delete_marker = false;
+  std::uint64_t size_bytes = 0;
+  std::string etag{};
+  std::map<std::string, std::string> headers{};  // in lower case, with x-amz-tagging
+  std::vector<Part> parts{};                     // empty if unknown
+  std::string obstacle{};                        // why it cannot be imported, and the alternative
+  std::shared_ptr<const Content> content{};      // null for a delete marker or with an obstacle
+
+  void set_metadata(std::string name, std::string value);
+  friend bool operator==(const Version&, const Version&) = default;
+};
+
+struct Key {
+  std::string name{};
+  std::vector<Version> versions{};  // newest first
+  std::uint64_t leftovers = 0;      // versions that most drives have deleted, or never received
+};
+
+struct Overview {
+  std::vector<std::string> buckets{};  // sorted
+  std::vector<std::string> notes{};    // what loses nothing
+  std::vector<std::string> omitted{};  // why entries outside of all buckets are not imported
+};
+
+class Volume {
+ public:
+  // An entry of a directory: a possible key, or a prefix that ends in a slash.
+  using NameVisitor = std::function<void(std::string name, bool is_prefix)>;
+
+  virtual ~Volume() = default;
+  // The id of MinIO's deployment. Empty for a plain tree.
+  virtual const std::string& deployment() const = 0;
+  bool is_minio() const { return !deployment().empty(); }
+  virtual bool has_plain_files() const { return false; }  // any file can be an object
+  virtual Result<Overview> load_overview() const = 0;
+  virtual bool has_bucket(const std::string& name) const = 0;
+  // With an id, only that version and kUnknownId. No version means that the drives deny it.
+  virtual Key load_key(const std::string& bucket, const std::string& key,
+                       std::string_view id) const = 0;
+  // In no order, and with repetitions. Fails if names could be missing.
+  virtual Result<void> list(const std::string& path, const NameVisitor& visit) const = 0;
+
+  // A small object of kSystemBucket, if it exists.
+  Result<std::optional<std::string>> load_system_file(const std::string& key) const;
+};
+using VolumePtr = std::shared_ptr<const Volume>;
+
+// `paths` are the drives of one deployment in any order, or one plain tree. Nothing in `excluded`
+// is read. Unsupported for an unknown format, and NotFound for too few drives.
+Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
+                              const std::vector<std::string>& excluded = {});
+
+// False for the entries of a drive that hold no user's data, such as .minio.sys.
+bool may_be_bucket(std::string_view name);
+Key unreadable_key(std::string name, std::string obstacle);
+
+}  // namespace predastore::volume

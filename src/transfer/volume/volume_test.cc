@@ -1,0 +1,191 @@
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "volume/key_walk.h"
+#include "volume/system_files.h"
+
+namespace predastore::volume {
+namespace {
+
+namespace fs = std::filesystem;
+using Names = std::vector<std::string>;
+
+// Files that MinIO wrote. YEAR_N is a key with three versions on drive N of 3+3.
+std::string sample(const std::string& name) {
+  std::ifstream file{PREDASTORE_SOURCE_DIR "/tests/corpus/volume_xl_meta/" + name};
+  return {std::istreambuf_iterator<char>{file}, {}};
+}
+constexpr const char* kHistory = "newest,null,first,";
+
+testing::AssertionResult mentions(const std::string& text, std::string_view part) {
+  return testing::AssertionResult{text.find(part) != std::string::npos} << text;
+}
+
+class Volumes : public testing::Test {
+ protected:
+  void SetUp() override { ASSERT_NE(::mkdtemp(root_.data()), nullptr); }
+  void TearDown() override { fs::remove_all(root_); }
+
+  fs::path at(const std::string& path) const { return root_ + "/" + path; }
+  void write(const std::string& path, const std::string& bytes) const {
+    fs::create_directories(at(path).parent_path());
+    std::ofstream{at(path)} << bytes;
+  }
+  void format(const std::string& drive, const std::string& set, const std::string& id = "one") {
+    write(drive + "/.minio.sys/format.json", R"({"version":"1","format":"xl","id":")" + id +
+                                                 R"(","xl":{"version":"3","this":")" + drive +
+                                                 R"(","sets":[[)" + set + "]]}}");
+  }
+  void fill(const std::string& year, std::string_view drives = "123456") {
+    for (const char drive : drives) {
+      format({drive}, R"("1","2","3","4","5","6")");
+      write(drive + std::string{"/b/k/xl.meta"}, sample(year + "_" + drive));
+    }
+  }
+  Result<VolumePtr> open(std::string_view drives) const {
+    Names paths;
+    for (const char drive : drives) paths.push_back(at({drive}));
+    return open_volume(paths, excluded_);
+  }
+  // The content of each version, or what prevents reading it.
+  std::string read(std::string_view drives, const std::string& key = "k") const {
+    const auto opened = open(drives);
+    if (!opened) return opened.error().detail;
+    std::string all;
+    for (const Version& version : (*opened)->load_key("b", key, {}).versions) {
+      if (version.content == nullptr) return "obstacle: " + version.obstacle;
+      const auto bytes = version.content->read(0);
+      all.append(bytes ? bytes->text() : bytes.error().detail).append(",");
+    }
+    return all;
+  }
+
+  std::string root_ = testing::TempDir() + "volume-XXXXXX";
+  Names excluded_;
+};
+
+TEST_F(Volumes, any_three_of_six_drives_restore_all_versions) {
+  for (const char* year : {"2023", "2025"}) {
+    fill(year);
+    for (unsigned mask = 1; mask < 64; ++mask) {
+      std::string drives;
+      for (unsigned i = 0; i < 6; ++i) drives.append(mask >> i & 1U, "123456"[i]);
+      EXPECT_TRUE(mentions(read(drives), drives.size() < 3 ? "too few drives" : kHistory));
+    }
+  }
+}
+
+TEST_F(Volumes, a_damaged_byte_costs_only_its_drive_and_never_looks_like_a_delete) {
+  fill("2025");
+  const std::string intact = sample("2025_1");
+  for (std::size_t i = 0; i < intact.size(); i += 3) {
+    std::string damaged = intact;
+    damaged[i] ^= 1;
+    write("1/b/k/xl.meta", damaged);
+    ASSERT_EQ(read("1234"), kHistory) << i;
+    const std::string bare = read("123");
+    ASSERT_TRUE(bare == kHistory || mentions(bare, "drives")) << i << bare;
+  }
+}
+
+TEST_F(Volumes, outdated_drives_are_outvoted_and_a_tie_is_an_obstacle) {
+  fill("2025");
+  fill("2023", "12");
+  EXPECT_EQ(read("12345"), kHistory);
+  fill("2023", "3");
+  EXPECT_TRUE(mentions(read("123456"), "disagree"));
+}
+
+TEST_F(Volumes, only_half_of_the_set_proves_a_delete) {
+  fill("2025");
+  for (const char* key : {"1/b/k", "2/b/k", "3/b/k"}) fs::remove_all(at(key));
+  EXPECT_EQ(read("1234"), "");
+  EXPECT_EQ(open("1234").value()->load_key("b", "k", {}).leftovers, 3U);
+  EXPECT_TRUE(mentions(read("124"), "too few drives have the version"));
+  write("3/.minio.sys/buckets/.healing.bin", "");
+  EXPECT_TRUE(mentions(read("1234"), "too few drives have the version"));
+}
+
+TEST_F(Volumes, foreign_repeated_and_unknown_drives_are_rejected) {
+  fill("2025");
+  EXPECT_TRUE(mentions(read("1123"), "the same drive"));
+  format("4", R"("4")", "other");
+  EXPECT_TRUE(mentions(read("1234"), "different deployments"));
+  write("4/.minio.sys/format.json", R"({"format":"future"})");
+  EXPECT_TRUE(mentions(read("1234"), "unknown format"));
+  fs::remove(at("4/.minio.sys/format.json"));
+  EXPECT_EQ(read("12349"), kHistory);
+  EXPECT_TRUE(mentions(read("4"), "format.json"));
+}
+
+TEST_F(Volumes, transformed_versions_are_named_and_deleted_ones_are_hidden) {
+  format("1", R"("1")");
+  for (const char* name : {"encrypted", "compressed", "tiered", "freed", "purged"})
+    write(std::string{"1/b/"} + name + "/xl.meta", sample(name));
+  write("1/b/old/xl.json", "{}");
+  EXPECT_TRUE(mentions(read("1", "encrypted"), "is encrypted"));
+  EXPECT_TRUE(mentions(read("1", "compressed"), "is compressed"));
+  EXPECT_TRUE(mentions(read("1", "tiered"), "remote tier"));
+  EXPECT_TRUE(mentions(read("1", "old"), "unknown format"));
+  EXPECT_EQ(read("1", "freed") + read("1", "purged"), "");
+}
+
+TEST_F(Volumes, a_walk_continues_after_any_key_in_the_order_of_s3) {
+  const Names keys{"a-b", "a.b/c", "a/a", "a/b/", "a/c/d", "a0", "b", "\xc3\xa9"};
+  for (const std::string& key : keys) write("1/b/" + key, "");
+  for (const std::size_t window : {1U, 2U, 100U}) {
+    for (auto first = keys.begin(); first != keys.end(); ++first) {
+      KeyWalk walk{open("1").value(), "b", {"", first == keys.begin() ? "" : first[-1], window}};
+      Names found;
+      while (const auto key = walk.next().value()) found.push_back(key->name);
+      EXPECT_EQ(found, Names(first, keys.end()));
+    }
+  }
+}
+
+TEST_F(Volumes, no_name_leads_out_of_the_tree_or_to_a_nodes_files) {
+  write("2/b/k", "secret");
+  write("1/b/node/predastore.toml", "secret");
+  fs::create_symlink(at("2/b/k"), at("1/b/file"));
+  fs::create_symlink(at("2/b"), at("1/b/folder"));
+  fs::create_hard_link(at("2/b/k"), at("1/b/hard"));
+  ASSERT_EQ(::mkfifo(at("1/b/pipe").c_str(), 0600), 0);
+  for (const char* key : {"file", "folder/k"})
+    EXPECT_TRUE(mentions(read("1", key), "symbolic link"));
+  EXPECT_TRUE(mentions(read("1", "pipe"), "not a regular file"));
+  EXPECT_EQ(read("1", "../../2/b/k"), "");
+  excluded_ = {at("2/b/k"), at("2")};
+  for (const char* key : {"hard", "node/predastore.toml"})
+    EXPECT_TRUE(mentions(read("1", key), "belongs to a node"));
+  EXPECT_EQ(open_volume({at("2/b")}, excluded_).error().code, ErrorCode::Unauthorized);
+}
+
+TEST_F(Volumes, the_fs_format_adds_metadata_and_a_changing_file_is_not_read) {
+  write("1/.minio.sys/format.json", R"({"version":"1","format":"fs"})");
+  write("1/.minio.sys/buckets/b/policy.json", "{}");
+  write("1/.minio.sys/buckets/b/k/fs.json",
+        R"({"meta":{"etag":"e-1","X-Amz-Meta-A":"b"},"parts":[{"number":2,"size":4}]})");
+  write("1/b/k", "data");
+  const VolumePtr drive = open("1").value();
+  const Version version = drive->load_key("b", "k", {}).versions.at(0);
+  EXPECT_EQ(version.etag, "e-1");
+  EXPECT_EQ(version.headers.at("x-amz-meta-a"), "b");
+  EXPECT_EQ(version.parts.at(0).number, 2U);
+  EXPECT_EQ(load_bucket_settings(*drive, "b")->at("policy"), "{}");
+  write("1/b/k", "longer");
+  EXPECT_EQ(version.content->read(0).error().code, ErrorCode::Conflict);
+}
+
+TEST(VolumeIdentities, a_key_is_exported_with_its_policy_or_not_at_all) {
+  const std::string path = "service-accounts/k/identity.json";
+  const auto exported = export_identities({{path, sample("../volume_system_files/key")}});
+  EXPECT_TRUE(mentions(exported->at("iam-assets/svcaccts.json"), R"("sessionPolicy":{"Version")"));
+  EXPECT_FALSE(export_identities({{path, R"({"credentials":{"sessionToken":"a.b.c"}})"}}));
+  EXPECT_TRUE(mentions(export_identities({{path, "\1"}}).error().detail, "is encrypted"));
+}
+
+}  // namespace
+}  // namespace predastore::volume
