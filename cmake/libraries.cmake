@@ -98,6 +98,8 @@ predastore_find_module(ZLIB zlib zlib1g-dev)
 predastore_find_module(ZSTD libzstd libzstd-dev)
 
 predastore_find_library(cli11 CLI/CLI.hpp libcli11-dev)
+predastore_find_library(highwayhash highwayhash/highwayhash_target.h libhighwayhash-dev highwayhash)
+predastore_find_library(mpack mpack.h libmpack-dev mpack)
 predastore_find_library(nats nats/nats.h libnats-dev nats)
 predastore_find_library(prometheus-cpp prometheus/registry.h prometheus-cpp-dev prometheus-cpp-core)
 predastore_find_library(pugixml pugixml.hpp libpugixml-dev pugixml)

@@ -25,7 +25,7 @@ set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/common/base/build_name.c
 set_source_files_properties(
   metadata/raft/log/log_golden_test.cc storage/shard/store/shard_golden_test.cc storage/shard/drives/drive_identity_test.cc
   storage/object/encryption_vectors_test.cc control/cluster/members/golden_replica_test.cc control/cluster/message_golden_test.cc
-  program/node/later_messages_golden_test.cc
+  program/node/later_messages_golden_test.cc transfer/volume/volume_test.cc
   PROPERTIES COMPILE_DEFINITIONS PREDASTORE_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 predastore_group(common)
@@ -77,10 +77,12 @@ predastore_folder(journal COLD USES backup cluster kms meta raft rpc erasure rin
 predastore_group(transfer)
 predastore_folder(events USES access meta outbound s3wire http model telemetry env digest base
                   LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq)
-predastore_folder(copy COLD USES events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
+predastore_folder(volume COLD USES model env base
+                  LINKS Boost::json PkgConfig::ISAL PkgConfig::XXHASH library::highwayhash library::mpack)
+predastore_folder(copy COLD USES volume events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
                   crypto telemetry env digest base
                   LINKS Boost::json library::pugixml)
-predastore_folder(importer COLD USES copy access jobs meta model crypto telemetry env digest base
+predastore_folder(importer COLD USES copy volume access jobs meta model crypto telemetry env digest base
                   LINKS Boost::json PkgConfig::LIBZIP)
 predastore_folder(replication COLD USES copy events access meta s3client s3wire model telemetry env digest base
                   LINKS Boost::json library::pugixml)
