@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
+
 #include "base/host_port.h"
+#include "copy/source/source_lease.h"
 #include "meta/client/requests.h"
 #include "meta/state/records.h"
 #include "outbound/url.h"
@@ -14,9 +17,60 @@ std::string canonical_s3_host(std::string_view host) {
   return host == "localhost" ? "127.0.0.1" : std::string{host};
 }
 
+Result<void> normalize_paths(std::vector<std::string>& paths) {
+  constexpr std::size_t kPathsMax = 1024;
+  if (paths.empty() || paths.size() > kPathsMax)
+    return make_error(ErrorCode::InvalidArgument, "specify 1 to 1024 directories");
+  for (std::string& path : paths) {
+    if (!path.starts_with('/') || path.size() > 1024 || path.find('\0') != std::string::npos)
+      return make_error(ErrorCode::InvalidArgument,
+                        "a directory must be an absolute path of at most 1024 bytes");
+    path = (std::filesystem::path{path} / "").lexically_normal().parent_path();
+  }
+  std::ranges::sort(paths);
+  return {};
+}
+
+// The endpoint has only the common parent of several drives, so that repeating `import start` can
+// add a drive.
+std::string directories_endpoint(const DirectorySpec& spec) {
+  const std::string& first = spec.paths.front();
+  if (spec.paths.size() == 1) return spec.node + ":" + first;
+  const std::string common{first.begin(), std::ranges::mismatch(first, spec.paths.back()).in1};
+  return spec.node + ":" + common.substr(0, common.rfind('/')) + "/*";
+}
+
+Task<Result<void>> validate_directories(ControlContext context, SourceSpec* source) {
+  if (context.sources == nullptr || !context.sources->default_directory_node())
+    co_return make_error(ErrorCode::InvalidArgument, "only an import can read directories");
+  DirectorySpec spec = *source->directories;
+  PREDA_CO_CHECK(normalize_paths(spec.paths));
+  PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));
+  if (state.feature_level < feature::kDirectoryImport)
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("an import from directories requires feature level {}; see "
+                                     "`predastore cluster set --upgrade`",
+                                     static_cast<std::uint32_t>(feature::kDirectoryImport)));
+  for (const NodeRecord& node : state.nodes) {
+    const bool is_default =
+        spec.node.empty() && node.node == context.sources->default_directory_node();
+    if (node.is_departed || (node.name != spec.node && !is_default)) continue;
+    spec.node = node.name;
+    spec.node_id = node.node.value();
+    *source = SourceSpec{.endpoint = directories_endpoint(spec), .directories = spec};
+    co_return Result<void>{};
+  }
+  co_return make_error(
+      ErrorCode::InvalidArgument,
+      fmt::format(
+          "the cluster has no node {:.64}. Name the node that has the directories with --node",
+          spec.node));
+}
+
 }  // namespace
 
 Task<Result<void>> validate_source(ControlContext context, SourceSpec* source) {
+  if (source->directories) co_return co_await validate_directories(context, source);
   PREDA_CO_TRY(const outbound::Url endpoint, outbound::parse_endpoint(source->endpoint));
   source->endpoint = endpoint.origin;
   PREDA_CO_TRY(const auto state, co_await context.meta.cluster_state(context.deadline()));

@@ -24,7 +24,7 @@ struct ControlContext {
   SettingsTarget settings_target() const { return {env, meta, keys, *identities}; }
 };
 
-// Also converts the endpoint to its stored form.
+// Also converts the endpoint to its stored form, and finds the node that has the directories.
 Task<Result<void>> validate_source(ControlContext context, SourceSpec* source);
 // What keeps an existing bucket from being a destination. Empty if nothing does.
 Task<Result<std::string>> describe_contents(ControlContext context, BucketRecord bucket);

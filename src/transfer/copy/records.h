@@ -16,9 +16,10 @@ struct DirectorySpec {
   std::vector<std::string> paths{};  // absolute
   std::string node{};                // its name; empty in a request: the node that receives it
   std::uint64_t node_id = 0;         // set by validate_source()
+  std::optional<std::string> deployment{};  // set at the start; other drives are then rejected
   friend bool operator==(const DirectorySpec&, const DirectorySpec&) = default;
 };
-BOOST_DESCRIBE_STRUCT(DirectorySpec, (), (paths, node, node_id))
+BOOST_DESCRIBE_STRUCT(DirectorySpec, (), (paths, node, node_id, deployment))
 
 struct SourceSpec {
   std::string endpoint{};  // http(s)://HOST[:PORT], or NODE:PATH for directories
@@ -26,8 +27,8 @@ struct SourceSpec {
   std::string access_key_id{};
   std::string secret_access_key{};
   std::string session_token{};
-  std::string ca_pem{};            // empty: the system's CAs
-  bool is_virtual_hosted = false;  // from feature::kImportMarks on
+  std::string ca_pem{};                        // empty: the system's CAs
+  bool is_virtual_hosted = false;              // from feature::kImportMarks on
   std::optional<DirectorySpec> directories{};  // from feature::kDirectoryImport on
   friend bool operator==(const SourceSpec&, const SourceSpec&) = default;
 };

@@ -124,8 +124,8 @@ BOOST_DESCRIBE_STRUCT(ImportSource, (),
 
 struct DirectorySummary {
   std::string node{};
-  std::string endpoint{};  // The name of the source in the list of imports.
-  std::vector<std::string> notes{};  // What loses nothing, such as a missing drive.
+  std::string endpoint{};              // The name of the source in the list of imports.
+  std::vector<std::string> notes{};    // What loses nothing, such as a missing drive.
   std::vector<std::string> omitted{};  // Why entries outside of all buckets are not imported.
 };
 BOOST_DESCRIBE_STRUCT(DirectorySummary, (), (node, endpoint, notes, omitted))
@@ -197,9 +197,10 @@ BOOST_DESCRIBE_STRUCT(ImportCounts, (),
 struct ImportScanPage {
   ImportCounts counts{};  // Of this page.
   std::vector<ImportDifference> findings{};
-  std::optional<std::string> next_token{};  // Absent on the last page.
+  std::optional<std::string> next_token{};   // Absent on the last page.
+  std::optional<std::uint64_t> leftovers{};  // Versions that most of MinIO's drives lack.
 };
-BOOST_DESCRIBE_STRUCT(ImportScanPage, (), (counts, findings, next_token))
+BOOST_DESCRIBE_STRUCT(ImportScanPage, (), (counts, findings, next_token, leftovers))
 
 struct ImportSpace {
   std::uint64_t free_bytes = 0;  // On all drives, below the level at which they reject writes.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <system_error>
@@ -11,6 +12,7 @@
 #include "base/text.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/import/import_commands.h"
+#include "cli/import/source_options.h"
 #include "cli/table.h"
 #include "importer/iam/zip_archive.h"
 
@@ -89,9 +91,19 @@ void print_iam_report(const api::IamImportReport& report) {
   if (report.dry_run) fmt::print("\nThis was a dry run: nothing was changed.\n");
 }
 
-int run_iam_import(const ClusterChoice& cluster, const std::string& file, api::ImportIam request) {
-  PREDA_TRY_EXIT(kExitUsage, const auto archive, load_iam_archive(file));
-  request.archive = to_base64(as_bytes(archive));
+int run_iam_import(const ClusterChoice& cluster, const api::ImportDirectories& given,
+                   api::ImportIam request) {
+  std::error_code ignored;
+  if (given.paths.size() > 1 || !given.node.empty() ||
+      std::filesystem::is_directory(given.paths.front(), ignored)) {
+    ImportClient client{cluster};
+    const auto located = locate_directories(client, given.paths, given.node);
+    if (!located) return exit_code_for(located.error());
+    request.directories = *located;
+  } else {
+    PREDA_TRY_EXIT(kExitUsage, const auto archive, load_iam_archive(given.paths.front()));
+    request.archive = to_base64(as_bytes(archive));
+  }
   const auto reply = call_cluster(cluster, api::kImportIam, {}, request);
   const int code = reply.print(cluster, print_iam_report);
   return code == kExitOk && !reply.body.complete ? kExitFailed : code;
@@ -102,8 +114,12 @@ int run_iam_import(const ClusterChoice& cluster, const std::string& file, api::I
 void add_import_iam(Command& group) {
   ClusterCommand iam{group, "iam", "Import MinIO's users, groups, service accounts and policies"};
   auto& request = iam.state<api::ImportIam>();
-  iam.runs(run_iam_import, iam.argument("FILE", "ZIP archive from `mc admin cluster iam export`"),
-           request);
+  auto& given = iam.state<api::ImportDirectories>();
+  iam.runs(run_iam_import, given, request);
+  iam.option("FILE", given.paths,
+             "ZIP archive from `mc admin cluster iam export`, or the directories of MinIO's drives")
+      .required();
+  add_directory_node(iam, given.node);
   iam.option("--root-user", request.root_user,
              "Import the service accounts of MinIO's root user, which has this name");
   iam.flag("--dry-run", request.dry_run, "Print the result without changing anything");
@@ -113,6 +129,7 @@ void add_import_iam(Command& group) {
       "incomplete or in conflict.\n\n"
       "EXAMPLES\n"
       "    predastore import iam old-iam-info.zip --dry-run\n"
+      "    predastore import iam /mnt/minio1 /mnt/minio2\n"
       "    predastore import iam old-iam-info.zip --root-user minioadmin");
 }
 

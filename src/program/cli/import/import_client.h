@@ -44,6 +44,8 @@ class ImportClient {
   // The imports of `buckets`, or all if none is named. Fails for a bucket without an import.
   CommandResult<api::ImportList> list_imports(const std::vector<std::string>& buckets);
 
+  // The node of the configuration in use. Empty before the first call.
+  std::string node_name() const { return config_ ? config_->node_name : std::string{}; }
   bool is_json() const { return cluster_.is_json(); }
   Instant now() { return host_.environment().clock.now(); }
   // Sleeps between two polls. A short wait polls often, so that the command ends promptly.

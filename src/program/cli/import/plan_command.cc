@@ -37,9 +37,11 @@ struct ImportPlan {
   bool can_start = false;
   std::vector<std::string> notes{};
   std::optional<std::string> error{};  // the plan is incomplete
+  std::vector<std::string> omitted{};  // see api::DirectorySummary
 };
 BOOST_DESCRIBE_STRUCT(ImportPlan, (),
-                      (buckets, total, needed_bytes, free_bytes, fits, can_start, notes, error))
+                      (buckets, total, needed_bytes, free_bytes, fits, can_start, notes, error,
+                       omitted))
 
 namespace {
 
@@ -56,11 +58,22 @@ void add_import_counts(api::ImportCounts& sum, const api::ImportCounts& counts) 
 
 class ImportPlanner {
  public:
-  ImportPlanner(ImportClient& client, api::ImportSource source, bool is_quick)
+  ImportPlanner(ImportClient& client, const NamedSource& named, bool is_quick)
       : client_(client),
-        source_(std::move(source)),
-        is_quick_(is_quick),
-        findings_(client_.is_json(), "findings") {}
+        source_(named.source),
+        is_quick_(is_quick && !source_.directories),
+        findings_(client_.is_json(), "findings") {
+    plan_.omitted = named.omitted;
+  }
+
+  // Prints only the losses, to standard error.
+  CommandResult<ImportPlan> check(std::vector<BucketMapping> named) {
+    is_check_ = true;
+    const CommandResult<void> examined = examine_source(std::move(named));
+    progress_.clear();
+    if (!examined) return examined.error();
+    return plan_;
+  }
 
   CommandResult<ImportPlan> run(std::vector<BucketMapping> named) {
     const CommandResult<void> examined = examine_source(std::move(named));
@@ -98,12 +111,14 @@ class ImportPlanner {
     PlannedBucket& planned = plan_.buckets.emplace_back(
         PlannedBucket{mapping.bucket, mapping.source_bucket, check.destination, check.errors,
                       check.settings, check.quota_bytes, check.source_readable});
-    for (const api::ImportSettingNote& note : check.settings)
+    for (const api::ImportSettingNote& note : check.settings) {
+      if (is_check_ && !note.lost) continue;
       print_line({mapping.bucket,
                   "setting",
                   note.setting,
                   {},
                   (note.lost ? "not kept: " : "") + note.detail});
+    }
     if (!check.source_readable) return {};
     PREDA_CHECK(scan_bucket(planned));
     if (!check.quota_bytes && check.source_quota_bytes)
@@ -127,9 +142,13 @@ class ImportPlanner {
       add_import_counts(plan_.total, page.counts);
       for (const api::ImportDifference& finding : page.findings) {
         progress_.clear();
-        findings_.add(finding);
+        if (is_check_)
+          print_line(finding);
+        else
+          findings_.add(finding);
         has_printed_ = true;
       }
+      leftovers_ += page.leftovers.value_or(0);
       if (!page.next_token) return {};
       request.token = *page.next_token;
     }
@@ -146,9 +165,9 @@ class ImportPlanner {
 
   // In JSON, the notes about settings are members of their bucket.
   void print_line(const api::ImportDifference& note) {
-    if (client_.is_json()) return;
+    if (client_.is_json() && !is_check_) return;
     progress_.clear();
-    fmt::print("{}", difference_line(note));
+    fmt::print(is_check_ ? stderr : stdout, "{}", difference_line(note));
     has_printed_ = true;
   }
 
@@ -165,7 +184,11 @@ class ImportPlanner {
       notes.emplace_back(
           "--quick read only the listings. It did not check whether each version is readable, "
           "uses SSE-C, needs a master key, or has metadata that cannot be kept.");
-    if (is_minio_) notes.emplace_back(kUnlistedKeysNote);
+    if (leftovers_ > 0)
+      notes.push_back(fmt::format(
+          "Left out {} that most drives lack, as after a delete that a drive has missed.",
+          counted(leftovers_, "version")));
+    if (is_minio_ && !source_.directories) notes.emplace_back(kUnlistedKeysNote);
     if (is_minio_ && !has_minio_profile_)
       notes.emplace_back(
           "Applications may rely on MinIO's defaults, such as any region and CORS for all origins. "
@@ -178,6 +201,8 @@ class ImportPlanner {
   DifferencePrinter findings_;
   ProgressLine progress_;
   ImportPlan plan_;
+  std::uint64_t leftovers_ = 0;
+  bool is_check_ = false;
   bool is_minio_ = false;
   bool has_minio_profile_ = false;
   bool has_printed_ = false;
@@ -213,9 +238,12 @@ void print_import_plan(const ImportPlan& plan) {
 }
 
 // Empty if the import can start and fits.
-std::vector<std::string> import_obstacles(const ImportPlan& plan) {
+std::vector<std::string> import_obstacles(const ImportPlan& plan, bool accepts_losses) {
   std::vector<std::string> obstacles;
+  std::uint64_t losses =
+      plan.total.skipped + plan.total.failed + plan.total.losses + plan.omitted.size();
   for (const PlannedBucket& bucket : plan.buckets) {
+    for (const api::ImportSettingNote& note : bucket.settings) losses += note.lost ? 1 : 0;
     obstacles.insert(obstacles.end(), bucket.errors.begin(), bucket.errors.end());
     if (bucket.exceeds_quota())
       obstacles.push_back(fmt::format(
@@ -227,19 +255,23 @@ std::vector<std::string> import_obstacles(const ImportPlan& plan) {
     obstacles.push_back(fmt::format(
         "the import does not fit: it needs {} more space. Add drives, or import fewer buckets",
         size_text(plan.needed_bytes - plan.free_bytes)));
+  if (losses == 0 || accepts_losses) return obstacles;
+  obstacles.insert(obstacles.end(), plan.omitted.begin(), plan.omitted.end());
+  obstacles.push_back(fmt::format(
+      "{} cannot be kept. Fix the causes, or run `predastore import start` with --accept-losses",
+      counted(losses, "listed item")));
   return obstacles;
 }
 
 CommandResult<void> import_plan(ImportClient& client, const SourceOptions& arguments,
                                 bool is_quick) {
-  PREDA_TRY(std::vector<BucketMapping> named, parse_bucket_mappings(arguments.buckets));
-  PREDA_TRY(api::ImportSource source, load_import_source(arguments));
-  ImportPlanner planner{client, std::move(source), is_quick};
-  PREDA_TRY(const ImportPlan plan, planner.run(std::move(named)));
+  PREDA_TRY(const NamedSource named, load_named_source(client, arguments));
+  ImportPlanner planner{client, named, is_quick};
+  PREDA_TRY(const ImportPlan plan, planner.run(named.buckets));
   const bool is_table = !client.is_json();
   if (is_table && std::ranges::any_of(plan.buckets, &PlannedBucket::source_readable))
     print_import_plan(plan);
-  const std::vector<std::string> obstacles = import_obstacles(plan);
+  const std::vector<std::string> obstacles = import_obstacles(plan, !named.source.directories);
   if (!obstacles.empty()) return errors_of_buckets("the import would fail", obstacles);
   if (is_table && plan.buckets.empty())
     fmt::print("All buckets of the source have been imported.\n");
@@ -250,10 +282,19 @@ CommandResult<void> import_plan(ImportClient& client, const SourceOptions& argum
 
 }  // namespace
 
+CommandResult<void> check_directory_import(ImportClient& client, const NamedSource& named,
+                                           bool accepts_losses) {
+  ImportPlanner planner{client, named, false};
+  PREDA_TRY(const ImportPlan plan, planner.check(named.buckets));
+  const std::vector<std::string> obstacles = import_obstacles(plan, accepts_losses);
+  if (obstacles.empty()) return {};
+  return errors_of_buckets("no import was started", obstacles);
+}
+
 void add_import_plan(Command& group) {
   ImportCommand plan{group, "plan", "Report the size of an import, and what it cannot keep"};
   auto& source = plan.state<SourceOptions>();
-  add_source_options(plan, source);
+  add_import_source_options(plan, source);
   plan.runs(import_plan, source,
             plan.flag("--quick", "Read only the listings, and not the headers of every version"));
   plan.footer("Changes nothing. Exits with 1 if the import could not start or does not fit.");

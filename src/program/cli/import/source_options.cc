@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "base/text.h"
@@ -42,12 +43,19 @@ CommandResult<void> check_local_names(const std::vector<BucketMapping>& mappings
   return {};
 }
 
+// HOST:PORT and HOST/BUCKET are mistyped URLs, unless such a directory exists.
+bool names_directory(const std::string& word) {
+  std::error_code ignored;
+  return word.starts_with('/') || word.starts_with('.') ||
+         std::filesystem::is_directory(word, ignored);
+}
+
 }  // namespace
 
-void add_source_options(Command& command, SourceOptions& options, const char* bucket_help) {
+void add_source_options(Command& command, SourceOptions& options, const char* bucket_help,
+                        const char* url_help) {
   api::ImportSource& source = options.source;
-  command.option("URL", source.endpoint, "S3 endpoint of the source, which all nodes must reach")
-      .required();
+  command.option("URL", source.endpoint, url_help).required();
   command.option("BUCKET", options.buckets, bucket_help);
   command.option("--access-key", source.access_key_id,
                  "Use this access key id (default: PREDASTORE_SOURCE_ACCESS_KEY)");
@@ -59,6 +67,57 @@ void add_source_options(Command& command, SourceOptions& options, const char* bu
                "Address buckets as BUCKET.HOST instead of HOST/BUCKET");
   command.option("--source-ca", options.ca_file,
                  "Trust the CAs in this PEM file (default: those of the nodes' system)");
+}
+
+void add_import_source_options(Command& command, SourceOptions& options) {
+  add_source_options(command, options,
+                     "Further drives (paths with a slash), and source buckets, as BUCKET or "
+                     "BUCKET=LOCAL_NAME (default: all)",
+                     "S3 endpoint of the source, or a directory: a MinIO drive, or a tree whose "
+                     "subdirectories become buckets");
+  add_directory_node(command, options.node);
+}
+
+void add_directory_node(Command& command, std::string& node) {
+  command.option("--node", node,
+                 "Read the directories on this node (default: that of the configuration)");
+}
+
+CommandResult<api::ImportDirectories> locate_directories(ImportClient& client,
+                                                         const std::vector<std::string>& paths,
+                                                         const std::string& node) {
+  PREDA_CHECK(client.call(api::kListImports));
+  api::ImportDirectories directories{{}, node.empty() ? client.node_name() : node};
+  std::error_code ignored;  // the server rejects the empty result
+  for (const std::string& path : paths)
+    directories.paths.push_back(std::filesystem::absolute(path, ignored));
+  return directories;
+}
+
+CommandResult<NamedSource> load_named_source(ImportClient& client, const SourceOptions& arguments) {
+  NamedSource named;
+  if (!names_directory(arguments.source.endpoint)) {
+    if (!arguments.node.empty()) return CommandError{kExitUsage, "--node needs a directory"};
+    PREDA_TRY(named.buckets, parse_bucket_mappings(arguments.buckets));
+    PREDA_TRY(named.source, load_import_source(arguments));
+    return named;
+  }
+  std::vector<std::string> paths{arguments.source.endpoint};
+  std::vector<std::string> buckets;
+  for (const std::string& word : arguments.buckets) {
+    const bool is_drive =
+        word.find('/') != std::string::npos || names_directory(word + "/.minio.sys");
+    (is_drive ? paths : buckets).push_back(word);
+  }
+  PREDA_TRY(named.buckets, parse_bucket_mappings(buckets));
+  PREDA_TRY(api::ImportDirectories directories, locate_directories(client, paths, arguments.node));
+  PREDA_TRY(const auto summary, client.call(api::kInspectDirectories, {}, directories));
+  directories.node = summary.node;
+  named.source = {.endpoint = summary.endpoint, .directories = std::move(directories)};
+  if (named.buckets.empty()) named.omitted = summary.omitted;
+  for (const std::string& note : summary.notes)
+    fmt::print(stderr, "warning: {}\n", printable(note));
+  return named;
 }
 
 CommandResult<api::ImportSource> load_import_source(const SourceOptions& arguments) {
@@ -153,6 +212,10 @@ CommandResult<BucketSelection> select_source_buckets(ImportClient& client,
                                                      const api::ImportList& known) {
   if (!named.empty()) return BucketSelection{std::move(named), {}};
   PREDA_TRY(const api::SourceBucketList listed, client.call(api::kListSourceBuckets, {}, source));
+  if (listed.buckets.empty() && source.directories)
+    return CommandError{kExitFailed, fmt::format("{} has no buckets. To import a directory as one "
+                                                 "bucket, specify its parent and then its name",
+                                                 printable(source.endpoint))};
   if (listed.buckets.empty())
     return CommandError{kExitFailed,
                         fmt::format("{} lists no buckets for this access key. Check the key's "

@@ -15,6 +15,7 @@ struct ImportArguments : SourceOptions {
   std::string keys_file;
   bool ignores_etags = false;
   bool follows_emptied = false;
+  bool accepts_losses = false;
   bool waits = false;
 };
 
@@ -105,16 +106,16 @@ CommandResult<std::vector<std::string>> start_imports(
 }
 
 CommandResult<void> import_start(ImportClient& client, const ImportArguments& arguments) {
-  PREDA_TRY(std::vector<BucketMapping> named, parse_bucket_mappings(arguments.buckets));
   const api::ImportLimits& limits = arguments.limits;
   if (arguments.keys_file == "-" && arguments.secret_key_file == "-")
     return CommandError{kExitUsage, "--keys and --secret-key-file cannot both be standard input"};
-  PREDA_TRY(const api::ImportSource source, load_import_source(arguments));
+  PREDA_TRY(const NamedSource named, load_named_source(client, arguments));
+  const api::ImportSource& source = named.source;
   PREDA_TRY(const UnlistedKeys keys, load_unlisted_keys(arguments));
 
   PREDA_TRY(api::ImportList before, client.call(api::kListImports));
   PREDA_TRY(const BucketSelection selection,
-            select_source_buckets(client, std::move(named), source, before));
+            select_source_buckets(client, named.buckets, source, before));
   if (!selection.finished.empty())
     fmt::print(stderr, "Passing over {}, whose import has finished.\n",
                buckets_text(selection.finished));
@@ -125,10 +126,12 @@ CommandResult<void> import_start(ImportClient& client, const ImportArguments& ar
   }
   PREDA_CHECK(check_buckets_of_keys(client, source, selection.mappings, keys));
   auto requests = import_requests(arguments, source, selection.mappings, keys);
-  if (arguments.buckets.empty() && before.supports_all_buckets) {
+  if (named.buckets.empty() && before.supports_all_buckets) {
     for (api::ImportRequest& request : requests) request.all_buckets = true;
   }
-  PREDA_CHECK(check_import_requests(client, requests, !arguments.keys_file.empty()));
+  PREDA_CHECK(source.directories
+                  ? check_directory_import(client, named, arguments.accepts_losses)
+                  : check_import_requests(client, requests, !arguments.keys_file.empty()));
   if (limits.bytes_per_second || limits.requests_per_node) {
     PREDA_TRY(const api::ImportList changed, client.call(api::kSetImportLimits, {}, limits));
     before.limits = changed.limits;
@@ -158,7 +161,7 @@ void add_import_start(Command& group) {
   ImportCommand start{group, "start", "Copy buckets with all versions, and keep catching up"};
   auto& given = start.state<ImportArguments>();
   start.runs(import_start, given);
-  add_source_options(start, given);
+  add_import_source_options(start, given);
   add_import_limits(start, given.limits);
   start.option("--keys", given.keys_file,
                "Also import the keys in this file, which the source does not list. Each line "
@@ -167,6 +170,8 @@ void add_import_start(Command& group) {
              "Accept data whose MD5 digest differs from the source's ETag");
   start.flag("--follow-emptied", given.follows_emptied,
              "Let `import finish` remove any number of versions that the source has deleted");
+  start.flag("--accept-losses", given.accepts_losses,
+             "Import directories even if some versions or settings cannot be kept");
   add_import_wait(start, given.waits);
   start.footer(
       "Creates missing buckets; existing ones must be empty. Until `import finish`, clients can\n"

@@ -1,3 +1,4 @@
+#include "copy/directory/directory_access.h"
 #include "copy/source/source_lease.h"
 #include "features/features.h"
 #include "features/import/routes.h"
@@ -6,15 +7,20 @@
 namespace predastore::features {
 
 void attach_import(Registry& registry, const Host& host, Shared& shared) {
-  const auto store_of = [&host, &shared](const LoopParts& loop) {
+  auto& directories = registry.create<copy::DirectoryAccess>(host.options.config.node_id,
+                                                             private_paths(host.options));
+  const auto store_of = [&host, &shared, &directories](const LoopParts& loop) {
     return copy::LocalStore{
         loop.env,           loop.objects,          loop.meta,
-        shared.key_service, host.options.has_room, copy::make_pull_runner(importer::select_task)};
+        shared.key_service, host.options.has_room, copy::make_pull_runner(importer::select_task),
+        &directories};
   };
   auto& store = registry.create<importer::ImportStore>(host.meta);
-  auto& worker = registry.create<copy::Worker>(store_of(host), "import-worker", [&host, &store] {
-    return store.disable_legacy_removals(host.env.clock.now() + 2s);
-  });
+  auto& worker =
+      registry.create<copy::Worker>(store_of(host), "import-worker", [&host, &store, &directories] {
+        directories.sweep();
+        return store.disable_legacy_removals(host.env.clock.now() + 2s);
+      });
   auto& sources = registry.create<copy::SourceLeases>(host.env);
   auto& context = registry.create<copy::ControlContext>(host.env, host.meta, shared.key_service,
                                                         &host.identities, &sources);
@@ -29,6 +35,7 @@ void attach_import(Registry& registry, const Host& host, Shared& shared) {
     registry.routes(rows, context);
   registry.health({"imports", std::bind_front(check_imports, context)});
   registry.on_loop([&worker, store_of](LoopParts loop) { return worker.add_loop(store_of(loop)); });
+  sources.allow_directories(workers.self, job.relay());
   registry.on(Event::draining, [&sources] { sources.stop(); });
 }
 

@@ -44,8 +44,17 @@ Task<Result<api::IamImportReport>> import_iam_archive(const ImportCall& call,
   std::optional<std::string> archive = from_base64(request.archive);
   if (!archive) co_return make_error(ErrorCode::InvalidArgument, "archive is not valid base64");
   importer::IamImportOptions options{request.root_user, request.dry_run};
-  auto report = co_await importer::import_iam(call.env, &call.identities, *std::move(archive),
-                                              std::move(options));
+  Result<importer::IamReport> report =
+      make_error(ErrorCode::InvalidArgument, "\"archive\" excludes \"directories\"");
+  if (!request.directories) {
+    report =
+        co_await importer::import_iam(call.env, &call.identities, *std::move(archive), options);
+  } else if (archive->empty()) {
+    const copy::DirectorySpec drives{request.directories->paths, request.directories->node};
+    report = co_await importer::import_iam(import_context(call), &call.identities, drives, options);
+    // With 503, clients would blame the cluster for a failure of the source.
+    if (!report && report.error().code == ErrorCode::Io) report.error().code = ErrorCode::Conflict;
+  }
   if (!report) co_return admin::with_admin_error(std::move(report)).error();
   const auto created =
       std::ranges::count(report->items, importer::IamOutcome::created, &importer::IamItem::outcome);
@@ -58,13 +67,13 @@ Task<Result<api::IamImportReport>> import_iam_archive(const ImportCall& call,
 
 ImportRoutes import_iam_routes() {
   static constexpr std::array kRoutes{
-      route<import_iam_archive>(
-          api::kImportIam, Audience::operators, "predastore:ImportIam",
-          "Import the users, groups, service accounts and policies of a MinIO IAM export. Existing "
-          "identities are never changed.",
-          {.feature = feature::kImport,
-           .body_bytes_max = importer::kArchiveMaxBytes / 3 * 4 + 4096,
-           .sessions = Sessions::never}),
+      route<import_iam_archive>(api::kImportIam, Audience::operators, "predastore:ImportIam",
+                                "Import the users, groups, service accounts and policies of a "
+                                "MinIO IAM export or of its drives. Existing "
+                                "identities are never changed.",
+                                {.feature = feature::kImport,
+                                 .body_bytes_max = importer::kArchiveMaxBytes / 3 * 4 + 4096,
+                                 .sessions = Sessions::never}),
   };
   return kRoutes;
 }

@@ -2,6 +2,7 @@
 
 #include "admin/api/imports.h"
 #include "copy/control.h"
+#include "features/options.h"
 #include "features/registry.h"
 #include "importer/control/import_control.h"
 
@@ -15,6 +16,9 @@ ImportRoutes import_iam_routes();
 ImportRoutes import_source_routes();
 
 copy::ControlContext import_context(const ImportCall& call);
+
+// The node's own files and directories, which no import may read.
+std::vector<std::string> private_paths(const Options& options);
 
 // Omits the spec, which has the credentials.
 api::BucketImport import_body(const importer::BucketImport& import);

@@ -50,6 +50,15 @@ Task<Result<Response>> list_importable_buckets(const ImportCall& call, api::Impo
   co_return import_response(api::SourceBucketList{*std::move(buckets)});
 }
 
+Task<Result<Response>> inspect_directories(const ImportCall& call, api::ImportDirectories named) {
+  copy::SourceSpec spec{.directories = copy::DirectorySpec{named.paths, named.node}};
+  auto found = co_await importer::query_directories(import_context(call), &spec,
+                                                    copy::DirectoryQuery::overview);
+  if (!found) co_return import_failure(std::move(found).error());
+  co_return import_response(
+      api::DirectorySummary{spec.directories->node, spec.endpoint, found->notes, found->omitted});
+}
+
 Task<Result<Response>> list_import_source_buckets(const ImportCall& call) {
   PREDA_CO_TRY(const auto import,
                co_await importer::require_running_import(import_context(call), call.parameters[0]));
@@ -121,6 +130,8 @@ Task<Result<Response>> start_bucket_import(const ImportCall& call, api::ImportRe
 }  // namespace
 
 copy::SourceSpec import_source_spec(const api::ImportSource& source) {
+  if (const auto& named = source.directories)
+    return {.directories = copy::DirectorySpec{named->paths, named->node}};
   return {source.endpoint,
           source.region,
           source.access_key_id,
@@ -131,7 +142,8 @@ copy::SourceSpec import_source_spec(const api::ImportSource& source) {
 }
 
 ImportRoutes import_source_routes() {
-  // They make the nodes connect to any address, and an import copies the source's bucket policy.
+  // They make the nodes connect to any address or read any directory, and an import copies the
+  // source's bucket policy.
   constexpr RouteOptions kStart{.feature = feature::kImport,
                                 .body_bytes_max = std::size_t{4} << 20,
                                 .sessions = Sessions::never};
@@ -143,6 +155,9 @@ ImportRoutes import_source_routes() {
       route<list_importable_buckets>(api::kListSourceBuckets, Audience::operators,
                                      "predastore:PlanImport", "List the buckets of a source.",
                                      kPlan),
+      route<inspect_directories>(api::kInspectDirectories, Audience::operators,
+                                 "predastore:PlanImport",
+                                 "Check the directories of an import on their node.", kPlan),
       route<check_bucket_import>(api::kCheckImport, Audience::operators, "predastore:PlanImport",
                                  "Check whether the import of a bucket can start.", kPlan),
       route<scan_bucket_import>(api::kScanImport, Audience::operators, "predastore:PlanImport",

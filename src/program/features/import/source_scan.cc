@@ -133,6 +133,8 @@ class PageScan {
     std::optional<api::ImportDifference> finding;
     if (const Result<void> importable = copy::check_importable(*version); !importable)
       finding = scan_finding(kSkippedFinding, *version, importable.error().detail);
+    if (!finding && !version->losses.empty())
+      finding = scan_finding(kLoss, *version, version->losses);
     if (finding || version->is_delete_marker || request_.quick) co_return finding;
     auto details = co_await lease_.source().describe(bucket_, *version);
     if (!details) {
@@ -175,6 +177,7 @@ class PageScan {
 
   api::ImportScanPage summarize() {
     api::ImportScanPage page;
+    if (listing_.leftovers > 0) page.leftovers = listing_.leftovers;
     std::size_t index = first_;
     for (std::size_t bytes = 0; index < next_ && bytes < kScanFindingsMaxBytes; ++index) {
       const std::size_t known = page.findings.size();
@@ -241,7 +244,12 @@ class PageScan {
 
 Task<Result<api::ImportScanPage>> scan_source(copy::ControlContext context,
                                               api::ImportScanRequest request) {
-  PREDA_CO_TRY(const auto lease, context.sources->acquire(import_source_spec(request.source)));
+  copy::SourceSpec spec = import_source_spec(request.source);
+  if (spec.directories) {
+    PREDA_CO_CHECK(co_await copy::validate_source(context, &spec));
+  }
+  PREDA_CO_TRY(const auto lease, context.sources->acquire(std::move(spec)));
+  request.quick = request.quick || lease->source().is_directory();
   PageScan scan{context, *lease, request};
   co_return co_await scan.run();
 }

@@ -28,6 +28,7 @@ struct LocalStore {
   kms::KeyService* keys = nullptr;
   std::function<bool()> has_room{};  // for more metadata; may be empty
   std::shared_ptr<TaskRunner> runner{};
+  DirectoryAccess* directories = nullptr;  // only of an import
 };
 
 inline constexpr Duration kOrderLease = 15s;

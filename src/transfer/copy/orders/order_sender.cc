@@ -74,6 +74,8 @@ Task<Result<NodeId>> OrderSender::reserve(Caller* caller, const Order* order) {
   const auto marks = [](const VersionTask& task) { return task.action == Action::mark; };
   if (!can_all_nodes_mark_ && std::ranges::any_of(order->tasks, marks))
     request.required = parts_.self;
+  if (const auto& directories = order->context.source.directories)
+    request.required = NodeId{directories->node_id};
   request.avoids = [this, order](NodeId node) {
     return routes_.avoids(order->context.source, node);
   };
@@ -88,6 +90,9 @@ Task<Result<OrderStatus>> OrderSender::run(Caller* caller, NodeId node, const Or
     pool_of(*order).release(node, !status && !caller->is_cancelled);
     if (caller->is_cancelled) co_return caller_cancelled();
     if (status) co_return status;
+    if (const auto& directories = order->context.source.directories)
+      co_return OrderStatus{.abort_reason =
+                                directory_node_error(*directories, status.error()).detail};
     if (order->context.is_standby)
       co_return OrderStatus{.abort_reason = "failed to run an order on node " +
                                             telemetry::node_name(node) + ": " +

@@ -23,6 +23,12 @@ std::string route_probe() {
 
 }  // namespace
 
+Error directory_node_error(const DirectorySpec& directories, const Error& error) {
+  return make_error(ErrorCode::Unavailable,
+                    "node " + directories.node +
+                        " has the directories, but is unavailable: " + error.to_string());
+}
+
 bool SourceRoutes::avoids(const SourceSpec& source, NodeId node) {
   return route(source, node).unreachable && choose_other(source, node);
 }
@@ -33,6 +39,7 @@ void SourceRoutes::note_progress(const SourceSpec& source, NodeId node) {
 
 // The other node goes first, so that the end of an outage does not look like a missing route.
 Task<void> SourceRoutes::check(const SourceSpec& source, NodeId node, const bool* is_cancelled) {
+  if (source.directories) co_return;
   if (route(source, node).unreachable || env_.clock.now() < route(source, node).check_due)
     co_return;
   route(source, node).check_due = env_.clock.now() + 2 * kRouteProbeTimeout;
@@ -74,6 +81,12 @@ Task<void> SourceRoutes::recheck() {
 }
 
 Task<Result<std::string>> SourceRoutes::send(const Call& call) {
+  if (const auto& directories = call.source.directories) {
+    const NodeId node{directories->node_id};
+    Result<std::string> reply = co_await send_from(node, call);
+    if (reply || reply.error().code == ErrorCode::Cancelled) co_return reply;
+    co_return directory_node_error(*directories, reply.error());
+  }
   PREDA_CO_TRY(std::string response, co_await send_from_other(self_, call));
   co_await check(call.source, self_, call.is_cancelled);
   co_return response;

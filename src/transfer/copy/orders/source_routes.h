@@ -11,8 +11,11 @@
 
 namespace predastore::copy {
 
+// For a failed call to the node that has the directories.
+Error directory_node_error(const DirectorySpec& directories, const Error& error);
+
 // Finds the nodes that cannot reach a source while another node can, and forwards the leader's
-// requests if it is one of them. Used on the leader's home loop.
+// requests if it is one of them. Requests for directories go to their node. Used on the home loop.
 class SourceRoutes final : public Relay {
  public:
   using Poll = std::function<Task<Result<OrderStatus>>(NodeId node, OrderRequest request)>;

@@ -157,7 +157,7 @@ class LoopWorker {
 
   Result<std::shared_ptr<Source>> source_for(const OrderContext& context, bool is_forwarding) {
     const std::size_t lane = is_forwarding ? kOrderLanes : context.lane();
-    SourceOptions options;
+    SourceOptions options{.directories = store_.directories};
     if (!is_forwarding) options.connections_max = limits_.requests_max;
     if (context.is_urgent) options.connections_max *= WorkerLimits::kSmallPerRequest;
     for (const OpenSource& open : sources_) {

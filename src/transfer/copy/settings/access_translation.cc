@@ -270,7 +270,7 @@ class AccessSettingsTranslator {
 
 void translate_access_settings(SettingsTranslation& translation) {
   AccessSettingsTranslator translator{translation};
-  if (translation.is_minio)
+  if (translation.is_minio || translation.is_directory)
     translator.translate_minio();
   else
     translator.translate_other();

@@ -75,6 +75,7 @@ Task<Result<void>> fetch_setting_responses(Source* source, Environment env,
   PREDA_CO_CHECK(co_await requests.join());
 
   translation->is_minio = source->is_minio();
+  translation->is_directory = source->is_directory();
   const auto skipped = translation->is_minio ? SettingSources::others : SettingSources::minio;
   for (const SettingRequest& request : kSettingRequests) {
     if (request.sources != skipped)

@@ -83,6 +83,21 @@ void keep_source_rules(SettingsTranslation& translation, const std::vector<event
 
 }  // namespace
 
+void preview_notification_rules(SettingsTranslation& translation,
+                                const std::set<std::string>& targets) {
+  std::vector<events::Rule> kept;
+  for (events::Rule& rule : parse_source_rules(translation)) {
+    if (targets.contains(rule.target))
+      kept.push_back(std::move(rule));
+    else
+      translation.lose(
+          kNotificationSetting,
+          fmt::format("the rule for {:?} has no target. Declare it with MINIO_NOTIFY_* variables",
+                      rule.arn));
+  }
+  keep_source_rules(translation, kept);
+}
+
 Task<Result<void>> translate_notification_rules(meta::Client* metadata,
                                                 SettingsTranslation* translation,
                                                 Instant deadline) {

@@ -28,6 +28,7 @@ struct SettingsTranslation {
   std::string owner{};                             // as in BucketRecord
   access::AccessStatePtr identities{};
   SourceSettings result{};
+  bool is_directory = false;  // it has no ACLs and no public access block, even without MinIO
 
   // Null if the source has no such setting.
   const std::string* response(const std::string& setting) const;
@@ -49,6 +50,9 @@ Result<void> translate_versioning(SettingsTranslation& translation);
 // Keeps the notification rules whose targets the bucket may use, and reports the others.
 Task<Result<void>> translate_notification_rules(meta::Client* metadata,
                                                 SettingsTranslation* translation, Instant deadline);
+// The same for a cluster that will have these targets.
+void preview_notification_rules(SettingsTranslation& translation,
+                                const std::set<std::string>& targets);
 // Replaces a master key of the default encryption that does not exist here, and reports it.
 Task<Result<void>> resolve_default_master_key(kms::KeyService* keys,
                                               SettingsTranslation* translation, Instant deadline);

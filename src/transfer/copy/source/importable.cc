@@ -24,6 +24,7 @@ Result<void> check_importable(const SourceVersion& version) {
   const auto unsupported = [](std::string reason) {
     return make_error(ErrorCode::Unsupported, std::move(reason));
   };
+  if (!version.obstacle.empty()) return unsupported(version.obstacle);
   if (version.key.empty() || version.key.size() > kKeyMaxBytes || !is_utf8(version.key))
     return unsupported(fmt::format("the key is not 1 to {} bytes of UTF-8", kKeyMaxBytes));
   if (!is_source_identifier(version.version_id, kVersionIdMaxBytes)) {

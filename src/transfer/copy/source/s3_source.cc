@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/parse.h"
+#include "copy/directory/directory_calls.h"
 #include "copy/source/details.h"
 #include "copy/source/documents.h"
 #include "copy/source/part_layout.h"
@@ -546,6 +547,7 @@ Task<Result<bool>> confirm_deleted(Source* source, SourceBucket bucket, SourceVe
 
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,
                                             SourceOptions options) {
+  if (spec.directories) return make_directory_source(env, std::move(spec), options);
   PREDA_TRY(auto requester, s3source::Requester::create(env, std::move(spec), options));
   return std::unique_ptr<Source>(
       std::make_unique<s3source::S3Source>(env.clock, std::move(requester)));

@@ -24,9 +24,11 @@ struct SourceVersion {
   std::string storage_class{};
   bool is_delete_marker = false;
   bool is_restored = false;  // readable even if its storage class is GLACIER or DEEP_ARCHIVE
-  // Orders omit these two.
+  // Orders omit these.
   std::string digest{};       // see s3wire/version_digest.h; only from an origin
   bool is_identical = false;  // the local version has the same digest
+  std::string obstacle{};     // why it cannot be imported; see Source::is_directory()
+  std::string losses{};       // of VersionDetails; likewise
 };
 BOOST_DESCRIBE_STRUCT(SourceVersion, (),
                       (key, version_id, last_modified_ms, etag, size_bytes, storage_class,
@@ -50,6 +52,7 @@ struct ListMarker {
 struct SourcePage {
   std::vector<SourceVersion> versions;  // by key, newest first
   std::optional<ListMarker> next;       // absent only if the source reported the end
+  std::uint64_t leftovers = 0;          // see volume::Key
 };
 
 // What the source reports about a version besides its listing, in the form of ObjectRecord.
@@ -96,7 +99,9 @@ struct PresentVersion {
 // For fetch_setting: MinIO's quota of the bucket, as JSON, from its admin API.
 inline constexpr const char* kMinioQuotaSetting = "minio-quota";
 
-// Reads an S3 service. It sends only GET and HEAD, and follows no redirect to another host. It
+// Reads an S3 service, or directories (directory/directory_calls.h).
+//
+// To a service it sends only GET and HEAD, and follows no redirect to another host. It
 // retries network errors and throttling for a bounded time, and lowers its concurrency while it is
 // throttled. Used on one loop, by any number of coroutines.
 //
@@ -156,11 +161,14 @@ class Source {
   // The same for SeaweedFS. It lists by directory, so a/b precedes a.txt, and it omits keys from a
   // version listing of several pages.
   virtual bool is_seaweedfs() const { return false; }
+  // A listing of directories checks each version, and reports its obstacle and losses.
+  virtual bool is_directory() const { return false; }
   // Makes waiting, running and later calls fail promptly. All must have returned before
   // destruction, and all bodies must have been destroyed.
   virtual void stop() = 0;
 };
 
+class DirectoryAccess;
 class Relay;
 
 // The pointers may be null, and outlive the source.
@@ -169,6 +177,7 @@ struct SourceOptions {
   Duration retry_timeout = 30s;      // of one call
   Relay* relay = nullptr;  // for requests without a streamed body, if this node has no route
   const Instant* held_from = nullptr;  // no response is returned while this time is in the past
+  DirectoryAccess* directories = nullptr;
 };
 // InvalidArgument for an invalid endpoint, CA or key. Opens no connection.
 Result<std::unique_ptr<Source>> make_source(Environment env, SourceSpec spec,

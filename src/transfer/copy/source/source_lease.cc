@@ -18,7 +18,9 @@ Result<std::unique_ptr<SourceLease>> SourceLeases::acquire(SourceSpec spec) {
   if (leases_.size() >= kSourceLeasesMax)
     return make_error(ErrorCode::Unavailable, "the node is checking too many sources; retry later");
   std::string endpoint = spec.endpoint;
-  PREDA_TRY(auto source, make_source(env_, std::move(spec), kLeasedSourceOptions));
+  SourceOptions options = kLeasedSourceOptions;
+  if (spec.directories) options.relay = relay_;
+  PREDA_TRY(auto source, make_source(env_, std::move(spec), options));
   return std::make_unique<SourceLease>(*this, std::move(endpoint), std::move(source));
 }
 

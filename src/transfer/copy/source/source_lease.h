@@ -17,6 +17,13 @@ class SourceLeases {
  public:
   explicit SourceLeases(Environment env) : env_(env) {}
 
+  // Without this call, directories are no valid source. `relay` outlives the leases.
+  void allow_directories(NodeId self, Relay* relay) {
+    self_ = self;
+    relay_ = relay;
+  }
+  std::optional<NodeId> default_directory_node() const { return self_; }
+
   // InvalidArgument for an invalid spec. Unavailable after stop(), or with too many leases.
   Result<std::unique_ptr<SourceLease>> acquire(SourceSpec spec);
   // Interrupts all calls to sources, so that a shutdown does not wait for them.
@@ -26,6 +33,8 @@ class SourceLeases {
   friend class SourceLease;
 
   Environment env_;
+  std::optional<NodeId> self_;
+  Relay* relay_ = nullptr;
   std::set<SourceLease*> leases_;
   bool is_stopped_ = false;
 };

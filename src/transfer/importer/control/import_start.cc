@@ -37,6 +37,12 @@ Result<void> check_spec_limits(const ImportSpec& spec) {
   return {};
 }
 
+// Other drives could otherwise make all imported versions look deleted.
+bool has_same_drives(const copy::SourceSpec& left, const copy::SourceSpec& right) {
+  return !left.directories || !right.directories ||
+         left.directories->deployment == right.directories->deployment;
+}
+
 Task<Result<StartCheck>> check_destination(copy::ControlContext context, std::string name,
                                            const ImportSpec* spec) {
   StartCheck check;
@@ -60,7 +66,8 @@ Task<Result<StartCheck>> check_destination(copy::ControlContext context, std::st
   PREDA_CO_TRY(const auto import, co_await store.find(name, context.deadline()));
   const bool has_same_source = import && import->progress.endpoint == spec->source.endpoint &&
                                import->progress.source_bucket == spec->source_bucket;
-  if (import && import->spec && has_same_source) {
+  if (import && import->spec && has_same_source &&
+      has_same_drives(import->spec->source, spec->source)) {
     check.destination = Destination::importing;
     check.imported_bytes = import->progress.last_pass.value_or(import->progress.pass).bytes;
     co_return check;
@@ -85,6 +92,7 @@ Task<Result<StartCheck>> check_destination(copy::ControlContext context, std::st
 
 // Lists the bucket, and reads one version. One damaged version must not prevent the import.
 Task<Result<void>> probe_source_bucket(copy::Source* source, copy::SourceBucket bucket) {
+  if (source->is_directory()) co_return Result<void>{};
   copy::ListMarker start;
   PREDA_CO_TRY(const copy::SourcePage page, co_await source->list(bucket, std::move(start)));
   Result<void> outcome;
@@ -114,7 +122,13 @@ Task<Result<void>> read_source_bucket(copy::ControlContext context, copy::Source
 
 Task<Result<StartCheck>> run_start_checks(copy::ControlContext context, std::string bucket,
                                           ImportSpec* spec) {
-  PREDA_CO_CHECK(co_await copy::validate_source(context, &spec->source));
+  if (spec->source.directories) {
+    PREDA_CO_TRY(const auto found, co_await query_directories(context, &spec->source,
+                                                              copy::DirectoryQuery::overview));
+    spec->source.directories->deployment = found.deployment;
+  } else {
+    PREDA_CO_CHECK(co_await copy::validate_source(context, &spec->source));
+  }
   if (spec->source.is_virtual_hosted || spec->wants_all_buckets) {
     PREDA_CO_CHECK(co_await require_import_marks(context, "import without it"));
   }
@@ -203,6 +217,17 @@ Task<Result<std::vector<std::string>>> list_source_buckets(copy::ControlContext 
   if (!buckets) co_return lease->failure(std::move(buckets).error());
   std::ranges::sort(*buckets);
   co_return buckets;
+}
+
+Task<Result<copy::DirectoryReply>> query_directories(copy::ControlContext context,
+                                                     copy::SourceSpec* spec,
+                                                     copy::DirectoryQuery query) {
+  PREDA_CO_CHECK(co_await copy::validate_source(context, spec));
+  PREDA_CO_TRY(const auto lease, context.sources->acquire(*spec));
+  const copy::DirectoryCall call{query};
+  auto reply = co_await copy::call_directories(&lease->source(), call);
+  if (!reply) co_return lease->failure(std::move(reply).error());
+  co_return reply;
 }
 
 }  // namespace predastore::importer

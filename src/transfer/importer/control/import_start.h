@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "copy/control.h"
+#include "copy/directory/directory_calls.h"
 #include "copy/settings/bucket_settings.h"
 #include "importer/import_store.h"
 
@@ -42,5 +43,9 @@ Task<Result<BucketImport>> start_import(copy::ControlContext context, std::strin
 
 Task<Result<std::vector<std::string>>> list_source_buckets(copy::ControlContext context,
                                                            copy::SourceSpec spec);
+// Also validates `spec`, which has directories.
+Task<Result<copy::DirectoryReply>> query_directories(copy::ControlContext context,
+                                                     copy::SourceSpec* spec,
+                                                     copy::DirectoryQuery query);
 
 }  // namespace predastore::importer

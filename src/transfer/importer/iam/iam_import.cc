@@ -16,6 +16,7 @@
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
 #include "access/rules/validation.h"
+#include "importer/control/import_start.h"
 #include "importer/iam/iam_export.h"
 #include "importer/iam/iam_records.h"
 #include "importer/iam/iam_report.h"
@@ -421,17 +422,16 @@ Result<void> create_planned_records(access::Transaction& transaction, PlannedRec
   return {};
 }
 
-}  // namespace
-
 // A record follows all that it refers to, so after a failure between two batches no key exists
 // without all of its user's policies.
-Task<Result<IamReport>> import_iam(Environment env, access::AccessCache* identities,
-                                   std::string archive, IamImportOptions options) {
+Task<Result<IamReport>> import_iam_files(Environment env, access::AccessCache* identities,
+                                         std::function<Result<ArchiveFiles>()> load_files,
+                                         IamImportOptions options) {
   PREDA_CO_TRY(const access::AccessStatePtr state,
                co_await identities->latest(env.clock.now() + kIamStepTimeout));
   const WallTime now = env.clock.wall_now();
   const auto prepare = [&]() -> Result<IamPlan> {
-    PREDA_TRY(const ArchiveFiles files, expand_zip_archive(archive));
+    PREDA_TRY(const ArchiveFiles files, load_files());
     PREDA_TRY(const IamExport source, parse_iam_export(files));
     access::Transaction trial{state, now, env.random};
     return plan_iam_import(source, options.root_user, trial);
@@ -455,6 +455,32 @@ Task<Result<IamReport>> import_iam(Environment env, access::AccessCache* identit
     rest = rest.subspan(batch.size());
   }
   co_return std::move(plan.report);
+}
+
+}  // namespace
+
+Task<Result<IamReport>> import_iam(Environment env, access::AccessCache* identities,
+                                   std::string archive, IamImportOptions options) {
+  auto expand = [bytes = std::move(archive)] { return expand_zip_archive(bytes); };
+  return import_iam_files(env, identities, std::move(expand), std::move(options));
+}
+
+Task<Result<IamReport>> import_iam(copy::ControlContext context, access::AccessCache* identities,
+                                   copy::DirectorySpec directories, IamImportOptions options) {
+  copy::SourceSpec spec{.directories = std::move(directories)};
+  PREDA_CO_TRY(const auto reply,
+               co_await query_directories(context, &spec, copy::DirectoryQuery::identities));
+  const std::function<Result<ArchiveFiles>()> files = [&reply] {
+    return ArchiveFiles{reply.documents.begin(), reply.documents.end()};
+  };
+  co_return co_await import_iam_files(context.env, identities, files, std::move(options));
+}
+
+Result<IamReport> preview_iam_import(const IamExport& source, const std::string& root_user,
+                                     access::AccessStatePtr state, Random& random) {
+  access::Transaction trial{std::move(state), WallTime{}, random};
+  PREDA_TRY(IamPlan plan, plan_iam_import(source, root_user, trial));
+  return std::move(plan.report);
 }
 
 }  // namespace predastore::importer

@@ -21,6 +21,7 @@ class ImportJob {
 
   // `control` outlives the call.
   Task<Result<void>> run(jobs::JobControl* control);
+  copy::Relay* relay() { return pool_.relay(); }  // for directories, also on a follower
 
  private:
   struct Slot {
