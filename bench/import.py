@@ -2,14 +2,16 @@
 
 Speed: both copy the same objects from one MinIO into the same three nodes, in a private network
 with an MTU of 1500. They take turns, each into a new bucket, and the table has the medians. rclone
-runs with its defaults and tuned; the faster one counts.
+runs with its defaults and tuned; the faster one counts. An import from the drives of that MinIO,
+including its plan, must be as fast as the one over S3.
 
 Memory: a new cluster imports N objects and then 10 N from a second new cluster, and compares them.
 The metadata store's caches grow with the objects up to their limits, with any writer. The
-source holds the same objects, so only growth beyond the source's is attributed to the import.
+source holds the same objects, so only growth beyond the source's is attributed to the import. A
+third cluster imports as many objects from MinIO's drives, with the same limit.
 
-Exits with 1 if the import is slower, or if its memory grows. A run takes about five minutes on two
-cores. It needs root, rclone, 13 GiB of disk space, and micromamba to install MinIO.
+Exits with 1 if the import is slower, or if its memory grows. A run takes about eight minutes on two
+cores. It needs root, rclone, 18 GiB of disk space, and micromamba to install MinIO.
 """
 
 import argparse
@@ -72,8 +74,10 @@ class Migration:
     def predastore(self, *words: str) -> Any:
         return json.loads(self._output(self._import(*words)))
 
-    def start_import(self, buckets: str) -> Any:
-        return self.predastore("start", self.source.endpoints[0], buckets, "--wait")["imports"][0]
+    def start_import(self, buckets: str, reads_drives: bool = False) -> Any:
+        drives = [str(path) for path in self.source.directory.glob("drive*")]
+        source = drives if reads_drives else self.source.endpoints[:1]
+        return self.predastore("start", *source, buckets, "--wait")["imports"][0]
 
     def list_objects(self, remote: str) -> list[str]:
         """The key, size and MD5 of each object."""
@@ -101,11 +105,12 @@ class Migration:
 
 def time_copy(migration: Migration, load: Workload, tool: str, bucket: str) -> float:
     remotes = [f"source:{load.bucket}", f"destination:{bucket}"]
-    if tool != "import":
+    is_import = tool in ("import", "drives")
+    if not is_import:
         migration.rclone("mkdir", remotes[1])
     start = time.monotonic()
-    if tool == "import":
-        migration.start_import(f"{load.bucket}={bucket}")
+    if is_import:
+        migration.start_import(f"{load.bucket}={bucket}", reads_drives=tool == "drives")
     elif tool == "rclone":
         migration.rclone("copy", *remotes)
     else:
@@ -113,7 +118,7 @@ def time_copy(migration: Migration, load: Workload, tool: str, bucket: str) -> f
         fewer_requests = ["--fast-list", "--no-check-dest", "--s3-no-head", "--s3-no-check-bucket"]
         migration.rclone("copy", *parallel, *fewer_requests, *remotes)
     seconds = time.monotonic() - start
-    if tool == "import":
+    if is_import:
         migration.predastore("cancel", bucket)  # Catch-up passes would disturb the next run.
     return seconds
 
@@ -121,7 +126,7 @@ def time_copy(migration: Migration, load: Workload, tool: str, bucket: str) -> f
 def compare_speed(migration: Migration, load: Workload, rounds: int) -> bool:
     migration.fill_source(load.bucket, f"{load.size_kib}KiB", load.objects, load.transfers)
     expected = migration.list_objects(f"source:{load.bucket}")
-    samples: dict[str, list[float]] = {"import": [], "rclone": [], "rclone-tuned": []}
+    samples: dict[str, list[float]] = {"drives": [], "import": [], "rclone": [], "rclone-tuned": []}
     for number in range(rounds):
         for tool in reversed(samples) if number % 2 else samples:
             bucket = f"{tool}-{load.size_kib}-{number}"
@@ -129,25 +134,30 @@ def compare_speed(migration: Migration, load: Workload, rounds: int) -> bool:
             copied = migration.list_objects(f"destination:{bucket}")
             if copied != expected or len(copied) != load.objects:
                 raise RuntimeError(f"bucket {bucket} differs from its source")
-    own, *others = (statistics.median(seconds) for seconds in samples.values())
-    rates = " | ".join(map(load.format_rate, (own, *others)))
+    drives, own, *others = (statistics.median(seconds) for seconds in samples.values())
+    rates = " | ".join(map(load.format_rate, (drives, own, *others)))
     print(f"| {load.objects:,} × {load.title} | {rates} | {min(others) / own:.2f} |", flush=True)
-    return own <= min(others)
+    return drives <= own <= min(others)
 
 
-def compare_memory(migration: Migration, objects: int) -> bool:
-    print("| Objects | Peak memory of an importing node | Of a source node |\n|---|---|---|")
+def compare_memory(online: Migration, offline: Migration, objects: int) -> bool:
+    print("| Objects | Peak memory of an importing node | From drives | Of a source node |")
+    print("|---|---|---|---|")
     excess = []
     for count in (objects, 10 * objects):
         bucket = f"memory-{count}"
-        migration.fill_source(bucket, "16", count, 64)
-        if (copied := migration.start_import(bucket)["last_pass"]["versions"]) != count:
-            raise RuntimeError(f"bucket {bucket} has {copied} objects instead of {count}")
-        migration.predastore("finish", bucket)
-        own, source = migration.destination.peak_memory_mib(), migration.source.peak_memory_mib()
-        print(f"| {count:,} | {own:.0f} MiB | {source:.0f} MiB |", flush=True)
-        excess.append(own - source)
-    growth = excess[1] - excess[0]
+        peaks = []
+        for migration in (online, offline):
+            migration.fill_source(bucket, "16", count, 64)
+            status = migration.start_import(bucket, reads_drives=migration is offline)
+            if (copied := status["last_pass"]["versions"]) != count:
+                raise RuntimeError(f"bucket {bucket} has {copied} objects instead of {count}")
+            migration.predastore("finish", bucket)
+            peaks.append(migration.destination.peak_memory_mib())
+        source = online.source.peak_memory_mib()
+        print(f"| {count:,} |", *(f"{peak:.0f} MiB |" for peak in (*peaks, source)), flush=True)
+        excess.append([peak - source for peak in peaks])
+    growth = max(after - before for before, after in zip(*excess, strict=True))
     print(f"\nGrowth beyond the source's: {growth:+.0f} MiB (limit: {GROWTH_MAX_MIB} MiB)")
     return growth <= GROWTH_MAX_MIB
 
@@ -175,8 +185,8 @@ def main() -> int:
         with stores.new_site(options.dir, minio) as site:
             destination = stores.PredastoreCluster(site, "Predastore", binary)
             migration = Migration(stores.Minio(site, nodes=1), destination)
-            print("| Objects | Import | rclone | rclone, tuned | Ratio to the faster rclone |")
-            print("|---|---|---|---|---|")
+            print("| Objects | From drives | Import | rclone | rclone, tuned | Import / rclone |")
+            print("|---|---|---|---|---|---|")
             for load in (
                 Workload("4 KiB", 4, options.small_objects, 64),
                 Workload("64 MiB", 65_536, options.large_objects, 8),
@@ -187,7 +197,10 @@ def main() -> int:
         with stores.new_site(options.dir, minio) as site:
             source = stores.PredastoreCluster(site, "the source", binary)
             destination = stores.PredastoreCluster(site, "the destination", binary)
-            met.append(compare_memory(Migration(source, destination), options.memory_objects))
+            third = stores.PredastoreCluster(site, "the destination of the drives", binary)
+            online = Migration(source, destination)
+            offline = Migration(stores.Minio(site, nodes=1), third)
+            met.append(compare_memory(online, offline, options.memory_objects))
     return 0 if all(met) else 1
 
 

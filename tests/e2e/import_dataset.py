@@ -85,8 +85,8 @@ def fill(source: Store, is_minio: bool) -> None:
     keys = ODD_KEYS if is_minio else ODD_KEYS + PATH_LIKE_KEYS
     _fill_plain(source, keys, is_minio)
     _fill_versioned(source, keys, is_minio)
-    _fill_suspended(source)
-    _fill_locked(source)
+    fill_suspended(source)
+    fill_locked(source)
     for (bucket, key), (sizes, headers) in MULTIPART.items():
         parts = {number: data((key, number), size) for number, size in sizes.items()}
         source.put_parts(bucket, key, parts, headers)
@@ -144,7 +144,7 @@ def _fill_versioned(source: Store, odd_keys: tuple[str, ...], is_minio: bool) ->
         list(pool.map(lambda body: source.put(bucket, "long-history", body), bodies))
 
 
-def _fill_suspended(source: Store) -> None:
+def fill_suspended(source: Store) -> None:
     bucket = "suspended"
     source.create_bucket(bucket, "Enabled")
     keys = ("null-newest", "null-between", "null-marker", "no-null")
@@ -159,7 +159,7 @@ def _fill_suspended(source: Store) -> None:
     source.set_versioning(bucket, "Suspended")
 
 
-def _fill_locked(source: Store) -> None:
+def fill_locked(source: Store) -> None:
     bucket = "locked"
     source.create_bucket(bucket, has_lock=True)
     source.put(bucket, "unlocked", b"written before the default retention was set")

@@ -13,29 +13,50 @@ from s3_store import Store
 needs_minio = needs_micromamba
 
 KMS_KEY = "minio-key"
+TRANSFORMATIONS = {
+    "MINIO_KMS_SECRET_KEY": f"{KMS_KEY}:{'A' * 43}=",
+    "MINIO_COMPRESSION_ENABLE": "on",
+    "MINIO_COMPRESSION_EXTENSIONS": ".csv",
+    "MINIO_COMPRESSION_MIME_TYPES": "text/csv",
+}
 
 
-def install() -> pathlib.Path:
+def install(release: str = "minio") -> pathlib.Path:
     """Returns the directory of the programs. It may download, so call it before harness.main()."""
-    return conda_prefix("minio") / "bin"
+    return conda_prefix(release) / "bin"
 
 
-def main() -> None:
+def main(*other_releases: str) -> None:
     """harness.main() for a file whose tests need MinIO."""
     if HAS_MICROMAMBA:
-        install()
+        for release in ("minio", *other_releases):
+            install(release)
     harness.main()
 
 
 class MinioServer:
-    """One process with one drive. `store` has the root key, and mc knows the server as `minio`.
-    It compresses objects whose keys end in .csv."""
+    """One process. `store` has the root key, and mc knows the server as `minio`.
+    Unless `is_plain`, it has a master key, and compresses objects whose keys end in .csv."""
 
-    def __init__(self, has_tls: bool = False, variables: dict[str, str] | None = None) -> None:
-        self._variables = variables or {}
+    def __init__(
+        self,
+        has_tls: bool = False,
+        variables: dict[str, str] | None = None,
+        drives: int = 1,
+        pools: int = 1,
+        release: str = "minio",
+        is_plain: bool = False,
+    ) -> None:
+        self._variables = ({} if is_plain else TRANSFORMATIONS) | (variables or {})
+        self._server = install(release) / "minio"
         self._programs = install()
         harness.enter_ethernet()
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="predastore-minio-"))
+        self.drives = self._pools = [self.dir / "data"]
+        if drives > 1:
+            self.drives = [self.dir / f"data{n + 1}" for n in range(drives * pools)]
+            starts = range(0, drives * pools, drives)
+            self._pools = [self.dir / f"data{{{n + 1}...{n + drives}}}" for n in starts]
         self._address = f"127.0.0.1:{harness.free_s3_port(1)}"
         self.store = Store(f"http://{self._address}", "minio-root", "minio-root-secret")
         self._process: subprocess.Popen[bytes] | None = None
@@ -50,8 +71,8 @@ class MinioServer:
     def start(self) -> None:
         with (self.dir / "minio.log").open("a") as log:
             self._process = subprocess.Popen(
-                ["setpriv", "--pdeathsig=KILL", self._programs / "minio", "server", "--quiet"]
-                + ["--address", self._address, self.dir / "data"],
+                ["setpriv", "--pdeathsig=KILL", self._server, "server", "--quiet"]
+                + ["--address", self._address, *self._pools],
                 stdout=log,
                 stderr=log,
                 env={
@@ -59,10 +80,6 @@ class MinioServer:
                     "PATH": "/usr/bin:/bin",
                     "MINIO_ROOT_USER": self.store.access_key,
                     "MINIO_ROOT_PASSWORD": self.store.secret_key,
-                    "MINIO_KMS_SECRET_KEY": f"{KMS_KEY}:{'A' * 43}=",
-                    "MINIO_COMPRESSION_ENABLE": "on",
-                    "MINIO_COMPRESSION_EXTENSIONS": ".csv",
-                    "MINIO_COMPRESSION_MIME_TYPES": "text/csv",
                     "MINIO_BROWSER": "off",
                     "MINIO_UPDATE": "off",
                     "MINIO_CI_CD": "1",  # accepts a drive on the root file system
