@@ -47,7 +47,7 @@ Task<Result<Response>> Backend::sign_in(const Request& request) {
   admin::api::SignIn body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
   PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
-  if (!access::is_access_key_id(body.access_key_id)) body.access_key_id.clear();
+  if (!access::is_root_key_id(body.access_key_id)) body.access_key_id.clear();
   const std::vector<std::string> subjects{address_subject(request), "key " + body.access_key_id};
   if (auto throttled = throttle(subjects)) co_return *std::move(throttled);
   const std::string no_token;

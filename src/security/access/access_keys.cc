@@ -44,6 +44,7 @@ Result<AccessKey> modify_key(Transaction& transaction, const std::string& id,
 }  // namespace
 
 bool is_access_key_id(std::string_view id) { return kKeyId.accepts(id); }
+bool is_root_key_id(std::string_view id) { return kRootKeyId.accepts(id); }
 
 Result<AccessKey> make_access_key() {
   PREDA_TRY(const pb::AccessKey key, generate_key());

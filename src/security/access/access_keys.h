@@ -24,6 +24,7 @@ struct AccessKey {
 // A new id (20 characters) and secret (40) from the system's cryptographic generator.
 Result<AccessKey> make_access_key();
 bool is_access_key_id(std::string_view id);
+bool is_root_key_id(std::string_view id);  // also allows / and =
 
 // The operations on access keys that work at every feature level. Changes are durable when they
 // return. Errors are those of access/rules and of the metadata. Used on the home loop.

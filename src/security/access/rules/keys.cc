@@ -76,7 +76,8 @@ std::vector<const Record*> keys_of(const AccessState& state, std::string_view ac
 Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
   const AccessState& state = transaction.state();
   if (!state.is_enabled()) return access_control_unavailable();
-  PREDA_CHECK(kKeyId.check("access key id", key.id()));
+  const bool is_root = key.user().empty() && !key.is_service_account();
+  PREDA_CHECK((is_root ? kRootKeyId : kKeyId).check("access key id", key.id()));
   PREDA_CHECK(prepare_new_key(transaction, key));
   if (!key.user().empty()) {
     PREDA_CHECK(check_key_user(state, key));

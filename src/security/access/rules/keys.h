@@ -10,6 +10,7 @@
 namespace predastore::access {
 
 inline constexpr NameRule kKeyId{3, 128, "_.@+-"};
+inline constexpr NameRule kRootKeyId{3, 128, "_.@+-/="};  // setups for MinIO generate base64
 inline constexpr int kKeysPerUser = 1000;
 
 // 20 upper-case letters and digits.
