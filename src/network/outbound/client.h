@@ -25,6 +25,7 @@ struct Options {
   std::function<bool(std::string_view address)> allows_address{};
   std::string client_cert_pem{};  // with its chain, for mutual TLS
   std::string client_key_pem{};
+  bool verifies_server = true;  // false only for `mc --insecure`
 };
 
 class Body;

@@ -167,6 +167,8 @@ class CurlTransfer final : public Body, private CurlMulti::Transfer {
     for (const CURLoption data : {CURLOPT_OPENSOCKETDATA, CURLOPT_HEADERDATA, CURLOPT_WRITEDATA})
       set(data, this);
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+    set(CURLOPT_SSL_VERIFYPEER, options_.verifies_server ? 1L : 0L);
+    set(CURLOPT_SSL_VERIFYHOST, options_.verifies_server ? 2L : 0L);
     set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     set(CURLOPT_SSL_CTX_FUNCTION, &on_handshake);

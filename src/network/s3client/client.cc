@@ -152,6 +152,7 @@ std::string Client::subdomain_of(const Request& request) const {
 }
 
 std::string Client::region_of(const std::string& bucket) const {
+  if (options_.signs_without_region) return {};
   if (!options_.region.empty()) return options_.region;
   const auto found = regions_.find(bucket);
   return found == regions_.end() ? kDefaultSigningRegion : found->second;

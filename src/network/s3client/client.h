@@ -21,6 +21,7 @@ struct ClientOptions {
   Backoff backoff{50ms, 2s};
   Duration retry_timeout = 30s;            // of one call
   std::optional<unsigned> attempts_max{};  // if set, retry_timeout only limits Retry-After
+  bool signs_without_region = false;       // for MinIO's admin API
 };
 
 struct ObjectName {

@@ -49,7 +49,9 @@ Task<Result<void>> Upload::abort(Client& client) {
 
 Task<Result<Upload::Sent>> Upload::put_buffer() {
   Request request{"PUT", name_.path()};
-  if (!upload_id_.empty()) {
+  if (upload_id_.empty()) {
+    request.headers = headers_;
+  } else {
     request.query["partNumber"] = std::to_string(part_etags_.size() + 1);
     request.query["uploadId"] = upload_id_;
   }
@@ -68,7 +70,7 @@ Task<Result<Upload::Sent>> Upload::put_buffer() {
 
 Task<Result<void>> Upload::send_part() {
   if (upload_id_.empty()) {
-    Request request{"POST", name_.path()};
+    Request request{"POST", name_.path(), {}, headers_};
     request.query["uploads"] = "";
     PREDA_CO_TRY(const Response response, co_await client_.call(request));
     PREDA_CO_TRY(upload_id_, parse_upload_id(response.body.text()));
@@ -100,6 +102,7 @@ Task<Result<void>> Upload::complete() {
 
 // Proxies may strip the ETag header. The server has then still checked Content-MD5.
 Task<Result<void>> Upload::verify(std::string etag, std::string expected_etag) {
+  if (!verifies_) co_return Result<void>{};
   PREDA_CO_CHECK(co_await check_listed());
   std::erase(etag, '"');
   if (etag.empty() || etag == expected_etag) co_return Result<void>{};

@@ -22,6 +22,10 @@ class Upload {
   // `client` and `blocking`, which computes the hashes, outlive this.
   Upload(Client& client, Blocking& blocking, ObjectName name, std::size_t part_bytes = kPartBytes);
 
+  void set_headers(Fields headers) { headers_ = std::move(headers); }  // before the first write
+  // For credentials that may only write. The server still checks the digests of each request.
+  void skip_verification() { verifies_ = false; }
+
   Task<Result<void>> write(Buffer bytes);
   // Succeeds only if the bucket then lists the object, and not with a different size. If the ETag
   // is not the expected MD5, the object is also downloaded and compared; this is skipped for an
@@ -50,6 +54,8 @@ class Upload {
   Blocking& blocking_;
   ObjectName name_;
   std::size_t part_bytes_;
+  Fields headers_;
+  bool verifies_ = true;
   BufferChain buffer_;
   std::uint64_t size_bytes_ = 0;
   digest::Sha256 content_hash_;
