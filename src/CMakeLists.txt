@@ -109,12 +109,12 @@ predastore_folder(drives COLD USES config admin cluster repair shard meta raft r
 predastore_folder(features COLD USES drives config admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
 predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
-                  access repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
+                  importer copy access repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
 predastore_folder(sim LONG_TESTS USES node config admin cluster lifecycle repair object shard meta net kv model telemetry env
                   digest base)
 predastore_folder(cli COLD READS_TIMES USES node drives config audit admin importer events journal backup cluster kms access shard
-                  net s3client outbound s3wire http kv model crypto telemetry env digest base
-                  LINKS Boost::json library::cli11)
+                  features minio_admin net s3client outbound s3wire http kv model crypto telemetry env digest base
+                  LINKS Boost::json library::cli11 library::pugixml)
 
 if(PREDASTORE_SANITIZE)
   # These folders process every byte of a test's data, and are cheap to optimize.

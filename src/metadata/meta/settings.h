@@ -34,6 +34,8 @@ inline constexpr Setting<std::uint64_t> kImportRate{"import/bytes_per_second"};
 inline constexpr Setting<std::uint32_t> kImportRequests{"import/requests_per_node"};
 // A new value ends the back-off of idle imports. From feature::kImportMarks on.
 inline constexpr Setting<std::uint64_t> kImportWakeUp{"import/wake_up"};
+// A features::ConversionRecord. Only a cluster created at feature::kDirectoryImport has it.
+inline constexpr Setting<std::string> kMinioConversion{"import/minio_conversion"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};

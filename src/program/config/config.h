@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,6 +22,10 @@
 
 namespace predastore::admin::api {
 struct Manifest;
+}
+
+namespace predastore::importer {
+struct DirectoryPlan;
 }
 
 namespace predastore::node {
@@ -106,7 +111,12 @@ struct MinioStartup {
   bool has_image_defaults = false;  // PREDASTORE_MINIO_DEFAULTS
   bool supplies_root_key = false;   // a new cluster then gets the MinIO profile
   bool uses_default_key = false;    // no variable names a root key; only a new cluster gets it
+  bool accepts_losses = false;      // of a conversion
+  std::string ignored_writes{};     // PREDASTORE_MINIO_IGNORE_WRITES
+  std::shared_ptr<const importer::DirectoryPlan> conversion_plan{};  // only at the first start
+  std::string location_warning{};  // if the node is outside the setup's volume
   std::vector<std::string> directory_buckets{};
+  std::function<std::vector<std::string>()> find_directory_buckets{};  // blocks; may be empty
   std::string master_key_name{};
   std::optional<std::vector<std::string>> cors_origins{};  // overrides the file
   std::shared_ptr<const admin::api::Manifest> webhooks{};  // only targets; null: none

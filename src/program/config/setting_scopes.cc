@@ -97,14 +97,17 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
      "listen.s3 listen.cluster listen.admin listen.console s3.url console.url console.oidc_name",
      "PREDASTORE_HOST PREDASTORE_LISTEN PREDASTORE_METRICS_LISTEN PREDASTORE_CONSOLE_LISTEN "
      "PREDASTORE_CONSOLE_URL PREDASTORE_S3_URL PREDASTORE_CONSOLE_OIDC_NAME MINIO_ADDRESS "
-     "MINIO_CONSOLE_ADDRESS MINIO_BROWSER MINIO_BROWSER_REDIRECT_URL MINIO_SERVER_URL"},
+     "MINIO_CONSOLE_ADDRESS MINIO_BROWSER MINIO_BROWSER_REDIRECT_URL MINIO_SERVER_URL "
+     "MINIO_API_PORT_NUMBER MINIO_CONSOLE_PORT_NUMBER MINIO_SCHEME"},
     // Drives, files and credentials.
     {Scope::local,
      "storage.data_dir storage.drives storage.drive_capacity_bytes drive.path drive.capacity "
      "drive.drain kms.keyring vault.token_file vault.ca_file console.oidc_client_secret_file",
      "PREDASTORE_CONFIG PREDASTORE_DIR PREDASTORE_KEYRING PREDASTORE_VAULT_TOKEN_FILE "
      "PREDASTORE_VAULT_CA_FILE PREDASTORE_CONSOLE_OIDC_CLIENT_SECRET MINIO_VOLUMES "
-     "MINIO_CONFIG_ENV_FILE"},
+     "MINIO_CONFIG_ENV_FILE MINIO_CONFIG MINIO_ARGS MINIO_ENDPOINTS MINIO_DATA_DIR "
+     "MINIO_DISTRIBUTED_MODE_ENABLED PREDASTORE_MINIO_ACCEPT_LOSSES "
+     "PREDASTORE_MINIO_IGNORE_WRITES"},
     // Resources and schedules.
     {Scope::local,
      "server.threads io.backend log.level storage.shard_file_bytes limits.put_memory_bytes "

@@ -6,6 +6,10 @@
 #include "journal/journal.h"
 #include "kms/key_manager.h"
 
+namespace predastore::copy {
+struct ControlContext;
+}
+
 namespace predastore::features {
 
 class SettingsSync;
@@ -33,6 +37,7 @@ struct Shared {
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
   SettingsSync* settings = nullptr;
+  const copy::ControlContext* imports = nullptr;
 };
 
 void attach_read_only(Registry& registry, const Host& host, Shared& shared);
@@ -41,15 +46,16 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared);
 void attach_settings(Registry& registry, const Host& host, Shared& shared);
 void attach_journal(Registry& registry, const Host& host, Shared& shared);
 void attach_import(Registry& registry, const Host& host, Shared& shared);
+void attach_minio_volumes(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
 void attach_replication(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
-  for (const auto attach :
-       {attach_read_only, attach_backups, attach_keys, attach_journal, attach_import,
-        attach_notifications, attach_standby, attach_replication, attach_settings})
+  for (const auto attach : {attach_read_only, attach_backups, attach_keys, attach_journal,
+                            attach_import, attach_minio_volumes, attach_notifications,
+                            attach_standby, attach_replication, attach_settings})
     attach(registry, host, shared);
 }
 

@@ -189,6 +189,14 @@ struct StandbyRole {
 };
 BOOST_DESCRIBE_STRUCT(StandbyRole, (), (source, state, complete_until_ms))
 
+// MinIO's files on the volumes that a node has converted.
+struct MinioFiles {
+  std::uint64_t bytes = 0;
+  std::string fingerprint{};  // Of the data at its conversion.
+  bool has_losses = false;    // The conversion omitted versions, settings or identities.
+};
+BOOST_DESCRIBE_STRUCT(MinioFiles, (), (bytes, fingerprint, has_losses))
+
 struct Status {
   std::string cluster_id{};
   // One of: healthy, degraded, unavailable. `degraded`: the cluster serves, but needs repair or
@@ -242,6 +250,7 @@ struct Status {
   std::optional<NotificationStatus> notifications{};  // Absent if unknown, or never used.
   std::optional<StandbyRole> standby{};               // Present while this cluster is a standby.
   std::vector<StandbyContact> standbys{};             // The clusters that follow this one.
+  std::optional<MinioFiles> minio_files{};            // Only those of the responding node.
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -251,7 +260,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        drive_rebuild_seconds, problems, muted, failing_paths, failing_tasks,
                        complete, capacity, node, zone_failures_left, conversion_pending,
                        misplaced_chunks, file_system_failures_left, journal, notifications, standby,
-                       standbys))
+                       standbys, minio_files))
 
 struct MuteRequest {
   std::string code{};

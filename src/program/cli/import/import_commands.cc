@@ -7,6 +7,7 @@
 #include "cli/import/import_output.h"
 #include "cli/import/pass_watch.h"
 #include "cli/import/source_options.h"
+#include "cli/server/minio_removal.h"
 
 namespace predastore::cli {
 namespace {
@@ -128,6 +129,7 @@ void add_import_commands(Command& root) {
   add_import_finish(group);
   add_import_deletes(group);
   add_import_iam(group);
+  add_minio_removal(group);
   group.footer(
       "An import only reads the source. Temporary credentials also need\n"
       "PREDASTORE_SOURCE_SESSION_TOKEN.\n\n"

@@ -24,6 +24,7 @@
 #include "cli/recovery/adopt_drives.h"
 #include "cli/recovery/adopt_files.h"
 #include "cli/server/config_update.h"
+#include "cli/server/data_location.h"
 #include "cli/server/ranges.h"
 #include "cli/server/variables.h"
 #include "cluster/members/members_file.h"
@@ -108,6 +109,7 @@ class AdoptionPlanner {
     if (directories.empty()) {
       PREDA_TRY(directories, default_directories());
     }
+    for (std::string& directory : directories) directory = node_directory_in(directory);
     PREDA_TRY(found_, find_node(survey_, directories));
     if (found_.saved) saved_ = found_.saved->contents;
     if (!options_.drives.empty() && found_.drives.empty() && found_.home.empty()) return no_drive();

@@ -22,6 +22,7 @@ void attach_import(Registry& registry, const Host& host, Shared& shared) {
                                          host.peers, host.meta};
   auto& job = registry.create<importer::ImportJob>(context.settings_target(), workers);
 
+  shared.imports = &context;
   registry.task(worker);
   registry.job(JobKind::bucket_import, std::bind_front(&importer::ImportJob::run, &job));
   registry.messages({rpc::MessageType::import_order}, worker);
