@@ -2,5 +2,6 @@
 # The entrypoint of the -minio image. Existing setups also call it by its path, /usr/bin/docker-entrypoint.sh.
 case "${1:-}" in
   "" | server | -*) exec minio "$@" ;;
+  admin | alias | anonymous | config | event | mb | ready | version) exec mc "$@" ;;
   *) exec "$@" ;;
 esac

@@ -13,6 +13,7 @@
 #include "cli/joining/host_check.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
+#include "cli/server/minio_settings.h"
 #include "cli/server/server_settings.h"
 #include "drives/new_drive.h"
 #include "env/host.h"
@@ -50,6 +51,7 @@ Result<LocalNode> find_local_node(const HealthOptions& options) {
   }
   if (!options.config_file.empty() || !options.directory.empty()) return config.error();
   // A node that is waiting for its peers has no configuration yet.
+  add_image_defaults(variables);
   PREDA_TRY(const auto listen, load_listen_address({}, variables));
   return LocalNode{listen ? listen->to_string() : std::string{"127.0.0.1"}, certificate_file};
 }
@@ -145,20 +147,11 @@ int check_health(const HealthOptions& options) {
   return kExitOk;
 }
 
-int wait_until_healthy() {
-  ProductionHost host{1};
-  const HealthOptions local;
-  for (std::string reported;;) {
-    const Result<void> probed = probe_once(host, local);
-    if (probed) break;
-    const Error& error = probed.error();
-    if (error.code == ErrorCode::InvalidArgument) return fail(kExitFailed, error.detail);
-    if (std::exchange(reported, error.detail) != error.detail)
-      fmt::print(stderr, "waiting for the local server: {}\n", error.detail);
-    run_until_done(host.loop, sleep_for(host.environment().clock, 100ms));
-  }
-  fmt::print("The cluster 'local' is ready\n");  // scripts search for this text
-  return kExitOk;
+Result<void> probe_local_node(ProductionHost& host) { return probe_once(host, {}); }
+
+Result<std::string> local_node_url() {
+  PREDA_TRY(const HealthProbe probe, plan_probe({}));
+  return fmt::format("{}://{}", probe.client.tls ? "https" : "http", probe.at.to_string());
 }
 
 }  // namespace predastore::cli

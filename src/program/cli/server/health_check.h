@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "env/host.h"
+
 namespace predastore::cli {
 
 struct HealthOptions {
@@ -18,7 +20,9 @@ struct HealthOptions {
 
 // `predastore health`. Returns only 0 or 1, as container runtimes require.
 int check_health(const HealthOptions& options);
-// `mc ready local`: polls the local node without a time limit.
-int wait_until_healthy();
+
+// The same check for `mc`, once.
+Result<void> probe_local_node(ProductionHost& host);
+Result<std::string> local_node_url();
 
 }  // namespace predastore::cli

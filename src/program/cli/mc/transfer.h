@@ -1,0 +1,13 @@
+#pragma once
+
+#include <string>
+
+#include "cli/mc/session.h"
+
+namespace predastore::cli::mc {
+
+// Streams one file or object. A location without a client is the local file `key`. The target is
+// replaced only after all bytes have arrived.
+Result<void> transfer(Session& session, const Remote& source, const Remote& target);
+
+}  // namespace predastore::cli::mc
