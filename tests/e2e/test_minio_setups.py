@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Ten setups in the style of Compose files, pods and CI jobs for MinIO, on the -minio image.
+"""Setups in the style of Compose files, pods and CI jobs for MinIO, on the -minio image.
 
 Only the image name is specific to Predastore. The clients are the real mc and minio-py.
 """
@@ -177,6 +177,17 @@ class Setups(Observer, unittest.TestCase):
             with self.assertRaisesRegex(minio.S3Error, "AccessDenied"):
                 self.assert_stores(sdk(key), "payroll")
 
+    def test_a_bitnami_service_keeps_its_objects_in_its_volume(self):
+        setup = (*ROOT, "--env=MINIO_API_PORT_NUMBER=9100", "--user=1001",
+                 "--volume=bitnami:/bitnami/minio/data", self.image)
+        self.start(*setup)
+        podman("exec", "s3", "mc", "mb", "local/uploads")
+        self.assert_stores(sdk(port=9100), "uploads")
+        self.remove()
+        self.start(*setup)
+        self.assertEqual(sdk(port=9100).get_object("uploads", "file").read(), DATA)
+        self.assertIn("uploads", podman("exec", "s3", "predastore", "bucket", "show", "uploads"))
+
     def test_mounted_certificates_turn_on_https(self):
         certs = self.base / "certs"
         certs.mkdir()
@@ -189,6 +200,9 @@ class Setups(Observer, unittest.TestCase):
             self.start(*ROOT, f"--volume={certs}:{path}:ro", self.image, "server", *flags, "/data",
                        health="mc ready local --insecure")
             self.assertEqual(bucket_names(sdk(ca_file=str(certs / "ca.crt"))), [])
+            podman("exec", "s3", "mc", "ls", "--insecure", "local")
+            with self.assertRaisesRegex(AssertionError, "certificate"):
+                podman("exec", "s3", "mc", "ls", "local")
             self.remove()
 
     def test_a_confined_pod_reads_its_key_from_a_secret(self):
@@ -226,14 +240,14 @@ class Setups(Observer, unittest.TestCase):
         old = minio_server.MinioServer()
         self.addCleanup(old.close)
         old.mc("mb", "minio/photos")
-        old.mc("cp", __file__, "minio/photos")
+        old.mc("cp", __file__, "minio/photos/compressed.csv")
         old.kill()
         (old.dir / "empty").mkdir()
         listing = ("find", old.dir, "-printf", "%p %s %m %U %T@\n")
         before = output(*listing)
-        for volume, message in (("data:/data", "contains MinIO data.*predastore import"),
+        for volume, message in (("data:/data", "without losses.*predastore import"),
                                 ("empty:/data/photos", "no bucket for a mount point")):
-            with self.assertRaisesRegex(AssertionError, f"exit code 1 .*\n.*{message}"):
+            with self.assertRaisesRegex(AssertionError, f"(?s)exit code 1 .*{message}"):
                 podman(*RUN, "--timeout=120", *ROOT, f"--volume={old.dir}/{volume}", self.image,
                        "server", "/data")
         self.assertEqual(output(*listing), before)

@@ -83,6 +83,21 @@ class MinioStartup(DeclaredServerTest):
         self.assertNotIn("app-key", self.command("kms", "key", "ls"))
         self.expect_log('"setting":"MINIO_KMS_SECRET_KEY"')
 
+    def test_start_options_and_a_later_directory(self):
+        (self.base / "env").write_text("MINIO_ROOT_USER=ab/c+d\nMINIO_ROOT_PASSWORD=password\n")
+        self.spawn([BINARY, "-C", "minio", "server", "--compat"], self.local | IMAGE | {
+            "MINIO_CONFIG_ENV_FILE": "env", "MINIO_DEFAULT_BUCKETS": "assets:download;logs:none"})
+        self.wait_until_healthy(self.address)
+        client = s3_client(self.address, "ab/c+d", "password")
+        for bucket, status in (("assets", 200), ("logs", 403)):
+            client.put_object(Bucket=bucket, Key="file", Body=b"text")
+            self.assertEqual(fetch(self.address, f"/{bucket}/file")[0], status)
+        for count, name in enumerate(("first", "second"), 1):
+            (self.base / "volume" / name).mkdir()
+            self.expect_log("created a bucket for an empty directory", count=count)
+            client.delete_bucket(Bucket=name)
+        self.assertEqual(len(client.list_buckets()["Buckets"]), 2)
+
     def test_only_the_image_has_a_default_key(self):
         server = self.serve({})
         self.assert_no_default_key()
@@ -115,11 +130,11 @@ class MinioStartup(DeclaredServerTest):
     def test_mc_waits_for_the_server_and_rejects_other_commands(self):
         mc = self.base / "mc"
         mc.symlink_to(BINARY.resolve())
-        for words in ([], ["ready", "other"], ["ready", "local", "--maintenance"],
-                      ["alias", "set", "local", f"http://{self.address}", "dev", "hunter22"]):
+        for words in (["ready", "other"], ["ready", "local", "--maintenance"],
+                      ["admin", "config", "set", "local", "hunter22"]):
             done = self.execute([mc, *words], self.local)
             self.assertEqual(done.returncode, 1)
-            self.assertIn("only `mc ready local`", done.stderr)
+            self.assertRegex(done.stderr, "is not (supported|an alias)")
             self.assertNotIn("hunter22", done.stderr)
         ready = self.spawn([mc, "ready", "local"], self.local, "mc")
         self.expect_log("waiting", "mc")

@@ -15,6 +15,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "cli/server/data_location.h"
+#include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
 #include "cli/server/variables.h"
 #include "env/open_path.h"
@@ -66,10 +68,15 @@ Result<void> restore_package_owner(const std::string& directory) {
 std::optional<std::string> config_from_environment() {
   const char* const file = std::getenv("PREDASTORE_CONFIG");
   if (file != nullptr && *file != '\0') return file;
-  const auto directory = Variables::of_process().load({"PREDASTORE_DIR"});
+  Variables variables = Variables::of_process();
+  const auto directory = variables.load({"PREDASTORE_DIR"});
   if (!directory || directory->text.empty()) return std::nullopt;
+  if (is_minio_image(variables)) {
+    if (const auto data = locate_data({}, variables))
+      return node_directory_in(data->directories.front()) + "/predastore.toml";
+  }
   const auto drives = expand_ranges(directory->text, shard::kDrivesMax);
-  return (drives ? drives->front() : directory->text) + "/predastore.toml";
+  return node_directory_in(drives ? drives->front() : directory->text) + "/predastore.toml";
 }
 
 Result<void> give_to_service(const std::string& directory) {

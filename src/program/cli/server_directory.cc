@@ -16,6 +16,7 @@
 #include "cli/server/bucket_directories.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
+#include "cli/server/conversion_plan.h"
 #include "cli/server/new_node.h"
 #include "cli/server/server_commands.h"
 #include "drives/drive_sections.h"
@@ -134,16 +135,22 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
   return found;
 }
 
-Result<node::Config> prepare_node(const ServerSettings& settings) {
+Result<node::Config> prepare_node(ServerSettings settings) {
   DriveSurvey survey;
-  PREDA_TRY(const std::vector<std::string> directories, find_directories(settings, survey));
+  PREDA_TRY(const std::vector<std::string> named, find_directories(settings, survey));
+  const std::vector<std::string> directories = select_node_directories(settings, survey, named);
+  if (directories != named) settings.startup.minio.supplies_root_key = true;  // for the profile
   PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories));
-  if (!plan) return create_node(settings, survey, directories);
+  if (!plan) {
+    if (directories != named) {
+      PREDA_CHECK(plan_first_start(settings, named));
+    }
+    return create_node(settings, survey, directories);
+  }
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = find_read_only_reason(survey, config);
   config.startup = settings.startup;
-  config.startup.minio.directory_buckets = find_bucket_directories(settings, config);
   return config;
 }
 
@@ -158,6 +165,7 @@ int exit_code_of(const Error& error) {
 int serve_directories(const ServerSettings& settings, const std::string& log_file) {
   auto config = prepare_node(settings);
   if (!config) return fail(exit_code_of(config.error()), config.error().detail);
+  declare_bucket_directories(settings, *config);
   std::fflush(stdout);
   return serve(*std::move(config), log_file);
 }

@@ -53,6 +53,8 @@
 #include "node/process_setup.h"
 #include "node/service_manager.h"
 #include "node/startup/metrics_port.h"
+#include "node/startup/minio_conversion.h"
+#include "node/startup/minio_setup.h"
 #include "node/startup/provisioning.h"
 #include "node/startup/read_only_storage.h"
 #include "node/startup/side_server.h"
@@ -248,6 +250,10 @@ class Process {
     }
     if (read_only_ == nullptr) {
       PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
+      if (config_.startup.minio.find_directory_buckets)
+        node_->tasks().start(bucket_directories_.emplace(env_, *node_));
+    } else if (has_minio_volumes(config_)) {
+      PREDA_CO_CHECK(co_await convert_minio_volumes(env_, node_.get()));  // only checks them
     }
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
@@ -516,6 +522,7 @@ class Process {
   std::unique_ptr<S3Service> s3_;
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
+  std::optional<BucketDirectoryWatch> bucket_directories_;
   std::optional<SideServer> metrics_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;

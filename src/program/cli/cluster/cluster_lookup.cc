@@ -11,6 +11,7 @@
 #include "cli/cluster/running_servers.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/installed.h"
+#include "cli/server/data_location.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
 
@@ -25,9 +26,9 @@ std::string demo_directory_variable() {
 Result<ClusterLocation> locate_in(const std::string& directory) {
   if (demo_exists(directory)) return ClusterLocation{directory + "/n1/predastore.toml", directory};
   std::error_code error;
-  const std::string file = directory + "/predastore.toml";
+  const std::string file = node_directory_in(directory) + "/predastore.toml";
   if (std::filesystem::exists(file, error)) return ClusterLocation{file};
-  const std::string saved = directory + "/metadata/node/predastore.toml";
+  const std::string saved = node_directory_in(directory) + "/metadata/node/predastore.toml";
   const std::string advice =
       std::filesystem::exists(saved, error)
           ? "This is a drive of a node: pass --config " + saved

@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <map>
 #include <sstream>
 #include <utility>
 
+#include "cli/server/data_location.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_command.h"
 #include "cli/server/minio_settings.h"
@@ -27,13 +27,6 @@ namespace fs = std::filesystem;
 fs::path link_target(const fs::path& link) {
   std::error_code ignored;
   return fs::read_symlink(link, ignored);
-}
-
-std::string variable_in(const std::vector<std::string>& environment, const std::string& name) {
-  for (const std::string& entry : environment) {
-    if (entry.starts_with(name + '=')) return entry.substr(name.size() + 1);
-  }
-  return {};
 }
 
 // Includes the real uid, because any user can choose the arguments of a setuid program.
@@ -57,7 +50,8 @@ std::string config_file_of(const ServerFlags& flags, const fs::path& working_dir
     if (const auto expanded = expand_ranges(pattern, shard::kDrivesMax))
       directories.insert(directories.end(), expanded->begin(), expanded->end());
     for (const std::string& directory : directories) {
-      const fs::path file = working_directory / directory / drives::kHomeConfigFile;
+      const fs::path file =
+          fs::path{node_directory_in(working_directory / directory)} / drives::kHomeConfigFile;
       std::error_code ignored;
       if (fs::exists(file, ignored)) return drives::resolved_path(file);
     }
@@ -71,13 +65,8 @@ bool is_predastore(const fs::path& process, const fs::path& name) {
   return program.filename().string().starts_with("predastore");
 }
 
-std::string certificate_file_of(const ServerFlags& flags,
-                                const std::vector<std::string>& environment,
+std::string certificate_file_of(const ServerFlags& flags, Variables& variables,
                                 const fs::path& working_directory) {
-  std::map<std::string, std::string> values;
-  for (const char* const name : {"HOME", kMinioDefaultsVariable, kTlsCertificateVariable})
-    values[name] = variable_in(environment, name);
-  Variables variables{std::move(values)};
   const std::string directory = certs_directory_of(flags, variables);
   const fs::path file = working_directory / directory / kMinioCertificateFile;
   std::error_code ignored;
@@ -109,14 +98,18 @@ RunningServers find_running_servers() {
       continue;
     }
     if (!shares_root_and_network(process)) continue;
-    const std::vector<std::string> environment = load_words(process / "environ");
-    server.directory_variable = variable_in(environment, "PREDASTORE_DIR");
+    Variables variables = Variables::of_entries(load_words(process / "environ"));
+    server.directory_variable = variables.get("PREDASTORE_DIR");
     if (auto flags = parse_server_flags({words.begin() + 2, words.end()})) {
-      if (flags->directories.empty())
-        flags->directories = NamedValue{.text = variable_in(environment, "MINIO_VOLUMES")}.items();
+      if (is_minio_image(variables)) {
+        if (const auto data = locate_data(flags->directories, variables))
+          flags->directories = data->directories;
+      } else if (flags->directories.empty()) {
+        flags->directories = NamedValue{.text = variables.get("MINIO_VOLUMES")}.items();
+      }
       server.config_file = config_file_of(*flags, link_target(process / "cwd"));
       server.certificate_file =
-          certificate_file_of(*flags, environment, link_target(process / "cwd"));
+          certificate_file_of(*flags, variables, link_target(process / "cwd"));
     }
     // --log-file redirects standard error too.
     if (std::error_code ignored; fs::is_regular_file(process / "fd/2", ignored))

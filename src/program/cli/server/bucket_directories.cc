@@ -22,7 +22,8 @@ constexpr auto kNodeFileNames = std::to_array<std::string_view>(
 
 std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory,
-                                                 std::vector<std::string> used_paths) {
+                                                 std::vector<std::string> used_paths,
+                                                 bool is_quiet) {
   const node::MinioStartup& minio = settings.startup.minio;
   if (!minio.has_image_defaults && !minio.supplies_root_key) return {};
   used_paths.push_back(settings.certs_directory);
@@ -44,6 +45,7 @@ std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
         !std::filesystem::is_directory(entry->symlink_status(ignored)) || !drives::is_unused(path))
       continue;
     if (mounts.mounted.contains(path) || mounts.expected.contains(path)) {
+      if (is_quiet) continue;
       telemetry::log_warn(
           "created no bucket for a mount point, because objects would not be stored there. Mount "
           "the volume at the parent directory",
@@ -60,20 +62,27 @@ std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
 
 std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory) {
-  return list_bucket_directories(settings, directory, {});
+  return list_bucket_directories(settings, directory, {}, false);
 }
 
-std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
-                                                 const node::Config& config) {
-  const std::string home = std::filesystem::path{config.path}.parent_path();
+void declare_bucket_directories(const ServerSettings& settings, node::Config& config) {
+  node::MinioStartup& minio = config.startup.minio;
+  if (!minio.has_image_defaults && !minio.supplies_root_key) return;
+  std::filesystem::path home = std::filesystem::path{config.path}.parent_path();
+  const auto is_parent = std::bind_front(drives::is_same_place, home.parent_path().string());
+  if (std::ranges::any_of(settings.directories, is_parent)) home = home.parent_path();  // converted
   std::vector<std::string> used{config.data_dir, config.keyring_file};
   for (const node::DriveEntry& drive : node::drives_of(config)) used.push_back(drive.directory);
   // The subdirectories of a drive are the node's own.
   const auto is_home = [&home](const std::string& path) {
     return !path.empty() && drives::absolute_path(path) == home;
   };
-  if (drives::is_saved_config(config.path) || std::ranges::any_of(used, is_home)) return {};
-  return list_bucket_directories(settings, home, std::move(used));
+  if (drives::is_saved_config(config.path) || std::ranges::any_of(used, is_home)) return;
+  if (minio.directory_buckets.empty())  // a new node has them already
+    minio.directory_buckets = list_bucket_directories(settings, home, used, false);
+  minio.find_directory_buckets = [=] {
+    return list_bucket_directories(settings, home, used, true);
+  };
 }
 
 }  // namespace predastore::cli

@@ -12,8 +12,7 @@ namespace predastore::cli {
 // The sorted names of the subdirectories that declare a bucket. None unless the setup is for MinIO.
 std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory);
-// The same for the home directory of an existing node, without the directories that the node uses.
-std::vector<std::string> find_bucket_directories(const ServerSettings& settings,
-                                                 const node::Config& config);
+// Adds those of a node to Config::startup, without the directories that the node uses.
+void declare_bucket_directories(const ServerSettings& settings, node::Config& config);
 
 }  // namespace predastore::cli

@@ -1,5 +1,8 @@
 #include "cli/server/minio_settings.h"
 
+#include <fmt/format.h>
+#include <unistd.h>
+
 #include <utility>
 
 #include "base/text.h"
@@ -27,13 +30,16 @@ Result<std::string> load_master_key_name(Variables& variables) {
 }
 
 bool has_minio_defaults(const ServerFlags& flags, Variables& variables) {
-  return variables.get(kMinioDefaultsVariable) == "on" && flags.config_file.empty();
+  return is_minio_image(variables) && flags.config_file.empty();
 }
 
 // An operator who tried to set a root key must not get the public one instead.
 Result<void> check_no_key_was_intended(Variables& variables) {
-  NamedValue unread{"MINIO_CONFIG_ENV_FILE"};
-  if (variables.get(unread.name).empty()) unread.name.clear();
+  if (const NamedValue file{kMinioFileVariable, variables.get(kMinioFileVariable)};
+      !file.text.empty())
+    return file.invalid("no root key is set here or in " + file.text +
+                        ". Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD");
+  NamedValue unread;
   for (const auto& [name, meant] : variables.misspellings()) {
     if (meant.find("_ROOT_") != std::string::npos || meant.starts_with("MINIO_SECRET_KEY"))
       unread.name = name;
@@ -64,6 +70,24 @@ Result<void> load_minio_encryption(Variables& variables, node::StartupOptions& s
 
 }  // namespace
 
+bool is_minio_image(Variables& variables) { return variables.get(kMinioDefaultsVariable) == "on"; }
+
+void add_image_defaults(Variables& variables) {
+  if (!is_minio_image(variables)) return;
+  for (const auto& [name, address] :
+       {std::pair{"MINIO_API_PORT_NUMBER", "MINIO_ADDRESS"},
+        std::pair{"MINIO_CONSOLE_PORT_NUMBER", "MINIO_CONSOLE_ADDRESS"}}) {
+    if (const std::string port = variables.get(name); !port.empty())
+      variables.set_default(address, fmt::format(":{}", port));
+  }
+  // MinIO's image reads these secrets by default. Such a volume must not get the public key.
+  const auto secret =
+      variables.load({"PREDASTORE_ROOT_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"});
+  if (!secret || !secret->text.empty() || ::access("/run/secrets/secret_key", F_OK) != 0) return;
+  variables.set_default("MINIO_ROOT_USER_FILE", "access_key");
+  variables.set_default("MINIO_ROOT_PASSWORD_FILE", "secret_key");
+}
+
 Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
                                  ServerSettings& settings) {
   const NamedValue defaults{kMinioDefaultsVariable, variables.get(kMinioDefaultsVariable)};
@@ -71,6 +95,11 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
     return defaults.invalid("must be on or off");
   node::MinioStartup& minio = settings.startup.minio;
   minio.has_image_defaults = has_minio_defaults(flags, variables);
+  PREDA_TRY(const NamedValue losses, variables.load({"PREDASTORE_MINIO_ACCEPT_LOSSES"}));
+  if (!losses.text.empty() && losses.text != "on" && losses.text != "off")
+    return losses.invalid("must be on or off");
+  minio.accepts_losses = losses.text == "on";
+  minio.ignored_writes = variables.get("PREDASTORE_MINIO_IGNORE_WRITES");
   if (minio.has_image_defaults && !settings.startup.root_key) {
     PREDA_CHECK(check_no_key_was_intended(variables));
     settings.startup.root_key = node::RootKey{node::kMinioDefaultKey, node::kMinioDefaultKey};
@@ -91,8 +120,10 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
 
 std::string certs_directory_of(const ServerFlags& flags, Variables& variables) {
   if (!flags.certs_directory.empty()) return flags.certs_directory;
-  if (!has_minio_defaults(flags, variables) || !variables.get(kTlsCertificateVariable).empty())
-    return {};
+  if (!variables.get(kTlsCertificateVariable).empty()) return {};
+  if (!flags.minio_directory.empty()) return flags.minio_directory + "/certs";
+  if (!has_minio_defaults(flags, variables)) return {};
+  if (variables.get("MINIO_SCHEME") == "https") return "/certs";  // as in Bitnami's image
   return variables.get("HOME") + "/.minio/certs";
 }
 

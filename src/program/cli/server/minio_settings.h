@@ -9,6 +9,11 @@ namespace predastore::cli {
 
 // Only the -minio image sets it.
 inline constexpr const char* kMinioDefaultsVariable = "PREDASTORE_MINIO_DEFAULTS";
+inline constexpr const char* kMinioFileVariable = "MINIO_CONFIG_ENV_FILE";
+
+bool is_minio_image(Variables& variables);
+// In the -minio image, derives MinIO's variables from Bitnami's, and from Docker secrets.
+void add_image_defaults(Variables& variables);
 
 // Runs after all other settings are loaded, because it supplies defaults for them.
 Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,

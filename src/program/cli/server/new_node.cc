@@ -25,19 +25,6 @@
 namespace predastore::cli {
 namespace {
 
-Result<void> check_writable(const std::string& directory) {
-  std::filesystem::path existing{directory};
-  std::error_code error;
-  while (!std::filesystem::exists(existing, error) && existing.has_relative_path())
-    existing = existing.parent_path();
-  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
-  const std::string reason = std::generic_category().message(errno);
-  return make_error(
-      ErrorCode::Io,
-      fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
-                  reason, ::getuid()));
-}
-
 Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
   PREDA_CHECK(drives::check_fstab(directory));
   const DirectoryContents& contents = survey.at(directory);
@@ -45,11 +32,10 @@ Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
   if (contents.names.contains(".minio.sys"))
     return make_error(
         ErrorCode::AlreadyExists,
-        fmt::format(
-            "{} contains MinIO data, which Predastore cannot read. Nothing was changed. Keep MinIO "
-            "running on this directory, start Predastore on an empty one, and copy the data with "
-            "`predastore import`. See the guide \"Migrating from MinIO\"",
-            directory));
+        fmt::format("{} contains MinIO data. Nothing was changed. Use the -minio image, which "
+                    "converts it, or start on an empty directory and copy the data with "
+                    "`predastore import`. See the guide \"Migrating from MinIO\"",
+                    directory));
   return {};
 }
 
@@ -161,6 +147,19 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   apply_https_settings(config);
   print_new_node(wanted, config, key);
   return config;
+}
+
+Result<void> check_writable(const std::string& directory) {
+  std::filesystem::path existing{directory};
+  std::error_code error;
+  while (!std::filesystem::exists(existing, error) && existing.has_relative_path())
+    existing = existing.parent_path();
+  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
+  const std::string reason = std::generic_category().message(errno);
+  return make_error(
+      ErrorCode::Io,
+      fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
+                  reason, ::getuid()));
 }
 
 }  // namespace predastore::cli

@@ -13,4 +13,7 @@ namespace predastore::cli {
 Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
                                  const std::vector<std::string>& directories);
 
+// Whether this user can create or change the directory.
+Result<void> check_writable(const std::string& directory);
+
 }  // namespace predastore::cli

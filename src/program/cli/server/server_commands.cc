@@ -30,6 +30,9 @@ int start_server_process(const ServerFlags& flags) {
   }
   if (settings->directories.empty())
     return serve(flags.config_file, settings->startup, flags.log_file);
+  if (const std::string& warning = settings->startup.minio.location_warning; !warning.empty())
+    telemetry::log_error("found the node outside its volume; see `predastore status`",
+                         {{"reason", warning}});
   for (const auto& [name, meant] : variables.misspellings())
     telemetry::log_warn("ignored an unknown variable", {{"name", name}, {"did_you_mean", meant}});
   if (const auto ignored = variables.discard("MINIO_"); !ignored.empty())
@@ -71,7 +74,8 @@ void add_server_flags(Command& server, ServerFlags& flags) {
                 "Serve HTTPS if this directory contains public.crt and private.key");
   // MinIO's flags are hidden. Those for its log format have no effect.
   server.option("--console-address", flags.console_address, "").hidden();
-  server.ignore_flags("--quiet,--json,--anonymous");
+  server.option("-C,--config-dir", flags.minio_directory, "").hidden();
+  server.ignore_flags("--quiet,--json,--anonymous,--compat,--no-compat");
 }
 
 void add_server_command(Command& root) {

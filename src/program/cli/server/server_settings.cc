@@ -14,6 +14,7 @@
 #include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
 #include "cli/server/console_settings.h"
+#include "cli/server/data_location.h"
 #include "cli/server/encryption_settings.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_settings.h"
@@ -21,7 +22,6 @@
 #include "drives/saved_files.h"
 #include "model/bucket_name.h"
 #include "model/bulk_transport.h"
-#include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
 namespace {
@@ -68,8 +68,9 @@ Result<void> load_declared_key(Variables& variables, node::StartupOptions& start
     if (id.text.empty() && secret.text.empty()) continue;
     if (id.text.empty()) return secret.invalid(id.name + " must be set too");
     if (secret.text.empty()) return id.invalid(secret.name + " must be set too");
-    if (!access::is_access_key_id(id.text))
-      return id.invalid("an access key id must have 3 to 128 characters of A-Z a-z 0-9 _ . @ + -");
+    if (!access::is_root_key_id(id.text))
+      return id.invalid(
+          "an access key id must have 3 to 128 characters of A-Z a-z 0-9 _ . @ + - / =");
     if (secret.text.size() < 8 || secret.text.size() > 256 || !is_single_line(secret.text))
       return secret.invalid("a secret key must be one line of 8 to 256 characters");
     startup.root_key = node::RootKey{id.text, secret.text};
@@ -92,10 +93,14 @@ Result<void> load_audit_options(Variables& variables, node::StartupOptions& star
 }
 
 // Each item is NAME, NAME:public or NAME:private.
-Result<void> add_declared_buckets(const NamedValue& list, admin::api::Manifest& manifest) {
+Result<void> add_declared_buckets(NamedValue list, admin::api::Manifest& manifest) {
+  const bool is_for_bitnami = list.name.starts_with("MINIO_");
+  if (is_for_bitnami) std::ranges::replace(list.text, ';', ',');
   for (const std::string& item : list.items()) {
     const std::string name = item.substr(0, item.find(':'));
-    const std::string suffix = item.substr(name.size());
+    std::string suffix = item.substr(name.size());
+    if (is_for_bitnami && suffix == ":download") suffix = ":public";
+    if (is_for_bitnami && suffix == ":none") suffix.clear();
     if (!is_bucket_name(name))
       return list.invalid(
           fmt::format("invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and "
@@ -144,36 +149,6 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   PREDA_CHECK(load_encryption_settings(variables, startup));
   PREDA_TRY(startup.console, load_console_settings(flags, variables));
   return startup;
-}
-
-Result<std::vector<std::string>> load_directories(std::vector<std::string> patterns,
-                                                  Variables& variables) {
-  if (patterns.empty()) {
-    // The container image sets PREDASTORE_DIR, so the user's MINIO_VOLUMES takes precedence.
-    PREDA_TRY(const NamedValue value, variables.load({"MINIO_VOLUMES", "PREDASTORE_DIR"}));
-    patterns = value.name.starts_with("MINIO") ? value.items() : std::vector{value.text};
-  }
-  if (patterns.empty())
-    return make_error(ErrorCode::InvalidArgument, "specify what to serve: a DIR, or --config FILE");
-  std::vector<std::string> directories;
-  for (const std::string& pattern : patterns) {
-    if (pattern.empty() || pattern.find("://") != std::string::npos)
-      return make_error(ErrorCode::InvalidArgument,
-                        fmt::format("\"{}\" is not a valid directory. Specify local directories, "
-                                    "and list the hosts of a cluster in PREDASTORE_PEERS",
-                                    pattern));
-    std::error_code error;
-    if (std::filesystem::exists(pattern, error)) {
-      directories.push_back(pattern);
-      continue;
-    }
-    PREDA_TRY(const auto expanded, expand_ranges(pattern, shard::kDrivesMax));
-    directories.insert(directories.end(), expanded.begin(), expanded.end());
-  }
-  if (directories.size() > shard::kDrivesMax)
-    return make_error(ErrorCode::InvalidArgument,
-                      fmt::format("a node can have at most {} directories", shard::kDrivesMax));
-  return directories;
 }
 
 Result<void> load_endpoint(const ServerFlags& flags, Variables& variables,
@@ -289,14 +264,18 @@ Result<void> check_config_flags(const ServerFlags& flags) {
 Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables& variables,
                                             const std::string& hostname) {
   ServerSettings settings;
+  DataLocation location;
   if (flags.config_file.empty()) {
-    PREDA_TRY(settings.directories, load_directories(flags.directories, variables));
+    PREDA_TRY(location, locate_data(flags.directories, variables));
+    settings.directories = location.directories;
+    add_image_defaults(variables);
     PREDA_CHECK(load_endpoint(flags, variables, settings));
   } else {
     PREDA_CHECK(check_config_flags(flags));
     variables.discard("MINIO_");  // they belong to another server on this machine
   }
   PREDA_TRY(settings.startup, load_startup_options(flags, variables));
+  settings.startup.minio.location_warning = location.warning;
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_keyring_path(flags, variables, settings));
   PREDA_CHECK(load_peers(variables, hostname, settings));

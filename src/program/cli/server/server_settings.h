@@ -27,6 +27,7 @@ struct ServerFlags {
   std::string keyring{};
   std::string console_address{};  // MinIO's flag, which is not saved
   std::string certs_directory{};
+  std::string minio_directory{};  // MinIO's --config-dir
 };
 
 // Flags and environment variables, combined and validated: docs/reference/environment.md. An empty

@@ -14,6 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   predastore::telemetry::set_log_level(predastore::telemetry::LogLevel::error);
   const std::vector<std::string> words = cli::NamedValue{.text = text}.items();
   PREDA_ASSERT(words.size() - cli::translate_minio_command(words).size() <= 1);
+  cli::Variables merged = cli::Variables::of_entries({});
+  (void)merged.merge(text, "MINIO_");
+  PREDA_ASSERT(merged.suffixes_of("").size() == merged.suffixes_of("MINIO_").size());
   for (const char* name : {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION",
                            "PREDASTORE_DOMAINS", "PREDASTORE_BUCKETS", "MINIO_KMS_SECRET_KEY",
                            "MINIO_API_CORS_ALLOW_ORIGIN", "MINIO_NOTIFY_WEBHOOK_ENDPOINT"}) {

@@ -10,6 +10,7 @@
 #include "cli/joining/first_node.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
+#include "cli/server/data_location.h"
 #include "cli/server/ranges.h"
 #include "config/setting_scopes.h"
 
@@ -174,6 +175,60 @@ TEST(ServerVariables, misspelled_names_are_reported_with_the_intended_name) {
   ASSERT_TRUE(load_server_settings({{"/data"}}, variables, "host"));
   EXPECT_EQ(variables.misspellings(), (VariableMap{{"PREDASTORE_BUCKET", "PREDASTORE_BUCKETS"},
                                                    {"PREDASTORE_ROOT_USER", "MINIO_ROOT_USER"}}));
+}
+
+Result<DataLocation> location_in_image(VariableMap values, std::vector<std::string> arguments,
+                                       const char* mount = "/data") {
+  values.insert({{"PREDASTORE_DIR", "/data"}, {"PREDASTORE_MINIO_DEFAULTS", "on"}});
+  Variables variables{std::move(values)};
+  drives::MountTable mounts;
+  mounts.mounted.insert(mount);
+  return locate_data(std::move(arguments), variables, mounts);
+}
+
+TEST_F(ServerSettingsTest, the_image_stores_its_data_where_the_setup_expects_it) {
+  EXPECT_THAT(location_in_image({}, {})->directories, ElementsAre("/data"));
+  for (const char* mount : {"/bitnami", "/bitnami/minio/data"}) {
+    EXPECT_THAT(location_in_image({}, {}, mount)->directories, ElementsAre("/bitnami/minio/data"));
+    EXPECT_THAT(location_in_image({}, {base_}, mount)->directories, ElementsAre(base_));
+  }
+  EXPECT_THAT(location_in_image({{"MINIO_DATA_DIR", base_}}, {})->directories, ElementsAre(base_));
+  EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", "/v"}}, {base_})->directories,
+              ElementsAre("/v"));
+  EXPECT_FALSE(location_in_image({}, {}, "/bitnami/minio/data-0"));
+  EXPECT_FALSE(location_in_image({{"MINIO_CONFIG", "pools.yaml"}}, {}));
+  EXPECT_FALSE(location_in_image({{"MINIO_DISTRIBUTED_MODE_ENABLED", "yes"}}, {}));
+}
+
+TEST_F(ServerSettingsTest, a_node_outside_the_volume_is_kept_and_reported) {
+  const std::string volume = base_ + "/volume";
+  std::ofstream(base_ + "/predastore.toml") << "";
+  for (const char* name : {"MINIO_DATA_DIR", "MINIO_CONFIG"}) {
+    const auto found = location_in_image({{"PREDASTORE_DIR", base_}, {name, volume}}, {}).value();
+    EXPECT_THAT(found.directories, ElementsAre(base_));
+    EXPECT_THAT(found.warning, HasSubstr(base_));
+  }
+  std::filesystem::create_directories(volume + "/.predastore");
+  std::ofstream(volume + "/.predastore/predastore.toml") << "";
+  EXPECT_THAT(location_in_image({{"MINIO_VOLUMES", volume}}, {base_}).error().detail,
+              HasSubstr("both"));
+}
+
+TEST_F(ServerSettingsTest, the_environment_file_overrides_minio_variables) {
+  const VariableMap values{{"PREDASTORE_MINIO_DEFAULTS", "on"},
+                           {"MINIO_ROOT_USER", "other"},
+                           {"MINIO_API_PORT_NUMBER", "9100"},
+                           {"MINIO_CONFIG_ENV_FILE", base_ + "/env"}};
+  const ServerFlags flags{.directories = {base_}, .minio_directory = base_};
+  std::ofstream(base_ + "/env") << "# key\nexport MINIO_ROOT_USER=\"a/b+c\"\r\n\n"
+                                   "MINIO_ROOT_PASSWORD='pass=#word'\nMINIO_VOLUMES=/v";
+  const ServerSettings settings = settings_from(values, flags).value();
+  EXPECT_EQ(settings.startup.root_key->access_key_id, "a/b+c");
+  EXPECT_EQ(settings.startup.root_key->secret_access_key, "pass=#word");
+  EXPECT_THAT(settings.directories, ElementsAre("/v"));
+  EXPECT_EQ(settings.s3_port, 9100);
+  std::ofstream(base_ + "/env") << "\nsecret";
+  EXPECT_THAT(settings_from(values, flags).error().detail, HasSubstr("line 2"));
 }
 
 TEST(PeerName, is_the_first_label_only_if_that_identifies_the_host) {

@@ -59,14 +59,41 @@ Error NamedValue::invalid(std::string_view reason) const {
 }
 
 Variables Variables::of_process() {
+  std::vector<std::string> entries;
+  for (char* const* entry = environ; *entry != nullptr; ++entry) entries.emplace_back(*entry);
+  return of_entries(entries);
+}
+
+Variables Variables::of_entries(const std::vector<std::string>& entries) {
   std::map<std::string, std::string> values;
-  for (char* const* entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text{*entry};
+  for (const std::string_view text : entries) {
     const std::size_t equals = text.find('=');
     if (equals != std::string_view::npos)
       values.emplace(text.substr(0, equals), text.substr(equals + 1));
   }
   return Variables{std::move(values)};
+}
+
+Result<void> Variables::merge(std::string_view text, std::string_view prefix) {
+  for (int number = 1; !text.empty(); ++number) {
+    const std::string line = without_padding(take_until(text, '\n'));
+    if (line.empty() || line.starts_with('#')) continue;
+    if (line.find('=') == std::string::npos)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("line {} is not NAME=VALUE", number));
+    std::string_view value = line;
+    if (value.starts_with("export ")) take_until(value, ' ');
+    const std::string name{strip(take_until(value, '='))};
+    value = strip(value);
+    if (value.size() > 1 && value.front() == value.back() && (value[0] == '"' || value[0] == '\''))
+      value = value.substr(1, value.size() - 2);
+    if (name.starts_with(prefix)) values_[name] = value;
+  }
+  return {};
+}
+
+void Variables::set_default(const std::string& name, std::string value) {
+  if (!values_.contains(name + "_FILE")) values_.emplace(name, std::move(value));
 }
 
 Result<NamedValue> Variables::load(std::initializer_list<const char*> names) {

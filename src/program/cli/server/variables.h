@@ -27,6 +27,11 @@ class Variables {
  public:
   explicit Variables(std::map<std::string, std::string> values) : values_(std::move(values)) {}
   static Variables of_process();
+  static Variables of_entries(const std::vector<std::string>& entries);  // each is NAME=VALUE
+
+  // Overrides the variables that have this prefix, from lines of the form `[export] NAME=VALUE`.
+  Result<void> merge(std::string_view text, std::string_view prefix);
+  void set_default(const std::string& name, std::string value);  // unless it has a value or a file
 
   // The first of `names` that is set, without surrounding white space.
   Result<NamedValue> load(std::initializer_list<const char*> names);

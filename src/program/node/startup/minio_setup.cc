@@ -1,5 +1,6 @@
 #include "node/startup/minio_setup.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -40,6 +41,19 @@ void warn_needs_profile(const char* setting) {
       "ignored a MinIO setting, because the MinIO profile is off. To use it, run `predastore "
       "cluster set --minio-profile on` and restart",
       {{"setting", setting}});
+}
+
+Task<Result<void>> create_directory_bucket(Environment env, Node* node, std::string name) {
+  const auto found = co_await node->meta().get_bucket(name, env.clock.now() + kMinioStepTimeout);
+  if (found) co_return Result<void>{};
+  if (found.error().code != ErrorCode::NotFound) co_return found.error();
+  const admin::ApplyTarget target{env, node->meta(), node->access(), node->rs(),
+                                  node->config().region};
+  admin::api::Manifest manifest;
+  manifest.buckets.emplace_back(name, admin::api::BucketSettings{});
+  PREDA_CO_CHECK(co_await admin::apply_manifest(target, manifest));
+  telemetry::log_info("created a bucket for an empty directory", {{"name", name}});
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -89,19 +103,9 @@ Task<Result<void>> MinioSetup::finish() {
 
 // A bucket of another account or a full cluster must not keep the node from starting.
 Task<Result<void>> MinioSetup::create_buckets() {
-  const admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
-                                  node_.config().region};
   for (const std::string& name : wanted_.directory_buckets) {
-    const auto found = co_await node_.meta().get_bucket(name, deadline());
-    if (found) continue;
-    if (found.error().code != ErrorCode::NotFound) co_return found.error();
-    admin::api::Manifest manifest;
-    manifest.buckets.emplace_back(name, admin::api::BucketSettings{});
-    const auto applied = co_await admin::apply_manifest(target, manifest);
-    if (applied) {
-      telemetry::log_info("created a bucket for an empty directory", {{"name", name}});
-      continue;
-    }
+    const auto applied = co_await create_directory_bucket(env_, &node_, name);
+    if (applied) continue;
     if (may_retry()) co_return make_error(ErrorCode::Unavailable, applied.error().detail);
     telemetry::log_error("failed to create a bucket for an empty directory; serving without it",
                          {{"name", name}, {"error", applied.error().detail}});
@@ -159,6 +163,32 @@ void MinioSetup::report_profile(bool is_on) const {
   if (wanted_.supplies_root_key || wanted_.has_image_defaults)
     telemetry::log_info("started without the MinIO profile",
                         {{"to_enable", "predastore cluster set --minio-profile on"}});
+}
+
+BucketDirectoryWatch::BucketDirectoryWatch(Environment env, Node& node)
+    : PeriodicTask(env.clock, {"bucket-directories", 500ms, true}),
+      env_(env),
+      node_(node),
+      known_(node.config().startup.minio.directory_buckets) {}
+
+Task<Result<void>> BucketDirectoryWatch::run_once() {
+  const MinioStartup& wanted = node_.config().startup.minio;
+  const auto find = [&wanted] { return wanted.find_directory_buckets(); };
+  const std::vector<std::string> found = co_await run_blocking(env_.blocking, find);
+  if (found == known_) co_return Result<void>{};
+  PREDA_CO_TRY(const auto state,
+               co_await node_.access().latest(env_.clock.now() + kMinioStepTimeout));
+  const bool creates = wanted.has_image_defaults || state->options().has_minio_profile;
+  const std::vector<std::string> before = std::exchange(known_, found);
+  Result<void> outcome;
+  for (const std::string& name : found) {
+    if (!creates || is_stopping() || std::ranges::binary_search(before, name)) continue;
+    Result<void> created = co_await create_directory_bucket(env_, &node_, name);
+    if (created) continue;
+    std::erase(known_, name);
+    outcome = std::move(created);
+  }
+  co_return outcome;
 }
 
 }  // namespace predastore::node

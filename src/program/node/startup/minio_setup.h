@@ -4,6 +4,7 @@
 
 #include "config/config.h"
 #include "env/environment.h"
+#include "env/periodic_task.h"
 
 namespace predastore::node {
 
@@ -16,13 +17,13 @@ class MinioSetup {
 
   // Gives a new cluster the root key and the MinIO profile. Does nothing in any other cluster.
   Task<Result<void>> initialize_new_cluster();
+  Task<Result<void>> create_master_key();
   // Creates the buckets of the directories and the master key, and logs the settings in effect.
   Task<Result<void>> finish();
 
  private:
   Instant deadline() const;
   Task<Result<void>> create_buckets();
-  Task<Result<void>> create_master_key();
   bool may_retry();  // for a limited time after the first failure
   Task<Result<void>> report_default_key();
   void report_profile(bool is_on) const;
@@ -31,6 +32,20 @@ class MinioSetup {
   Node& node_;
   const MinioStartup& wanted_;
   std::optional<Instant> retry_until_;
+};
+
+// Creates a bucket for each directory that appears while the server runs, once: a bucket that a
+// client deletes then stays deleted until the next start.
+class BucketDirectoryWatch : public PeriodicTask {
+ public:
+  BucketDirectoryWatch(Environment env, Node& node);  // `node` outlives this
+
+ private:
+  Task<Result<void>> run_once() override;
+
+  Environment env_;
+  Node& node_;
+  std::vector<std::string> known_;  // sorted
 };
 
 }  // namespace predastore::node

@@ -17,6 +17,7 @@
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
+#include "node/startup/minio_conversion.h"
 #include "node/startup/minio_setup.h"
 #include "node/startup/side_server.h"
 #include "standby/store.h"
@@ -44,6 +45,9 @@ Result<void> take_over_mirrored_key(const RootKey* root, access::Transaction& tr
   return {};
 }
 
+// A conversion needs the keys and the targets, and must precede the declared buckets and users.
+enum class ProvisionScope : std::uint8_t { before_conversion, all };
+
 // Every step is idempotent, because all nodes run it at every start. A step writes only if
 // something is missing, so that a node with a full disk still starts.
 class Provisioner {
@@ -51,7 +55,7 @@ class Provisioner {
   Provisioner(Environment env, Node& node)
       : env_(env), node_(node), wanted_(node.config().startup), minio_(env, node) {}
 
-  Task<Result<void>> apply() {
+  Task<Result<void>> apply(ProvisionScope scope) {
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
     }
@@ -62,6 +66,7 @@ class Provisioner {
       PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));
       PREDA_CO_CHECK(co_await features::store_minio_targets(env_, &node_.meta(), state, webhooks));
     }
+    if (scope == ProvisionScope::before_conversion) co_return co_await minio_.create_master_key();
     if (wanted_.manifest != nullptr) {
       PREDA_CO_CHECK(co_await apply_manifest());
     }
@@ -180,10 +185,8 @@ class Provisioner {
   MinioSetup minio_;
 };
 
-}  // namespace
-
-Task<Result<void>> provision(Environment env, Node* node,
-                             std::optional<http::TlsServerOptions> s3_tls) {
+Task<Result<void>> provision_with_retries(Environment env, Node* node, ProvisionScope scope,
+                                          std::optional<http::TlsServerOptions> s3_tls) {
   Provisioner provisioner{env, *node};
   SideServer probes{env, answer_starting};
   // A peer always answers probes, because its liveness must not depend on the other peers.
@@ -194,7 +197,7 @@ Task<Result<void>> provision(Environment env, Node* node,
     if ((is_peer || is_slow) && !probes.is_started()) {
       PREDA_CO_CHECK(co_await probes.start(node->config().s3_address, s3_tls));
     }
-    applied = co_await provisioner.apply();
+    applied = co_await provisioner.apply(scope);
     if (applied || applied.error().code == ErrorCode::InvalidArgument) break;
     if (env.clock.now() >= log_at) {
       telemetry::log_warn("waiting to create the root key and buckets",
@@ -209,6 +212,20 @@ Task<Result<void>> provision(Environment env, Node* node,
   if (!applied && reason_of(applied) != Reason::encryption_needs_upgrade)
     applied.error().detail.insert(0, "cannot apply the declared buckets and users: ");
   co_return applied;
+}
+
+}  // namespace
+
+Task<Result<void>> provision(Environment env, Node* node,
+                             std::optional<http::TlsServerOptions> s3_tls) {
+  if (has_minio_volumes(node->config())) {
+    PREDA_CO_CHECK(
+        co_await provision_with_retries(env, node, ProvisionScope::before_conversion, s3_tls));
+    auto conversion = convert_minio_volumes(env, node);
+    PREDA_CO_CHECK(
+        co_await with_liveness(env, node->config().s3_address, s3_tls, std::move(conversion)));
+  }
+  co_return co_await provision_with_retries(env, node, ProvisionScope::all, s3_tls);
 }
 
 }  // namespace predastore::node

@@ -1,8 +1,25 @@
 #include "node/startup/side_server.h"
 
+#include "env/periodic_task.h"
+#include "node/gateway/health.h"
 #include "node/listen_address.h"
 
 namespace predastore::node {
+namespace {
+
+// Until then the port stays closed, so a client that waits for it finds a usable server.
+constexpr Duration kLivenessAfter = 3s;
+
+Task<std::string> only_live(Probe probe) { co_return probe == Probe::live ? "" : "starting"; }
+
+Task<void> start_if_slow(StopSignal* done, SideServer* server, std::string address,
+                         std::optional<http::TlsServerOptions> tls) {
+  const bool is_slow = co_await done->sleep_for(kLivenessAfter);
+  // The S3 service reports an unusable address.
+  if (is_slow) (void)co_await server->start(std::move(address), std::move(tls));
+}
+
+}  // namespace
 
 Task<Result<void>> SideServer::start(std::string address,
                                      std::optional<http::TlsServerOptions> tls) {
@@ -23,6 +40,20 @@ Task<void> SideServer::stop() {
   co_await server_->stop(env_.clock.now() + 100ms);
   (void)co_await tasks_.join();
   server_.reset();
+}
+
+Task<Result<void>> with_liveness(Environment env, std::string address,
+                                 std::optional<http::TlsServerOptions> tls,
+                                 Task<Result<void>> step) {
+  SideServer probes{env, answer_health(only_live, answer_starting)};
+  StopSignal done{env.clock};
+  TaskGroup starting{env.executor, env.clock};
+  starting.spawn(start_if_slow(&done, &probes, std::move(address), std::move(tls)));
+  Result<void> outcome = co_await std::move(step);
+  done.stop();
+  (void)co_await starting.join();
+  co_await probes.stop();
+  co_return outcome;
 }
 
 }  // namespace predastore::node

@@ -29,4 +29,10 @@ class SideServer {
   TaskGroup tasks_;
 };
 
+// Awaits a step that may take hours. If it is slow, `address` responds to both liveness paths
+// meanwhile, so that Kubernetes does not restart the container, and to everything else with 503.
+Task<Result<void>> with_liveness(Environment env, std::string address,
+                                 std::optional<http::TlsServerOptions> tls,
+                                 Task<Result<void>> step);
+
 }  // namespace predastore::node

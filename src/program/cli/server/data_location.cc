@@ -1,0 +1,153 @@
+#include "cli/server/data_location.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/parse.h"
+#include "cli/server/minio_settings.h"
+#include "cli/server/ranges.h"
+#include "drives/new_drive.h"
+#include "drives/saved_files.h"
+#include "features/import/minio_volumes.h"
+#include "http/message.h"
+#include "shard/drives/drive_identity.h"
+
+namespace predastore::cli {
+namespace {
+
+using DirectoryList = std::vector<std::string>;
+
+constexpr const char* kBitnamiVolume = "/bitnami/minio/data";
+
+bool has_entry(const std::string& directory, const char* name) {
+  std::error_code ignored;
+  return std::filesystem::exists(directory + "/" + name, ignored);
+}
+
+bool holds_node(const std::string& directory) {
+  return has_entry(directory, drives::kHomeConfigFile) || has_entry(directory, "drive.id");
+}
+
+bool has_node_among(const DirectoryList& directories) {
+  return std::ranges::any_of(directories, holds_node, node_directory_in);
+}
+
+Result<DirectoryList> expand_directories(const DirectoryList& patterns) {
+  if (patterns.empty())
+    return make_error(ErrorCode::InvalidArgument, "specify what to serve: a DIR, or --config FILE");
+  std::vector<std::string> directories;
+  for (const std::string& pattern : patterns) {
+    if (pattern.empty() || pattern.find("://") != std::string::npos)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("\"{}\" is not a valid directory. Specify local directories, "
+                                    "and list the hosts of a cluster in PREDASTORE_PEERS",
+                                    pattern));
+    std::error_code error;
+    if (std::filesystem::exists(pattern, error)) {
+      directories.push_back(pattern);
+      continue;
+    }
+    PREDA_TRY(const auto expanded, expand_ranges(pattern, shard::kDrivesMax));
+    directories.insert(directories.end(), expanded.begin(), expanded.end());
+  }
+  if (directories.size() > shard::kDrivesMax)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("a node can have at most {} directories", shard::kDrivesMax));
+  return directories;
+}
+
+Result<void> check_location_variables(Variables& variables) {
+  if (const NamedValue file{"MINIO_CONFIG", variables.get("MINIO_CONFIG")}; !file.text.empty())
+    return file.invalid(
+        "this file is not supported. Unset it, and list the drives in MINIO_VOLUMES");
+  const char* const mode = "MINIO_DISTRIBUTED_MODE_ENABLED";
+  if (list_contains("yes true 1", ' ', http::to_lower(variables.get(mode))))
+    return NamedValue{mode}.invalid(
+        "this mode is not supported. Unset it, and list the drives in MINIO_VOLUMES and the hosts "
+        "in PREDASTORE_PEERS");
+  return {};
+}
+
+Result<DirectoryList> bitnami_directories(Variables& variables, const drives::MountTable& mounts,
+                                          const DirectoryList& usual) {
+  if (const std::string named = variables.get("MINIO_DATA_DIR"); !named.empty())
+    return DirectoryList{named};
+  if (usual != DirectoryList{"/data"}) return usual;
+  // Bitnami's earlier images used /data.
+  if (has_entry("/data", features::kMinioSystemDirectory) && drives::is_unused(kBitnamiVolume))
+    return usual;
+  if (mounts.mount_point_of(kBitnamiVolume)) return DirectoryList{kBitnamiVolume};
+  for (const std::string& point : mounts.mounted) {
+    if (point.starts_with(kBitnamiVolume))
+      return NamedValue{point}.invalid(
+          "the data would not be stored in this volume. List the drives in MINIO_VOLUMES");
+  }
+  return usual;
+}
+
+// In MinIO, the variables override the arguments.
+Result<DirectoryList> image_directories(Variables& variables, const drives::MountTable& mounts,
+                                        const DirectoryList& usual, bool has_arguments) {
+  PREDA_CHECK(check_location_variables(variables));
+  PREDA_TRY(const NamedValue named,
+            variables.load({"MINIO_ARGS", "MINIO_VOLUMES", "MINIO_ENDPOINTS"}));
+  if (!named.text.empty()) return expand_directories(named.items());
+  if (has_arguments) return usual;
+  return bitnami_directories(variables, mounts, usual);
+}
+
+// As in MinIO, the file need not exist.
+Result<void> merge_minio_file(Variables& variables) {
+  const NamedValue file{kMinioFileVariable, variables.get(kMinioFileVariable)};
+  if (std::error_code error; !std::filesystem::exists(file.text, error) && !error) return {};
+  const auto text = load_text(file.text);
+  const Result<void> merged = text ? variables.merge(*text, "MINIO_") : text.error();
+  return merged ? merged : file.invalid(merged.error().detail);
+}
+
+}  // namespace
+
+Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& variables,
+                                 const drives::MountTable& mounts) {
+  const bool has_arguments = !arguments.empty();
+  if (!has_arguments) {
+    // The container image sets PREDASTORE_DIR, so the user's MINIO_VOLUMES takes precedence.
+    PREDA_TRY(const NamedValue value, variables.load({"MINIO_VOLUMES", "PREDASTORE_DIR"}));
+    arguments = value.name.starts_with("MINIO") ? value.items() : std::vector{value.text};
+  }
+  PREDA_TRY(const DirectoryList usual, expand_directories(arguments));
+  if (!is_minio_image(variables)) return DataLocation{usual};
+  PREDA_CHECK(merge_minio_file(variables));
+  const auto wanted = image_directories(variables, mounts, usual, has_arguments);
+  if (!has_node_among(usual)) {
+    if (!wanted) return wanted.error();
+    return DataLocation{*wanted};
+  }
+  // Earlier releases created the node in `usual`. Another directory would hide its objects.
+  if (!wanted)
+    return DataLocation{usual,
+                        fmt::format("the data is in {}, which may not be a persistent volume. {}",
+                                    usual.front(), wanted.error().detail)};
+  if (*wanted == usual || drives::is_same_place(wanted->front(), usual.front()))
+    return DataLocation{usual};
+  if (has_node_among(*wanted))
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("both {} and {} contain a node. Select one with MINIO_VOLUMES, "
+                                  "and pass no directory as an argument",
+                                  usual.front(), wanted->front()));
+  return DataLocation{
+      usual,
+      fmt::format("the data is in {}, not in {}, and may be lost when the container is removed",
+                  fmt::join(usual, " "), fmt::join(*wanted, " "))};
+}
+
+std::string node_directory_in(const std::string& directory) {
+  if (holds_node(directory) || !has_entry(directory, features::kConvertedDirectory))
+    return directory;
+  return directory + "/" + features::kConvertedDirectory;
+}
+
+}  // namespace predastore::cli

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/server/variables.h"
+#include "drives/mount_points.h"
+
+namespace predastore::cli {
+
+struct DataLocation {
+  std::vector<std::string> directories{};
+  std::string warning{};  // if the node is not where the setup expects its data
+};
+
+// Selects the directories of `server` from its arguments and the environment. The -minio image
+// follows MinIO's and Bitnami's rules, and also merges MINIO_CONFIG_ENV_FILE into `variables`.
+Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& variables,
+                                 const drives::MountTable& mounts = drives::MountTable::load());
+
+// DIR/.predastore on a volume that was converted from MinIO, and otherwise DIR.
+std::string node_directory_in(const std::string& directory);
+
+}  // namespace predastore::cli

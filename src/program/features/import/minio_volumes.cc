@@ -1,0 +1,123 @@
+#include "features/import/minio_volumes.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "admin/api/status.h"
+#include "base/size_text.h"
+#include "drives/saved_files.h"
+#include "features/features.h"
+#include "meta/settings.h"
+
+namespace predastore::features {
+namespace {
+
+constexpr cluster::Advice kMinioFilesAdvice{
+    "minio_files", "Remove the files when you no longer need to return to MinIO.",
+    "import remove-minio-files"};
+constexpr cluster::Advice kDataLocationAdvice{"data_location",
+                                              "Do not remove the container. Stop it, and copy the "
+                                              "data to a persistent volume with `docker cp`."};
+
+Task<Result<FeatureHealth>> check_data_location(const node::Config* config, Instant /*deadline*/) {
+  FeatureHealth health;
+  health.findings.push_back({{.node = config->node_name, .advice = &kDataLocationAdvice},
+                             config->startup.minio.location_warning});
+  co_return health;
+}
+
+Task<Result<FeatureHealth>> check_minio_files(const Host* host, Instant deadline) {
+  const node::Config& config = host->options.config;
+  FeatureHealth health;
+  PREDA_CO_TRY(const ConversionRecord record, co_await fetch_conversion(&host->meta, deadline));
+  if (!record.is_complete) co_return health;
+  const auto has_files = [&config] {
+    return std::ranges::any_of(minio_volumes_of(config), [](const std::string& volume) {
+      std::error_code ignored;
+      return std::filesystem::exists(volume + "/" + kMinioSystemDirectory, ignored);
+    });
+  };
+  const bool remains = co_await run_blocking(host->env.blocking, has_files);
+  if (!remains) co_return health;
+  health.findings.push_back(
+      {{.node = config.node_name, .advice = &kMinioFilesAdvice},
+       fmt::format("MinIO's files still take {}", size_text(record.file_bytes))});
+  health.describe = [record](api::Status& status) {
+    status.minio_files = api::MinioFiles{record.file_bytes, record.fingerprint, record.has_losses};
+  };
+  co_return health;
+}
+
+}  // namespace
+
+void attach_minio_volumes(Registry& registry, const Host& host, Shared& /*shared*/) {
+  const node::Config& config = host.options.config;
+  if (!config.startup.minio.location_warning.empty())
+    registry.health({"the data's location", std::bind_front(check_data_location, &config)});
+  if (!minio_volumes_of(config).empty())
+    registry.health({"MinIO's files", std::bind_front(check_minio_files, &host)});
+}
+
+Task<Result<ConversionRecord>> fetch_conversion(meta::SettingsService* meta, Instant deadline) {
+  PREDA_CO_TRY(const auto text, co_await meta::settings::kMinioConversion.get(*meta, deadline));
+  ConversionRecord record;
+  PREDA_CO_CHECK(decode_json(text.value_or("{}"), record));
+  co_return record;
+}
+
+std::vector<std::string> minio_volumes_of(const node::Config& config) {
+  std::vector<std::string> volumes;
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    const std::string path = drives::absolute_path(drive.directory);
+    for (const char* const rest : {"", "/data/drives/0"}) {
+      const std::string suffix = fmt::format("/{}{}", kConvertedDirectory, rest);
+      if (path.ends_with(suffix)) volumes.push_back(path.substr(0, path.size() - suffix.size()));
+    }
+  }
+  return volumes;
+}
+
+// MinIO replaces `tmp` at each start, and moves every new or deleted file through it.
+std::vector<std::string> load_minio_stamps(const std::vector<std::string>& volumes) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> stamps;
+  for (const std::string& volume : volumes) {
+    const fs::path system = fs::path{volume} / kMinioSystemDirectory;
+    std::error_code error;
+    if (!fs::exists(system, error)) continue;
+    const auto time_of = [](const fs::path& path) -> std::uint64_t {
+      struct stat info{};
+      (void)::lstat(path.c_str(), &info);
+      return static_cast<std::uint64_t>(info.st_mtim.tv_sec) * 1'000'000'000U +
+             static_cast<std::uint64_t>(info.st_mtim.tv_nsec);
+    };
+    std::uint64_t sum = time_of(system) + time_of(system / "tmp");
+    for (fs::directory_iterator entry{system / "tmp", error}, end; !error && entry != end;
+         entry.increment(error))
+      sum += time_of(entry->path());
+    stamps.push_back(fmt::format("{:016x}", sum));
+  }
+  std::ranges::sort(stamps);
+  return stamps;
+}
+
+std::uint64_t measure_minio_files(const std::vector<std::string>& volumes,
+                                  std::vector<std::string> buckets) {
+  buckets.emplace_back(kMinioSystemDirectory);
+  std::uint64_t bytes = 0;
+  for (const std::filesystem::path volume : volumes) {
+    for (const std::string& name : buckets) {
+      std::error_code error;
+      for (std::filesystem::recursive_directory_iterator entry{volume / name, error}, end;
+           !error && entry != end; entry.increment(error)) {
+        if (struct stat info{}; ::lstat(entry->path().c_str(), &info) == 0)
+          bytes += static_cast<std::uint64_t>(info.st_blocks) * 512;
+      }
+    }
+  }
+  return bytes;
+}
+
+}  // namespace predastore::features

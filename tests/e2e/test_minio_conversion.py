@@ -1,0 +1,170 @@
+#!/usr/bin/env python3
+"""The -minio image starts on volumes that a real MinIO has written."""
+
+import hashlib
+import os
+import re
+import shutil
+import socket
+import unittest
+
+import disks
+import harness
+import installed
+import minio_server
+from declared_server import DeclaredServerTest, fetch, kill
+from harness import BINARY, KIB, MIB
+
+CONVERTED = "converted MinIO's data"
+
+
+def contents(store):
+    """Through a new connection, and the key of an application."""
+    app = store.replace(access_key="app", secret_key="app-secret")
+
+    def digest(bucket, version):
+        response = app.call("GET", bucket, version.key, query={"versionId": version.version_id})
+        return hashlib.md5(response.body).digest()
+
+    return {
+        bucket: {each: each.size and digest(bucket, each) for each in app.versions(bucket)}
+        for bucket in app.buckets()
+    }
+
+
+@minio_server.needs_minio
+class Conversion(DeclaredServerTest):
+    def write_volumes(self, drives=1, size=MIB, key="large", **variables):
+        self.minio = minio_server.MinioServer(drives=drives, is_plain=True, variables=variables)
+        self.addCleanup(self.minio.close)
+        old = self.minio.store
+        old.create_bucket("data", "Enabled")
+        old.create_bucket("photos")
+        old.put("photos", key, os.urandom(size))
+        for number in range(30):
+            old.put("data", f"a/{number % 20}", os.urandom(number * KIB))
+        old.delete("data", "a/0")
+        self.minio.mc("admin", "user", "add", "minio", "app", "app-secret")
+        self.minio.mc("admin", "policy", "attach", "minio", "readwrite", "--user=app")
+        self.expected = contents(old)
+        self.minio.kill()
+        self.drives = self.minio.drives
+        self.port = harness.free_s3_port(1)
+        self.address = f"127.0.0.1:{self.port}"
+        self.store = old.replace(endpoint=f"http://{self.address}")
+
+    def variables(self):
+        return {
+            "PREDASTORE_MINIO_DEFAULTS": "on",
+            "PREDASTORE_DIR": self.base / "unused",
+            "PREDASTORE_LISTEN": self.address,
+            "MINIO_VOLUMES": " ".join(map(str, self.drives)),
+            "MINIO_ROOT_USER": self.store.access_key,
+            "MINIO_ROOT_PASSWORD": self.store.secret_key,
+        }
+
+    def start(self, **variables):
+        return self.spawn([BINARY, "server"], self.variables() | variables)
+
+    def serve(self, **variables):
+        process = self.start(**variables)
+        self.wait_for("healthy", lambda: fetch(self.address, "/minio/health/ready")[0] == 200)
+        return process
+
+    def command(self, *words, code=0, **variables):
+        done = self.execute([BINARY, *words], self.variables() | variables)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout + done.stderr
+
+    def remove(self, *flags, code=0):
+        self.wait_for(
+            "status is healthy",
+            lambda: self.execute([BINARY, "status"], self.variables()).returncode == 0,
+        )
+        return self.command("import", "remove-minio-files", *flags, code=code)
+
+    def minio_files(self):
+        tops = [top for drive in self.drives for top in drive.iterdir()]
+        paths = (path for top in tops if top.name != ".predastore" for path in top.rglob("*"))
+        return {path: path.lstat().st_ctime_ns for path in paths}
+
+    def assert_rejected(self, pattern):
+        self.assertRegex(self.command("server", code=1), pattern)
+        self.assertFalse(any((drive / ".predastore").exists() for drive in self.drives))
+
+    def test_an_erasure_set_is_converted_across_a_kill_and_then_removed(self):
+        self.write_volumes(drives=4, size=30 * MIB)
+        shutil.rmtree(self.drives[0])
+        self.drives[0].mkdir()
+        before = self.minio_files()
+        first = self.start()
+        self.wait_for("the copy", lambda: re.search("convert(ing|ed) MinIO", self.read_log()))
+        kill(first)
+        server = self.serve(MINIO_DEFAULT_BUCKETS="photos")
+        self.assertEqual(contents(self.store), self.expected)
+        self.assertIn("pass --yes", self.remove(code=1))
+        self.assertIn("MinIO's files still take", self.command("status", "--dir", self.drives[0]))
+        self.assertEqual(self.minio_files(), before)
+
+        (self.drives[0] / "later").mkdir()
+        self.wait_for("the bucket", lambda: "later" in self.store.buckets())
+        (self.drives[1] / "photos/notes.txt").touch()
+        self.remove("--yes")
+        self.assertEqual({path.name for path in self.minio_files()}, {"photos", "notes.txt"})
+        kill(server)
+        self.serve()
+        self.assertEqual(contents(self.store), self.expected | {"later": {}})
+
+    def test_minio_still_starts_and_its_later_writes_are_noticed(self):
+        self.write_volumes()
+        kill(self.serve())
+        self.minio.start()
+        self.assertEqual(contents(self.minio.store), self.expected)
+        self.minio.kill()
+        kill(self.serve())
+        consent = {}
+        for key in ("first", "second"):
+            self.minio.start()
+            self.minio.store.put("photos", key, b"later")
+            self.minio.kill()
+            message = self.command("server", code=1, **consent)
+            consent = dict(re.findall(r"(PREDASTORE_MINIO_IGNORE_WRITES)=([\w-]+)", message))
+            server = self.serve(**consent)
+            self.assertEqual(contents(self.store), self.expected)
+            self.assertIn("has changed", self.remove("--yes", "--accept-losses", code=1))
+            kill(server)
+
+    def test_losses_need_consent_and_an_unknown_format_is_rejected(self):
+        self.write_volumes(key="table.csv", MINIO_COMPRESSION_ENABLE="on")
+        self.assert_rejected(r"(?s)table\.csv.*compress.*ACCEPT_LOSSES")
+        file = self.drives[0] / ".minio.sys/format.json"
+        text = file.read_text()
+        file.write_text(text.replace("xl-single", "future"))
+        self.assert_rejected("format")
+        file.write_text(text)
+        self.serve(PREDASTORE_MINIO_ACCEPT_LOSSES="on")
+        self.assertEqual(contents(self.store), self.expected | {"photos": {}})
+        self.assertIn("only copy", self.remove("--yes", code=1))
+
+    @unittest.skipIf(installed.why_not(), installed.why_not())
+    def test_a_full_volume_serves_nothing_until_it_is_enlarged(self):
+        self.write_volumes(size=90 * MIB)
+        volume, _ = installed.make_roots(type(self), [])
+        self.drives = [shutil.copytree(self.drives[0], volume / "data")]
+        disks.mount("-o", "remount,size=170m", volume)
+        self.assert_rejected("of free space")
+        disks.mount("-o", "remount,size=2g", volume)
+        # With its admin port taken, the start ends after the plan and before the copy.
+        with socket.create_server(("127.0.0.1", self.port - 1200)):
+            self.command("server", code=1)
+        size = shutil.disk_usage(volume).used + 110 * MIB  # a drive reserves 64 MiB
+        disks.mount("-o", f"remount,size={size}", volume)
+        self.assertIn("next start resumes", self.command("server", code=1))
+        disks.mount("-o", "remount,size=2g", volume)
+        self.serve()
+        self.expect_log(CONVERTED)
+        self.assertEqual(contents(self.store), self.expected)
+
+
+if __name__ == "__main__":
+    minio_server.main()
