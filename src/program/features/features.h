@@ -9,6 +9,9 @@
 namespace predastore::drives {
 class NodeSaver;
 }  // namespace predastore::drives
+namespace predastore::copy {
+struct ControlContext;
+}
 
 namespace predastore::features {
 
@@ -39,6 +42,7 @@ struct Shared {
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
   SettingsSync* settings = nullptr;
+  const copy::ControlContext* imports = nullptr;
 };
 
 void attach_read_only(Registry& registry, const Host& host, Shared& shared);
@@ -48,6 +52,7 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared);
 void attach_settings(Registry& registry, const Host& host, Shared& shared);
 void attach_journal(Registry& registry, const Host& host, Shared& shared);
 void attach_import(Registry& registry, const Host& host, Shared& shared);
+void attach_minio_volumes(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
 void attach_replication(Registry& registry, const Host& host, Shared& shared);
@@ -55,9 +60,10 @@ void attach_declared_keys(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
 inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
-  for (const auto attach : {attach_read_only, attach_backups, attach_secrets, attach_keys,
-                            attach_journal, attach_import, attach_notifications, attach_standby,
-                            attach_replication, attach_settings, attach_declared_keys})
+  for (const auto attach :
+       {attach_read_only, attach_backups, attach_secrets, attach_keys, attach_journal,
+        attach_import, attach_minio_volumes, attach_notifications, attach_standby,
+        attach_replication, attach_settings, attach_declared_keys})
     attach(registry, host, shared);
 }
 
