@@ -108,7 +108,6 @@ inline constexpr FeatureLevel kFinalRevocation = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kAccountLimits = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kSealedSecrets = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kKeyBundles = FeatureLevel::twenty_first;
-inline constexpr FeatureLevel kAuthorityRotation = FeatureLevel::twenty_first;
 }  // namespace feature
 
 }  // namespace predastore
