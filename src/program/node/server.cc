@@ -237,6 +237,18 @@ class Process {
     (void)co_await copies_->leave(std::move(reason));
   }
 
+  Task<Result<void>> open_loop_stores(S3Service::Options* options) {
+    loop_transports_ = std::vector<std::atomic<net::DualTransport*>>(other_loops_.size());
+    for (std::size_t i = 0; i < other_loops_.size(); ++i) {
+      Loop& loop = other_loops_.loop(i);
+      const Environment env{loop.executor(), loop.clock(), host_.random, no_files_, host_.blocking};
+      const Node::Connect dial = [this, env, i] { return connect(env, i); };
+      PREDA_CO_TRY(LoopStore* const store, co_await node_->open_store(env, dial));
+      options->other_loops.push_back({env, store});
+    }
+    co_return Result<void>{};
+  }
+
   Task<Result<void>> open_s3() {
     S3Service::Options options;
     options.connections_max = files_.s3_connections;
@@ -248,20 +260,21 @@ class Process {
       options.tls.emplace();
       PREDA_CO_TRY(options.tls->certificate, co_await s3_certificate_->load());
     }
+    const bool may_convert = has_minio_volumes(config_);
+    if (may_convert) {  // a conversion copies on all loops
+      PREDA_CO_CHECK(co_await open_loop_stores(&options));
+    }
     if (read_only_ == nullptr) {
       PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
       if (config_.startup.minio.find_directory_buckets)
         node_->tasks().start(bucket_directories_.emplace(env_, *node_));
-    } else if (has_minio_volumes(config_)) {
+    } else if (may_convert) {
       PREDA_CO_CHECK(co_await convert_minio_volumes(env_, node_.get()));  // only checks them
     }
     options.at = co_await find_listen_address(env_, config_.s3_address);
     co_await wait_for_port(env_, options.at, PortKind::Tcp);
-    loop_transports_ = std::vector<std::atomic<net::DualTransport*>>(other_loops_.size());
-    for (std::size_t i = 0; i < other_loops_.size(); ++i) {
-      Loop& loop = other_loops_.loop(i);
-      const Environment env{loop.executor(), loop.clock(), host_.random, no_files_, host_.blocking};
-      options.other_loops.push_back({env, [this, env, i] { return connect(env, i); }});
+    if (!may_convert) {
+      PREDA_CO_CHECK(co_await open_loop_stores(&options));
     }
     if (const Result<void> opened = open_console(); !opened)
       telemetry::log_error("failed to start the console", {{"error", opened.error().detail}});

@@ -85,7 +85,7 @@ Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::s
   }
   const auto plan = std::make_shared<importer::DirectoryPlan>();
   ProductionHost host{2};
-  auto planning = node::plan_conversion(host.environment(), volumes, &startup, true, plan.get());
+  auto planning = node::plan_conversion(host.environment(), volumes, &startup, plan.get());
   PREDA_CHECK(run_until_done(
       host.loop, !settings.listen
                      ? std::move(planning)

@@ -202,7 +202,7 @@ Task<Result<void>> S3Service::open_console(const Options* options) {
 
 Task<Result<void>> S3Service::open_other(const Options* options, const OtherLoop* loop) {
   const Environment env = loop->env;
-  PREDA_CO_TRY(LoopStore* const store, co_await node_.open_store(env, loop->connect));
+  LoopStore* const store = loop->store;
   const s3::Services services{env, store->objects(), store->buckets()};
   S3Loop::Parts other = parts(*options, services, store->access());
   other.problem = [this](Probe probe) {

@@ -27,7 +27,7 @@ class S3Service {
  public:
   struct OtherLoop {
     Environment env;  // it runs already
-    Node::Connect connect;
+    LoopStore* store = nullptr;
   };
   struct Options {
     ListenAddress at;

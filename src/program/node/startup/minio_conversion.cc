@@ -58,6 +58,12 @@ Result<void> check_obstacles(const importer::DirectoryPlan& plan, bool accepts_l
                   plan.obstacle_count, list, kAcceptLossesAdvice));
 }
 
+void log_accepted_differences(const importer::BucketImport& import) {
+  if (import.progress.difference_count == 0) return;
+  telemetry::log_warn("converted a bucket with losses; see `predastore import differences`",
+                      {{"bucket", import.bucket}, {"losses", import.progress.difference_count}});
+}
+
 // Order of writes: the record with the fingerprint, the identities, the buckets, and the complete
 // record. Each step can be repeated, and no client is served before the last one.
 class MinioConversion {
@@ -83,16 +89,28 @@ class MinioConversion {
       if (stamps_.empty() || !buckets.empty()) co_return Result<void>{};
     }
     if (is_read_only()) co_return incomplete(node_.config().read_only_reason);
+    PREDA_CO_TRY(const bool can_import,
+                 co_await node_.meta().has_reached(feature::kDirectoryImport, context_.deadline()));
+    if (!can_import)
+      co_return make_error(ErrorCode::Unavailable, "the new cluster is raising its feature level");
     PREDA_CO_CHECK(co_await prepare());
-    PREDA_CO_CHECK(co_await copy_identities());
-    for (const std::string& bucket : plan_.buckets) {
-      PREDA_CO_CHECK(co_await start_bucket(bucket));
-    }
-    PREDA_CO_CHECK(co_await wait_for_buckets());
+    const Result<void> copied = co_await copy_all();
+    // MinIO takes no lock. Its writes can also fail the copy, and accepting losses would not help.
+    PREDA_CO_TRY(const std::string fingerprint, co_await load_fingerprint());
+    if (fingerprint != record_.fingerprint) co_return source_changed();
+    PREDA_CO_CHECK(copied);
     co_return co_await complete();
   }
 
  private:
+  Task<Result<void>> copy_all() {
+    PREDA_CO_CHECK(co_await copy_identities());
+    for (const std::string& bucket : plan_.buckets) {
+      PREDA_CO_CHECK(co_await start_bucket(bucket));
+    }
+    co_return co_await wait_for_buckets();
+  }
+
   bool is_read_only() const { return !node_.config().read_only_reason.empty(); }
 
   static Error incomplete(const std::string& reason) {
@@ -124,12 +142,12 @@ class MinioConversion {
 
   Task<Result<void>> prepare() {
     if (plan_.fingerprint.empty()) {
-      PREDA_CO_CHECK(co_await plan_conversion(env_, source_.paths, &startup_, false, &plan_));
+      PREDA_CO_CHECK(co_await plan_conversion(env_, source_.paths, &startup_, &plan_));
     }
+    record_.has_losses = record_.has_losses || plan_.obstacle_count > 0;
     if (record_.fingerprint == plan_.fingerprint) co_return Result<void>{};
     if (!record_.fingerprint.empty()) co_return source_changed();
     record_.fingerprint = plan_.fingerprint;
-    record_.has_losses = plan_.obstacle_count > 0;
     co_return co_await save();
   }
 
@@ -182,7 +200,10 @@ class MinioConversion {
           co_return co_await explain_failure(&import);
         }
       }
-      if (overview.state == importer::ImportJobState::idle) co_return Result<void>{};
+      if (overview.state == importer::ImportJobState::idle) {
+        std::ranges::for_each(overview.imports, log_accepted_differences);
+        co_return Result<void>{};
+      }
       if (env_.clock.now() >= log_at) {
         log_at = env_.clock.now() + kConversionLogInterval;
         telemetry::log_info(
@@ -211,10 +232,8 @@ class MinioConversion {
                                      kAcceptLossesAdvice));
   }
 
-  // MinIO takes no lock. The stamps are older than this comparison, so they hide no write.
+  // The stamps are older than the last comparison of the fingerprint, so they hide no write.
   Task<Result<void>> complete() {
-    PREDA_CO_TRY(const std::string fingerprint, co_await load_fingerprint());
-    if (fingerprint != record_.fingerprint) co_return source_changed();
     const auto measure = [this] {
       return features::measure_minio_files(source_.paths, plan_.buckets);
     };
@@ -274,12 +293,11 @@ bool has_minio_volumes(const Config& config) {
 }
 
 Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> volumes,
-                                   const StartupOptions* startup, bool reads_data,
-                                   importer::DirectoryPlan* plan) {
+                                   const StartupOptions* startup, importer::DirectoryPlan* plan) {
   const RsConfig scheme = automatic_rs(volumes.size());
   importer::DirectoryPlanOptions options{
       {scheme, kInlineDefaultBytes, copies_for(scheme, volumes.size())}};
-  options.reads_data = reads_data;
+  options.reads_data = false;  // the copy verifies it, and a second read would double the time
   if (startup->root_key) options.root_user = startup->root_key->access_key_id;
   if (const auto& declared = startup->minio.webhooks; declared && declared->targets) {
     for (const auto& target : *declared->targets) options.targets.insert(target.first);

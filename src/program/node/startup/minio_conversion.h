@@ -15,8 +15,7 @@ bool has_minio_volumes(const Config& config);
 // Needs no node, writes nothing, and logs its progress. Fails if the conversion would lose
 // something that the operator has not accepted. The pointers outlive the task.
 Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> volumes,
-                                   const StartupOptions* startup, bool reads_data,
-                                   importer::DirectoryPlan* plan);
+                                   const StartupOptions* startup, importer::DirectoryPlan* plan);
 
 // Starts or resumes the conversion, and succeeds when it is complete. At later starts, it fails if
 // MinIO has written since.
