@@ -3,8 +3,10 @@
 
 import hashlib
 import os
+import pathlib
 import re
 import shutil
+import signal
 import socket
 import unittest
 
@@ -14,6 +16,7 @@ import installed
 import minio_server
 from declared_server import DeclaredServerTest, fetch, kill
 from harness import BINARY, KIB, MIB
+from s3_store import Store
 
 CONVERTED = "converted MinIO's data"
 
@@ -48,10 +51,13 @@ class Conversion(DeclaredServerTest):
         self.minio.mc("admin", "policy", "attach", "minio", "readwrite", "--user=app")
         self.expected = contents(old)
         self.minio.kill()
-        self.drives = self.minio.drives
+        self.use(self.minio.drives)
+
+    def use(self, drives):
+        self.drives = drives
         self.port = harness.free_s3_port(1)
         self.address = f"127.0.0.1:{self.port}"
-        self.store = old.replace(endpoint=f"http://{self.address}")
+        self.store = Store(f"http://{self.address}", "minio-root", "minio-root-secret")
 
     def variables(self):
         return {
@@ -108,9 +114,14 @@ class Conversion(DeclaredServerTest):
 
         (self.drives[0] / "later").mkdir()
         self.wait_for("the bucket", lambda: "later" in self.store.buckets())
-        (self.drives[1] / "photos/notes.txt").touch()
+        kept = [self.drives[1] / "photos" / name for name in ("notes.txt", "part.1")]
+        for path in kept:
+            path.touch()
+        for drive in self.drives[1:3]:  # as after a removal that was interrupted while it moved
+            (drive / ".minio.removed").mkdir()
+            (drive / ".minio.sys").rename(drive / ".minio.removed/.minio.sys")
         self.remove("--yes")
-        self.assertEqual({path.name for path in self.minio_files()}, {"photos", "notes.txt"})
+        self.assertCountEqual(self.minio_files(), kept)
         kill(server)
         self.serve()
         self.assertEqual(contents(self.store), self.expected | {"later": {}})
@@ -131,8 +142,67 @@ class Conversion(DeclaredServerTest):
             consent = dict(re.findall(r"(PREDASTORE_MINIO_IGNORE_WRITES)=([\w-]+)", message))
             server = self.serve(**consent)
             self.assertEqual(contents(self.store), self.expected)
-            self.assertIn("has changed", self.remove("--yes", "--accept-losses", code=1))
+            self.assertIn("has changed", self.remove("--yes", code=1))
             kill(server)
+
+    def test_a_slow_copy_is_only_live_and_fails_if_minio_writes_meanwhile(self):
+        self.write_volumes()
+        (part,) = self.drives[0].glob("photos/large/*/part.1")
+        hold = "strace -D -f -qq -o /dev/null -e trace=pread64 -e inject=pread64:delay_enter=600s"
+        server = self.spawn([*hold.split(), "-P", part, BINARY, "server"], self.variables())
+        self.wait_for("the start", lambda: "checking MinIO" in self.read_log())
+        status = pathlib.Path(f"/proc/{server.pid}/status").read_text()
+        tracer = int(re.search(r"TracerPid:\s+([1-9]\d*)", status)[1])
+        try:
+            self.wait_for("the copy", lambda: "progress converting" in self.read_log())
+            self.wait_for("liveness", lambda: fetch(self.address, "/minio/health/live")[0] == 200)
+            self.assertEqual(fetch(self.address, "/-/live")[0], 200)
+            for path in ("/minio/health/ready", "/minio/health/cluster", "/-/ready", "/data/a/1"):
+                self.assertEqual(fetch(self.address, path)[0], 503, path)
+            self.minio.start()
+            self.minio.store.put("photos", "during", b"the copy")
+            self.expected = contents(self.minio.store)
+            self.minio.kill()
+        finally:
+            os.kill(tracer, signal.SIGKILL)  # the server continues
+        self.assertEqual(server.wait(120), 1)
+        self.expect_log("has changed during")
+        again = self.command("server", code=1, PREDASTORE_MINIO_ACCEPT_LOSSES="on")
+        self.assertIn("has changed during", again)
+        shutil.rmtree(self.drives[0] / ".predastore")
+        self.serve()
+        self.assertEqual(contents(self.store), self.expected)
+
+    def test_damage_that_only_the_copy_finds_needs_consent_and_is_never_removed(self):
+        self.write_volumes()
+        (part,) = self.drives[0].glob("photos/large/*/part.1")
+        part.write_bytes(bytes(part.stat().st_size))
+        self.assertRegex(self.command("server", code=1), r"(?s)large.*ACCEPT_LOSSES")
+        self.serve(PREDASTORE_MINIO_ACCEPT_LOSSES="on")
+        self.assertEqual(contents(self.store), self.expected | {"photos": {}})
+        self.assertIn("only copy", self.remove("--yes", code=1))
+
+    def test_plain_files_are_removed_only_if_all_were_converted(self):
+        drive = self.base / "fs"
+        for name, text in {
+            ".minio.sys/format.json": '{"version":"1","format":"fs","id":"a","fs":{"version":"2"}}',
+            "photos/a/b.txt": "object",
+            "notes.txt": "in no bucket",
+        }.items():
+            (drive / name).parent.mkdir(parents=True, exist_ok=True)
+            (drive / name).write_text(text)
+        self.use([drive])
+        server = self.serve()
+        (drive / "photos/later").touch()
+        before = self.minio_files()
+        self.assertIn("has changed", self.remove("--yes", code=1))
+        self.assertEqual(self.minio_files(), before)
+        (drive / "photos/later").unlink()
+        self.remove("--yes")
+        self.assertCountEqual(os.listdir(drive), [".predastore", "notes.txt"])
+        kill(server)
+        self.serve()
+        self.assertEqual(self.store.call("GET", "photos", "a/b.txt").body, b"object")
 
     def test_losses_need_consent_and_an_unknown_format_is_rejected(self):
         self.write_volumes(key="table.csv", MINIO_COMPRESSION_ENABLE="on")

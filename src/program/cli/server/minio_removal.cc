@@ -1,5 +1,6 @@
 #include "cli/server/minio_removal.h"
 
+#include <fcntl.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -10,126 +11,197 @@
 #include "base/size_text.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_command.h"
+#include "drives/mount_points.h"
+#include "drives/saved_files.h"
 #include "env/open_path.h"
 #include "features/import/minio_volumes.h"
 #include "importer/directory/directory_plan.h"
 
+// The files move into a trash directory on each volume, out of the reach of writers. They are
+// compared with the conversion there, marked as verified, and only then deleted. Whatever remains
+// moves back.
 namespace predastore::cli {
 namespace {
 
 namespace fs = std::filesystem;
 
 constexpr const char* kMinioTrash = ".minio.removed";
+constexpr const char* kVerifiedMark = ".verified";  // in one trash, it covers all
 
 struct MinioRemoval {
   bool is_confirmed = false;
-  bool accepts_losses = false;
 };
 
 Error removal_rejected(const std::string& reason) {
   return make_error(ErrorCode::Conflict, "removed nothing: " + reason);
 }
 
-// Returns the buckets, if the running node has a healthy copy of what the volumes contain now.
-Result<std::vector<std::string>> find_converted_buckets(const node::Config& config,
-                                                        const std::vector<std::string>& volumes,
-                                                        const MinioRemoval& options) {
-  ProductionHost host{1};
+Error minio_data_changed() {
+  return removal_rejected(
+      "MinIO's data has changed since the conversion. Save the changes with `predastore import`, "
+      "and delete the files yourself");
+}
+
+bool is_real_directory(const fs::path& path) {
+  std::error_code ignored;
+  return fs::is_directory(fs::symlink_status(path, ignored));
+}
+
+std::vector<std::string> find_trashes(const std::vector<std::string>& volumes) {
+  std::vector<std::string> trashes;
+  for (const fs::path volume : volumes) {
+    if (is_real_directory(volume / kMinioTrash)) trashes.push_back(volume / kMinioTrash);
+  }
+  return trashes;
+}
+
+Result<api::Status> fetch_healthy_status(ProductionHost& host, const node::Config& config) {
   PREDA_TRY(const StatusAnswer answer, ask_status(host, config));
   if (answer.state != "healthy")
     return removal_rejected("the server must be running and healthy; see `predastore status`");
   api::Status status;
   PREDA_CHECK(decode_json(answer.json, status));
-  if (!status.minio_files) return removal_rejected("the node reports no complete conversion");
-  if (status.minio_files->has_losses && !options.accepts_losses)
-    return removal_rejected(
-        "MinIO's files are the only copy of what the conversion omitted. To remove them anyway, "
-        "pass --accept-losses");
-  if (!options.is_confirmed)
-    return removal_rejected(
-        fmt::format("MinIO's files in {} take {}. Without them, you cannot return to MinIO. To "
-                    "remove them, pass --yes",
-                    fmt::join(volumes, ", "), size_text(status.minio_files->bytes)));
-  const auto stamps = features::load_minio_stamps(volumes);
-  PREDA_TRY(auto plan, importer::plan_directories(
-                           volumes, {.space = {config.rs}, .reads_data = false}, host.random));
-  if (plan.fingerprint != status.minio_files->fingerprint ||
-      stamps != features::load_minio_stamps(volumes))
-    return removal_rejected(
-        "MinIO's data has changed since the conversion. Save the changes with `predastore import`, "
-        "and delete the files yourself");
-  return std::move(plan.buckets);
+  return status;
 }
 
 // MinIO's own directory goes first, so that neither server takes the rest for a complete volume.
-Result<void> move_to_trash(const std::vector<std::string>& volumes,
-                           std::vector<std::string> names) {
+Result<void> move_to_trash(const node::Config& config, std::vector<std::string> names) {
   names.emplace(names.begin(), features::kMinioSystemDirectory);
+  std::vector<std::string> used{config.data_dir, config.keyring_file};
+  for (const node::DriveEntry& drive : node::drives_of(config)) used.push_back(drive.directory);
   for (const std::string& name : names) {
-    for (const fs::path volume : volumes) {
+    for (const fs::path volume : features::minio_volumes_of(config)) {
+      const std::string source = volume / name;
+      const auto contains = [&source](const std::string& path) {
+        return !path.empty() && drives::is_beneath(drives::absolute_path(path), source);
+      };
+      if (!is_real_directory(source) || std::ranges::any_of(used, contains)) continue;
       std::error_code error;
-      if (!fs::is_directory(fs::symlink_status(volume / name, error))) continue;
       fs::create_directory(volume / kMinioTrash, error);
-      if (!error) fs::rename(volume / name, volume / kMinioTrash / name, error);
-      if (error) return error_of(error.value(), "cannot move " + (volume / name).string());
+      if (!error) fs::rename(source, volume / kMinioTrash / name, error);
+      if (error) return removal_rejected("cannot move " + source + ": " + error.message());
     }
   }
   return {};
 }
 
-// Follows no link, and keeps the files that MinIO has not written, because they were not converted.
-Result<void> remove_object_files(const fs::path& directory, bool has_plain_files) {
+Result<void> restore_from_trash(const std::vector<std::string>& volumes) {
+  for (const fs::path trash : find_trashes(volumes)) {
+    std::error_code error;
+    for (fs::directory_iterator entry{trash, error}, end; !error && entry != end;) {
+      fs::rename(entry->path(), trash.parent_path() / entry->path().filename(), error);
+      if (!error) entry.increment(error);
+    }
+    if (!error) fs::remove(trash, error);
+    if (error) return error_of(error.value(), "cannot move the files back from " + trash.string());
+  }
+  return {};
+}
+
+// Succeeds if the trash contains exactly the data that was converted.
+Result<void> fill_trash(ProductionHost& host, const node::Config& config, bool is_confirmed) {
+  const std::vector<std::string> volumes = features::minio_volumes_of(config);
+  PREDA_TRY(const api::Status status, fetch_healthy_status(host, config));
+  if (!status.minio_files) return removal_rejected("the node reports no complete conversion");
+  if (status.minio_files->has_losses)
+    return removal_rejected(
+        "MinIO's files are the only copy of what the conversion omitted. Save what you need, and "
+        "delete the files yourself");
+  if (!is_confirmed)
+    return removal_rejected(fmt::format(
+        "MinIO's files in {} take {}. They include its server settings and incomplete uploads, "
+        "which were not converted, and you need them to return to MinIO. To remove them, pass "
+        "--yes",
+        fmt::join(volumes, ", "), size_text(status.minio_files->bytes)));
+  PREDA_TRY(const auto plan,
+            importer::plan_directories(volumes, {.space = {config.rs}, .reads_data = false},
+                                       host.random));
+  if (plan.fingerprint != status.minio_files->fingerprint) return minio_data_changed();
+  PREDA_CHECK(move_to_trash(config, plan.buckets));
+  PREDA_TRY(const std::string moved, importer::fingerprint_directories(find_trashes(volumes)));
+  if (moved != plan.fingerprint) return minio_data_changed();
+  return {};
+}
+
+// Follows no link. Keeps what was not converted: foreign files, and parts without metadata. The
+// metadata goes last, so that a repeated removal still recognizes the parts.
+Result<void> remove_object_files(const fs::path& directory, bool has_plain_files, bool has_parts) {
   std::error_code error;
-  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
-       entry.increment(error)) {
+  const bool is_key = fs::is_regular_file(fs::symlink_status(directory / "xl.meta", error));
+  for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;) {
     const std::string name = entry->path().filename();
-    if (name == features::kMinioSystemDirectory) continue;
     const fs::file_status status = entry->symlink_status(error);
-    const bool is_object = has_plain_files || name == "xl.meta" || name == "xl.meta.bkp" ||
-                           (name.starts_with("part.") && is_digits(name.substr(5)));
+    const bool is_object = has_plain_files || ((is_key || has_parts) && name == "xl.meta.bkp") ||
+                           (has_parts && name.starts_with("part.") && is_digits(name.substr(5)));
     if (fs::is_directory(status)) {
-      PREDA_CHECK(remove_object_files(entry->path(), has_plain_files));
-      (void)::rmdir(entry->path().c_str());
+      PREDA_CHECK(remove_object_files(entry->path(), has_plain_files, is_key));
     } else if (fs::is_regular_file(status) && is_object) {
       fs::remove(entry->path(), error);
     }
-    if (error) break;
+    if (!error) entry.increment(error);
   }
+  if (!error && is_key) fs::remove(directory / "xl.meta", error);
   if (error) return error_of(error.value(), "cannot empty " + directory.string());
+  (void)::rmdir(directory.c_str());
+  return {};
+}
+
+// Without a durable mark, a crash could make a partly deleted volume move back.
+Result<void> mark_as_verified(const fs::path& trash) {
+  std::error_code error;
+  fs::create_directory(trash / kVerifiedMark, error);
+  const Descriptor directory{::open(trash.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (error || ::fsync(directory.get()) != 0)
+    return error_of(error ? error.value() : errno, "cannot write to " + trash.string());
   return {};
 }
 
 Result<void> empty_trash(const fs::path& trash) {
   const fs::path system = trash / features::kMinioSystemDirectory;
   const auto format = load_text(system / "format.json");
-  PREDA_CHECK(remove_object_files(trash, format && format->find("\"fs\"") != std::string::npos));
+  const bool has_plain_files = format && format->find("\"fs\"") != std::string::npos;
   std::error_code error;
-  fs::remove_all(system, error);
-  if (error) return error_of(error.value(), "cannot remove " + system.string());
+  for (fs::directory_iterator entry{trash, error}, end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename();
+    if (name.starts_with('.') || !is_real_directory(entry->path())) continue;
+    PREDA_CHECK(remove_object_files(entry->path(), has_plain_files, false));
+    if (is_real_directory(entry->path()))
+      fmt::print("kept files that are not objects in {}\n", (trash.parent_path() / name).string());
+  }
+  if (!error) fs::remove_all(system, error);
+  if (!error) fs::remove(trash / kVerifiedMark, error);
+  if (error) return error_of(error.value(), "cannot empty " + trash.string());
   fmt::print("removed MinIO's files from {}\n", trash.parent_path().string());
-  if (!fs::remove(trash, error)) fmt::print("kept other files in {}\n", trash.string());
   return {};
 }
 
-// After an interruption, the command finds only the trash, and continues there.
 int remove_minio_files(const ClusterChoice& cluster, const MinioRemoval& options) {
   PREDA_TRY_EXIT(kExitNotFound, const auto config,
                  config_of_cluster(cluster.config_file, cluster.directory));
-  std::vector<std::string> volumes = features::minio_volumes_of(config);
-  if (std::ranges::any_of(volumes, importer::is_minio_drive)) {
-    PREDA_TRY_EXIT(kExitFailed, const auto buckets,
-                   find_converted_buckets(config, volumes, options));
-    PREDA_CHECK_EXIT(kExitFailed, move_to_trash(volumes, buckets));
-  }
-  std::erase_if(volumes, [](const fs::path& volume) {
-    std::error_code ignored;
-    return !fs::is_directory(fs::symlink_status(volume / kMinioTrash, ignored));
-  });
-  if (volumes.empty()) fmt::print("the volumes of this node contain no files of MinIO\n");
-  for (const fs::path volume : volumes) {
+  const std::vector<std::string> volumes = features::minio_volumes_of(config);
+  ProductionHost host{1};
+  const auto is_marked = [](const fs::path& at) { return is_real_directory(at / kVerifiedMark); };
+  if (std::ranges::any_of(find_trashes(volumes), is_marked)) {
     if (!options.is_confirmed) return fail(kExitFailed, "to continue the removal, pass --yes");
-    PREDA_CHECK_EXIT(kExitFailed, empty_trash(volume / kMinioTrash));
+    PREDA_CHECK_EXIT(kExitFailed, fetch_healthy_status(host, config));
+  } else {
+    PREDA_CHECK_EXIT(kExitFailed, restore_from_trash(volumes));
+    if (std::ranges::none_of(volumes, importer::is_minio_drive)) {
+      fmt::print("the volumes of this node contain no files of MinIO\n");
+      return kExitOk;
+    }
+    if (const auto filled = fill_trash(host, config, options.is_confirmed); !filled) {
+      PREDA_CHECK_EXIT(kExitFailed, restore_from_trash(volumes));
+      return fail(kExitFailed, filled.error().detail);
+    }
   }
+  for (const auto step : {mark_as_verified, empty_trash}) {
+    for (const fs::path trash : find_trashes(volumes)) {
+      PREDA_CHECK_EXIT(kExitFailed, step(trash));
+    }
+  }
+  PREDA_CHECK_EXIT(kExitFailed, restore_from_trash(volumes));
   return kExitOk;
 }
 
@@ -142,7 +214,6 @@ void add_minio_removal(Command& group) {
   auto& options = command.state<MinioRemoval>();
   command.runs(remove_minio_files, cluster, options);
   command.flag("--yes", options.is_confirmed, "Confirm that you will not return to MinIO");
-  command.flag("--accept-losses", options.accepts_losses, "Also delete what was not converted");
   add_lookup_options(command, cluster);
   command.footer("EXAMPLES\n    predastore import remove-minio-files --yes");
 }
