@@ -77,6 +77,10 @@ class FileVolume final : public Volume {
     std::uint64_t others = 0;
     std::string example;
     const auto collect = [&](std::string_view name, EntryKind kind) {
+      if (!is_minio() && name.starts_with('.') && overview.notes.empty())
+        overview.notes.push_back(
+            fmt::format("names directly in {} that start with a dot are not imported, such as {:?}",
+                        tree_.root(), name));
       if (!may_be_bucket(name) || (is_minio() && kind == EntryKind::file)) return true;
       if (kind == EntryKind::directory)
         overview.buckets.emplace_back(name);
@@ -149,7 +153,10 @@ class FileVolume final : public Volume {
     // An MD5 would make every listing read all data. The suffix tells clients that this is none.
     if (version.etag.empty() || version.etag.starts_with(std::string(32, '0')))
       version.etag = fmt::format("{:016x}{:016x}-0", file.modified_ns, file.size_bytes);
-    if (!is_minio() && ("/" + key).ends_with("/xl.meta"))
+    // In the fs format, .minio.sys has the users' secret keys as plain files.
+    const std::string path = "/" + key;
+    if (!is_minio() &&
+        (path.ends_with("/xl.meta") || path.find("/.minio.sys/") != std::string::npos))
       version.obstacle = "it is MinIO's metadata. Specify the directory that contains .minio.sys";
     if (version.obstacle.empty()) version.content = std::make_shared<FileContent>(std::move(file));
     return version;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "model/limits.h"
@@ -29,11 +30,15 @@ Result<void> KeyWalk::fill(Level& level) const {
   if (level.prefix.size() > kKeyMaxBytes + 64)
     return make_error(ErrorCode::Unsupported, "its path is too long for a key");
   level.has_more = false;
+  // Beyond this many reads, listing the directory would take longer than loading its keys.
+  constexpr unsigned kReadsPerDoubling = 16, kDoublingsMax = 4;
+  const unsigned doublings = std::min(level.reads++ / kReadsPerDoubling, kDoublingsMax);
+  const std::size_t names_max = options_.window_names << doublings;
   return volume_->list(bucket_ + "/" + level.prefix, [&](std::string text, bool is_prefix) {
     Name name{std::move(text), is_prefix};
     if (name <= level.last || (level.has_more && name > *level.window.rbegin())) return;
     level.window.insert(std::move(name));
-    if (level.window.size() <= options_.window_names) return;
+    if (level.window.size() <= names_max) return;
     level.window.erase(std::prev(level.window.end()));
     level.has_more = true;
   });

@@ -13,7 +13,7 @@ class KeyWalk {
   struct Options {
     std::string prefix{};  // empty, or ends in a slash
     std::string after{};
-    std::size_t window_names = 65'536;
+    std::size_t window_names = 65'536;  // up to 16 times more in a very large directory
   };
   KeyWalk(VolumePtr volume, std::string bucket, Options options);
 
@@ -28,6 +28,7 @@ class KeyWalk {
     Name last{};
     std::set<Name> window{};
     bool has_more = true;
+    unsigned reads = 0;
   };
 
   void enter(std::string prefix);

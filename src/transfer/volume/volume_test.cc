@@ -146,6 +146,24 @@ TEST_F(Volumes, a_walk_continues_after_any_key_in_the_order_of_s3) {
   }
 }
 
+TEST_F(Volumes, a_window_grows_in_a_large_directory_and_skips_no_key) {
+  for (int i = 1000; i < 1600; ++i) write("1/b/" + std::to_string(i), "");
+  KeyWalk walk{open("1").value(), "b", {.window_names = 1}};
+  for (int i = 1000; i < 1600; ++i) {
+    ASSERT_EQ(walk.next().value().value().name, std::to_string(i));
+    if (i == 1240) write("1/b/1254a", "");  // within a window of 16 that has been read
+  }
+  EXPECT_FALSE(walk.next().value());
+}
+
+TEST_F(Volumes, a_plain_tree_withholds_minios_secrets_and_names_hidden_entries) {
+  const std::string identity = ".minio.sys/config/iam/users/u/identity.json";
+  write("1/b/" + identity, "secret");
+  write("1/.hidden/k", "");
+  EXPECT_TRUE(mentions(read("1", identity), "MinIO's metadata"));
+  EXPECT_TRUE(mentions(open("1").value()->load_overview()->notes.at(0), ".hidden"));
+}
+
 TEST_F(Volumes, no_name_leads_out_of_the_tree_or_to_a_nodes_files) {
   write("2/b/k", "secret");
   write("1/b/node/predastore.toml", "secret");
