@@ -63,6 +63,16 @@ class Adoption(unittest.TestCase):
         machines.start(1)
         self.verify(1)
 
+    def test_an_export_supplies_the_sealing_key(self):
+        machines = self.install(1)
+        machines.stop(1)
+        machines.erase(1, "etc")
+        machines.path(1, "lib/drives/0/metadata/node/secrets.seal").unlink()
+        machines.run(1, "node", "adopt", "--keyring", "keyring")
+        self.assertNotIn("sealing", machines.path(1, "etc/keyring").read_text())
+        machines.start(1)
+        self.verify(1)
+
     def test_a_rolled_back_system_disk_regains_its_drives_and_master_keys(self):
         machines = self.install(1, drives="ab")
         machines.stop(1)

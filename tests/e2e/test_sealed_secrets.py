@@ -97,6 +97,10 @@ class OneMachine(OneServerTest):
         self.start_with_object()
         self.restart_without_sealing_keys()
         self.assertIn("cannot decrypt", self.cli("kms", "reseal", check=False).stderr)
+        damaged = self.base / "data/secrets.seal"
+        damaged.write_text("may still hold the key")
+        self.assertIn("is damaged", self.cli("kms", "reseal", "--discard-lost", check=False).stderr)
+        damaged.unlink()
         self.assertIn(self.key["AccessKeyId"], self.cli("kms", "reseal", "--discard-lost").stdout)
         self.start()
         self.s3.head_object(Bucket="data", Key="object")  # the environment's root key is back
@@ -116,6 +120,8 @@ class Peers(test_peers.PodTest):
             kill(pod)
         self.assertTrue(files_with(self.base / "volume-2", key["access_key_id"]))
         self.assertEqual(files_with(self.base, SECRET_KEY, key["secret_access_key"]), set())
+        self.start(2, 3)  # they become ready only with the founder's sealing key
+        self.wait_for_probe(2, "ready")
 
 
 class ReleasedBackup(test_golden_machine.MachineTest):

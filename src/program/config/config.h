@@ -237,6 +237,7 @@ inline constexpr const char* kSealingFile = "secrets.seal";
 inline constexpr const char* kKeyringFile = "keyring";
 // Next to the configuration: `keyring`, or CONFIG.keyring if that is not named predastore.toml.
 std::string default_keyring_path(const std::string& config_path);
+std::string default_sealing_path(const std::string& config_path);
 std::string keyring_path_of(const Config& config);
 // The file of the drives that the node knows.
 std::string drive_list_of(const Config& config);

@@ -90,6 +90,12 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
   }
 }
 
+std::string path_beside(const std::string& config_path, const char* name) {
+  std::filesystem::path path{config_path};
+  if (path.filename() != "predastore.toml") return config_path + "." + name;
+  return path.replace_filename(name).string();
+}
+
 }  // namespace
 
 std::vector<std::string> check_surroundings(const Config& config) {
@@ -100,9 +106,11 @@ std::vector<std::string> check_surroundings(const Config& config) {
 }
 
 std::string default_keyring_path(const std::string& config_path) {
-  std::filesystem::path path{config_path};
-  if (path.filename() != "predastore.toml") return config_path + "." + kKeyringFile;
-  return path.replace_filename(kKeyringFile).string();
+  return path_beside(config_path, kKeyringFile);
+}
+
+std::string default_sealing_path(const std::string& config_path) {
+  return path_beside(config_path, kSealingFile);
 }
 
 std::string keyring_path_of(const Config& config) {

@@ -89,9 +89,7 @@ void set_keyring(NodeOptions& options, const std::string& path) {
 std::vector<std::string> sealing_paths_of(const Config& config) {
   const std::filesystem::path file{drives::absolute_path(config.path)};
   const std::filesystem::path home = file.parent_path();
-  std::vector<std::string> paths{file.filename() == drives::kHomeConfigFile
-                                     ? (home / kSealingFile).string()
-                                     : file.string() + "." + kSealingFile,
+  std::vector<std::string> paths{default_sealing_path(file.string()),
                                  drives::absolute_path(config.data_dir) + "/" + kSealingFile};
   if (::access(home.c_str(), W_OK) != 0) std::swap(paths[0], paths[1]);
   if (paths[0] == paths[1]) paths.pop_back();

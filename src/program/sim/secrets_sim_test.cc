@@ -94,14 +94,15 @@ TEST_F(SealedSecrets, plaintext_is_replaced_only_once_a_downgrade_is_impossible)
   EXPECT_TRUE(run(sealing().fetch_record(soon())).value().had_plaintext);
 }
 
-TEST_F(SealedSecrets, a_rotation_rewrites_nothing_until_every_node_has_the_key) {
+TEST_F(SealedSecrets, a_rotation_seals_nothing_until_every_node_has_the_key) {
   start(3);
   store_secrets();
   const std::string first = run(sealing().current(soon())).value().id;
   cluster_->kill(2, Cluster::Death::process);
   ASSERT_TRUE(run(sealing().rotate(soon())));
   pass(30s);
-  EXPECT_FALSE(is_stored(run(sealing().current(soon())).value().id));
+  ASSERT_TRUE(run(meta().put_setting(kSetting, "new", soon())));
+  EXPECT_FALSE(is_stored(run(sealing().fetch_record(soon())).value().next_id));
   cluster_->start(2);
   ASSERT_TRUE(holds_within(60s, [&] { return !is_stored(first); }));
   restart_without_keys(2);

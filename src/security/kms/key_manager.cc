@@ -441,11 +441,13 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
     ++(local.keys().find(entry.id) == nullptr ? counts.added : counts.present);
     keys.add(entry);
   }
+  // A damaged file of one kind must not keep out the keys of the other.
+  Result<void> stored;
+  if (!keys.entries.empty()) stored = co_await parts_.keyring.distribute(std::move(keys), deadline);
   if (!sealing_keys.entries.empty()) {
     PREDA_CO_CHECK(co_await parts_.sealing.files().distribute(std::move(sealing_keys), deadline));
   }
-  if (keys.entries.empty()) co_return counts;
-  PREDA_CO_CHECK(co_await parts_.keyring.distribute(std::move(keys), deadline));
+  if (!stored) co_return stored.error();
   co_return counts;
 }
 

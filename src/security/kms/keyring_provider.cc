@@ -19,6 +19,7 @@ constexpr Duration kKeyringFirstRetry = 100ms;
 constexpr Duration kKeyringRetryMax = 3s;
 constexpr Duration kKeyringRunTimeout = 10s;
 constexpr Duration kKeyPeerTimeout = 2s;  // how long a node that is down delays the others
+constexpr std::string_view kFromEveryFile = "all";  // the body of a fetch
 
 BufferChain secret_body(crypto::Secret text) {
   const auto owner = std::make_shared<const crypto::Secret>(std::move(text));
@@ -172,12 +173,16 @@ Task<void> KeyringProvider::fetch_missing(std::set<std::string> needed, Instant 
 }
 
 Task<void> KeyringProvider::try_fetch_from(NodeId node, Instant deadline) {
-  (void)co_await fetch_from(node, deadline);
+  (void)co_await fetch_from(node, "", deadline);
 }
 
-Task<Result<void>> KeyringProvider::fetch_from(NodeId node, Instant deadline) {
+Task<Result<void>> KeyringProvider::fetch_from(NodeId node, std::string_view request,
+                                               Instant deadline) {
   const Instant call_deadline = std::min(deadline, env_.clock.now() + kKeyPeerTimeout);
-  const Result<Buffer> response = co_await client_.call(node, kind_.fetch, {}, call_deadline);
+  BufferChain body;
+  if (!request.empty()) body = secret_body(crypto::Secret{std::string{request}});
+  const Result<Buffer> response =
+      co_await client_.call(node, kind_.fetch, std::move(body), call_deadline);
   if (!response) co_return response.error();
   Result<Keyring> keys = decode_keyring(response->text());
   if (!keys) co_return keys.error();
@@ -224,7 +229,9 @@ Result<KeyringEntry> KeyringProvider::choose_entry(const MasterKey& key) const {
 Task<Result<void>> KeyringProvider::distribute(Keyring keys, Instant deadline) {
   PREDA_CO_TRY(std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
   StoreResults results;
-  const Instant first_deadline = std::min(deadline, env_.clock.now() + kKeyPeerTimeout);
+  // The caller still needs time to record the key.
+  const Instant now = env_.clock.now();
+  const Instant first_deadline = now + std::min<Duration>((deadline - now) / 2, kKeyPeerTimeout);
   co_await store_on_all(nodes, keys, &results, first_deadline);
   if (check_voter_majority(nodes, results, kind_.noun)) co_return Result<void>{};
   std::erase_if(nodes, [](const NodeRecord& node) { return !node.is_voter; });
@@ -246,18 +253,23 @@ Task<Result<void>> KeyringProvider::distribute_to_all(Keyring keys, Instant dead
   co_return Result<void>{};
 }
 
+Task<Result<void>> KeyringProvider::load_every_file(Instant deadline) {
+  PREDA_CO_CHECK(co_await local_.load(deadline));
+  const KeyringStatus status = local_.status();
+  if (status.problems.empty()) co_return Result<void>{};
+  co_return make_error(ErrorCode::Unavailable, status.problems.front());
+}
+
 Task<Result<void>> KeyringProvider::fetch_from_all(Instant deadline) {
-  PREDA_CO_CHECK(co_await local_.store(deadline));
+  PREDA_CO_CHECK(co_await load_every_file(deadline));
   PREDA_CO_TRY(const std::vector<NodeRecord> nodes, co_await fetch_members(&meta_, deadline));
   for (const NodeRecord& node : nodes) {
     if (node.node == self_) continue;
-    const Result<void> fetched = co_await fetch_from(node.node, deadline);
+    const Result<void> fetched = co_await fetch_from(node.node, kFromEveryFile, deadline);
     if (!fetched)
-      co_return make_error(
-          ErrorCode::Unavailable,
-          fmt::format(
-              "node {} may have the {}, but did not send its keys: {}. Start or remove that node",
-              node.name, kind_.noun, fetched.error().detail));
+      co_return make_error(ErrorCode::Unavailable,
+                           fmt::format("node {} may have the {}, but did not send its keys: {}",
+                                       node.name, kind_.noun, fetched.error().detail));
   }
   co_return Result<void>{};
 }
@@ -345,7 +357,9 @@ Task<Result<crypto::Secret>> KeyringProvider::respond(rpc::Call* call) {
     PREDA_CO_CHECK(co_await store_here(std::move(keys), deadline));
     co_return crypto::Secret{};
   }
-  if (!local_.is_loaded()) {
+  if (call->body().text() == kFromEveryFile) {
+    PREDA_CO_CHECK(co_await load_every_file(deadline));
+  } else if (!local_.is_loaded()) {
     PREDA_CO_CHECK(co_await local_.load(deadline));
   }
   co_return encode_keyring(local_.keys());

@@ -54,7 +54,8 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Task<void> synchronize(Instant deadline);
   // Stores the keys on all nodes that are up. Unavailable unless a majority of the voters did.
   Task<Result<void>> distribute(Keyring keys, Instant deadline);
-  // These two are Unavailable unless every member succeeds.
+  // These two are Unavailable unless every member succeeds. The fetch also fails if a member
+  // cannot use one of its files, which may hold further keys.
   Task<Result<void>> distribute_to_all(Keyring keys, Instant deadline);
   Task<Result<void>> fetch_from_all(Instant deadline);
   // Asks all nodes that are up to run the task now.
@@ -70,7 +71,8 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   Instant next_run(Instant now) override;
   Task<Result<void>> reconcile(Instant deadline);
   Task<void> fetch_missing(std::set<std::string> needed, Instant deadline);
-  Task<Result<void>> fetch_from(NodeId node, Instant deadline);
+  Task<Result<void>> fetch_from(NodeId node, std::string_view request, Instant deadline);
+  Task<Result<void>> load_every_file(Instant deadline);
   Task<void> try_fetch_from(NodeId node, Instant deadline);
   Result<KeyringEntry> choose_entry(const MasterKey& key) const;
   Task<void> store_on_all(std::vector<NodeRecord> nodes, Keyring keys, StoreResults* results,

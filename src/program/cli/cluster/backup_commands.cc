@@ -79,7 +79,8 @@ int write_backup(const ClusterChoice& cluster, const std::string& file) {
   const char* secrets =
       checked->has_plaintext_secrets
           ? "The backup contains S3 secret keys."
-          : "The backup's secrets are sealed, but its names and small objects are not.";
+          : "To restore the access keys without the drives, also keep a `predastore kms export`.\n"
+            "The backup's secrets are sealed, but its names and small objects are not.";
   fmt::print("{}: {}\n{}{} Store it securely.\n", file, summary_of(*checked),
              needed_keys_text(*checked), secrets);
   return kExitOk;

@@ -434,9 +434,18 @@ class AdoptionPlanner {
     if (keyring->cluster.value_or(config_.cluster_id) != config_.cluster_id)
       return make_error(ErrorCode::InvalidArgument,
                         options_.keyring_file + " is the keyring of another cluster");
-    if (config_.keyring_file.empty() && is_lost_file(path)) {
-      files_.contents[fs::path{path}.filename()] = kms::encode_keyring(*keyring).reveal();
-    } else {
+    kms::Keyring master{keyring->cluster};
+    kms::Keyring sealing{keyring->cluster};
+    for (const kms::KeyringEntry& entry : keyring->entries)
+      (entry.name == kms::kSealingKeyName ? sealing : master).add(entry);
+    const auto install = [this](const kms::Keyring& keys, const std::string& file) {
+      if (keys.entries.empty()) return true;
+      if (!is_lost_file(file)) return false;
+      files_.contents[fs::path{file}.filename()] = kms::encode_keyring(keys).reveal();
+      return true;
+    };
+    const bool has_master = config_.keyring_file.empty() && install(master, path);
+    if (!install(sealing, node::default_sealing_path(config_.path)) || !has_master) {
       plan_.next_steps.push_back(
           fmt::format("when the node runs: `predastore kms import {}`", options_.keyring_file));
     }

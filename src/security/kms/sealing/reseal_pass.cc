@@ -40,6 +40,7 @@ Task<Result<void>> ResealPass::run() {
     PREDA_CO_CHECK(co_await keys_.files().fetch_from_all(deadline()));
     PREDA_CO_TRY(lost_ids, co_await keys_.fetch_missing(deadline()));
   }
+  PREDA_CO_CHECK(co_await keys_.finish_rotation(deadline()));
   std::vector<std::string> prefixes(1);
   for (const std::string_view prefix : meta::settings::kSecretPrefixes)
     prefixes.emplace_back(prefix);

@@ -75,10 +75,31 @@ Task<Result<void>> SealingKeys::add_key(bool is_first, Instant deadline) {
   added.add(key);
   PREDA_CO_CHECK(co_await files_.distribute(std::move(added), deadline));
   Change append = [&](SealingRecord& record) {
-    if (record.key_ids.empty()) record.created_ms = meta_.wall_now().time_since_epoch().count();
-    if (record.key_ids.empty() || !is_first) record.key_ids.push_back(key.id);
+    if (record.key_ids.empty()) {
+      record.created_ms = meta_.wall_now().time_since_epoch().count();
+      record.key_ids.push_back(key.id);
+    } else if (!is_first) {
+      record.next_id = key.id;
+    }
   };
   co_return co_await change_record(std::move(append), deadline);
+}
+
+Task<Result<void>> SealingKeys::finish_rotation(Instant deadline) {
+  PREDA_CO_TRY(const SealingRecord found, co_await fetch_record(deadline));
+  if (found.next_id.empty()) co_return Result<void>{};
+  if (present().find(found.next_id) == nullptr) {
+    PREDA_CO_CHECK(co_await files_.fetch_from_all(deadline));
+  }
+  if (present().find(found.next_id) == nullptr)
+    co_return make_error(ErrorCode::Unavailable,
+                         "no node has the new sealing key. Run `predastore kms reseal`");
+  PREDA_CO_CHECK(co_await files_.distribute_to_all(present(), deadline));
+  Change activate = [&found](SealingRecord& record) {
+    if (record.next_id == found.next_id)
+      record.key_ids.push_back(std::exchange(record.next_id, {}));
+  };
+  co_return co_await change_record(std::move(activate), deadline);
 }
 
 Task<Result<SealingRecord>> SealingKeys::fetch_record(Instant deadline) {

@@ -13,13 +13,14 @@ namespace predastore::kms {
 
 struct SealingRecord {
   std::vector<std::string> key_ids{};  // the current one last; empty before the first secret
+  std::string next_id{};               // seals nothing until all members have it
   std::int64_t created_ms = 0;
   bool had_plaintext = false;  // files from before `created_ms` contain secrets
 
   std::string encode() const;
   static std::optional<SealingRecord> decode(std::string_view text);
 };
-BOOST_DESCRIBE_STRUCT(SealingRecord, (), (key_ids, created_ms, had_plaintext))
+BOOST_DESCRIBE_STRUCT(SealingRecord, (), (key_ids, next_id, created_ms, had_plaintext))
 
 // The keys that seal the secrets in the metadata. They have separate files, so that authentication
 // depends neither on the keyring nor on Vault. No key is erased, because backups need it. Used on
@@ -37,7 +38,10 @@ class SealingKeys {
 
   // These need feature::kSealedSecrets. current() creates the first key.
   Task<Result<KeyringEntry>> current(Instant deadline);
+  // The new key becomes current in finish_rotation(), which needs all members. Otherwise a node
+  // could receive a secret without its key, and its drives would restore no access.
   Task<Result<void>> rotate(Instant deadline) { return add_key(false, deadline); }
+  Task<Result<void>> finish_rotation(Instant deadline);
 
   Task<Result<SealingRecord>> fetch_record(Instant deadline);
   // `change` runs again after a concurrent change.

@@ -30,7 +30,8 @@ Task<Result<void>> SealingUpkeep::reseal_if_due(Instant deadline) {
     co_return Result<void>{};
   }
   PREDA_CO_TRY(const SealingRecord record, co_await parts_.keys.fetch_record(deadline));
-  const bool is_new = record.key_ids != key_ids_;
+  const bool is_rotating = !record.next_id.empty();
+  const bool is_new = is_rotating || record.key_ids != key_ids_;
   if (!is_new && time_.now() < next_pass_) co_return Result<void>{};
   ResealPass pass{time_, parts_.meta, parts_.keys, ResealPass::Unreadable::fail};
   Result<void> done = co_await pass.run();
@@ -39,9 +40,8 @@ Task<Result<void>> SealingUpkeep::reseal_if_due(Instant deadline) {
     key_ids_ = record.key_ids;
     pass_interval_ = is_new ? Duration{10s} : std::min<Duration>(2 * pass_interval_, 1h);
     next_pass_ = time_.now() + pass_interval_;
-  } else if (pass.has_found_work() && done.error().code != ErrorCode::Conflict) {
-    pass_problem_ =
-        "failed to seal the stored secrets with the current key: " + done.error().detail;
+  } else if ((is_rotating || pass.has_found_work()) && done.error().code != ErrorCode::Conflict) {
+    pass_problem_ = "failed to seal the stored secrets with the newest key: " + done.error().detail;
   }
   co_return done;
 }
