@@ -330,6 +330,14 @@ Task<Result<void>> rewind_identities(MirrorContext context, std::int64_t from_ms
                                      std::int64_t to_ms) {
   MirrorStore store{context};
   PREDA_CO_TRY(const auto names, co_await store.list_histories(kAccountHistories));
+  // `kms reseal --discard-lost` erases the history. The users must outlive it.
+  if (names.empty()) {
+    const IdentityPlanner keep = [](const access::AccessState&) { return IdentityPlan{}; };
+    PREDA_CO_CHECK(co_await install_identities(&context, &keep, true));
+    MirrorNotes kept;
+    if (to_ms != 0) kept.push_back({"", "identities", "were not rewound: they have no history"});
+    co_return co_await store.put_notes("access/identities", std::move(kept));
+  }
   NamedValues records;
   NamedValues installed;
   NamedValues latest;

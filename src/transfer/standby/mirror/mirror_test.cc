@@ -189,6 +189,16 @@ TEST_F(Mirror, a_rewind_of_identities_can_be_repeated_in_both_directions) {
   }
 }
 
+TEST_F(Mirror, a_rewind_without_a_history_deletes_no_identity) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const std::int64_t time_ms = follow();
+  MirrorStore store{context_};
+  run(store.write({.erased_prefixes = {"standby/mirror/head/account/"}})).value();
+  run(rewind_identities(context_, 0, time_ms)).value();
+  EXPECT_TRUE(may(alice, "s3:GetObject"));
+  EXPECT_THAT(noted(), ElementsAre("identities"));
+}
+
 TEST_F(Mirror, a_key_that_the_operator_disables_stays_so_until_the_standby_resumes) {
   const std::int64_t before_ms = follow();
   const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
