@@ -4,6 +4,8 @@
 #include "access/access_keys.h"
 #include "features/features.h"
 #include "kms/sealing/reseal_pass.h"
+#include "meta/access_records.h"
+#include "meta/client/requests.h"
 #include "meta/queries.pb.h"
 #include "meta/secret_filter.h"
 #include "meta/standby.h"
@@ -108,6 +110,44 @@ TEST_F(SealedSecrets, a_rotation_seals_nothing_until_every_node_has_the_key) {
   restart_without_keys(2);
   EXPECT_TRUE(can_read(0) && can_read(1));
   EXPECT_NE(sealing().present().find(first), nullptr);  // for older backups
+}
+
+TEST_F(SealedSecrets, a_node_stores_the_key_before_it_becomes_a_voter) {
+  start(3);
+  store_secrets();
+  const auto equip = [&] {
+    return run(node(0).members().before_promotion(cluster_->node_of(2), soon()));
+  };
+  cluster_->disk(2).wipe("/data/secrets.seal");
+  ASSERT_TRUE(equip());
+  EXPECT_TRUE(run_on(2, read_file(env_of(2).files, "/data/secrets.seal", 4096)));
+  cluster_->kill(2, Cluster::Death::process);
+  EXPECT_FALSE(equip());
+}
+
+TEST_F(SealedSecrets, a_demoted_cluster_reseals_the_keys_of_users) {
+  start(3);
+  const auto store_key = [&](std::int64_t changed_ms) {
+    meta::pb::AccessRecord record;
+    record.mutable_key()->set_id("USERKEY");
+    record.mutable_key()->set_user("alice");
+    record.mutable_key()->set_secret(kSecret);
+    record.mutable_key()->set_changed_ms(changed_ms);
+    meta::pb::ChangeAccess change;
+    change.set_generation(run(meta().fetch(meta::pb::ListAccess{}, soon())).value().generation());
+    meta::pb::Pair& row = *change.add_rows();
+    row.set_key(meta::access_records::name_of(record));
+    row.set_value(record.SerializeAsString());
+    return run(meta().submit(std::move(change), soon()));
+  };
+  ASSERT_TRUE(store_key(1));
+  meta::StandbyDocuments demotion;
+  demotion.values.emplace_back(meta::kDemotionName, "{}");
+  ASSERT_TRUE(run(meta::put_standby_documents(&meta(), demotion, soon())));
+  EXPECT_FALSE(store_key(2));
+  const std::string first = run(sealing().current(soon())).value().id;
+  ASSERT_TRUE(run(sealing().rotate(soon())));
+  EXPECT_TRUE(holds_within(60s, [&] { return !is_stored(first); }));
 }
 
 TEST_F(SealedSecrets, lost_secrets_are_discarded_only_if_every_node_lacks_their_key) {

@@ -274,6 +274,17 @@ Task<Result<void>> KeyringProvider::fetch_from_all(Instant deadline) {
   co_return Result<void>{};
 }
 
+Task<Result<void>> KeyringProvider::copy_to(NodeId node, Instant deadline) {
+  if (local_.keys().entries.empty()) co_return Result<void>{};
+  StoreResults results;
+  deadline = std::min(deadline, env_.clock.now() + kKeyringRunTimeout);
+  co_await store_on(node, local_.keys(), &results, deadline);
+  if (results.at(node)) co_return Result<void>{};
+  co_return make_error(ErrorCode::Unavailable,
+                       fmt::format("the node has not stored the {}: {}", kind_.noun,
+                                   results.at(node).error().detail));
+}
+
 Task<void> KeyringProvider::notify_nodes(Instant deadline) {
   const auto nodes = co_await fetch_members(&meta_, deadline);
   if (!nodes) co_return;

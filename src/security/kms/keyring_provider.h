@@ -58,6 +58,8 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   // cannot use one of its files, which may hold further keys.
   Task<Result<void>> distribute_to_all(Keyring keys, Instant deadline);
   Task<Result<void>> fetch_from_all(Instant deadline);
+  // Stores all keys of this node on another one.
+  Task<Result<void>> copy_to(NodeId node, Instant deadline);
   // Asks all nodes that are up to run the task now.
   Task<void> notify_nodes(Instant deadline);
 

@@ -150,7 +150,9 @@ Task<Result<void>> MemberReplica::change_here(Kind kind, NodeId node, Instant de
       const bool is_meant = kind == Kind::remove ||
                             each.member.is_voter == (kind == Kind::demote) || replicas.size() == 1;
       if (!is_meant) continue;
-      changed = co_await change_members({kind, each.member.id, node}, deadline);
+      if (kind == Kind::promote && each.is_heard && before_promotion)
+        changed = co_await before_promotion(node, deadline);
+      if (changed) changed = co_await change_members({kind, each.member.id, node}, deadline);
       if (kind == Kind::promote) break;
     }
   }

@@ -82,6 +82,9 @@ class MemberReplica final : public raft::Replica {
   Task<Result<void>> change_node(raft::MemberChange::Kind kind, NodeId node, Instant deadline);
   Task<Result<void>> lead_from(NodeId node, Instant deadline);
 
+  // Optional. Runs on the leader, and an error rejects the promotion.
+  std::function<Task<Result<void>>(NodeId node, Instant deadline)> before_promotion;
+
  private:
   MemberReplica(Environment env, MemberReplicaOptions options, Parts parts, RemoteReplica::Ask ask,
                 RemoteReplica::Nodes peers);
