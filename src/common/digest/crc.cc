@@ -77,10 +77,10 @@ static_assert(std::endian::native == std::endian::little);
 
 // `plain` takes what folding leaves, and what is no whole block at the end.
 template <class T>
-T by_folding(ByteSpan bytes, T so_far, std::array<std::byte, 16> (*fold)(ByteSpan, T),
+T by_folding(ByteSpan bytes, T so_far, std::array<std::byte, 16> (*fold)(CrcVectors, ByteSpan, T),
              T (*plain)(ByteSpan, T)) {
   const std::size_t folded_bytes = bytes.size() / 64 * 64;
-  const auto rest = fold(bytes.first(folded_bytes), static_cast<T>(~so_far));
+  const auto rest = fold(best_crc_vectors(), bytes.first(folded_bytes), static_cast<T>(~so_far));
   const T crc = plain(rest, static_cast<T>(~T{0}));  // state 0
   return plain(bytes.subspan(folded_bytes), crc);
 }
@@ -91,10 +91,10 @@ const unsigned char* raw(ByteSpan bytes) {
 
 }  // namespace
 
-// ISA-L 2.30 multiplies in registers of 128 bits; in wider ones long inputs take half the time.
+// ISA-L 2.30 multiplies only in registers of 128 bits, and its prefetch bypasses the L2 cache.
 std::uint32_t crc32(ByteSpan bytes, std::uint32_t so_far) {
   constexpr std::size_t kFoldMin = 1024;
-  static const bool can_fold = can_fold_crc_wide();
+  static const bool can_fold = best_crc_vectors() != CrcVectors::none;
   if (!can_fold || bytes.size() < kFoldMin) return crc32_by_isal(bytes, so_far);
   return by_folding(bytes, so_far, fold_crc32, crc32_by_isal);
 }
@@ -134,7 +134,7 @@ std::uint64_t crc64nvme_by_table(ByteSpan bytes, std::uint64_t so_far) {
 
 std::uint64_t crc64nvme(ByteSpan bytes, std::uint64_t so_far) {
   constexpr std::size_t kFoldMin = 128;
-  static const bool can_fold = can_fold_crc();
+  static const bool can_fold = best_crc_vectors() != CrcVectors::none;
   if (!can_fold || bytes.size() < kFoldMin) return crc64nvme_by_table(bytes, so_far);
   return by_folding(bytes, so_far, fold_crc64nvme, crc64nvme_by_table);
 }

@@ -32,6 +32,14 @@ BENCHMARK_CAPTURE(measure, crc64nvme_by_table, [](ByteSpan b) { return crc64nvme
 BENCHMARK_CAPTURE(measure, md5, [](ByteSpan b) { return md5(b); });
 BENCHMARK_CAPTURE(measure, sha256, [](ByteSpan b) { return sha256(b); });
 
+void crc_fold(benchmark::State& state, CrcVectors vectors) {
+  if (!has_vectors(vectors)) return state.SkipWithError("not on this processor");
+  measure(state, [vectors](ByteSpan b) { return fold_crc32(vectors, b, 0); });
+}
+BENCHMARK_CAPTURE(crc_fold, bits128, CrcVectors::bits128);
+BENCHMARK_CAPTURE(crc_fold, bits256, CrcVectors::bits256);
+BENCHMARK_CAPTURE(crc_fold, bits512, CrcVectors::bits512);
+
 // As many bytes as a signature has to do with.
 void small_sha256(benchmark::State& state) {
   for (auto _ : state) benchmark::DoNotOptimize(sha256(as_bytes(bytes()).first(150)));

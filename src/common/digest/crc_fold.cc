@@ -107,7 +107,8 @@ PREDA_HALF __m256i load_half(const std::byte* at) {
 
 // The hardware prefetcher stops at every page, and a checksum is often the first reader of bytes
 // that have left the CPU cache.
-PREDA_HALF void prefetch_ahead(const std::byte* at, const std::byte* end) {
+__attribute__((always_inline)) inline void prefetch_ahead(const std::byte* at,
+                                                          const std::byte* end) {
   constexpr std::ptrdiff_t kDistanceBytes = 2048;
   if (end - at <= kDistanceBytes) return;
   __builtin_prefetch(at + kDistanceBytes);
@@ -140,12 +141,29 @@ __attribute__((target("avx2,vpclmulqdq,pclmul"))) std::array<std::byte, 64> fold
   return rest;
 }
 
-bool can_fold_half() {
-  return __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("vpclmulqdq") != 0;
-}
-
-bool can_fold_wide() {
-  return __builtin_cpu_supports("avx512f") != 0 && __builtin_cpu_supports("vpclmulqdq") != 0;
+// The same without VPCLMULQDQ. Eight lanes hide the latency of the multiplication. Unlike ISA-L's
+// PREFETCHNTA, the prefetch leaves the bytes in the L2 cache for their next reader.
+template <std::uint64_t kPolynomial>
+__attribute__((target("pclmul,sse2"))) std::array<std::byte, 64> fold_eight(ByteSpan bytes,
+                                                                            std::uint64_t state) {
+  const std::byte* at = bytes.data();
+  const std::byte* const end = at + bytes.size();
+  __m128i lanes[8];
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < 8; ++i) lanes[i] = load(at + 16 * i);
+  lanes[0] = _mm_xor_si128(lanes[0], _mm_set_epi64x(0, static_cast<long long>(state)));
+  for (at += 128; at != end; at += 128) {
+    prefetch_ahead(at, end);
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < 8; ++i)
+      lanes[i] = folded<kPolynomial, 1024>(lanes[i], load(at + 16 * i));
+  }
+  std::array<std::byte, 64> rest{};
+#pragma GCC unroll 4
+  for (std::size_t i = 0; i < 4; ++i)
+    _mm_storeu_si128(reinterpret_cast<__m128i*>(rest.data() + 16 * i),
+                     folded<kPolynomial, 512>(lanes[i], lanes[i + 4]));
+  return rest;
 }
 
 template <std::uint64_t kPolynomial>
@@ -171,13 +189,13 @@ __attribute__((target("pclmul,sse2"))) std::array<std::byte, 16> fold_narrow(Byt
 }
 
 template <std::uint64_t kPolynomial>
-std::array<std::byte, 16> fold(ByteSpan bytes, std::uint64_t state) {
+std::array<std::byte, 16> fold(CrcVectors vectors, ByteSpan bytes, std::uint64_t state) {
   PREDA_ASSERT(!bytes.empty() && bytes.size() % 64 == 0);
-  static const auto fold_most = can_fold_wide()   ? fold_wide<kPolynomial>
-                                : can_fold_half() ? fold_half<kPolynomial>
-                                                  : nullptr;
+  const auto fold_most = vectors == CrcVectors::bits512   ? fold_wide<kPolynomial>
+                         : vectors == CrcVectors::bits256 ? fold_half<kPolynomial>
+                                                          : fold_eight<kPolynomial>;
   const std::size_t wide_bytes = bytes.size() / 256 * 256;
-  if (fold_most == nullptr || wide_bytes < 512) return fold_narrow<kPolynomial>(bytes, state);
+  if (wide_bytes < 512) return fold_narrow<kPolynomial>(bytes, state);
   // What is left after the wide part is at most three lanes of 64 bytes.
   std::array<std::byte, 256> rest{};
   const auto folded_bytes = fold_most(bytes.first(wide_bytes), state);
@@ -189,28 +207,42 @@ std::array<std::byte, 16> fold(ByteSpan bytes, std::uint64_t state) {
 
 }  // namespace
 
-bool can_fold_crc() { return __builtin_cpu_supports("pclmul") != 0; }
-
-bool can_fold_crc_wide() { return can_fold_half() || can_fold_wide(); }
-
-std::array<std::byte, 16> fold_crc64nvme(ByteSpan bytes, std::uint64_t state) {
-  return fold<kCrc64Nvme>(bytes, state);
+bool has_vectors(CrcVectors vectors) {
+  const bool has_wide_multiply = __builtin_cpu_supports("vpclmulqdq") != 0;
+  switch (vectors) {
+    case CrcVectors::none: return true;
+    case CrcVectors::bits128: return __builtin_cpu_supports("pclmul") != 0;
+    case CrcVectors::bits256: return has_wide_multiply && __builtin_cpu_supports("avx2") != 0;
+    case CrcVectors::bits512: return has_wide_multiply && __builtin_cpu_supports("avx512f") != 0;
+  }
+  return false;
 }
 
-std::array<std::byte, 16> fold_crc32(ByteSpan bytes, std::uint32_t state) {
-  return fold<kCrc32>(bytes, state);
+std::array<std::byte, 16> fold_crc64nvme(CrcVectors vectors, ByteSpan bytes, std::uint64_t state) {
+  return fold<kCrc64Nvme>(vectors, bytes, state);
+}
+
+std::array<std::byte, 16> fold_crc32(CrcVectors vectors, ByteSpan bytes, std::uint32_t state) {
+  return fold<kCrc32>(vectors, bytes, state);
 }
 #else
-bool can_fold_crc() { return false; }
-bool can_fold_crc_wide() { return false; }
-std::array<std::byte, 16> fold_crc64nvme(ByteSpan, std::uint64_t) {
+bool has_vectors(CrcVectors vectors) { return vectors == CrcVectors::none; }
+std::array<std::byte, 16> fold_crc64nvme(CrcVectors, ByteSpan, std::uint64_t) {
   PREDA_ASSERT(!"this processor cannot fold");
   return {};
 }
-std::array<std::byte, 16> fold_crc32(ByteSpan, std::uint32_t) {
+std::array<std::byte, 16> fold_crc32(CrcVectors, ByteSpan, std::uint32_t) {
   PREDA_ASSERT(!"this processor cannot fold");
   return {};
 }
 #endif
+
+CrcVectors best_crc_vectors() {
+  static const CrcVectors best = has_vectors(CrcVectors::bits512)   ? CrcVectors::bits512
+                                 : has_vectors(CrcVectors::bits256) ? CrcVectors::bits256
+                                 : has_vectors(CrcVectors::bits128) ? CrcVectors::bits128
+                                                                    : CrcVectors::none;
+  return best;
+}
 
 }  // namespace predastore::digest

@@ -37,13 +37,26 @@ TEST(Crc, folding_and_the_plain_way_agree_for_every_length_and_offset) {
     ASSERT_EQ(crc64nvme(some, size * 77), crc64nvme_by_table(some, size * 77)) << size;
     const auto before = static_cast<std::uint32_t>(size * 0x9e3779b9u);
     ASSERT_EQ(crc32(some, before), crc32_by_isal(some, before)) << size;
-    if (size == 0 || size % 64 != 0 || !can_fold_crc()) continue;
-    // Also where crc32() does not fold: short, or a processor with narrow registers only.
-    const auto rest = fold_crc32(some, ~before);
-    ASSERT_EQ(crc32_by_isal(rest, ~0u), crc32_by_isal(some, before)) << size;
   }
   EXPECT_EQ(crc64nvme(as_bytes(bytes)), crc64nvme_by_table(as_bytes(bytes), 0));
   EXPECT_EQ(crc32(as_bytes(bytes)), crc32_by_isal(as_bytes(bytes), 0));
+}
+
+TEST(Crc, every_register_width_of_this_cpu_gives_the_same_checksums) {
+  const std::string bytes = random_bytes(10'000);
+  for (const auto vectors : {CrcVectors::bits128, CrcVectors::bits256, CrcVectors::bits512}) {
+    if (!has_vectors(vectors)) continue;
+    SCOPED_TRACE(static_cast<int>(vectors));
+    for (std::uint32_t size = 64; size < 9'900; size += 64) {
+      const ByteSpan some = as_bytes(bytes).subspan(size % 17, size);
+      const std::uint64_t before = size * 0x9e3779b97f4a7c15U;
+      ASSERT_EQ(crc64nvme_by_table(fold_crc64nvme(vectors, some, ~before), ~std::uint64_t{0}),
+                crc64nvme_by_table(some, before))
+          << size;
+      ASSERT_EQ(crc32_by_isal(fold_crc32(vectors, some, ~size), ~0U), crc32_by_isal(some, size))
+          << size;
+    }
+  }
 }
 
 TEST(Crc, check_values_are_those_of_the_catalogue) {
