@@ -25,8 +25,19 @@ class DirectReadHistory {
   // The same for a range, which counts as recorded if half of it is. Downloads adapt their window
   // sizes, so two reads of an object rarely have the same boundaries.
   bool is_first_read(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
+  // For a read that fills the cache: whether it and the recorded reads cover more than half of the
+  // aligned 2 MiB at `unit_bytes`. If so, they are forgotten, and the caller caches the whole unit.
+  bool claim_unit(std::string_view path, std::uint64_t unit_bytes, std::uint64_t offset_bytes,
+                  std::size_t size_bytes);
 
  private:
+  struct Entry {
+    bool is_recorded() const { return slot.load(std::memory_order_relaxed) == fingerprint; }
+    std::atomic<std::uint32_t>& slot;
+    std::uint32_t fingerprint;
+  };
+  Entry entry_of(std::string_view path, std::uint64_t offset_bytes);
+
   // Fingerprints; 0 is unused. They cover 16 GiB.
   std::array<std::atomic<std::uint32_t>, 64 * 1024> slots_{};
 };

@@ -66,6 +66,12 @@ TEST_F(DirectReadTest, a_large_range_enters_the_page_cache_with_its_second_read)
   EXPECT_TRUE(is_cached(0));
 }
 
+TEST_F(DirectReadTest, a_partly_cached_range_is_completed_by_its_first_read) {
+  expect_read(0, kDirectReadMinBytes - 1);
+  expect_read(0, 3 * kDirectReadMinBytes);
+  EXPECT_TRUE(is_cached(3 * kDirectReadMinBytes - 1));
+}
+
 TEST_F(DirectReadTest, unaligned_ranges_and_the_end_of_the_file_are_read_correctly) {
   for (const std::size_t offset : {std::size_t{1}, std::size_t{8191}, 2 * kDirectReadMinBytes + 500,
                                    kSizeBytes - 1, kSizeBytes + 8192}) {
@@ -96,6 +102,19 @@ TEST(DirectReadHistory, recognizes_a_second_read_with_other_boundaries) {
     EXPECT_TRUE(history->is_first_read("file", record * kRecordBytes, 15 * kRecordBytes));
   for (std::size_t record = 0; record < 120; record += 8)
     EXPECT_FALSE(history->is_first_read("file", record * kRecordBytes, 8 * kRecordBytes));
+}
+
+TEST(DirectReadHistory, a_unit_is_claimed_once_and_only_if_most_of_it_was_read) {
+  const auto history = std::make_unique<DirectReadHistory>();
+  constexpr std::size_t kQuarter = std::size_t{512} * 1024;
+  constexpr std::size_t kUnit = 4 * kQuarter;
+  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
+  EXPECT_TRUE(history->is_first_read("file", kUnit + 3 * kQuarter, kUnit));
+  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, kQuarter));
+  EXPECT_FALSE(history->claim_unit("other", kUnit, kUnit, 2 * kQuarter));
+  EXPECT_TRUE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
+  EXPECT_FALSE(history->claim_unit("file", kUnit, kUnit, 2 * kQuarter));
+  EXPECT_TRUE(history->claim_unit("file", 2 * kUnit, 2 * kUnit, kQuarter));
 }
 
 TEST(DirectReadHistory, remembers_most_reads_of_a_working_set_of_eight_gibibytes) {

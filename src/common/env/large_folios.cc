@@ -9,13 +9,13 @@ namespace predastore {
 
 // Nothing accesses the mapping, so a truncated file cannot raise SIGBUS.
 void load_large_folios(int fd, std::uint64_t offset_bytes, std::size_t size_bytes,
-                       const ReadHints& hints) {
+                       const std::function<bool(std::uint64_t)>& is_wanted) {
   constexpr int kPopulateRead = 22;  // MADV_POPULATE_READ, since Linux 5.14
   // With larger base pages, the kernel would read 32 or 512 MiB.
   if (::sysconf(_SC_PAGESIZE) != 4096) return;
   for (std::uint64_t unit = offset_bytes / kHugePageBytes * kHugePageBytes;
        unit < offset_bytes + size_bytes; unit += kHugePageBytes) {
-    if (unit < hints.extent_begin_bytes || unit + kHugePageBytes > hints.extent_end_bytes) continue;
+    if (!is_wanted(unit)) continue;
     void* const view =
         ::mmap(nullptr, kHugePageBytes, PROT_READ, MAP_SHARED, fd, static_cast<off_t>(unit));
     if (view == MAP_FAILED) return;

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "env/direct_read.h"
+#include "env/huge_pages.h"
 #include "env/kernel.h"
 #include "env/large_folios.h"
 #include "env/open_path.h"
@@ -105,7 +106,7 @@ Result<Descriptor> open_descriptor(const std::string& path, int flags, IoMonitor
 }
 
 Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes,
-                       bool prefers_direct, const ReadHints& hints) {
+                       bool prefers_direct, const ReadHints& hints, DirectReadHistory* history) {
   PREDA_CHECK(file.monitor->available());
   const IoMonitor::Call call{*file.monitor, "read"};
   const int fd = file.read.get();
@@ -121,7 +122,14 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
     auto bytes = try_read_direct(file, offset_bytes, size_bytes);
     if (bytes) return *std::move(bytes);
   }
-  if (size_bytes >= kDirectReadMinBytes) load_large_folios(fd, offset_bytes, size_bytes, hints);
+  // Files with a history only grow, so no write can race with the load of a unit before `end`.
+  const auto is_wanted = [&](std::uint64_t unit) {
+    if (unit + kHugePageBytes > end) return false;
+    if (history != nullptr && history->claim_unit(path, unit, offset_bytes, size_bytes))
+      return true;
+    return unit >= hints.extent_begin_bytes && unit + kHugePageBytes <= hints.extent_end_bytes;
+  };
+  if (size_bytes >= kDirectReadMinBytes) load_large_folios(fd, offset_bytes, size_bytes, is_wanted);
   MutableBuffer buffer = file.pool->take(size_bytes);
   std::size_t done = 0;
   while (done < size_bytes) {
@@ -130,6 +138,10 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
     if (count < 0) {
       const int number = errno;
       if (is_interrupted(*file.monitor, number)) continue;
+      // A bad sector fails its whole folio, which may include the records of other shards.
+      if (number == EIO && history != nullptr && !prefers_direct) {
+        if (auto bytes = try_read_direct(file, offset_bytes, size_bytes)) return *std::move(bytes);
+      }
       return error_of(number, "read " + path);
     }
     if (count == 0) break;
@@ -150,6 +162,12 @@ std::optional<Buffer> read_if_cached(const OpenPath& file, std::uint64_t offset_
       ::preadv2(file.read.get(), &vector, 1, static_cast<off_t>(offset_bytes), RWF_NOWAIT);
   if (count < 0 || static_cast<std::size_t>(count) != size_bytes) return std::nullopt;
   return std::move(buffer).freeze();
+}
+
+// For a large read. Its outermost pages do not count, because adjacent reads share them.
+bool is_partly_cached(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes) {
+  return file.cached.has(offset_bytes + page_bytes(), 1) ||
+         file.cached.has(offset_bytes + size_bytes - page_bytes() - 1, 1);
 }
 
 Result<void> sync_now(const OpenPath& file) {
@@ -287,13 +305,15 @@ class PosixFile final : public File {
     }
     const bool prefers_direct =
         direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes && !is_tampered &&
-        direct_reads_->is_first_read(state_->path, offset_bytes, size_bytes);
+        direct_reads_->is_first_read(state_->path, offset_bytes, size_bytes) &&
+        !is_partly_cached(*state_, offset_bytes, size_bytes);
     if (ring != nullptr && !state_->is_past_cache && !prefers_direct) {
       auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
       if (!is_for_threads(result)) co_return result;
     }
-    auto work = [state = state_, offset_bytes, size_bytes, prefers_direct, hints] {
-      return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints);
+    auto work = [state = state_, offset_bytes, size_bytes, prefers_direct, hints,
+                 history = direct_reads_] {
+      return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints, history.get());
     };
     co_return co_await run_blocking(lane_.threads(), std::move(work));
   }
