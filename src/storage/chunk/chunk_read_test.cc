@@ -303,6 +303,52 @@ TEST_F(ChunkRead, parity_at_hand_is_left_alone_where_it_is_of_no_use) {
   cluster_->run(local.stop());
 }
 
+TEST_F(ChunkRead, all_windows_of_a_chunk_spare_the_same_shard) {
+  make(3);
+  const std::size_t stripe = stripe_size_bytes({2, 1});
+  const ChunkLayout layout = write({2, 1}, 1, bytes_of(4 * stripe, 1));
+  ChunkOptions options;
+  options.self = layout.places[2].node;
+  service_ = std::make_unique<ChunkService>(cluster_->env(), *cluster_, options);
+  for (std::size_t i = 0; i < 4; ++i) EXPECT_TRUE(read(layout, i * stripe, stripe).has_value());
+  EXPECT_EQ(std::min(node_of(layout, 0).fetch_count, node_of(layout, 1).fetch_count), 0U);
+}
+
+TEST_F(ChunkRead, a_degraded_read_prefers_the_local_parity) {
+  make(5);
+  const std::string bytes = bytes_of(4 * stripe_size_bytes({3, 2}), 1);
+  const ChunkLayout layout = write({3, 2}, 1, bytes);
+  ChunkOptions options;
+  options.self = layout.places[4].node;
+  service_ = std::make_unique<ChunkService>(cluster_->env(), *cluster_, options);
+  service_->health().failed(layout.places[0].node, NodeUse::read);
+  EXPECT_EQ(read(layout), bytes);
+  EXPECT_EQ(node_of(layout, 3).fetch_count, 0U);
+}
+
+TEST_F(ChunkRead, a_degraded_read_does_not_wait_for_the_dead_one_of_two_failed_nodes) {
+  make(3);
+  const std::string bytes = bytes_of(1'000'000, 1);
+  const ChunkLayout layout = write({2, 1}, 1, bytes);
+  node_of(layout, 0).faults.hangs = true;
+  service_->health().failed(layout.places[0].node, NodeUse::read);
+  service_->health().failed(layout.places[1].node, NodeUse::read);
+  const Instant before = cluster_->clock().now();
+  EXPECT_EQ(read(layout), bytes);
+  EXPECT_LT(cluster_->clock().now() - before, ChunkOptions{}.fetch_timeout);
+}
+
+TEST_F(ChunkRead, a_late_node_without_a_substitute_is_not_avoided) {
+  make(3);
+  const std::string bytes = bytes_of(1'000'000, 1);
+  const ChunkLayout layout = write({2, 1}, 1, bytes);
+  node_of(layout, 0).faults.hangs = true;
+  service_->health().failed(layout.places[0].node, NodeUse::read);
+  node_of(layout, 1).faults.delay = 2s;
+  EXPECT_EQ(read(layout), bytes);
+  EXPECT_TRUE(service_->health().is_good(layout.places[1].node, NodeUse::read));
+}
+
 TEST_F(ChunkRead, a_late_node_is_waited_for_when_there_is_no_other) {
   make(3);
   const std::string bytes = bytes_of(1'000'000, 1);

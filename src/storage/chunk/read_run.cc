@@ -61,10 +61,13 @@ void ReadRun::set_up(const std::vector<ShardRole>& last_resort) {
     const NodeId node = source.place.node;
     const ShortDriveId drive = source.place.drive;
     // Only who will be asked anyway uses up the right to try a node again.
-    source.is_avoided =
-        is_left || (!source.place.is_missing &&
-                    !(is_used ? service_.health_.may_try(node, NodeUse::read, drive)
-                              : service_.health_.is_good(node, NodeUse::read, drive)));
+    if (is_left) {
+      source.rank = Rank::last;
+    } else if (!source.place.is_missing &&
+               !(is_used ? service_.health_.may_try(node, NodeUse::read, drive)
+                         : service_.health_.is_good(node, NodeUse::read, drive))) {
+      source.rank = Rank::failed;
+    }
   }
 }
 
@@ -93,33 +96,39 @@ bool ReadRun::plan(std::size_t row) {
   for (std::size_t role = 0; role < k(); ++role) {
     const State state = cell(row, role).state;
     if (is_needed(row, role) && state != State::good)
-      is_direct = is_direct && state != State::bad && !sources_[role].is_avoided;
+      is_direct = is_direct && state != State::bad && !sources_[role].is_avoided();
   }
-  if (is_direct) {
-    const std::optional<std::size_t> spared = spared_role(row);
-    for (std::size_t role = 0; role < sources_.size(); ++role) {
-      Cell& wanted = cell(row, role);
-      if (wanted.state != State::unknown || role == spared) continue;
-      const bool is_parity_at_hand = spared && role >= k() && is_at_hand(role);
-      if (is_needed(row, role) || is_parity_at_hand) wanted.state = State::wanted;
-    }
-    return true;
+  if (!is_direct) return plan_any(row);
+  const std::optional<std::size_t> spared = spared_role(row);
+  for (std::size_t role = 0; role < sources_.size(); ++role) {
+    Cell& wanted = cell(row, role);
+    if (wanted.state != State::unknown || role == spared) continue;
+    const bool is_parity_at_hand = spared && role >= k() && is_at_hand(role);
+    if (is_needed(row, role) || is_parity_at_hand) wanted.state = State::wanted;
   }
+  return true;
+}
+
+// Any K segments: by rank, and within a rank first those that need no network.
+bool ReadRun::plan_any(std::size_t row) {
   std::size_t count = 0;
-  for (const bool is_avoided : {false, true}) {
+  for (const Rank rank : {Rank::healthy, Rank::failed, Rank::last}) {
     for (std::size_t role = 0; role < sources_.size(); ++role) {
       const State state = cell(row, role).state;
       const bool is_requested = state == State::wanted || state == State::pending;
-      const bool is_counted = state == State::good
-                                  ? !is_avoided
-                                  : (is_requested && sources_[role].is_avoided == is_avoided);
+      const bool is_counted = state == State::good ? rank == Rank::healthy
+                                                   : is_requested && sources_[role].rank == rank;
       if (is_counted) ++count;
     }
-    for (std::size_t role = 0; role < sources_.size() && count < k(); ++role) {
-      Cell& other = cell(row, role);
-      if (other.state != State::unknown || sources_[role].is_avoided != is_avoided) continue;
-      other.state = State::wanted;
-      ++count;
+    for (const bool is_local : {true, false}) {
+      for (std::size_t role = 0; role < sources_.size() && count < k(); ++role) {
+        Cell& other = cell(row, role);
+        if (other.state != State::unknown || sources_[role].rank != rank ||
+            is_at_hand(role) != is_local)
+          continue;
+        other.state = State::wanted;
+        ++count;
+      }
     }
   }
   return count >= k();
@@ -128,7 +137,7 @@ bool ReadRun::plan(std::size_t row) {
 bool ReadRun::is_at_hand(std::size_t role) const {
   const Source& source = sources_[role];
   return service_.options_.self != NodeId{} && source.place.node == service_.options_.self &&
-         !source.is_avoided;
+         !source.is_avoided();
 }
 
 // A whole stripe needs any K of its segments. Where a parity segment lies on this node, one data
@@ -136,9 +145,9 @@ bool ReadRun::is_at_hand(std::size_t role) const {
 std::optional<std::size_t> ReadRun::spared_role(std::size_t row) const {
   bool has_parity = false;
   std::optional<std::size_t> spared;
-  // Another one for each run, so that no node is left out; the same for all of a run, for what lies
-  // side by side is one fetch.
-  const std::size_t turn = first_stripe_ / row_count_ % k();
+  // Varies between chunks, so that no node is left out. Every read of one chunk spares the same
+  // shard, so that the others are read sequentially and a second read finds them in the cache.
+  const std::size_t turn = layout_.crc64nvme % k();
   for (std::size_t role = 0; role < sources_.size(); ++role) {
     const Cell& one = cell(row, role);
     if (role >= k()) {
@@ -212,8 +221,12 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
     if (clock.now() >= self->deadline_ && !self->is_satisfied())
       co_return make_error(ErrorCode::TimedOut, "timed out reading a chunk");
     if (was_notified || clock.now() < hedge_at) continue;
-    hedge_at = kNever;
-    if (self->service_.hedge_->try_take()) self->hedge();
+    if (self->service_.hedge_->try_take()) {
+      hedge_at = kNever;
+      self->hedge();
+    } else {
+      hedge_at = clock.now() + self->service_.hedge_->delay();
+    }
   }
   for (std::size_t row = 0; row < self->row_count_; ++row) {
     PREDA_CO_CHECK(self->decode(row));
@@ -221,13 +234,21 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
   co_return Result<void>{};
 }
 
-// Whoever has not answered by now is left alone for a moment; plan() asks others.
+// Makes plan() replace the sources that have not responded. Later reads avoid them only if a
+// healthy source can take over: otherwise they would rank a busy node like one that is down.
 void ReadRun::hedge() {
-  for (std::size_t role = 0; role < sources_.size(); ++role) {
-    for (std::size_t row = 0; row < row_count_; ++row) {
-      if (cell(row, role).state != State::pending || sources_[role].is_avoided) continue;
-      sources_[role].is_avoided = true;
-      service_.health_.failed(sources_[role].place.node, NodeUse::read, sources_[role].place.drive);
+  for (std::size_t row = 0; row < row_count_; ++row) {
+    bool has_substitute = false;
+    for (std::size_t role = 0; role < sources_.size(); ++role) {
+      if (cell(row, role).state == State::unknown && !sources_[role].is_avoided())
+        has_substitute = true;
+    }
+    for (std::size_t role = 0; role < sources_.size(); ++role) {
+      if (cell(row, role).state != State::pending) continue;
+      Source& source = sources_[role];
+      if (has_substitute && !source.is_avoided())
+        service_.health_.failed(source.place.node, NodeUse::read, source.place.drive);
+      source.rank = Rank::last;
     }
   }
 }
@@ -328,7 +349,7 @@ void ReadRun::take_error(std::size_t role, std::size_t row, std::size_t count, c
     service_.report(source.key);
   } else {
     service_.health_.failed(source.place.node, NodeUse::read, source.place.drive);
-    source.is_avoided = true;
+    source.rank = std::max(source.rank, Rank::failed);
   }
   // One bad segment of sixteen: the others may be needed.
   const bool is_to_be_narrowed = is_damage && count > 1;

@@ -39,10 +39,15 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
     bool was_relayed = false;
     std::optional<std::uint32_t> crc32{};  // as in ReadSegment
   };
+  // Sources are used in this order. The last ones are late in this run, or the caller's last
+  // resort.
+  enum class Rank { healthy, failed, last };
   struct Source {
+    bool is_avoided() const { return rank != Rank::healthy; }
+
     ShardKey key;
     ShardPlace place;
-    bool is_avoided = false;        // failed a moment ago, late, or wished to be left alone
+    Rank rank = Rank::healthy;
     bool is_one_at_a_time = false;  // some segment of a batch was damaged: which one?
     bool is_relayed = false;        // fetched through a third node
   };
@@ -62,6 +67,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
   bool is_satisfied(std::size_t row) const;
   bool is_satisfied() const;
   bool plan(std::size_t row);
+  bool plan_any(std::size_t row);
   // The data segment of this stripe that is decoded from a parity segment at hand rather than
   // fetched; none if that saves nothing.
   bool is_at_hand(std::size_t role) const;
