@@ -4,11 +4,35 @@
 #include <functional>
 #include <utility>
 
+#include "base/codec.h"
+#include "digest/crc.h"
+
 namespace predastore::s3 {
 
 namespace {
 
 constexpr std::size_t kInlineHashBytes = 16 * 1024;
+
+const ObjectPart* find_exact_part(const object::ObjectReader& reader, std::uint64_t first,
+                                  std::uint64_t size_bytes) {
+  std::uint64_t begin = 0;
+  for (const ObjectPart& part : reader.record().parts) {
+    // The record may lack some parts, so the reader confirms the position.
+    if (begin == first && part.size_bytes == size_bytes)
+      return reader.begin_of(part.part_number) == first ? &part : nullptr;
+    begin += part.size_bytes;
+  }
+  return nullptr;
+}
+
+std::optional<std::uint64_t> recorded_crc64nvme(const ObjectPart& part) {
+  for (const ObjectChecksum* checksum : {&part.checksum, &part.default_checksum}) {
+    if (checksum->algorithm == ChecksumAlgorithm::crc64nvme &&
+        checksum->value.size() == sizeof(std::uint64_t))
+      return Decoder{as_bytes(checksum->value)}.be<std::uint64_t>();
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -26,12 +50,24 @@ class CopyBody::Sink final : public object::BodySink {
   explicit Sink(CopyBody& body) : body_(body) {}
 
   Task<Result<void>> write(Buffer bytes) override {
+    std::vector<Buffer> pieces;
+    pieces.push_back(std::move(bytes));
+    return write_all(std::move(pieces));
+  }
+  Task<Result<void>> write_all(std::vector<Buffer> pieces) override {
+    // Before any wait, because the reader has just verified these bytes.
+    if (body_.digests_ && body_.computes_crc64nvme_) {
+      std::uint64_t& crc = body_.digests_->crc64nvme;
+      for (const Buffer& piece : pieces) crc = digest::crc64nvme(piece, crc);
+    }
     // Bounded by the time-outs of whoever writes the copy: it reads on, or stop() is called.
     while (body_.queued_bytes_ >= kCopyWindowBytes && !body_.is_stopped_)
       co_await body_.changed_.wait();
     if (body_.is_stopped_) co_return make_error(ErrorCode::Cancelled, "the copy was aborted");
-    body_.queued_bytes_ += bytes.size();
-    body_.queue_.push_back(std::move(bytes));
+    for (Buffer& piece : pieces) {
+      body_.queued_bytes_ += piece.size();
+      body_.queue_.push_back(std::move(piece));
+    }
     body_.changed_.notify_all();
     co_return Result<void>{};
   }
@@ -50,6 +86,12 @@ CopyBody::CopyBody(Environment env, object::ObjectReader& reader, std::uint64_t 
       group_(env.executor, env.clock),
       changed_(env.clock) {
   if (checksum.computed != ChecksumAlgorithm::none) computed_.emplace(checksum.computed);
+  if (reader.record().encryption.is_encrypted()) return;
+  const ObjectPart* part = find_exact_part(reader, first, size_bytes);
+  if (part == nullptr || part->etag_md5.size() != 16) return;
+  const std::optional<std::uint64_t> crc = recorded_crc64nvme(*part);
+  digests_ = {part->etag_md5, crc.value_or(0)};
+  computes_crc64nvme_ = !crc;
 }
 
 CopyBody::~CopyBody() { PREDA_ASSERT(group_.running() == 0); }
@@ -92,7 +134,7 @@ Task<Result<Buffer>> CopyBody::read(std::size_t max_bytes) {
     front = front.slice(size);
   }
   queued_bytes_ -= size;
-  changed_.notify_all();
+  if (queued_bytes_ < kCopyWindowBytes) changed_.notify_all();
   if (computed_) co_await compute(piece);
   co_return piece;
 }

@@ -10,7 +10,7 @@
 
 namespace predastore::chunk {
 
-// Turns pieces of any size into stripes. It copies only a stripe that spans several pieces.
+// Turns pieces of any size into segments. It copies only a segment that spans several pieces.
 class StripeCutter {
  public:
   std::size_t size_bytes() const { return size_bytes_; }
@@ -22,15 +22,16 @@ class StripeCutter {
 
   // The first `count` bytes, which must have been added.
   Buffer take(std::size_t count, BufferPool& pool) {
+    if (count == 0) return {};
     size_bytes_ -= count;
     if (pieces_.front().size() >= count) return take_front(count);
-    MutableBuffer stripe = pool.take(count);
+    MutableBuffer joined = pool.take(count);
     for (std::size_t filled = 0; filled < count;) {
       const Buffer piece = take_front(std::min(count - filled, pieces_.front().size()));
-      std::memcpy(stripe.data() + filled, piece.data(), piece.size());
+      std::memcpy(joined.data() + filled, piece.data(), piece.size());
       filled += piece.size();
     }
-    return std::move(stripe).freeze(count);
+    return std::move(joined).freeze(count);
   }
 
  private:

@@ -131,21 +131,21 @@ Result<void> WriteAttempt::check_result() {
   return target.needs_all_shards ? plan.check_zones() : Result<void>{};
 }
 
-void WriteAttempt::enqueue(const Buffer& stripe, const Hold& hold) {
+void WriteAttempt::enqueue(std::size_t stripe_bytes, const Hold& hold) {
   const std::uint8_t k = rs().data_shards;
   const StripeIndex index{stripe_count++};
-  size_bytes += stripe.size();
-  crc64nvme = digest::crc64nvme(stripe, crc64nvme);
+  size_bytes += stripe_bytes;
   std::vector<Buffer> segments;
   std::vector<ByteSpan> data;
   std::size_t at = 0;
   for (std::uint8_t role = 0; role < k; ++role) {
     const std::size_t size = segment::segment_size(size_bytes, k, index, ShardRole{role});
-    segments.push_back(stripe.slice(at, size));
+    segments.push_back(cutter.take(size, *service.pool_));
+    crc64nvme = digest::crc64nvme(segments.back(), crc64nvme);
     data.push_back(segments.back());
     at += size;
   }
-  PREDA_ASSERT(at == stripe.size());
+  PREDA_ASSERT(at == stripe_bytes);
   const std::size_t longest = data.front().size();
   if (rs().parity_shards > 0) {
     MutableBuffer memory = service.pool_->take(longest * rs().parity_shards);
@@ -394,8 +394,8 @@ Task<Result<void>> WriteAttempt::write(std::shared_ptr<WriteAttempt> self, Buffe
   const std::size_t stripe_bytes = stripe_size_bytes(self->rs());
   self->cutter_hold = bytes.size() < stripe_bytes ? hold : Hold{};
   self->cutter.add(std::move(bytes));
-  while (self->cutter.size_bytes() >= stripe_bytes)
-    self->enqueue(self->cutter.take(stripe_bytes, *self->service.pool_), hold);
+  while (self->cutter.size_bytes() >= stripe_bytes) self->enqueue(stripe_bytes, hold);
+  if (self->cutter.size_bytes() == 0) self->cutter_hold.reset();
   hold.reset();
   while (!self->has_room() && !self->is_abandoned) co_await self->progress.wait();
   if (self->is_abandoned) co_return make_error(ErrorCode::Cancelled, "the chunk write was aborted");
@@ -405,7 +405,7 @@ Task<Result<void>> WriteAttempt::write(std::shared_ptr<WriteAttempt> self, Buffe
 Task<Result<ChunkLayout>> WriteAttempt::finish(std::shared_ptr<WriteAttempt> self) {
   PREDA_ASSERT(!self->is_closed);
   if (const std::size_t rest = self->cutter.size_bytes(); rest > 0)
-    self->enqueue(self->cutter.take(rest, *self->service.pool_), self->cutter_hold);
+    self->enqueue(rest, self->cutter_hold);
   self->cutter_hold.reset();
   PREDA_ASSERT(self->size_bytes > 0);
   self->is_closed = true;

@@ -49,7 +49,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
   std::size_t required_shards() const;
   std::size_t lost_count(bool with_held) const;
   Result<void> still_possible();
-  void enqueue(const Buffer& stripe, const Hold& hold);
+  void enqueue(std::size_t stripe_bytes, const Hold& hold);  // from the cutter
   bool has_room() const;
   bool is_settled() const;
   ChunkLayout layout() const;

@@ -7,6 +7,7 @@
 #include "digest/crc.h"
 #include "digest/hash.h"
 #include "model/object_id.h"
+#include "object/copied_body.h"
 #include "object/testing/test_store.h"
 
 namespace predastore::object {
@@ -63,6 +64,46 @@ TEST(ObjectPut, the_chunks_of_the_real_size_come_back_too) {
     test.cluster.heal();
     test.forget();
   }
+}
+
+// Its MD5 is invented, which shows whether the store has hashed the bytes.
+struct TextCopy final : CopiedBody {
+  explicit TextCopy(const std::string& bytes)
+      : text(bytes), digests{std::string(16, '\x11'), digest::crc64nvme(as_bytes(bytes))} {}
+  Task<Result<Buffer>> read(std::size_t max_bytes) override { return text.read(max_bytes); }
+  std::optional<std::uint64_t> size_bytes() const override { return text.size_bytes(); }
+  ObjectChecksum checksum() const override { return {}; }
+  const SourceDigests* source_digests() const override { return &digests; }
+
+  TextBody text;
+  SourceDigests digests;
+};
+
+TEST(ObjectPut, a_copy_keeps_the_md5_of_its_source) {
+  for (const RsConfig rs : {RsConfig{2, 1}, RsConfig{3, 2}}) {
+    TestStore test{rs.width(), rs};
+    const std::size_t chunk = test.options.chunk_size_bytes;
+    for (const std::size_t size : {64 * kKiB, chunk, chunk + 1, 3 * chunk + 70'001}) {
+      const std::string bytes = bytes_of(size, size);
+      TextCopy body{bytes};
+      body.text.random = &test.cluster.random();
+      EXPECT_EQ(test.put("key", body).value().etag, std::string(32, '1'));
+      test.cluster.node(1).faults.is_down = true;
+      EXPECT_TRUE(test.text("key") == bytes) << size;
+      test.cluster.heal();
+      test.forget();
+    }
+  }
+}
+
+TEST(ObjectPut, a_copy_that_differs_from_its_source_is_rejected) {
+  TestStore test{3};
+  TextCopy body{bytes_of(1'000'000, 1)};
+  body.digests.crc64nvme ^= 1;
+  const auto stored = test.put("key", body);
+  ASSERT_FALSE(stored.has_value());
+  EXPECT_EQ(stored.error().code, ErrorCode::Corruption);
+  EXPECT_FALSE(test.open("key").has_value());
 }
 
 TEST(ObjectPut, the_record_says_what_was_sent) {

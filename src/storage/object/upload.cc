@@ -43,8 +43,15 @@ Task<Result<Uploaded>> Upload::run() {
   if (needs_budget() && store_.put_budget_.is_crowded())
     co_return make_overload_error("too many requests are waiting for memory");
   const BodySource::Md5Check check_md5 = body_.delegate_md5();
+  const bool is_large = body_.size_bytes().value_or(0) >= store_.options_.inline_hash_bytes;
+  if (is_large && !encoder_ && !check_md5) source_ = source_digests_of(body_);
+  if (source_ != nullptr) md5_ = source_->md5;
   Result<void> written;
   while (written && !is_at_end_) {
+    if (source_ != nullptr) {
+      written = co_await copy_stripe();
+      continue;
+    }
     auto stripe = co_await read_stripe();
     if (!stripe) {
       written = stripe.error();
@@ -209,6 +216,34 @@ Task<Result<void>> Upload::write_stripe(Stripe stripe) {
   co_return co_await end_chunk();
 }
 
+// Without hashing and encryption, a stripe need not be contiguous. The source's segments become
+// those of the copy.
+Task<Result<void>> Upload::copy_stripe() {
+  const std::size_t capacity =
+      std::min<std::uint64_t>(chunk::stripe_size_bytes(rs_), chunk_size_bytes_ - in_chunk_bytes_);
+  BufferChain stripe;
+  while (stripe.size() < capacity && !is_at_end_) {
+    PREDA_CO_TRY(Buffer piece, co_await body_.read(capacity - stripe.size()));
+    is_at_end_ = piece.empty();
+    if (!is_at_end_) stripe.append(std::move(piece));
+  }
+  if (stripe.empty()) co_return Result<void>{};
+  if (size_bytes_ + stripe.size() > kPutSizeMaxBytes)
+    co_return make_error(ErrorCode::InvalidArgument, "the upload exceeds the maximum size");
+  PREDA_CO_TRY(const chunk::Hold hold, co_await acquire(stripe.size()));
+  if (finishing_->error) co_return *finishing_->error;
+  if (writer_ == nullptr) {
+    PREDA_CO_CHECK(begin_chunk());
+  }
+  size_bytes_ += stripe.size();
+  in_chunk_bytes_ += stripe.size();
+  for (const Buffer& piece : stripe.buffers()) {
+    PREDA_CO_CHECK(co_await writer_->write(piece, hold));
+  }
+  if (in_chunk_bytes_ < chunk_size_bytes_) co_return Result<void>{};
+  co_return co_await end_chunk();
+}
+
 // A small object goes into the command that makes it visible: no shards, and one sync instead of
 // two. Parts of uploads do not: they are mostly large, and Complete must move no data.
 bool Upload::goes_inline(std::size_t size) const {
@@ -269,6 +304,8 @@ Task<void> Upload::finish_chunk(chunk::ChunkService& chunks,
 Task<Result<Uploaded>> Upload::finish() {
   while (finishing_->running > 0 && !finishing_->error) co_await finishing_->changed.wait();
   if (finishing_->error) co_return *finishing_->error;
+  if (source_ != nullptr && crc64nvme(finishing_->layouts) != source_->crc64nvme)
+    co_return make_error(ErrorCode::Corruption, "the copy does not match its source's checksum");
   Uploaded uploaded;
   uploaded.in_flight = in_flight_;
   uploaded.layouts = std::move(finishing_->layouts);
@@ -305,16 +342,18 @@ Result<void> Upload::add_checksums(Uploaded& uploaded) const {
   return {};
 }
 
-// CRC64NVME, which chunks of plaintext have anyway.
+// Of the plaintext. Chunks of plaintext have it anyway.
+std::uint64_t Upload::crc64nvme(const std::vector<ChunkLayout>& layouts) const {
+  if (encoder_) return plaintext_crc64nvme_;
+  std::uint64_t crc = digest::crc64nvme(inline_bytes_, 0);
+  for (const ChunkLayout& layout : layouts)
+    crc = digest::crc64nvme_combine(crc, layout.crc64nvme, layout.size_bytes);
+  return crc;
+}
+
 ObjectChecksum Upload::default_checksum(const std::vector<ChunkLayout>& layouts) const {
-  std::uint64_t crc = plaintext_crc64nvme_;
-  if (!encoder_) {
-    crc = digest::crc64nvme(inline_bytes_, 0);
-    for (const ChunkLayout& layout : layouts)
-      crc = digest::crc64nvme_combine(crc, layout.crc64nvme, layout.size_bytes);
-  }
   Encoder value;
-  value.be(crc);
+  value.be(crc64nvme(layouts));
   return {ChecksumAlgorithm::crc64nvme, ChecksumType::full_object, std::move(value).take()};
 }
 

@@ -7,6 +7,7 @@
 
 #include "object/batch_reader.h"
 #include "object/chunked_object_store.h"
+#include "object/copied_body.h"
 #include "object/hash_lane.h"
 #include "object/packages.h"
 
@@ -53,6 +54,7 @@ class Upload {
   Result<Buffer> encrypt(const Buffer& plaintext);
   Task<Result<chunk::Hold>> acquire(std::size_t data_bytes);
   Task<Result<void>> write_stripe(Stripe stripe);
+  Task<Result<void>> copy_stripe();
   Result<void> begin_chunk();
   Task<Result<void>> end_chunk();
   Task<Result<Uploaded>> finish();
@@ -60,6 +62,7 @@ class Upload {
   bool needs_budget() const;
   bool goes_inline(std::size_t size) const;
   Result<void> add_checksums(Uploaded& uploaded) const;
+  std::uint64_t crc64nvme(const std::vector<ChunkLayout>& layouts) const;
   ObjectChecksum default_checksum(const std::vector<ChunkLayout>& layouts) const;
   Result<ObjectChecksum> checksum(const ObjectChecksum& own) const;
   static Task<void> finish_chunk(chunk::ChunkService& chunks,
@@ -86,7 +89,8 @@ class Upload {
   std::uint64_t in_chunk_bytes_ = 0;  // as stored
   std::uint64_t size_bytes_ = 0;      // of the plaintext
   bool is_at_end_ = false;
-  std::string md5_;  // of the plaintext; empty until the hash has finished
+  std::string md5_;                        // of the plaintext; empty until the hash has finished
+  const SourceDigests* source_ = nullptr;  // of a copy that is not hashed
   // Only with encryption.
   std::string salt_;
   std::optional<PackageEncoder> encoder_;

@@ -27,6 +27,12 @@ class CopyObject(OperationTest):
         self.assertEqual(self.s3.get_object_tagging(Bucket=self.name, Key="copy")["TagSet"], [{"Key": "t", "Value": "1"}])
         self.assertEqual(hashlib.sha256(self.body("copy")).hexdigest(), self.pattern.sha256())
 
+    def test_the_etag_is_the_md5_with_any_checksum_of_the_source(self):
+        for algorithm in ("CRC32", "SHA256"):
+            self.put(self.source["Key"], self.pattern.bytes(), ChecksumAlgorithm=algorithm)
+            self.assertEqual(self.copy()["CopyObjectResult"]["ETag"], self.etag)
+            self.assertEqual(hashlib.sha256(self.body("copy")).hexdigest(), self.pattern.sha256())
+
     def test_directives(self):
         self.copy(MetadataDirective="REPLACE", ContentType="text/y", Metadata={"n": "2"}, TaggingDirective="REPLACE", Tagging="u=2")
         head = self.s3.head_object(Bucket=self.name, Key="copy")

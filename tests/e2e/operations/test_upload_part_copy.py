@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+import hashlib
+
 from support import MIB, OperationTest, Pattern, main
 
 
@@ -12,6 +14,19 @@ class UploadPartCopy(OperationTest):
     def part(self, number, client=1, **words):
         words.setdefault("CopySource", {"Bucket": self.name, "Key": "source"})
         return self.clients[client].upload_part_copy(Bucket=self.name, Key="k", PartNumber=number, UploadId=self.upload_id, **words)
+
+    def test_the_etag_of_a_range_is_its_md5_whether_or_not_it_is_a_part_of_the_source(self):
+        source = {"Bucket": self.name, "Key": "parts"}
+        upload = {**source, "UploadId": self.s3.create_multipart_upload(**source)["UploadId"]}
+        parts = [{"PartNumber": number,
+                  "ETag": self.s3.upload_part(**upload, PartNumber=number, Body=body)["ETag"]}
+                 for number, body in ((1, self.bytes[:5 * MIB]), (3, self.bytes[5 * MIB:]))]
+        self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        for first, end in ((0, 5), (5, 6), (0, 1), (1, 6), (0, 6)):
+            copied = self.part(1, CopySource=source,
+                               CopySourceRange=f"bytes={first * MIB}-{end * MIB - 1}")
+            md5 = hashlib.md5(self.bytes[first * MIB:end * MIB]).hexdigest()
+            self.assertEqual(copied["CopyPartResult"]["ETag"], f'"{md5}"', (first, end))
 
     def test_an_object_is_made_of_ranges_of_another(self):
         parts = []

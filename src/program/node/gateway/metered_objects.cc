@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "object/copied_body.h"
+
 namespace predastore::node {
 
 // ---- the meter
@@ -52,7 +54,7 @@ jobs::ClientLoad ClientMeter::load() const {
 namespace {
 
 // From the end of the body on the client waits for the cluster.
-class MeteredSource final : public object::BodySource {
+class MeteredSource final : public object::CopiedBody {
  public:
   MeteredSource(object::BodySource& body, ClientMeter& meter) : body_(body), meter_(meter) {}
   Task<Result<Buffer>> read(std::size_t max_bytes) override {
@@ -63,6 +65,9 @@ class MeteredSource final : public object::BodySource {
   std::optional<std::uint64_t> size_bytes() const override { return body_.size_bytes(); }
   ObjectChecksum checksum() const override { return body_.checksum(); }
   Md5Check delegate_md5() override { return body_.delegate_md5(); }
+  const object::SourceDigests* source_digests() const override {
+    return object::source_digests_of(body_);
+  }
 
  private:
   object::BodySource& body_;
