@@ -232,6 +232,14 @@ class WithCluster(harness.ClusterTest):
                                 "--output", "json")
         ranged = json.loads(done.stdout)["operations"]["ranged"]
         self.assertAlmostEqual(ranged["mib_per_s"] / ranged["requests_per_s"], 100 / 1024, delta=0.01)  # 128, 128 and 44 KiB
+        # Requests that are still in flight when the last one starts count in full.
+        for mode, limit in (("get", "--requests=3"), ("copy", "--requests=3"),
+                            ("delete", "--batch=2")):
+            done = self.cluster.run("bench", mode, limit, "--dir", self.cluster.dir, "--objects=5",
+                                    "--warm-up=0s", "--duration=120s", "--output=json")
+            result = json.loads(done.stdout)["operations"][mode]
+            self.assertEqual((result["requests"], result["errors"]), (3, 0), mode)
+        self.assertAlmostEqual(result["items_per_s"] / result["requests_per_s"], 5 / 3)
         left = self.cluster.boto3().list_objects_v2(Bucket="predastore-bench")
         self.assertEqual(left["KeyCount"], 0)
         refused = self.cluster.run("bench", "get", "--dir", self.cluster.dir, "--size", "many", check=False)

@@ -115,7 +115,9 @@ void add_load(Command& command, ClusterChoice& cluster, Options& options) {
                  "Run for this duration before measuring", "2s");
   command.option("--objects", options.objects,
                  "Create this many objects for modes that read or delete");
-  command.option("--requests", options.requests_max, "Stop after this many requests");
+  command.option(
+      "--requests", options.requests_max,
+      "Stop when this many requests have completed after the warm-up, or --duration ends");
   command
       .option("--rate", options.rate_per_s,
               "Schedule this many requests per second (open loop), and measure latency from the "
@@ -129,6 +131,10 @@ void add_load(Command& command, ClusterChoice& cluster, Options& options) {
                  "Set the range size of ranged mode", "64KiB");
   command.parsed("--part-size", options.part_bytes, parse_size,
                  "Set the part size of multipart mode", "16MiB");
+  command
+      .option("--batch", options.batch_keys, "Delete this many objects per request in delete mode")
+      .range(1u, 1000u)
+      .shows_default();
   const auto is_signed = [](const std::string& text) { return Result<bool>{text == "signed"}; };
   command
       .parsed("--payload", options.sign_payload, is_signed,
@@ -157,7 +163,7 @@ void add_bench_command(Command& root) {
   command.runs(bench::run_benchmark, cluster, options);
   command
       .parsed("MODE", options.mode, bench::parse_mode,
-              "get, put, mixed, list, stat, delete, multipart, ranged or hot-key")
+              "get, put, mixed, list, stat, delete, multipart, copy, ranged or hot-key")
       .required();
   bench::add_where(command, cluster, options);
   bench::add_load(command, cluster, options);

@@ -37,6 +37,7 @@ http::RequestHead Connection::sign(const Call& call) const {
   head.headers.add("x-amz-content-sha256", std::move(payload_hash));
   if (call.creates_object && !options_.sse.empty())
     head.headers.add("x-amz-server-side-encryption", options_.sse);
+  if (!call.copy_source.empty()) head.headers.add("x-amz-copy-source", call.copy_source);
   s3::sign_request(head, {options_.access_key_id, options_.secret_access_key}, options_.region,
                    env_.clock.wall_now());
   if (call.range.has_value()) head.headers.add("Range", *call.range);

@@ -26,6 +26,7 @@ struct Call {
   std::string path;   // escaped
   std::string query;  // canonical
   std::optional<std::string> range;
+  std::string copy_source;  // a path; empty: not a copy
   std::string key;
   std::uint64_t body_bytes = 0;  // of the pattern
   std::uint64_t pattern_offset_bytes = 0;

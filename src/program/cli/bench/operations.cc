@@ -62,6 +62,19 @@ Task<Result<Done>> Operations::put(std::string key, std::uint64_t size_bytes) {
   co_return Done{size_bytes, 0, answer.first_byte};
 }
 
+Task<Result<Done>> Operations::copy(std::string source_key, std::uint64_t size_bytes,
+                                    std::string key) {
+  Call call = call_to("PUT", path_of(key));
+  call.copy_source = path_of(source_key);
+  call.creates_object = true;
+  call.wants_text = true;
+  PREDA_CO_TRY(const Answer answer, co_await connection_.send(std::move(call)));
+  // A slow copy reports its error after the status 200.
+  if (answer.text.find("<CopyObjectResult") == std::string::npos)
+    co_return make_error(ErrorCode::Internal, "CopyObject " + element_of(answer.text, "Code"));
+  co_return Done{size_bytes, 0, answer.first_byte};
+}
+
 Task<Result<Done>> Operations::get(std::string key) {
   Call call = call_to("GET", path_of(key));
   call.key = key;

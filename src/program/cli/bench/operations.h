@@ -26,6 +26,7 @@ class Operations {
 
   Task<Result<Done>> create_bucket();  // one that is there already is no error
   Task<Result<Done>> put(std::string key, std::uint64_t size_bytes);
+  Task<Result<Done>> copy(std::string source_key, std::uint64_t size_bytes, std::string key);
   Task<Result<Done>> get(std::string key);
   Task<Result<Done>> get_range(std::string key, std::uint64_t offset_bytes,
                                std::uint64_t size_bytes);

@@ -13,7 +13,7 @@ namespace predastore::cli::bench {
 
 namespace {
 
-constexpr std::array<std::pair<const char*, Mode>, 9> kModes{{
+constexpr std::array<std::pair<const char*, Mode>, 10> kModes{{
     {"get", Mode::get},
     {"put", Mode::put},
     {"mixed", Mode::mixed},
@@ -21,6 +21,7 @@ constexpr std::array<std::pair<const char*, Mode>, 9> kModes{{
     {"stat", Mode::stat},
     {"delete", Mode::remove},
     {"multipart", Mode::multipart},
+    {"copy", Mode::copy},
     {"ranged", Mode::ranged},
     {"hot-key", Mode::hot_key},
 }};

@@ -9,7 +9,7 @@
 
 namespace predastore::cli::bench {
 
-enum class Mode { get, put, mixed, list, stat, remove, multipart, ranged, hot_key };
+enum class Mode { get, put, mixed, list, stat, remove, multipart, ranged, hot_key, copy };
 // "get", "hot-key", ...; InvalidArgument with the known ones.
 Result<Mode> parse_mode(const std::string& text);
 std::string name_of(Mode mode);
@@ -61,13 +61,14 @@ struct Options {
   Duration timeout{};              // of a request; its client closes the connection. 0: none
   std::uint64_t range_bytes = 64 << 10;
   std::uint64_t part_bytes = 16 << 20;
-  std::string sse;             // x-amz-server-side-encryption of new objects; empty: none is sent
-  bool sign_payload = false;   // SHA-256 of every body, instead of UNSIGNED-PAYLOAD
-  bool verify = false;         // compare every byte that is read
-  bool is_sequential = false;  // objects and ranges in order, not at random
-  bool is_prepared = false;    // the objects are there already: neither made nor removed
-  bool keep = false;           // leave the objects
-  bool shows_seconds = false;  // the answers of each second
+  std::uint32_t batch_keys = 1;  // of one request in delete mode
+  std::string sse;               // x-amz-server-side-encryption of new objects; empty: none is sent
+  bool sign_payload = false;     // SHA-256 of every body, instead of UNSIGNED-PAYLOAD
+  bool verify = false;           // compare every byte that is read
+  bool is_sequential = false;    // objects and ranges in order, not at random
+  bool is_prepared = false;      // the objects are there already: neither made nor removed
+  bool keep = false;             // leave the objects
+  bool shows_seconds = false;    // the answers of each second
   bool is_json = false;
   bool show_progress = false;
 };

@@ -53,7 +53,7 @@ std::string results_text(const Options& options, const Results& results) {
                         per_second(results, operation.requests));
     if (operation.items > 0)
       text += fmt::format(" · {:.0f} {}/s", per_second(results, operation.items),
-                          name == "list" ? "keys" : "parts");
+                          name == "multipart" ? "parts" : "keys");
     text += fmt::format(" · {} errors\n", operation.errors);
     text += latency_text("latency", operation.latency);
     text += latency_text("first byte", operation.first_byte);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 namespace predastore::cli::bench {
 
@@ -46,7 +47,9 @@ const char* Runner::name_of(Kind kind) {
     case Kind::put: return "put";
     case Kind::list: return "list";
     case Kind::stat: return "stat";
-    case Kind::remove: return "delete";
+    case Kind::remove:
+    case Kind::remove_batch: return "delete";
+    case Kind::copy: return "copy";
     case Kind::multipart: return "multipart";
     case Kind::ranged: return "ranged";
   }
@@ -75,6 +78,20 @@ Runner::Work Runner::next_range() {
   return range;
 }
 
+Runner::Work Runner::next_copy() {
+  Work work = existing_object(Kind::copy);
+  work.source_key = std::exchange(work.key, new_object(Kind::copy).key);
+  return work;
+}
+
+Runner::Work Runner::next_removal() {
+  if (options_.batch_keys == 1) return {Kind::remove, key_of(next_removed_++), 0};
+  Work work{Kind::remove_batch, "", 0};
+  while (work.keys.size() < options_.batch_keys && next_removed_ < prepared_)
+    work.keys.push_back(key_of(next_removed_++));
+  return work;
+}
+
 // The shares of warp: 45 % GET, 30 % HEAD, 15 % PUT, 10 % DELETE. What is deleted was put by this
 // run and is read by nobody.
 Runner::Work Runner::mixed_work() {
@@ -96,9 +113,10 @@ bool Runner::next_work(Work* work) {
     case Mode::stat: *work = existing_object(Kind::stat); return true;
     case Mode::remove:
       if (next_removed_ == prepared_) return false;
-      *work = Work{Kind::remove, key_of(next_removed_++), 0};
+      *work = next_removal();
       return true;
     case Mode::multipart: *work = new_object(Kind::multipart); return true;
+    case Mode::copy: *work = next_copy(); return true;
     case Mode::ranged: *work = next_range(); return true;
     case Mode::hot_key: *work = Work{Kind::get, key_of(0), options_.sizes.draw(0)}; return true;
   }
@@ -113,6 +131,8 @@ Task<Result<Done>> Runner::perform(Worker* worker, Work work) {
     case Kind::list: co_return co_await operations.list(&worker->place);
     case Kind::stat: co_return co_await operations.stat(work.key);
     case Kind::remove: co_return co_await operations.remove(work.key);
+    case Kind::remove_batch: co_return co_await operations.remove_all(std::move(work.keys));
+    case Kind::copy: co_return co_await operations.copy(work.source_key, work.size_bytes, work.key);
     case Kind::multipart: co_return co_await operations.put_multipart(work.key, work.size_bytes);
     case Kind::ranged:
       co_return co_await operations.get_range(work.key, work.offset_bytes, work.size_bytes);
@@ -141,6 +161,7 @@ void Runner::count_second(const Result<Done>& done) {
 
 void Runner::account(const Work& work, Instant due, Instant begun, const Result<Done>& done) {
   const Instant now = env_.clock.now();
+  last_response_at_ = now;
   const double share = overlap(begun, now, window_begin_, window_end_);
   const bool is_sample = due >= window_begin_ && due < window_end_;
   if (share <= 0 && !is_sample) return;
@@ -168,11 +189,11 @@ Task<void> Runner::work(Worker* worker) {
     Work work;
     const bool is_full = options_.requests_max > 0 && started_ >= options_.requests_max;
     if (is_full || !next_work(&work)) {
-      window_end_ = std::min(window_end_, env_.clock.now());
+      is_exhausted_ = true;
       break;
     }
     const Instant begun = env_.clock.now();
-    if (begun >= window_begin_) ++started_;
+    if (due >= window_begin_) ++started_;
     Work copy = work;
     const Result<Done> done = co_await perform(worker, std::move(copy));
     account(work, due, begun, done);
@@ -183,7 +204,8 @@ Task<void> Runner::work(Worker* worker) {
     }
     ++progress_requests_;
     progress_bytes_ += static_cast<double>(done->bytes);
-    if (work.kind == Kind::put || work.kind == Kind::multipart) own_.push_back(work.key);
+    if (work.kind == Kind::put || work.kind == Kind::multipart || work.kind == Kind::copy)
+      own_.push_back(work.key);
   }
 }
 
@@ -261,6 +283,7 @@ Task<Result<Results>> Runner::run() {
     TaskGroup group(env_.executor, env_.clock);
     for (const auto& worker : workers_) group.spawn(work(worker.get()));
     static_cast<void>(co_await group.join());
+    if (is_exhausted_) window_end_ = std::min(window_end_, last_response_at_);
     results_.measured = std::max(window_end_ - window_begin_, Duration{});
     if (options_.show_progress) fmt::print(stderr, "\rcleaning up{:50}\r", "");
     co_await clean_up();

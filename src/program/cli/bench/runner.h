@@ -27,12 +27,14 @@ class Runner {
   Task<Result<Results>> run();
 
  private:
-  enum class Kind { get, put, list, stat, remove, multipart, ranged };
+  enum class Kind { get, put, list, stat, remove, remove_batch, multipart, ranged, copy };
   struct Work {
     Kind kind = Kind::get;
     std::string key;
     std::uint64_t size_bytes = 0;
-    std::uint64_t offset_bytes = 0;  // of a range
+    std::uint64_t offset_bytes = 0;   // of a range
+    std::string source_key{};         // of a copy
+    std::vector<std::string> keys{};  // of a batch
   };
   struct Worker {
     Worker(Environment env, const Options& options, const Pattern& pattern, Endpoint endpoint)
@@ -54,6 +56,8 @@ class Runner {
   Work new_object(Kind kind);
   Work existing_object(Kind kind);
   Work next_range();
+  Work next_copy();
+  Work next_removal();
   std::string key_of(std::uint64_t number) const;
   void count_second(const Result<Done>& done);
   void account(const Work& work, Instant due, Instant begun, const Result<Done>& done);
@@ -75,6 +79,8 @@ class Runner {
   std::string prepare_error_;
   Instant window_begin_;
   Instant window_end_;
+  Instant last_response_at_;
+  bool is_exhausted_ = false;  // the requests ended before the duration
   std::uint64_t started_ = 0;  // requests, in the window
   std::uint64_t due_ = 0;      // requests that were due so far, with a rate
   Instant loop_begin_;
