@@ -1,4 +1,7 @@
-"""Start Predastore, MinIO, SeaweedFS and Garage in a private network."""
+"""Start Predastore, MinIO, SeaweedFS and Garage in a private network.
+
+Predastore and MinIO also run on remote hosts.
+"""
 import contextlib
 import json
 import os
@@ -13,13 +16,14 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import s3_store  # type: ignore[import-not-found]
-from common import machine
+from common import agent, machine, remote
 
 NODES = 3
 BUCKET = "predastore-bench"  # the default of `predastore bench`
 START_TIMEOUT_SECONDS = 120
 # Garage accepts only keys of this form.
 ACCESS_KEY, SECRET_KEY = "GK" + secrets.token_hex(12), secrets.token_hex(32)
+KEYS = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
 
 
 class Site:
@@ -29,13 +33,17 @@ class Site:
         self.directory, self.peer_programs = directory, peer_programs
         self.cleanup = contextlib.ExitStack()
         self.host_count = 0
+        self.remote: remote.Hosts | None = None
+        self.s5cmd = pathlib.Path("s5cmd")
         self.predastore_variables: dict[str, str] = {}  # of the servers
         self.minio_variables: dict[str, str] = {}
         self.launcher: Callable[[], list[str]] = list  # returns the prefix of a server's command
 
-    def new_host(self) -> str:
+    def new_host(self, node: int = 0) -> str:
         """Not in 127.0.0.0/8, where QUIC uses another congestion control than on a network."""
         self.host_count += 1
+        if self.remote:
+            return socket.gethostbyname(self.remote.names[node])
         host = f"192.0.2.{self.host_count}"
         subprocess.run(["ip", "address", "replace", f"{host}/32", "dev", "lo"], check=True)
         return host
@@ -58,13 +66,16 @@ class Store:
     syncs_writes = True
 
     def __init__(self, site: Site, name: str, nodes: int, is_https: bool = False) -> None:
-        self.name, self.is_https = name, is_https
-        self.hosts = [site.new_host() for _ in range(nodes)]
+        self.site, self.name, self.is_https = site, name, is_https
+        self.port_offset = 10 * site.host_count if site.remote else 0  # stores share remote hosts
+        self.port = 9000 + self.port_offset
+        self.hosts = [site.new_host(node) for node in range(nodes)]
         self.scheme = "https" if is_https else "http"
-        self.endpoints = [f"{self.scheme}://{host}:9000" for host in self.hosts]
+        self.endpoints = [f"{self.scheme}://{host}:{self.port}" for host in self.hosts]
         self.directory = site.directory / f"store{site.host_count}"
         self.certificates = self.directory / "certificates"
         self.processes: list[subprocess.Popen[bytes]] = []
+        self.rotation = 0
         self.directory.mkdir()
         site.cleanup.callback(self.remove)
         if is_https:
@@ -72,15 +83,31 @@ class Store:
 
     def bench(self, client: pathlib.Path, mode: str, *options: str) -> dict[str, Any]:
         """Run `predastore bench` against this store, and return its report."""
-        words = [f"--endpoint={endpoint}" for endpoint in self.endpoints]
+        first = self.rotation % len(self.endpoints)
+        words = [f"--endpoint={each}" for each in self.endpoints[first:] + self.endpoints[:first]]
         if self.is_https:
             words.append(f"--ca-file={self.certificates}/ca.crt")
-        keys = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
         done = subprocess.run([client, "bench", mode, *words, *options, "--keep", "--warm-up=0s",
-                               "--output=json"], env=keys, capture_output=True, check=False)
+                               "--output=json"], env=KEYS, capture_output=True, check=False)
         if not done.stdout:
             raise RuntimeError(f"bench {mode} failed on {self.name}: {done.stderr.decode()}")
         return dict(json.loads(done.stdout))
+
+    def rotate_endpoints(self) -> None:
+        """Send each client to the next node, as a load balancer would."""
+        self.rotation += 1
+
+    def s5cmd(self, lines: Sequence[str]) -> int:
+        """Run the commands concurrently through one node. Return 1 if any of them failed."""
+        variables = KEYS | {"AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
+                            "HOME": str(self.directory)}
+        if self.is_https:
+            variables["AWS_CA_BUNDLE"] = f"{self.certificates}/ca.crt"
+        endpoint = self.endpoints[self.rotation % len(self.endpoints)]
+        done = subprocess.run([self.site.s5cmd, f"--endpoint-url={endpoint}", "run"], check=False,
+                              input="\n".join([*lines, ""]).encode(), env=variables,
+                              cwd=self.directory, stdout=subprocess.DEVNULL)
+        return int(done.returncode != 0)
 
     def put_with_md5(self, file: pathlib.Path, content_md5: str, clients: int) -> int:
         """Upload the file once per client, and return the number of failures.
@@ -106,32 +133,34 @@ class Store:
 
         self.wait_until("accept uploads", is_writable)
 
+    def probe(self, counter: Callable[[int], float]) -> list[float]:
+        return [each.probe(counter.__name__) if isinstance(each, remote.Server)
+                else counter(each.pid) for each in self.processes]
+
     def cpu_seconds(self) -> float:
-        return machine.cpu_seconds(*(process.pid for process in self.processes))
+        return sum(self.probe(agent.cpu_seconds))
 
     def home_loop_seconds(self) -> float:
         """The CPU time of the main threads, which run Predastore's home loops."""
-        files = (pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/schedstat")
-                 for process in self.processes)
-        return sum(int(file.read_text().split()[0]) for file in files) / 1e9
+        return sum(self.probe(agent.main_thread_seconds))
 
     def disk_read_mib(self) -> float:
-        counters = "".join(pathlib.Path(f"/proc/{process.pid}/io").read_text()
-                           for process in self.processes)
-        return sum(map(int, re.findall(r"(?m)^read_bytes: (\d+)", counters))) / 2**20
+        return sum(self.probe(agent.disk_read_mib))
 
     def peak_memory_mib(self) -> float:
         """The highest resident memory that any one process has had."""
-        return machine.memory_mib("VmHWM", *(process.pid for process in self.processes))
+        return max(self.probe(agent.peak_memory_mib))
 
     def evict_cache(self) -> None:
-        """Write this store's large files to disk, and drop them from the page cache."""
-        for path in self.directory.rglob("*"):
-            with contextlib.suppress(FileNotFoundError):  # the servers are running
-                if path.is_file() and path.stat().st_size >= 256 * 1024:
-                    with path.open("rb") as file:
-                        os.fdatasync(file)
-                        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        agent.evict_cache(self.directory)
+        for process in self.processes:
+            if isinstance(process, remote.Server):
+                process.probe("evict_cache")
+
+    def kill_node(self) -> None:
+        self.endpoints.pop()
+        self.processes[-1].kill()
+        self.processes.pop().wait()
 
     def flush(self) -> None:
         """Keep delayed writeback out of the next store's measurement."""
@@ -146,6 +175,11 @@ class Store:
 
     def start(self, *words: object, **variables: str) -> None:
         with (self.directory / f"{len(self.processes)}.log").open("w") as log:
+            if self.site.remote:
+                self.processes.append(remote.Server(
+                    self.site.remote, len(self.processes), self.directory, list(map(str, words)),
+                    variables, log))
+                return
             self.processes.append(subprocess.Popen(
                 list(map(str, words)), stdout=log, stderr=log, cwd=self.directory,
                 env={"HOME": str(self.directory), "PATH": os.environ["PATH"], **variables}))
@@ -235,7 +269,8 @@ class PredastoreCluster(Store):
 
         def addresses(index: int) -> str:
             ports = {"s3": 9000, "cluster": 7700, "admin": 7800}
-            return "\n".join(f'{key} = "{self.hosts[index]}:{port}"' for key, port in ports.items())
+            return "\n".join(f'{key} = "{self.hosts[index]}:{port + self.port_offset}"'
+                             for key, port in ports.items())
 
         lines = ["[cluster]", f'id = "{cluster_id}"', 'ca = "ca/ca.pem"',
                  f'certificate = "n{number}.pem"', f'key = "n{number}.key"',
@@ -258,6 +293,7 @@ class PredastoreMachine(Store):
     def __init__(self, site: Site, name: str, binary: pathlib.Path) -> None:
         super().__init__(site, name, 1)
         self.start(binary, "server", "drive{1...3}", f"--host={self.hosts[0]}",
+                   f"--s3-port={self.port}",
                    PREDASTORE_ROOT_ACCESS_KEY=ACCESS_KEY, PREDASTORE_ROOT_SECRET_KEY=SECRET_KEY,
                    **site.predastore_variables)
 
@@ -273,17 +309,21 @@ class Minio(Store):
         self.mc = site.peer_programs / "mc"
         # MinIO rejects a cluster with several addresses of one machine.
         addresses = [f"{self.hosts[0]}:{9000 + node}" for node in range(nodes)]
+        base = self.directory
+        if site.remote:
+            addresses = [f"{host}:{self.port}" for host in self.hosts]
+            base = site.remote.directory_of(self.directory)
         self.endpoints = [f"{self.scheme}://{address}" for address in addresses]
-        drives = [f"{endpoint}{self.directory}/drive{node}-{number}"
+        drives = [f"{endpoint}{base}/drive{node}-{number}"
                   for node, endpoint in enumerate(self.endpoints) for number in (1, 2)]
         if nodes == 1:
-            drives = [f"{self.directory}/drive{number}" for number in (1, 2, 3)]
+            drives = [f"{base}/drive{number}" for number in (1, 2, 3)]
         for node, address in enumerate(addresses):
             (self.directory / f"node{node}").mkdir()
             # Without MINIO_CI_CD, MinIO rejects directories on the root file system.
-            self.start("env", f"--chdir=node{node}",
+            self.start(*([] if site.remote else ["env", f"--chdir=node{node}"]),
                        site.peer_programs / "minio", "server", "--quiet", f"--address={address}",
-                       f"--certs-dir={self.certificates}", *drives,
+                       f"--certs-dir={base}/certificates", *drives,
                        MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET_KEY,
                        MINIO_STORAGE_CLASS_STANDARD=f"EC:{len(drives) // 3}",
                        MINIO_CI_CD="1", MINIO_BROWSER="off", MINIO_UPDATE="off",
