@@ -58,11 +58,17 @@ bool DirectReadHistory::claim_unit(std::string_view path, std::uint64_t unit_byt
     if (is_in_read || entry_of(path, point).is_recorded()) covered_bytes += kGridBytes;
   }
   if (covered_bytes <= kHugePageBytes / 2) return false;
-  for (std::uint64_t point = unit_bytes; point < end; point += kGridBytes) {
+  forget(path, unit_bytes, kHugePageBytes);
+  return true;
+}
+
+void DirectReadHistory::forget(std::string_view path, std::uint64_t offset_bytes,
+                               std::size_t size_bytes) {
+  for (std::uint64_t point = (offset_bytes + kGridBytes - 1) / kGridBytes * kGridBytes;
+       point < offset_bytes + size_bytes; point += kGridBytes) {
     const Entry entry = entry_of(path, point);
     if (entry.is_recorded()) entry.slot.store(0, std::memory_order_relaxed);
   }
-  return true;
 }
 
 Result<Buffer> read_direct(const OpenPath& file, int fd, std::uint64_t offset_bytes,

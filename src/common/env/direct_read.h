@@ -25,6 +25,7 @@ class DirectReadHistory {
   // The same for a range, which counts as recorded if half of it is. Downloads adapt their window
   // sizes, so two reads of an object rarely have the same boundaries.
   bool is_first_read(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
+  void forget(std::string_view path, std::uint64_t offset_bytes, std::size_t size_bytes);
   // For a read that fills the cache: whether it and the recorded reads cover more than half of the
   // aligned 2 MiB at `unit_bytes`. If so, they are forgotten, and the caller caches the whole unit.
   bool claim_unit(std::string_view path, std::uint64_t unit_bytes, std::uint64_t offset_bytes,

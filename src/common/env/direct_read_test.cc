@@ -117,6 +117,13 @@ TEST(DirectReadHistory, a_unit_is_claimed_once_and_only_if_most_of_it_was_read) 
   EXPECT_TRUE(history->claim_unit("file", 2 * kUnit, 2 * kUnit, kQuarter));
 }
 
+TEST(DirectReadHistory, a_forgotten_range_counts_as_unread) {
+  const auto history = std::make_unique<DirectReadHistory>();
+  EXPECT_TRUE(history->is_first_read("file", 5000, 1'000'000));
+  history->forget("file", 5000, 1'000'000);
+  EXPECT_TRUE(history->is_first_read("file", 5000, 1'000'000));
+}
+
 TEST(DirectReadHistory, remembers_most_reads_of_a_working_set_of_eight_gibibytes) {
   const auto history = std::make_unique<DirectReadHistory>();
   const auto count_first_reads = [&history] {

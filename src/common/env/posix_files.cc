@@ -125,8 +125,11 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
   // Files with a history only grow, so no write can race with the load of a unit before `end`.
   const auto is_wanted = [&](std::uint64_t unit) {
     if (unit + kHugePageBytes > end) return false;
-    if (history != nullptr && history->claim_unit(path, unit, offset_bytes, size_bytes))
+    if (history != nullptr && history->claim_unit(path, unit, offset_bytes, size_bytes)) {
+      // A single page from an earlier small read would prevent the large folio.
+      (void)::posix_fadvise(fd, static_cast<off_t>(unit), kHugePageBytes, POSIX_FADV_DONTNEED);
       return true;
+    }
     return unit >= hints.extent_begin_bytes && unit + kHugePageBytes <= hints.extent_end_bytes;
   };
   if (size_bytes >= kDirectReadMinBytes) load_large_folios(fd, offset_bytes, size_bytes, is_wanted);
@@ -164,10 +167,16 @@ std::optional<Buffer> read_if_cached(const OpenPath& file, std::uint64_t offset_
   return std::move(buffer).freeze();
 }
 
-// For a large read. Its outermost pages do not count, because adjacent reads share them.
-bool is_partly_cached(const OpenPath& file, std::uint64_t offset_bytes, std::size_t size_bytes) {
-  return file.cached.has(offset_bytes + page_bytes(), 1) ||
-         file.cached.has(offset_bytes + size_bytes - page_bytes() - 1, 1);
+// Whether a large read is the first of its range, and finds neither end cached. The outermost pages
+// do not count, because adjacent reads share them.
+bool bypasses_cache(const OpenPath& file, DirectReadHistory& history, std::uint64_t offset_bytes,
+                    std::size_t size_bytes) {
+  if (!file.cached.has(offset_bytes + page_bytes(), 1) &&
+      !file.cached.has(offset_bytes + size_bytes - page_bytes() - 1, 1) &&
+      history.is_first_read(file.path, offset_bytes, size_bytes))
+    return true;
+  history.forget(file.path, offset_bytes, size_bytes);
+  return false;
 }
 
 Result<void> sync_now(const OpenPath& file) {
@@ -303,10 +312,9 @@ class PosixFile final : public File {
       auto cached = read_if_cached(*state_, offset_bytes, size_bytes, pool);
       if (cached) co_return *std::move(cached);
     }
-    const bool prefers_direct =
-        direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes && !is_tampered &&
-        direct_reads_->is_first_read(state_->path, offset_bytes, size_bytes) &&
-        !is_partly_cached(*state_, offset_bytes, size_bytes);
+    const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
+                                !is_tampered &&
+                                bypasses_cache(*state_, *direct_reads_, offset_bytes, size_bytes);
     if (ring != nullptr && !state_->is_past_cache && !prefers_direct) {
       auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
       if (!is_for_threads(result)) co_return result;
