@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "raft/core/core.h"
+#include "raft/shared_entry.h"
 
 namespace predastore::raft {
 
@@ -15,22 +15,22 @@ class EntryCache {
   explicit EntryCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Replaces what it holds from entries.front() on.
-  void put(const std::vector<Entry>& entries) {
+  void put(const std::vector<SharedEntry>& entries) {
     if (entries.empty()) return;
-    while (!entries_.empty() && entries_.back().index >= entries.front().index) pop_back();
+    while (!entries_.empty() && entries_.back()->index >= entries.front()->index) pop_back();
     // What follows a cut below its beginning begins anew.
-    PREDA_ASSERT(entries_.empty() || entries_.back().index + 1 == entries.front().index);
-    for (const Entry& entry : entries) {
+    PREDA_ASSERT(entries_.empty() || entries_.back()->index + 1 == entries.front()->index);
+    for (const SharedEntry& entry : entries) {
       bytes_ += cost(entry);
       entries_.push_back(entry);
     }
   }
   bool holds(std::uint64_t index) const {
-    return !entries_.empty() && index >= entries_.front().index && index <= entries_.back().index;
+    return !entries_.empty() && index >= entries_.front()->index && index <= entries_.back()->index;
   }
-  const Entry& at(std::uint64_t index) const {
+  const SharedEntry& at(std::uint64_t index) const {
     PREDA_ASSERT(holds(index));
-    return entries_[index - entries_.front().index];
+    return entries_[index - entries_.front()->index];
   }
   std::size_t bytes() const { return bytes_; }
   void clear() {
@@ -39,14 +39,16 @@ class EntryCache {
   }
   // Forgets the oldest beyond the limit, but nothing after `stored_index`.
   void trim(std::uint64_t stored_index) {
-    while (bytes_ > bytes_max_ && !entries_.empty() && entries_.front().index <= stored_index) {
+    while (bytes_ > bytes_max_ && !entries_.empty() && entries_.front()->index <= stored_index) {
       bytes_ -= cost(entries_.front());
       entries_.pop_front();
     }
   }
 
  private:
-  static std::size_t cost(const Entry& entry) { return sizeof(Entry) + entry.command.size(); }
+  static std::size_t cost(const SharedEntry& entry) {
+    return sizeof(Entry) + entry->command.size();
+  }
   void pop_back() {
     bytes_ -= cost(entries_.back());
     entries_.pop_back();
@@ -54,7 +56,7 @@ class EntryCache {
 
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  std::deque<Entry> entries_;
+  std::deque<SharedEntry> entries_;
 };
 
 }  // namespace predastore::raft

@@ -1,5 +1,6 @@
 #include "raft/message_codec.h"
 
+#include "base/codec.h"
 #include "model/wire.h"
 
 namespace predastore::raft {
@@ -8,10 +9,15 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 constexpr std::uint32_t kConfigurationFlag = 1u << 31;  // of an entry's command length
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62;
+constexpr std::size_t kSharedCommandMinBytes = 1024;
+
+std::uint32_t length_field(const Entry& entry) {
+  return static_cast<std::uint32_t>(entry.command.size()) |
+         (entry.is_configuration ? kConfigurationFlag : 0);
+}
 
 void entry_fields(auto& io, auto& entry) {
-  auto length = static_cast<std::uint32_t>(entry.command.size());
-  if (entry.is_configuration) length |= kConfigurationFlag;
+  std::uint32_t length = length_field(entry);
   io(entry.term, length);
   io.set(entry.is_configuration, (length & kConfigurationFlag) != 0);
   io.raw(entry.command, length & ~kConfigurationFlag);
@@ -45,6 +51,30 @@ constexpr auto kMessageFields = [](auto& io, auto& message) {
 std::string encode_message(const Message& message) {
   PREDA_ASSERT(message.entries.empty() || message.kind == MessageKind::append);
   return wire::encode(kMessageFields, message);
+}
+
+BufferChain frame_message(const Message& message, const std::vector<SharedEntry>& entries) {
+  PREDA_ASSERT(message.entries.empty());
+  const std::string head = encode_message(message);  // ends with the entry count
+  std::size_t size_bytes = head.size();
+  for (const SharedEntry& entry : entries)
+    size_bytes += sizeof(entry->term) + sizeof(std::uint32_t) + entry->command.size();
+  Encoder out;
+  out.le(static_cast<std::uint32_t>(size_bytes));
+  out.raw(as_bytes(head).first(head.size() - sizeof(std::uint32_t)));
+  out.le(static_cast<std::uint32_t>(entries.size()));
+  BufferChain frame;
+  for (const SharedEntry& entry : entries) {
+    out.le(entry->term).le(length_field(*entry));
+    if (entry->command.size() < kSharedCommandMinBytes) {
+      out.raw(as_bytes(entry->command));
+    } else {
+      frame.append(Buffer::take(std::exchange(out, {}).take()));
+      frame.append(Buffer{entry, as_bytes(entry->command)});
+    }
+  }
+  frame.append(Buffer::take(std::move(out).take()));
+  return frame;
 }
 
 Result<Message> decode_message(ByteSpan bytes) {

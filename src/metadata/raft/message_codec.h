@@ -4,7 +4,7 @@
 
 #include "base/buffer.h"
 #include "base/result.h"
-#include "raft/core/core.h"
+#include "raft/shared_entry.h"
 
 namespace predastore::raft {
 
@@ -16,6 +16,8 @@ inline constexpr std::size_t kAppendBytesGoal = 1u << 20;  // an append is cut b
 inline constexpr std::size_t kMessageMaxBytes = kCommandMaxBytes + kAppendBytesGoal + (64u << 10);
 
 std::string encode_message(const Message& message);
+// The length and the bytes of `message` with `entries`. Large commands are not copied.
+BufferChain frame_message(const Message& message, const std::vector<SharedEntry>& entries);
 // Unsupported for another version, Corruption for what no voter sends. Believes no length.
 Result<Message> decode_message(ByteSpan bytes);
 

@@ -49,7 +49,7 @@ void PeerLink::send(Message message) {
     load_queued_.notify_all();
     return;
   }
-  if (message.count == 0) enqueue(message);
+  if (message.count == 0) enqueue(message, {});
 }
 
 // The entries of an append, as several appends when they are large: to the follower that is the
@@ -59,30 +59,28 @@ bool PeerLink::enqueue_cached(const Message& message) {
     if (owner_.cached(index) == nullptr) return false;
   }
   Message part = message;
+  std::vector<SharedEntry> entries;
   std::size_t bytes = 0;
   for (std::uint64_t i = 1; i <= message.count; ++i) {
-    const Entry& entry = *owner_.cached(message.index + i);
-    if (bytes > 0 && bytes + entry.command.size() > kAppendBytesGoal) {
-      enqueue(part);
-      part.index = part.entries.back().index;
-      part.index_term = part.entries.back().term;
-      part.entries.clear();
+    SharedEntry entry = owner_.cached(message.index + i);
+    if (bytes > 0 && bytes + entry->command.size() > kAppendBytesGoal) {
+      enqueue(part, entries);
+      part.index = entries.back()->index;
+      part.index_term = entries.back()->term;
+      entries.clear();
       bytes = 0;
     }
-    bytes += entry.command.size() + 1;
-    part.entries.push_back(entry);
+    bytes += entry->command.size() + 1;
+    entries.push_back(std::move(entry));
   }
-  enqueue(part);
+  enqueue(part, entries);
   return true;
 }
 
-void PeerLink::enqueue(const Message& message) {
+void PeerLink::enqueue(const Message& message, const std::vector<SharedEntry>& entries) {
   if (!has_room()) return owner_.on_lost(options_.peer);
-  const std::string bytes = encode_message(message);
-  Encoder framed;
-  framed.string(bytes);
-  queue_bytes_ += framed.size();
-  queue_.push_back(Buffer::take(std::move(framed).take()));
+  queue_.push_back(frame_message(message, entries));
+  queue_bytes_ += queue_.back().size();
   queued_.notify_all();
 }
 
@@ -139,7 +137,7 @@ Task<Result<void>> PeerLink::write_queued() {
   BufferChain chain;
   while (!queue_.empty() && chain.size() < kWriteBytesGoal) {
     queue_bytes_ -= queue_.front().size();
-    chain.append(std::move(queue_.front()));
+    chain.append(queue_.front());
     queue_.pop_front();
   }
   const Instant write_by = env_.clock.now() + options_.timeout;
@@ -175,10 +173,10 @@ Task<Result<void>> PeerLink::load_append(Message message) {
     auto entries = co_await owner_.load(message.index + 1, last_index, kAppendBytesGoal);
     if (!owner_.leads(message.term)) co_return Result<void>{};
     if (!entries.has_value()) co_return entries.error();
-    message.entries = std::move(*entries);
-    enqueue(message);
-    message.index = message.entries.back().index;
-    message.index_term = message.entries.back().term;
+    const std::vector<SharedEntry> shared = share_entries(std::move(*entries));
+    enqueue(message, shared);
+    message.index = shared.back()->index;
+    message.index_term = shared.back()->term;
   }
   if (message.index < last_index && !is_stopping_) owner_.on_lost(options_.peer);
   co_return Result<void>{};

@@ -6,7 +6,7 @@
 
 #include "env/environment.h"
 #include "env/sync.h"
-#include "raft/core/core.h"
+#include "raft/shared_entry.h"
 #include "rpc/rpc.h"
 
 namespace predastore::raft {
@@ -20,7 +20,7 @@ class LinkOwner {
  public:
   virtual ~LinkOwner() = default;
   // Null when it would have to be read from the disk.
-  virtual const Entry* cached(std::uint64_t index) const = 0;
+  virtual SharedEntry cached(std::uint64_t index) const = 0;
   virtual Task<Result<std::vector<Entry>>> load(std::uint64_t first_index, std::uint64_t last_index,
                                                 std::size_t bytes_max) = 0;
   // Still the leader of that term: then its log has only grown since.
@@ -60,14 +60,14 @@ class PeerLink {
     return queue_.size() < options_.queue_max && queue_bytes_ < options_.queue_bytes_max;
   }
   bool enqueue_cached(const Message& message);
-  void enqueue(const Message& message);
+  void enqueue(const Message& message, const std::vector<SharedEntry>& entries);
   void drop_all();
 
   Environment env_;
   rpc::Client& client_;
   LinkOwner& owner_;
   LinkOptions options_;
-  std::deque<Buffer> queue_;  // messages with their lengths
+  std::deque<BufferChain> queue_;  // messages with their lengths
   std::size_t queue_bytes_ = 0;
   std::deque<Message> to_load_;
   bool is_loading_ = false;  // later appends queue up behind it

@@ -309,18 +309,18 @@ void Voter::handle(Output output) {
     cache_.clear();
     give_up_proposals(0, kLastIndex);
   }
-  if (!output.entries.empty()) {
+  std::vector<SharedEntry> entries = share_entries(std::move(output.entries));
+  if (!entries.empty()) {
     // A leader's own only add to its log.
-    if (core_.role() != ReplicaRole::leader)
-      give_up_proposals(output.entries.front().index, kLastIndex);
-    cache_.put(output.entries);
+    if (core_.role() != ReplicaRole::leader) give_up_proposals(entries.front()->index, kLastIndex);
+    cache_.put(entries);
   }
   if (output.save_number != 0) {
-    Save save{output.save_number, output.hard_state, {}, std::move(output.entries), 0};
+    Save save{output.save_number, output.hard_state, {}, std::move(entries), 0};
     if (output.reset.has_value())
       save.reset = Snapshot{output.reset->index, output.reset->term,
                             core_.configuration_at(output.reset->index)};
-    for (const Entry& entry : save.entries) save.size_bytes += sizeof(Entry) + entry.command.size();
+    for (const auto& entry : save.entries) save.size_bytes += sizeof(Entry) + entry->command.size();
     unsaved_bytes_ += save.size_bytes;
     saves_.push_back(std::move(save));
     save_queued_.notify_all();
@@ -561,8 +561,8 @@ Task<void> Voter::answer_read_point(rpc::Call call) {
   if (--calls_ == 0) idle_.notify_all();
 }
 
-const Entry* Voter::cached(std::uint64_t index) const {
-  return cache_.holds(index) ? &cache_.at(index) : nullptr;
+SharedEntry Voter::cached(std::uint64_t index) const {
+  return cache_.holds(index) ? cache_.at(index) : nullptr;
 }
 
 Task<Result<std::vector<Entry>>> Voter::load(std::uint64_t first_index, std::uint64_t last_index,
@@ -571,7 +571,7 @@ Task<Result<std::vector<Entry>>> Voter::load(std::uint64_t first_index, std::uin
   std::size_t bytes = 0;
   for (std::uint64_t index = first_index; index <= last_index && bytes < bytes_max; ++index) {
     if (!cache_.holds(index)) break;
-    entries.push_back(cache_.at(index));
+    entries.push_back(*cache_.at(index));
     bytes += sizeof(Entry) + entries.back().command.size();
   }
   if (!entries.empty()) co_return entries;

@@ -66,7 +66,7 @@ class Voter final : public LinkOwner {
   // Messages of one peer, until it or we end the stream. The caller keeps this alive until then.
   Task<void> receive(rpc::Call call);
 
-  const Entry* cached(std::uint64_t index) const override;
+  SharedEntry cached(std::uint64_t index) const override;
   Task<Result<std::vector<Entry>>> load(std::uint64_t first_index, std::uint64_t last_index,
                                         std::size_t bytes_max) override;
   bool leads(std::uint64_t term) const override;
@@ -87,7 +87,7 @@ class Voter final : public LinkOwner {
     std::uint64_t number = 0;
     std::optional<HardState> hard_state;
     std::optional<Snapshot> reset;  // the log begins anew after it, before the entries
-    std::vector<Entry> entries;
+    std::vector<SharedEntry> entries;
     std::size_t size_bytes = 0;
   };
   struct SpaceWait {

@@ -57,8 +57,8 @@ Voter::Save Voter::take_saves() {
       all.entries.clear();
     }
     if (save.entries.empty()) continue;
-    const std::uint64_t first_index = save.entries.front().index;
-    while (!all.entries.empty() && all.entries.back().index >= first_index) all.entries.pop_back();
+    const std::uint64_t first_index = save.entries.front()->index;
+    while (!all.entries.empty() && all.entries.back()->index >= first_index) all.entries.pop_back();
     all.entries.insert(all.entries.end(), std::make_move_iterator(save.entries.begin()),
                        std::make_move_iterator(save.entries.end()));
   }
@@ -155,8 +155,8 @@ Task<Result<void>> Voter::write_saves() {
     PREDA_CO_CHECK(co_await log_->reset_to(reset.index, reset.term, reset.configuration));
   }
   if (!save.entries.empty()) {
-    if (copies != nullptr) copies->begin_append(save.entries);
-    const std::function append = [this, &save] { return log_->append(save.entries); };
+    if (copies != nullptr) copies->begin_append(copy_entries(save.entries));
+    const std::function append = [this, &save] { return log_->append(copy_entries(save.entries)); };
     PREDA_CO_CHECK(co_await store(append));
     settle_at_ = env_.clock.now() + options_.heartbeat_interval;
     if (log_->wants_spare()) tasks_.spawn(log_->prepare_spare());

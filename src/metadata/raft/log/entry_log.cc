@@ -372,26 +372,33 @@ Task<Result<void>> EntryLog::append(std::vector<Entry> entries) {
 // The mark of the group before goes with it, in the same write: that group is durable by now.
 Task<Result<void>> EntryLog::write_group(std::vector<Entry> entries) {
   const Segment& segment = segments_.back();
-  std::string bytes;
-  if (is_mark_pending_) bytes = mark_block();
+  const std::string mark = is_mark_pending_ ? mark_block() : std::string{};
   const std::uint64_t write_offset = segment.end_bytes;
-  const std::uint64_t group_offset = write_offset + bytes.size();
-  Encoder group;
+  const std::uint64_t group_offset = write_offset + mark.size();
+  std::size_t group_bytes = 0;
+  for (const Entry& entry : entries) group_bytes += kLogRecordHeadBytes + entry.command.size();
+  PREDA_ASSERT(group_bytes <= kGroupBytesMax);
+  MutableBuffer blocks = MutableBuffer::aligned(round_up_to_block(mark.size() + group_bytes));
+  std::size_t filled_bytes = 0;
+  const auto fill = [&](std::string_view bytes) {
+    std::memcpy(blocks.data() + filled_bytes, bytes.data(), bytes.size());
+    filled_bytes += bytes.size();
+  };
+  fill(mark);
   std::vector<Place> places;
   std::uint64_t chain = chain_at(terms_.last_index());
   for (const Entry& entry : entries) {
     chain = chain_of(chain, entry);
-    const std::size_t before = group.size();
-    encode_log_record(group, segment.sequence, entry, chain);
-    places.push_back({segment.sequence, group_offset + before,
-                      static_cast<std::uint32_t>(group.size() - before), chain});
+    const std::size_t before = filled_bytes;
+    fill(encode_log_record_head(segment.sequence, entry, chain));
+    fill(entry.command);
+    places.push_back({segment.sequence, write_offset + before,
+                      static_cast<std::uint32_t>(filled_bytes - before), chain});
   }
-  PREDA_ASSERT(group.size() <= kGroupBytesMax);
-  bytes += group.str();
-  bytes.resize(round_up_to_block(bytes.size()));
-  const std::uint64_t end_bytes = write_offset + bytes.size();
+  std::memset(blocks.data() + filled_bytes, 0, blocks.size() - filled_bytes);
+  const std::uint64_t end_bytes = write_offset + blocks.size();
   std::shared_ptr<File> file = segment.file;
-  PREDA_CO_CHECK(co_await file->write_durably(write_offset, aligned(bytes)));
+  PREDA_CO_CHECK(co_await file->write_durably(write_offset, std::move(blocks).freeze()));
   segments_.back().end_bytes = end_bytes;
   segments_.back().size_bytes = std::max(segments_.back().size_bytes, end_bytes);
   last_group_offset_bytes_ = group_offset;

@@ -11,7 +11,6 @@ namespace {
 
 constexpr std::string_view kFileMagic = "PSL3";  // its last character is the version
 constexpr std::string_view kMarkMagic = "PSM1";
-constexpr std::size_t kRecordHeadBytes = 4 + 4 + 8 + 8 + 8;
 constexpr std::size_t kMarkBytes = 4 + 4 + 4 * 8;
 constexpr std::uint64_t kIndexMax = std::uint64_t{1} << 62;
 constexpr std::uint32_t kConfigurationFlag = 1u << 31;  // of a record's command length
@@ -118,6 +117,11 @@ bool has_mark_from(ByteSpan bytes, std::uint64_t offset_bytes, std::uint64_t seq
 // crc of the file's sequence and what follows | command length u32 | index | term | chain | command
 void encode_log_record(Encoder& out, std::uint64_t sequence, const Entry& entry,
                        std::uint64_t chain) {
+  out.raw(as_bytes(encode_log_record_head(sequence, entry, chain))).raw(as_bytes(entry.command));
+}
+
+std::string encode_log_record_head(std::uint64_t sequence, const Entry& entry,
+                                   std::uint64_t chain) {
   Encoder body;
   body.le(static_cast<std::uint32_t>(entry.command.size()) |
           (entry.is_configuration ? kConfigurationFlag : 0))
@@ -126,7 +130,9 @@ void encode_log_record(Encoder& out, std::uint64_t sequence, const Entry& entry,
       .le(chain);
   const std::uint32_t crc =
       digest::crc32(as_bytes(entry.command), crc_of(sequence, as_bytes(body.str())));
-  out.le(crc).raw(as_bytes(body.str())).raw(as_bytes(entry.command));
+  Encoder head;
+  head.le(crc).raw(as_bytes(body.str()));
+  return std::move(head).take();
 }
 
 std::optional<LogRecord> decode_log_record(std::uint64_t sequence, ByteSpan bytes) {
@@ -141,10 +147,10 @@ std::optional<LogRecord> decode_log_record(std::uint64_t sequence, ByteSpan byte
   record.chain = decoder.le<std::uint64_t>();
   const ByteSpan command = decoder.raw(command_bytes);
   if (!decoder.ok()) return std::nullopt;
-  if (crc_of(sequence, bytes.subspan(4, kRecordHeadBytes - 4 + command_bytes)) != crc)
+  if (crc_of(sequence, bytes.subspan(4, kLogRecordHeadBytes - 4 + command_bytes)) != crc)
     return std::nullopt;
   record.entry.command = as_text(command);
-  record.size_bytes = static_cast<std::uint32_t>(kRecordHeadBytes + command_bytes);
+  record.size_bytes = static_cast<std::uint32_t>(kLogRecordHeadBytes + command_bytes);
   return record;
 }
 

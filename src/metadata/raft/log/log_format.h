@@ -59,6 +59,9 @@ struct LogRecord {
 };
 void encode_log_record(Encoder& out, std::uint64_t sequence, const Entry& entry,
                        std::uint64_t chain);
+// The part of that record that precedes the command.
+inline constexpr std::size_t kLogRecordHeadBytes = 4 + 4 + 8 + 8 + 8;
+std::string encode_log_record_head(std::uint64_t sequence, const Entry& entry, std::uint64_t chain);
 // The record at the front of `bytes`, or none when it is not a good one of this file.
 std::optional<LogRecord> decode_log_record(std::uint64_t sequence, ByteSpan bytes);
 
