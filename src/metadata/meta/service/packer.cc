@@ -1,6 +1,9 @@
 #include "meta/service/packer.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <algorithm>
+#include <array>
 
 #include "base/overload.h"
 #include "env/work_note.h"
@@ -9,13 +12,10 @@
 namespace predastore::meta {
 
 struct Packer::Waiter {
-  Waiter(Clock& clock, pb::Proposal asked, Instant until)
-      : proposal(std::move(asked)), deadline(until), done(clock) {
-    size_bytes = proposal.ByteSizeLong();
-  }
-  pb::Proposal proposal;
+  Waiter(Clock& clock, Buffer asked, Instant until)
+      : proposal(std::move(asked)), deadline(until), done(clock) {}
+  Buffer proposal;
   Instant deadline;
-  std::size_t size_bytes = 0;
   bool is_given_up = false;
   std::optional<ProposeOutcome> outcome;
   Signal done;
@@ -24,18 +24,18 @@ struct Packer::Waiter {
 Packer::Packer(Environment env, raft::Replica& replica, PackerOptions options)
     : env_(env), replica_(replica), options_(options), tasks_(env.executor, env.clock) {}
 
-Task<ProposeOutcome> Packer::submit(pb::Proposal proposal, Instant deadline) {
+Task<ProposeOutcome> Packer::submit(Buffer proposal, Instant deadline) {
   auto waiter = std::make_shared<Waiter>(env_.clock, std::move(proposal), deadline);
   if (waiting_.size() >= options_.waiting_max ||
-      waiting_bytes_ + waiter->size_bytes > options_.waiting_bytes_max) {
+      waiting_bytes_ + waiter->proposal.size() > options_.waiting_bytes_max) {
     ProposeOutcome busy =
         ProposeOutcome::refused(make_overload_error("too many proposals are waiting"));
     busy.is_busy = true;
     co_return busy;
   }
-  waiting_bytes_ += waiter->size_bytes;
+  waiting_bytes_ += waiter->proposal.size();
   waiting_.push_back(waiter);
-  if (pumps_ < options_.entries_in_flight_max) {
+  if (pumps_ < options_.entries_in_flight_max && is_entry_due()) {
     ++pumps_;
     tasks_.spawn(pump());
   }
@@ -56,9 +56,17 @@ Task<ProposeOutcome> Packer::submit(pb::Proposal proposal, Instant deadline) {
 
 Task<void> Packer::join() { (void)co_await tasks_.join(); }
 
+// Each entry costs every replica messages and a log write. So while many proposals are in flight,
+// a few new ones wait for more, at most until the entries in flight have completed.
+bool Packer::is_entry_due() const {
+  if (waiting_.empty()) return false;
+  return proposed_count_ < options_.entries_in_flight_max ||
+         2 * waiting_.size() >= proposed_count_ || waiting_bytes_ >= options_.entry_bytes_max;
+}
+
 Task<void> Packer::pump() {
   if (options_.wait_for_time) co_await options_.wait_for_time();
-  while (!waiting_.empty()) {
+  while (is_entry_due()) {
     Waiters waiters = take();
     if (!waiters.empty()) co_await propose(std::move(waiters));
   }
@@ -70,31 +78,50 @@ Packer::Waiters Packer::take() {
   std::size_t bytes = 0;
   while (!waiting_.empty()) {
     const auto& waiter = waiting_.front();
-    if (!taken.empty() && bytes + waiter->size_bytes > options_.entry_bytes_max) break;
-    bytes += waiter->size_bytes;
-    waiting_bytes_ -= waiter->size_bytes;
+    if (!taken.empty() && bytes + waiter->proposal.size() > options_.entry_bytes_max) break;
+    bytes += waiter->proposal.size();
+    waiting_bytes_ -= waiter->proposal.size();
     if (!waiter->is_given_up) taken.push_back(waiter);
     waiting_.pop_front();
   }
   return taken;
 }
 
-Task<void> Packer::propose(Waiters waiters) {
-  note_work("metadata log entry");
-  pb::Entry entry;
-  entry.set_version(kEntryVersion);
+// The bytes of a pb::Entry, in field order, without serializing its proposals again.
+std::string Packer::encode_entry(const Waiters& waiters) const {
+  using google::protobuf::io::CodedOutputStream;
+  constexpr std::uint8_t kLengthDelimited = 2;
   const EntryTime now =
       options_.entry_time ? options_.entry_time() : EntryTime{env_.clock.wall_now(), false};
-  entry.set_time_ms(now.time.time_since_epoch().count());
-  entry.set_is_time_agreed(now.is_agreed);
-  if (options_.log_time_ms) entry.set_log_time_ms(options_.log_time_ms());
-  Instant deadline = env_.clock.now();
+  pb::Entry head;
+  head.set_version(kEntryVersion);
+  head.set_time_ms(now.time.time_since_epoch().count());
+  pb::Entry tail;
+  tail.set_is_time_agreed(now.is_agreed);
+  if (options_.log_time_ms) tail.set_log_time_ms(options_.log_time_ms());
+  // The tag and the length of a proposal.
+  std::array<std::uint8_t, 6> prefix{pb::Entry::kProposalsFieldNumber << 3 | kLengthDelimited};
+  std::string bytes = head.SerializeAsString();
+  std::size_t size_bytes = bytes.size() + tail.ByteSizeLong();
+  for (const auto& waiter : waiters) size_bytes += prefix.size() + waiter->proposal.size();
+  bytes.reserve(size_bytes);
   for (const auto& waiter : waiters) {
-    *entry.add_proposals() = std::move(waiter->proposal);
-    deadline = std::max(deadline, waiter->deadline);
+    const auto length = static_cast<std::uint32_t>(waiter->proposal.size());
+    bytes.append(prefix.data(), CodedOutputStream::WriteVarint32ToArray(length, &prefix[1]));
+    bytes += waiter->proposal.text();
   }
-  std::string bytes = entry.SerializeAsString();
+  bytes += tail.SerializeAsString();
+  return bytes;
+}
+
+Task<void> Packer::propose(Waiters waiters) {
+  note_work("metadata log entry");
+  Instant deadline = env_.clock.now();
+  for (const auto& waiter : waiters) deadline = std::max(deadline, waiter->deadline);
+  std::string bytes = encode_entry(waiters);
+  proposed_count_ += waiters.size();
   auto result = co_await replica_.propose(std::move(bytes), deadline);
+  proposed_count_ -= waiters.size();
   pb::EntryAnswer answers;
   const bool is_read = result && answers.ParseFromString(*result) &&
                        answers.answers_size() == static_cast<int>(waiters.size());

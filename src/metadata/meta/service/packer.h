@@ -48,15 +48,18 @@ class Packer {
  public:
   Packer(Environment env, raft::Replica& replica, PackerOptions options);
 
-  Task<ProposeOutcome> submit(pb::Proposal proposal, Instant deadline);
+  // `proposal` is a valid, serialized pb::Proposal.
+  Task<ProposeOutcome> submit(Buffer proposal, Instant deadline);
   Task<void> join();  // nothing is submitted any more
 
  private:
   struct Waiter;
   using Waiters = std::vector<std::shared_ptr<Waiter>>;
 
+  bool is_entry_due() const;
   Task<void> pump();
   Waiters take();
+  std::string encode_entry(const Waiters& waiters) const;
   Task<void> propose(Waiters waiters);
 
   Environment env_;
@@ -65,6 +68,7 @@ class Packer {
   std::deque<std::shared_ptr<Waiter>> waiting_;
   std::size_t waiting_bytes_ = 0;
   std::size_t pumps_ = 0;
+  std::size_t proposed_count_ = 0;  // of proposals in the entries in flight
   TaskGroup tasks_;
 };
 

@@ -101,7 +101,8 @@ Task<Result<pb::Answer>> Proposer::propose_here(pb::Command command, Instant dea
   command.set_version(kCommandVersion);
   pb::Proposal proposal;
   *proposal.mutable_command() = std::move(command);
-  ProposeOutcome outcome = co_await packer_.submit(std::move(proposal), deadline);
+  Buffer bytes = Buffer::take(proposal.SerializeAsString());
+  ProposeOutcome outcome = co_await packer_.submit(std::move(bytes), deadline);
   if (outcome.kind != ProposeOutcome::Kind::answered) co_return std::move(outcome.error);
   PREDA_CO_CHECK(check_code(outcome.answer));
   co_return std::move(outcome.answer);
@@ -150,26 +151,24 @@ Task<ProposeOutcome> Proposer::try_once(pb::Proposal& proposal, Instant deadline
   const bool is_limited = !is_open || proposal.apply_until_ms() != 0;
   if (proposal.session() != 0 && is_limited)
     proposal.set_apply_until_ms(std::max(proposal.apply_until_ms(), log_clock_.at(try_until)));
-  pb::Proposal tried = proposal;
+  Buffer tried = Buffer::take(proposal.SerializeAsString());
   ProposeOutcome outcome = co_await attempt(std::move(tried), try_until);
   log_clock_.hear(outcome.log_time_ms, begun, env_.clock.now());
   co_return outcome;
 }
 
-Task<ProposeOutcome> Proposer::attempt(pb::Proposal proposal, Instant deadline) {
+Task<ProposeOutcome> Proposer::attempt(Buffer proposal, Instant deadline) {
   const raft::ReplicaStatus status = replica_.status();
   if (status.role == raft::ReplicaRole::leader)
-    co_return co_await packer_.submit(std::move(proposal), deadline);
-  co_return co_await forward(std::move(proposal), deadline);
+    return packer_.submit(std::move(proposal), deadline);
+  return forward(std::move(proposal), deadline);
 }
 
-Task<ProposeOutcome> Proposer::forward(pb::Proposal proposal, Instant deadline) {
-  std::string bytes = proposal.SerializeAsString();
-  if (bytes.size() > rpc::kBodyMaxBytes)
+Task<ProposeOutcome> Proposer::forward(Buffer proposal, Instant deadline) {
+  if (proposal.size() > rpc::kBodyMaxBytes)
     co_return ProposeOutcome::refused(
         make_error(ErrorCode::Internal, "the metadata command is too large"));
-  Buffer body = Buffer::take(std::move(bytes));
-  auto result = co_await leader_.propose(std::move(body), deadline);
+  auto result = co_await leader_.propose(std::move(proposal), deadline);
   if (!result && result.error().code == ErrorCode::NotLeader)
     co_return ProposeOutcome::refused(make_error(ErrorCode::Unavailable, result.error().detail));
   if (!result) co_return ProposeOutcome::open(std::move(result).error());

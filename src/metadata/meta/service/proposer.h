@@ -55,8 +55,8 @@ class Proposer {
                                    WriteDeadline deadline);
   // `is_open`: an earlier try may still be executed.
   Task<ProposeOutcome> try_once(pb::Proposal& proposal, Instant deadline, bool is_open);
-  Task<ProposeOutcome> attempt(pb::Proposal proposal, Instant deadline);
-  Task<ProposeOutcome> forward(pb::Proposal proposal, Instant deadline);
+  Task<ProposeOutcome> attempt(Buffer proposal, Instant deadline);
+  Task<ProposeOutcome> forward(Buffer proposal, Instant deadline);
 
   Environment env_;
   raft::Replica& replica_;

@@ -1,6 +1,9 @@
 #include "meta/service/replicated_meta_service.h"
 
+#include <google/protobuf/arena.h>
+
 #include <algorithm>
+#include <array>
 
 #include "meta/service/duties.h"
 #include "meta/service/query_client.h"
@@ -121,18 +124,24 @@ Task<std::vector<NodeId>> Service::find_replicas(Instant deadline) {
   co_return voters;
 }
 
+// A malformed proposal in the log would stop every replica.
+bool is_supported_proposal(ByteSpan bytes) {
+  alignas(std::max_align_t) std::array<char, 4096> memory;
+  google::protobuf::Arena arena{memory.data(), memory.size()};
+  auto& proposal = *google::protobuf::Arena::CreateMessage<pb::Proposal>(&arena);
+  return proposal.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) &&
+         proposal.command().version() == kCommandVersion;
+}
+
 // The proposer is another node's; what it sent is proposed as it is, never forwarded again.
 Task<void> Service::serve_propose(rpc::Call call) {
-  pb::Proposal proposal;
-  const Buffer& body = call.body();
-  if (!proposal.ParseFromArray(body.data(), static_cast<int>(body.size())) ||
-      proposal.command().version() != kCommandVersion) {
+  if (!is_supported_proposal(call.body())) {
     Error unknown = make_error(ErrorCode::Unsupported, "unsupported metadata proposal");
     co_await call.answer(std::move(unknown));
     co_return;
   }
   const Instant deadline = std::min(call.deadline(), env_.clock.now() + kServeMax);
-  ProposeOutcome outcome = co_await packer_.submit(std::move(proposal), deadline);
+  ProposeOutcome outcome = co_await packer_.submit(call.body(), deadline);
   if (outcome.kind == ProposeOutcome::Kind::open) {
     co_await call.answer(std::move(outcome.error));
     co_return;
