@@ -1,6 +1,7 @@
 #include "net/quic_endpoint.h"
 
 #include <algorithm>
+#include <boost/asio/dispatch.hpp>
 #include <boost/asio/post.hpp>
 #include <cstring>
 
@@ -23,6 +24,16 @@ constexpr std::size_t kAcceptedPerPortMax = 2;
 constexpr std::size_t kAcceptedPerPeerMax = 65 * kAcceptedPerPortMax;
 
 Error stopped() { return make_error(ErrorCode::Cancelled, "the transport was stopped"); }
+
+// A socket reports on its loop, but the endpoint may belong to a strand (net/offloaded_quic.h).
+std::function<void()> on_executor(Executor executor, std::weak_ptr<QuicEndpoint> endpoint,
+                                  void (QuicEndpoint::*handler)()) {
+  return [executor = std::move(executor), endpoint = std::move(endpoint), handler] {
+    boost::asio::dispatch(executor, [endpoint, handler] {
+      if (const auto self = endpoint.lock()) std::invoke(handler, *self);
+    });
+  };
+}
 
 }  // namespace
 
@@ -82,9 +93,7 @@ std::uint8_t QuicEndpoint::loop_selector() const {
 }
 
 void QuicEndpoint::start() {
-  socket_->wait_readable([weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->on_readable();
-  });
+  socket_->wait_readable(on_executor(env_.executor, weak_from_this(), &QuicEndpoint::on_readable));
 }
 
 void QuicEndpoint::on_readable() {
@@ -242,9 +251,8 @@ QuicSocket::Sent QuicEndpoint::send(const SocketAddress& to, ByteSpan bytes,
   const QuicSocket::Sent sent = socket_->send(to, bytes, segment_bytes, &rest);
   if (sent == QuicSocket::Sent::blocked) {
     pending_send_ = PendingSend{to, {rest.begin(), rest.end()}, segment_bytes};
-    socket_->wait_writable([weak = weak_from_this()] {
-      if (auto self = weak.lock()) self->on_writable();
-    });
+    socket_->wait_writable(
+        on_executor(env_.executor, weak_from_this(), &QuicEndpoint::on_writable));
   }
   return sent;
 }
