@@ -1,6 +1,7 @@
 #include "net/dual_transport.h"
 
 #include "env/call_on.h"
+#include "net/offloaded_quic.h"
 #include "net/tcp_listener.h"
 #include "net/tcp_pool.h"
 #include "telemetry/log.h"
@@ -15,9 +16,13 @@ constexpr Duration kFinishedStreamsTimeout = 250ms;
 Task<Result<std::unique_ptr<DualTransport>>> DualTransport::create(Environment env,
                                                                    boost::asio::io_context& io,
                                                                    QuicOptions common,
-                                                                   TcpOptions tcp) {
+                                                                   TcpOptions tcp,
+                                                                   bool offloads_quic) {
   if (!common.memory) common.memory = std::make_shared<BufferPool>(tcp.idle_memory_bytes);
-  PREDA_CO_TRY(auto quic, co_await open_quic_transport(env, io, common));
+  const OffloadPolicy policy;
+  auto opening = offloads_quic ? open_offloaded_quic(env, io, common, policy)
+                               : open_quic_transport(env, io, common);
+  PREDA_CO_TRY(auto quic, co_await std::move(opening));
   crypto::CertificatePair own;
   own.cert_pem = common.cert_pem;
   own.key_pem = common.key_pem;

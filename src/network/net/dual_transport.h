@@ -57,10 +57,12 @@ class TcpPool;
 // uses QUIC whenever no TCP connection is available. Used on one loop.
 class DualTransport final : public Transport {
  public:
-  // `io` is the loop behind env.executor. The TCP lane is initially disabled.
+  // `io` is the loop behind env.executor. The TCP lane is initially disabled. For `offloads_quic`,
+  // see net/offloaded_quic.h.
   static Task<Result<std::unique_ptr<DualTransport>>> create(Environment env,
                                                              boost::asio::io_context& io,
-                                                             QuicOptions common, TcpOptions tcp);
+                                                             QuicOptions common, TcpOptions tcp,
+                                                             bool offloads_quic = false);
   DualTransport(std::unique_ptr<QuicTransport> quic, std::shared_ptr<TcpLane> lane);
   DualTransport(const DualTransport&) = delete;
   DualTransport& operator=(const DualTransport&) = delete;

@@ -2,6 +2,7 @@
 #include "net/testing/transport_contract.h"
 
 #include "net/memory_transport.h"
+#include "net/testing/offloaded_cluster.h"
 #include "net/testing/quic_cluster.h"
 #include "net/testing/tcp_cluster.h"
 
@@ -38,6 +39,14 @@ INSTANTIATE_TEST_SUITE_P(memory, TransportContract, ::testing::Values(kMemory));
 INSTANTIATE_TEST_SUITE_P(quic, TransportContract, ::testing::Values(kQuic));
 INSTANTIATE_TEST_SUITE_P(tcp, TransportContract, ::testing::Values(kTcp));
 INSTANTIATE_TEST_SUITE_P(unencrypted, TransportContract, ::testing::Values(kUnencrypted));
+
+Maker offloaded_for(Duration hold) {
+  return [hold] { return std::make_unique<OffloadedCluster>(hold); };
+}
+// On the home loop, alternating, and on the thread.
+INSTANTIATE_TEST_SUITE_P(offloaded, TransportContract,
+                         ::testing::Values(offloaded_for(0s), offloaded_for(300us),
+                                           offloaded_for(1h)));
 
 }  // namespace
 }  // namespace predastore::net::testing

@@ -72,6 +72,8 @@ constexpr Duration kEndsWithin = 9s;
 // So long a service manager waits for S3. A new cluster begins when all of its machines run, and
 // the command that starts the first one must not wait for the others.
 constexpr Duration kReadyWithin = 10s;
+// With fewer loops, the cores limit small writes before the home loop does.
+constexpr std::uint32_t kLoopsToOffloadQuic = 4;
 
 [[noreturn]] void refuse_to_run(const std::string& reason) {
   telemetry::log_error("stopped because the cluster rejected this node", {{"reason", reason}});
@@ -337,17 +339,16 @@ class Process {
       return admission_.admit_peer(peer).has_value();
     };
     options.loss = std::make_shared<net::LossMeter>();
+    options.name_of = telemetry::node_name;
     loop_options_ = options;
     loop_options_.listen_port = 0;
-    loop_options_.name_of = telemetry::node_name;
-    options.name_of = [this](NodeId node) { return name_of(node); };
+    const bool offloads_quic = config_.threads >= kLoopsToOffloadQuic;
     const net::TcpOptions tcp = tcp_options(files_, other_loops_.size() + 1);
-    PREDA_CO_TRY(transport_, co_await net::DualTransport::create(env_, host_.loop.io(),
-                                                                 std::move(options), tcp));
+    PREDA_CO_TRY(transport_, co_await net::DualTransport::create(
+                                 env_, host_.loop.io(), std::move(options), tcp, offloads_quic));
     co_return Result<void>{};
   }
 
-  // As `status` calls it.
   // A removed node that still runs is rejected over TCP, which is not a fallback.
   cluster::LaneStatus member_lane_status() const {
     net::TcpStatus tcp = transport_->tcp_status();
@@ -356,18 +357,6 @@ class Process {
              std::ranges::count(node_->registry().nodes(), fallback.first, &NodeRecord::node) == 0;
     });
     return lane_status(tcp, *loop_options_.loss);
-  }
-
-  std::string name_of(NodeId node) const {
-    if (node_) {
-      for (const NodeRecord& record : node_->registry().nodes()) {
-        if (record.node == node) return record.name;
-      }
-    }
-    for (const NodeEntry& entry : config_.nodes) {
-      if (entry.id == node) return entry.name;
-    }
-    return {};
   }
 
   Result<void> listen_admin(const ListenAddress& at) {
