@@ -34,8 +34,10 @@ Task<void> Node::remember_nodes() {
       std::make_unique<cluster::AddressBook>(env_, config().node_id, transport_, options_.prober);
   cluster::AddressBook& book = *parts_->addresses;
   book.add_seeds(config().startup.peer_hosts, config().cluster_address);
-  for (const NodeEntry& node : config().nodes)
+  for (const NodeEntry& node : config().nodes) {
     book.add(cluster::AddressSource::configured, {node.id, node.name, node.cluster_address});
+    telemetry::remember_node_name(node.id, node.name);
+  }
   for (const NodeEntry& node : known) {
     book.add(cluster::AddressSource::stored, {node.id, node.name, node.cluster_address});
     telemetry::remember_node_name(node.id, node.name);
