@@ -37,6 +37,10 @@ constexpr std::size_t kOpenCreditMax = 8 * kRetransmissionPenalty;
 constexpr std::size_t kOpeningCreditMax = 1 << 20;
 constexpr std::size_t kStableDatagrams = 1 << 15;  // sent while open; they end the backoff
 
+constexpr std::size_t kBrakePenalty = 32;
+constexpr std::size_t kBrakeLevelMin = 96;             // about an eleventh
+constexpr std::uint64_t kBrakedMaxBytes = 256 * 1024;  // a long, fast path keeps most of its window
+
 }  // namespace
 
 std::span<const std::uint16_t> path_probes(bool with_large_packets) {
@@ -69,6 +73,19 @@ void LargePacketGate::close() {
   is_open_ = false;
   credit_ = sent_while_open_ = 0;
   opening_credit_ = std::min(2 * opening_credit_, kOpeningCreditMax);
+}
+
+void CongestionBrake::note_sent(std::size_t datagram_count) {
+  level_ = std::min(level_ + datagram_count, kLevelMax);
+}
+
+void CongestionBrake::note_retransmission() {
+  level_ = std::max(level_ - kBrakePenalty, kBrakeLevelMin);
+}
+
+std::uint64_t CongestionBrake::reduce(std::uint64_t bytes) const {
+  if (!is_engaged()) return bytes;
+  return bytes - std::min(bytes, kBrakedMaxBytes) * (kReleasedLevel - level_) / kReleasedLevel;
 }
 
 }  // namespace predastore::net

@@ -31,4 +31,21 @@ class LargePacketGate {
   std::size_t sent_while_open_ = 0;
 };
 
+// ngtcp2 counts its smallest window and burst in large packets, which overflow a shallow queue.
+// While a connection loses more than 1 in 32 datagrams, this scales both down, at most to the
+// proportion of a standard packet.
+class CongestionBrake {
+ public:
+  bool is_engaged() const { return level_ < kReleasedLevel; }
+  void note_sent(std::size_t datagram_count);
+  void note_retransmission();
+  std::uint64_t reduce(std::uint64_t bytes) const;
+
+ private:
+  static constexpr std::size_t kReleasedLevel = 1024;
+  static constexpr std::size_t kLevelMax = 2 * kReleasedLevel;  // absorbs a short burst of losses
+
+  std::size_t level_ = kLevelMax;
+};
+
 }  // namespace predastore::net

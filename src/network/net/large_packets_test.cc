@@ -42,6 +42,23 @@ TEST(LargePacketGate, it_backs_off_until_large_packets_work) {
   EXPECT_EQ(datagrams_to_open(gate), 8192U);
 }
 
+TEST(CongestionBrake, it_engages_only_while_losses_are_heavy) {
+  CongestionBrake brake;
+  const auto lose_one_in = [&brake](std::size_t count) {
+    for (int i = 0; i < 200; ++i) {
+      brake.note_sent(count);
+      brake.note_retransmission();
+    }
+  };
+  lose_one_in(50);
+  EXPECT_EQ(brake.reduce(64'000), 64'000U);
+  lose_one_in(10);
+  EXPECT_EQ(brake.reduce(64'000), 6000U);
+  EXPECT_GT(brake.reduce(10'000'000), 9'000'000U);
+  lose_one_in(50);
+  EXPECT_FALSE(brake.is_engaged());
+}
+
 // Anna reaches Bert through a relay, which counts her datagrams and applies the faults.
 class LargePacketTest : public ::testing::Test {
  protected:
@@ -126,6 +143,14 @@ TEST_F(LargePacketTest, a_connection_falls_back_when_the_mtu_shrinks) {
   ASSERT_TRUE(reaches_large_packets());
   path_bytes_ = 1252;
   EXPECT_TRUE(falls_back());
+}
+
+TEST_F(LargePacketTest, a_connection_survives_a_new_source_port) {
+  connect();
+  ASSERT_TRUE(reaches_large_packets());
+  relay_.rebind();
+  EXPECT_TRUE(reaches_large_packets());
+  EXPECT_EQ(cluster().quic(kBert).counts().connections, 1U);
 }
 
 TEST_F(LargePacketTest, fragments_have_the_size_of_a_tunnel) {

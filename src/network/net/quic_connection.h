@@ -145,6 +145,8 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   Flushed send_packets(ngtcp2_tstamp now);
   std::size_t path_datagram_bytes() const;
   std::size_t packet_buffer_bytes() const;
+  bool is_braking() const;
+  bool is_braked_window_full() const;
   int write_probe(Batch& batch, ngtcp2_tstamp now);
   int write_packets(Batch& batch, ngtcp2_tstamp now);
   std::size_t add_packet(Batch& batch, std::size_t size_bytes, const ngtcp2_addr& to);
@@ -178,6 +180,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   PacketSizeLimit size_limit_;
   bool has_large_packets_ = false;  // negotiated
   LargePacketGate large_gate_;
+  CongestionBrake brake_;
   std::uint32_t fragment_serial_ = 0;
   std::size_t probed_bytes_ = 0;  // at the last flush
   bool is_probe_due_ = false;

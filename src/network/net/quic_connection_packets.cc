@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t kVectorsMax = 16;            // of one stream in one packet
 constexpr std::size_t kCountedPacketBytes = 1000;  // smaller packets are not used to estimate loss
+constexpr std::size_t kWindowMinDatagrams = 4;     // as in BBR
 
 }  // namespace
 
@@ -99,6 +100,20 @@ std::size_t QuicConnection::packet_buffer_bytes() const {
   return is_large ? limit : std::min(limit, datagram);
 }
 
+bool QuicConnection::is_braking() const {
+  return brake_.is_engaged() &&
+         path_datagram_bytes() < ngtcp2_conn_get_path_max_tx_udp_payload_size(connection_);
+}
+
+bool QuicConnection::is_braked_window_full() const {
+  if (!is_braking()) return false;
+  ngtcp2_conn_info info;
+  ngtcp2_conn_get_conn_info(connection_, &info);
+  return info.bytes_in_flight >=
+         std::max<std::uint64_t>(brake_.reduce(info.cwnd),
+                                 kWindowMinDatagrams * path_datagram_bytes());
+}
+
 // Gives a withheld probe the whole buffer, when no stream data can take its place.
 int QuicConnection::write_probe(Batch& batch, ngtcp2_tstamp now) {
   if (!has_large_packets_) return 0;
@@ -121,7 +136,8 @@ int QuicConnection::write_probe(Batch& batch, ngtcp2_tstamp now) {
 }
 
 int QuicConnection::write_packets(Batch& batch, ngtcp2_tstamp now) {
-  const std::size_t quantum = ngtcp2_conn_get_send_quantum(connection_);
+  std::uint64_t quantum = ngtcp2_conn_get_send_quantum(connection_);
+  if (is_braking()) quantum = brake_.reduce(quantum);
   ngtcp2_path_storage path;
   ngtcp2_path_storage_zero(&path);
   PacketCounts counts;
@@ -144,8 +160,10 @@ int QuicConnection::write_packets(Batch& batch, ngtcp2_tstamp now) {
     if (unacknowledged_bytes_ - before_bytes < size_bytes / 4) {
       ++counts.resent;
       large_gate_.note_retransmission();
+      brake_.note_retransmission();
     } else {
       large_gate_.note_sent(datagram_count);
+      brake_.note_sent(datagram_count);
     }
   }
   if (counts.sent > 0 && host_->options().loss) host_->options().loss->add(counts);
@@ -174,8 +192,9 @@ std::size_t QuicConnection::add_packet(Batch& batch, std::size_t size_bytes,
 // One packet of whatever there is to say, with bytes of as many streams as fit.
 ngtcp2_ssize QuicConnection::write_packet(MutableByteSpan memory, ngtcp2_path& path,
                                           ngtcp2_tstamp now) {
+  const bool takes_data = !is_braked_window_full();
   for (;;) {
-    const std::shared_ptr<QuicStreamState> stream = next_ready();
+    const std::shared_ptr<QuicStreamState> stream = takes_data ? next_ready() : nullptr;
     std::array<ngtcp2_vec, kVectorsMax> vectors;
     std::size_t count = 0;
     std::size_t offered_bytes = 0;

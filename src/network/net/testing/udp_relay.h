@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/buffer.h"
 #include "env/loop.h"
@@ -25,10 +26,8 @@ class UdpRelay {
       : front_(loop.io(), Endpoint{boost::asio::ip::address_v4::loopback(), 0}),
         back_(loop.io(), Endpoint{boost::asio::ip::address_v4::loopback(), 0}),
         server_(boost::asio::ip::address_v4::loopback(), server_port) {
-    for (Socket* socket : {&front_, &back_}) {
-      socket->non_blocking(true);
-      socket->set_option(Socket::receive_buffer_size{1024 * 1024});
-    }
+    configure(front_);
+    configure(back_);
     receive(Way::to_server);
     receive(Way::to_client);
   }
@@ -42,8 +41,19 @@ class UdpRelay {
   }
   void unclog() { fate_ = nullptr; }
   std::size_t passed() const { return passed_; }
+  // Changes the port that the server sees, as a NAT does. The old port stays open, and is silent.
+  void rebind() {
+    back_.cancel();
+    retired_ = std::exchange(back_, Socket{back_.get_executor(), Endpoint{server_.address(), 0}});
+    configure(back_);
+    receive(Way::to_client);
+  }
 
  private:
+  static void configure(Socket& socket) {
+    socket.non_blocking(true);
+    socket.set_option(Socket::receive_buffer_size{1024 * 1024});
+  }
   void receive(Way way) {
     Socket& from = way == Way::to_server ? front_ : back_;
     from.async_wait(Socket::wait_read, [this, way](boost::system::error_code error) {
@@ -72,6 +82,7 @@ class UdpRelay {
 
   Socket front_;
   Socket back_;
+  std::optional<Socket> retired_;
   Endpoint server_;
   Endpoint client_;
   Fate fate_;
