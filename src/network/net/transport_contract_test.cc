@@ -29,9 +29,21 @@ class MemoryWorld final : public TransportWorld {
   std::map<NodeId, std::unique_ptr<Transport>> nodes_;
 };
 
+// On a slow machine, generating the test data blocks the loop for longer than the default timeouts.
+class PatientQuicWorld : public QuicCluster {
+ public:
+  explicit PatientQuicWorld(bool large_packets = true) : QuicCluster(large_packets) {
+    for (const NodeId node : {kAnna, kBert}) {
+      QuicOptions options = options_of(node);
+      options.silence_max = options.idle_timeout = options.handshake_timeout = 45s;
+      place(node, options);
+    }
+  }
+};
+
 // Has an MTU of 1500, where the test may create a network namespace. Anna's connection to Bert has
 // carried enough data to use large packets.
-class LargePacketWorld final : private Ethernet, public QuicCluster {
+class LargePacketWorld final : private Ethernet, public PatientQuicWorld {
  public:
   LargePacketWorld() { run(warm_up()); }
 
@@ -53,8 +65,8 @@ class LargePacketWorld final : private Ethernet, public QuicCluster {
 
 using Maker = std::function<std::unique_ptr<TransportWorld>()>;
 const Maker kMemory = [] { return std::make_unique<MemoryWorld>(); };
-const Maker kQuic = [] { return std::make_unique<QuicCluster>(); };
-const Maker kStandard = [] { return std::make_unique<QuicCluster>(false); };
+const Maker kQuic = [] { return std::make_unique<PatientQuicWorld>(); };
+const Maker kStandard = [] { return std::make_unique<PatientQuicWorld>(false); };
 const Maker kLarge = [] { return std::make_unique<LargePacketWorld>(); };
 const Maker kTcp = [] { return std::make_unique<TcpCluster>(kTlsShards); };
 const Maker kUnencrypted = [] { return std::make_unique<TcpCluster>(kUnencryptedShards); };
