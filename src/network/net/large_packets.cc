@@ -26,7 +26,8 @@ constexpr std::uint16_t large_probe(std::size_t datagram_bytes) {
 // peer or the path rejects fragments, the first probe fails and leaves only the standard probes.
 constexpr auto kLargeProbes = [] {
   std::array<std::uint16_t, 1 + 2 * kStandardProbes.size()> probes{};
-  probes[0] = large_probe(PacketSizeLimit::kSmallBytes);
+  // Larger than a jumbo frame, but its loss does not block the initial congestion window.
+  probes[0] = 8 * (PacketSizeLimit::kSmallBytes - kFragmentHeaderBytes);
   std::ranges::copy(kStandardProbes,
                     std::ranges::transform(kStandardProbes, &probes[1], large_probe).out);
   return probes;
