@@ -253,6 +253,9 @@ class OffloadedQuic final : public QuicTransport {
   Result<void> use_certificate(const crypto::CertificatePair& pair) override {
     return strand_.run_now([&] { return inner_->use_certificate(pair); });
   }
+  void set_trusted(const std::string& ca_pem) override {
+    strand_.run_now([&] { inner_->set_trusted(ca_pem); });
+  }
   Result<std::shared_ptr<SharedPort>> share_port() override {
     return strand_.run_now([&] { return inner_->share_port(); });
   }
