@@ -1,10 +1,6 @@
 #include "volume/msgpack.h"
 
-extern "C" {
-#include <mpack.h>
-}
-// The header defines it for C89.
-#undef bool
+#include "volume/mpack_library.h"
 
 namespace predastore::volume {
 
