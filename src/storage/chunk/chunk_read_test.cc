@@ -349,6 +349,35 @@ TEST_F(ChunkRead, a_late_node_without_a_substitute_is_not_avoided) {
   EXPECT_TRUE(service_->health().is_good(layout.places[1].node, NodeUse::read));
 }
 
+TEST_F(ChunkRead, a_read_is_hedged_although_one_of_its_fetches_ends_at_once) {
+  make(3);
+  const std::string bytes = bytes_of(stripe_size_bytes({2, 1}), 1);
+  const ChunkLayout layout = write({2, 1}, 1, bytes);
+  node_of(layout, 0).has_cache = true;
+  EXPECT_EQ(read(layout), bytes);
+  node_of(layout, 1).faults.hangs = true;
+  const Instant before = cluster_->clock().now();
+  EXPECT_EQ(read(layout), bytes);
+  EXPECT_LE(cluster_->clock().now() - before, ChunkOptions{}.hedge_delay_max);
+}
+
+TEST_F(ChunkRead, a_read_beyond_the_hedge_budget_is_hedged_later) {
+  make(3);
+  const std::string bytes = bytes_of(stripe_size_bytes({2, 1}), 1);
+  const ChunkLayout layout = write({2, 1}, 1, bytes);
+  EXPECT_EQ(read(layout), bytes);
+  node_of(layout, 1).faults.hangs = true;
+  Duration longest{};
+  for (int i = 0; i < 20; ++i) {
+    service_->health().succeeded(layout.places[1].node, NodeUse::read);
+    const Instant before = cluster_->clock().now();
+    EXPECT_EQ(read(layout), bytes);
+    longest = std::max<Duration>(longest, cluster_->clock().now() - before);
+  }
+  EXPECT_GT(longest, 2 * ChunkOptions{}.hedge_delay_min);  // the budget ran out
+  EXPECT_LE(longest, ChunkOptions{}.hedge_delay_max);
+}
+
 TEST_F(ChunkRead, a_late_node_is_waited_for_when_there_is_no_other) {
   make(3);
   const std::string bytes = bytes_of(1'000'000, 1);

@@ -212,10 +212,11 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
     const std::size_t launched_before = self->launched_count_;
     const std::size_t ended_before = self->ended_count_;
     self->launch();
+    const bool has_pending = self->launched_count_ != self->ended_count_;
+    if (self->launched_count_ != launched_before && has_pending)
+      hedge_at = clock.now() + self->service_.hedge_->delay();
     // What lies in this node's memory is there before launch() returns, and nobody will wake us.
     if (self->ended_count_ != ended_before) continue;
-    if (self->launched_count_ != launched_before)
-      hedge_at = clock.now() + self->service_.hedge_->delay();
     const bool was_notified =
         co_await self->changed_.wait_until(std::min(hedge_at, self->deadline_));
     if (clock.now() >= self->deadline_ && !self->is_satisfied())
