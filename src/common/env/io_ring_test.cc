@@ -8,10 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <set>
 
 #include "env/host.h"
 #include "env/kernel.h"
+#include "env/open_path.h"
 #include "env/run_task.h"
 #include "env/sync.h"
 
@@ -128,6 +130,22 @@ TEST_F(IoRingTest, an_error_of_the_drive_is_the_error_of_its_operation_alone) {
   EXPECT_EQ(attempt().error().code, ErrorCode::Io);
   failing = 0;
   EXPECT_TRUE(attempt());
+}
+
+TEST_F(IoRingTest, a_read_that_fails_in_the_page_cache_is_repeated_without_it) {
+  std::ofstream{path("a")} << "some bytes";
+  const Descriptor direct{::open(path("a").c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)};
+  IoRingOptions options;
+  options.tamper = [](IoOperation, int) { return -EIO; };
+  RingHost host{options};
+  const FileMode mode{.direct = true};
+  const auto file = run_until_done(host.loop, host.files.open(path("a"), mode)).value();
+  const auto bytes = run_until_done(host.loop, file->read(5, 100));
+  EXPECT_EQ(bytes ? bytes->text() : "", direct.get() >= 0 ? "bytes" : "");
+  std::filesystem::remove(path("a"));  // so the second attempt fails too
+  const auto failed = run_until_done(host.loop, file->read(5, 100));
+  ASSERT_FALSE(failed);
+  EXPECT_EQ(failed.error().code, ErrorCode::Io);
 }
 
 // A pipe nobody writes to answers never; memory and descriptor are the kernel's until it has let

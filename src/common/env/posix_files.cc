@@ -141,10 +141,6 @@ Result<Buffer> read_at(const OpenPath& file, std::uint64_t offset_bytes, std::si
     if (count < 0) {
       const int number = errno;
       if (is_interrupted(*file.monitor, number)) continue;
-      // A bad sector fails its whole folio, which may include the records of other shards.
-      if (number == EIO && history != nullptr && !prefers_direct) {
-        if (auto bytes = try_read_direct(file, offset_bytes, size_bytes)) return *std::move(bytes);
-      }
       return error_of(number, "read " + path);
     }
     if (count == 0) break;
@@ -315,15 +311,27 @@ class PosixFile final : public File {
     const bool prefers_direct = direct_reads_ != nullptr && size_bytes >= kDirectReadMinBytes &&
                                 !is_tampered &&
                                 bypasses_cache(*state_, *direct_reads_, offset_bytes, size_bytes);
-    if (ring != nullptr && !state_->is_past_cache && !prefers_direct) {
-      auto result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
-      if (!is_for_threads(result)) co_return result;
-    }
+    Result<Buffer> result = ErrorCode::Unavailable;
+    if (ring != nullptr && !state_->is_past_cache && !prefers_direct)
+      result = co_await read_by_ring(*ring, state_, offset_bytes, size_bytes);
     auto work = [state = state_, offset_bytes, size_bytes, prefers_direct, hints,
                  history = direct_reads_] {
       return read_at(*state, offset_bytes, size_bytes, prefers_direct, hints, history.get());
     };
-    co_return co_await run_blocking(lane_.threads(), std::move(work));
+    // A bad sector fails its whole folio, which may include the records of other shards.
+    const bool may_retry = direct_reads_ != nullptr && !prefers_direct;
+    auto retry = [state = state_, offset_bytes, size_bytes]() -> Result<Buffer> {
+      PREDA_CHECK(state->monitor->available());
+      const IoMonitor::Call call{*state->monitor, "read"};
+      if (auto bytes = try_read_direct(*state, offset_bytes, size_bytes)) return *std::move(bytes);
+      return ErrorCode::Io;
+    };
+    Blocking& threads = lane_.threads();
+    if (is_for_threads(result)) result = co_await run_blocking(threads, std::move(work));
+    if (result || result.error().code != ErrorCode::Io || !may_retry) co_return result;
+    Result<Buffer> retried = co_await run_blocking(threads, std::move(retry));
+    if (retried) co_return retried;
+    co_return result;
   }
   Task<Result<void>> write(std::uint64_t offset_bytes, BufferChain chain) override {
     if (lane_.ring() != nullptr) {
