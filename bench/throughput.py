@@ -6,7 +6,7 @@ The default rows take about 10 minutes on two cores, and 35 GiB of disk space.
 
 Without --hosts, the servers share a private network with an MTU of 1500, which needs root. With
 --hosts, they run in a new directory on each host, and this machine is the client. The hosts need
-SSH access, Python 3.9, the libraries of the programs, and free ports from 7700 to 9100.
+SSH access, Python 3.9, the libraries of the programs, and the TCP and UDP ports 7700 to 9100.
 
 Exits with 1 if a request failed.
 """
@@ -29,8 +29,12 @@ DEFAULT_ROWS = ("quic/get", "quic/cold", "quic/get-4m", "quic/parts", "quic/copy
                 "quic/put-4k", "https/get", "down/get", "tcp/get", "tcp/put", "machine/get")
 
 
+def node_count(setup: str) -> int:
+    return 1 if setup == "machine" else stores.NODES
+
+
 def start(setup: str, site: stores.Site, options: argparse.Namespace) -> list[stores.Store]:
-    nodes, is_https = 1 if setup == "machine" else stores.NODES, setup == "https"
+    nodes, is_https = node_count(setup), setup == "https"
     started: list[stores.Store] = [stores.Minio(site, nodes, is_https)]
     for name, binary in options.builds.items():
         if nodes == 1:
@@ -92,7 +96,8 @@ def select(parser: Parser, options: argparse.Namespace) -> dict[str, list[Worklo
             parser.error(f"no row matches '{pattern}'. --help lists the setups and workloads.")
         for row in fnmatch.filter(rows, pattern):
             setup, key = row.split("/")
-            selected.setdefault(setup, []).append(known[key])
+            if known[key] not in selected.setdefault(setup, []):
+                selected[setup].append(known[key])
     return selected
 
 
@@ -118,7 +123,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_count("--objects", 8, "number of large objects")
     parser.add_count("--seconds", 2, "duration of a run of small requests")
     parser.add_argument("--hosts", nargs=stores.NODES, metavar="HOST",
-                        help="run the servers on these hosts; --dir is then a path on them")
+                        help="run the servers on these hosts, each NAME or USER@NAME; --dir is then"
+                        " a path on them")
     parser.add_argument("--ssh", type=shlex.split, default="ssh -o BatchMode=yes",
                         metavar="COMMAND", help="the remote shell (default: %(default)s)")
     options = parser.parse_args()
@@ -133,7 +139,11 @@ def parse_options() -> argparse.Namespace:
     if options.baseline:
         options.ratios.append(("Current", "Baseline"))
     gib = max(needed_gib(chosen, options) for chosen in options.selected.values())
-    if not options.hosts and shutil.disk_usage(options.dir).free < gib * 2**30:
+    if options.hosts:
+        options.remote = remote.Hosts(options.hosts, options.ssh, options.dir)
+        options.remote.check(max(needed_gib(chosen, options) / node_count(setup)
+                                 for setup, chosen in options.selected.items()))
+    elif shutil.disk_usage(options.dir).free < gib * 2**30:
         parser.error(f"these rows need {gib:.0f} GiB in {options.dir}. Select fewer, or another"
                      " --dir.")
     return options
@@ -158,7 +168,7 @@ def main() -> int:
         with stores.new_site(ROOT / "build" if options.hosts else options.dir, minio) as site:
             site.s5cmd = s5cmd / "bin/s5cmd"
             if options.hosts:
-                site.remote = remote.Hosts(options.hosts, options.ssh, options.dir)
+                site.remote = options.remote
             else:
                 site.predastore_variables["LD_LIBRARY_PATH"] = str(openssl / "lib")
             errors += compare(setup, site, options)

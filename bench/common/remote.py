@@ -3,6 +3,7 @@ import dataclasses
 import json
 import pathlib
 import shlex
+import socket
 import subprocess
 import tarfile
 from collections.abc import Sequence
@@ -19,6 +20,31 @@ class Hosts:
 
     def directory_of(self, store: pathlib.Path) -> pathlib.Path:
         return self.directory / f"{store.parent.name}-{store.name}"
+
+    def address_of(self, node: int) -> str:
+        return socket.gethostbyname(self.names[node].rpartition("@")[2])
+
+    def check(self, needed_gib: float) -> None:
+        """Exit unless every host has an address, Python and that much space in the directory."""
+        path = shlex.quote(str(self.directory))
+        free = "import shutil; print(shutil.disk_usage('.').free)"
+        for node, name in enumerate(self.names):
+            try:
+                address = self.address_of(node)
+            except OSError:
+                raise SystemExit(f"cannot resolve {name}. Use a DNS name or an IPv4 address, not"
+                                 " an SSH alias.") from None
+            if address.startswith("127."):
+                raise SystemExit(f"{name} is a loopback address. Use one that all hosts can reach.")
+            done = subprocess.run(
+                [*self.ssh, name, f'cd {path} && test -w . && python3 -c "{free}"'],
+                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=False)
+            if done.returncode != 0:
+                raise SystemExit(f"{name} needs SSH access without a prompt, python3, and the"
+                                 f" writable directory {path} (--dir).")
+            if int(done.stdout) < needed_gib * 2**30:
+                raise SystemExit(f"these rows need {needed_gib:.0f} GiB in {name}:{path}. Select"
+                                 " fewer, or another --dir.")
 
 
 class Server(subprocess.Popen[bytes]):

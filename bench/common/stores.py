@@ -43,7 +43,7 @@ class Site:
         """Not in 127.0.0.0/8, where QUIC uses another congestion control than on a network."""
         self.host_count += 1
         if self.remote:
-            return socket.gethostbyname(self.remote.names[node])
+            return self.remote.address_of(node)
         host = f"192.0.2.{self.host_count}"
         subprocess.run(["ip", "address", "replace", f"{host}/32", "dev", "lo"], check=True)
         return host
