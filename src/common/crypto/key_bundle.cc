@@ -1,9 +1,6 @@
 #include "crypto/key_bundle.h"
 
 #include <openssl/crypto.h>
-extern "C" {
-#include <libgfshare.h>
-}
 
 #include <algorithm>
 #include <array>
@@ -11,6 +8,7 @@ extern "C" {
 
 #include "base/codec.h"
 #include "base/text.h"
+#include "crypto/gfshare_library.h"
 #include "crypto/key_wrap.h"
 #include "crypto/sealed.h"
 #include "digest/crc.h"

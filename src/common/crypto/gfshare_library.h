@@ -1,0 +1,6 @@
+#pragma once
+
+// libgfshare's header lacks C linkage.
+extern "C" {
+#include <libgfshare.h>
+}
