@@ -66,6 +66,21 @@ paths:
           content: { application/json: { schema: { $ref: "#/components/schemas/AccountWithKey" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/accounts/{account}:
+    post:
+      operationId: setAccount
+      summary: "Disable or enable an account, or change its quota"
+      x-audience: operators
+      x-action: predastore:SetAccount
+      x-sessions: root
+      x-feature-level: 21
+      parameters:
+        - { name: account, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/AccountSettings" } } }
+      responses:
+        "204":
+          description: Success
+        default: { $ref: "#/components/responses/Error" }
     delete:
       operationId: removeAccount
       summary: "Remove an empty account and its root keys"
@@ -983,7 +998,7 @@ paths:
   /v1/import-iam:
     post:
       operationId: importIam
-      summary: "Import the users, groups, service accounts and policies of a MinIO IAM export"
+      summary: "Import the users, groups, service accounts and policies of a MinIO IAM export or of its drives"
       description: "Existing identities are never changed."
       x-audience: operators
       x-action: predastore:ImportIam
@@ -1013,7 +1028,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/import-plan/check:
     post:
-      operationId: planImport2
+      operationId: planImport3
       summary: "Check whether the import of a bucket can start"
       x-audience: operators
       x-action: predastore:PlanImport
@@ -1026,9 +1041,24 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/ImportCheck" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/import-plan/directories:
+    post:
+      operationId: planImport2
+      summary: "Check the directories of an import on their node"
+      x-audience: operators
+      x-action: predastore:PlanImport
+      x-sessions: never
+      x-feature-level: 11
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ImportDirectories" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/DirectorySummary" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/import-plan/scan:
     post:
-      operationId: planImport3
+      operationId: planImport4
       summary: "Examine one page of a source bucket's versions"
       x-audience: operators
       x-action: predastore:PlanImport
@@ -1043,7 +1073,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
   /v1/import-plan/space:
     get:
-      operationId: planImport4
+      operationId: planImport5
       summary: "Show the space that an import can use"
       x-audience: operators
       x-action: predastore:PlanImport
@@ -1339,6 +1369,21 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/MasterKey" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/kms/reseal:
+    post:
+      operationId: resealSecrets
+      summary: "Encrypt the secrets in the metadata with a new sealing key"
+      x-audience: operators
+      x-action: predastore:ResealSecrets
+      x-sessions: never
+      x-feature-level: 21
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ResealSecrets" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/ResealedSecrets" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/kms/retire:
     post:
@@ -1693,6 +1738,22 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/ReplicaComparison" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/revocations:
+    post:
+      operationId: revokeDerived
+      summary: "Revoke a key, user or role together with its derived keys"
+      description: "Returns the derived keys that it has disabled."
+      x-audience: operators
+      x-action: predastore:RevokeDerived
+      x-sessions: root
+      x-feature-level: 21
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/Revocation" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/KeyList" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/ring:
     get:
@@ -2159,23 +2220,36 @@ components:
         bytes: { type: integer, minimum: 0, description: "Its `deleted_bytes`." }
     Account:
       type: object
-      required: [id, name, canonical_id]
+      required: [id, name, canonical_id, enabled, quota_bytes]
       properties:
         id: { type: string, description: "12 digits." }
         name: { type: string }
         canonical_id: { type: string, description: "Identifies the account in ACLs." }
+        enabled: { type: boolean }
+        quota_bytes: { type: integer, minimum: 0, description: "For all its buckets together; 0 is unlimited." }
+        used_bytes: { type: integer, minimum: 0, description: "As the quota counts them. Only in lists." }
     AccountList:
       type: object
       required: [accounts]
       properties:
         accounts: { type: array, items: { $ref: "#/components/schemas/Account" }, description: "Sorted by id." }
+    AccountSettings:
+      type: object
+      description: "A field that is present replaces the stored value."
+      additionalProperties: false
+      properties:
+        enabled: { type: boolean, description: "False suspends its identities and all access to its buckets." }
+        quota: { type: string, description: "Such as 10GiB, or `none`. Existing objects are kept." }
     AccountWithKey:
       type: object
-      required: [id, name, canonical_id, access_key_id, secret_access_key]
+      required: [id, name, canonical_id, enabled, quota_bytes, access_key_id, secret_access_key]
       properties:
         id: { type: string, description: "12 digits." }
         name: { type: string }
         canonical_id: { type: string, description: "Identifies the account in ACLs." }
+        enabled: { type: boolean }
+        quota_bytes: { type: integer, minimum: 0, description: "For all its buckets together; 0 is unlimited." }
+        used_bytes: { type: integer, minimum: 0, description: "As the quota counts them. Only in lists." }
         access_key_id: { type: string, description: "Of the account's root user." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     Activity:
@@ -2219,6 +2293,7 @@ components:
       required: [changes]
       properties:
         changes: { type: array, items: { $ref: "#/components/schemas/AppliedChange" } }
+        revoked_keys: { type: array, items: { type: string }, description: "The keys whose declared secret was not installed or enabled, because it is revoked." }
     ApplyRing:
       type: object
       properties:
@@ -2533,6 +2608,14 @@ components:
         last_gap_ms: { type: integer, description: "The last rejection or loss, since 1970." }
         last_error: { type: string, description: "Absent while deliveries succeed." }
         failing_since_ms: { type: integer, description: "Since 1970." }
+    DirectorySummary:
+      type: object
+      required: [node, endpoint, notes, omitted]
+      properties:
+        node: { type: string }
+        endpoint: { type: string, description: "The name of the source in the list of imports." }
+        notes: { type: array, items: { type: string }, description: "What loses nothing, such as a missing drive." }
+        omitted: { type: array, items: { type: string }, description: "Why entries outside of all buckets are not imported." }
     DiscardEvents:
       type: object
       additionalProperties: false
@@ -2627,6 +2710,7 @@ components:
         bytes_per_second: { type: integer, minimum: 0 }
         document: { type: string, description: "A managed policy's default version, or a role's trust policy." }
         key_policies: { type: object, additionalProperties: { type: string }, description: "The documents that limit a user's keys, by key id." }
+        id: { type: string, description: "Unique, and never reused." }
     EntityList:
       type: object
       required: [entities]
@@ -2834,14 +2918,22 @@ components:
       required: [differences]
       properties:
         differences: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
+    ImportDirectories:
+      type: object
+      description: "MinIO's drives, or one directory whose subdirectories become buckets."
+      additionalProperties: false
+      required: [paths]
+      properties:
+        paths: { type: array, items: { type: string }, description: "Absolute paths on the node." }
+        node: { type: string, description: "Its name. Empty for the node that receives the request." }
     ImportIam:
       type: object
       additionalProperties: false
-      required: [archive]
       properties:
         archive: { type: string, description: "The ZIP archive of `mc admin cluster iam export`, in base64; at most 8 MiB before." }
         root_user: { type: string, description: "MinIO's root user. Without it, its service accounts are skipped." }
         dry_run: { type: boolean, description: "Report the result without changing anything." }
+        directories: { $ref: "#/components/schemas/ImportDirectories", description: "MinIO's drives, instead of `archive`." }
     ImportKey:
       type: object
       additionalProperties: false
@@ -2906,6 +2998,7 @@ components:
         counts: { $ref: "#/components/schemas/ImportCounts", description: "Of this page." }
         findings: { type: array, items: { $ref: "#/components/schemas/ImportDifference" } }
         next_token: { type: string, description: "Absent on the last page." }
+        leftovers: { type: integer, minimum: 0, description: "Versions that most of MinIO's drives lack." }
     ImportScanRequest:
       type: object
       additionalProperties: false
@@ -2928,15 +3021,15 @@ components:
       type: object
       description: "An S3 service and its credentials. No response contains the credentials."
       additionalProperties: false
-      required: [endpoint, access_key_id, secret_access_key]
       properties:
         endpoint: { type: string, description: "http(s)://HOST[:PORT]" }
         region: { type: string, description: "Empty to detect it." }
-        access_key_id: { type: string }
-        secret_access_key: { type: string }
+        access_key_id: { type: string, description: "Needed with an endpoint." }
+        secret_access_key: { type: string, description: "Needed with an endpoint." }
         session_token: { type: string }
         ca_pem: { type: string, description: "Empty for the CAs of the nodes' operating system." }
         virtual_hosted: { type: boolean, description: "Address buckets as BUCKET.HOST." }
+        directories: { $ref: "#/components/schemas/ImportDirectories", description: "Replaces all other fields. Only for imports." }
     ImportSpace:
       type: object
       required: [free_bytes, nodes_down]
@@ -3020,6 +3113,8 @@ components:
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
         standby: { type: boolean, description: "True for a standby key, which reads all secrets." }
         copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
+        created_by: { type: string, description: "An ARN, or the holder of a certificate." }
+        derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
     KeyChange:
       type: object
       required: [key, action, copied_bytes]
@@ -3048,6 +3143,8 @@ components:
         has_policy: { type: boolean, description: "Whether a key policy limits the owner's permissions." }
         standby: { type: boolean, description: "True for a standby key, which reads all secrets." }
         copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
+        created_by: { type: string, description: "An ARN, or the holder of a certificate." }
+        derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     KeyringExport:
       type: object
@@ -3235,6 +3332,14 @@ components:
         node: { type: string }
         zone: { type: string }
         state: { type: string, enum: ["ok", "node_down"] }
+    MinioFiles:
+      type: object
+      description: "MinIO's files on the volumes that a node has converted."
+      required: [bytes, fingerprint, has_losses]
+      properties:
+        bytes: { type: integer, minimum: 0 }
+        fingerprint: { type: string, description: "Of the data at its conversion." }
+        has_losses: { type: boolean, description: "The conversion omitted versions, settings or identities." }
     Moves:
       type: object
       required: [chunks, shards, bytes, estimated, into]
@@ -3270,6 +3375,7 @@ components:
       required: [nodes]
       properties:
         nodes: { type: array, items: { $ref: "#/components/schemas/RegisteredNode" } }
+        cluster_id: { type: string, description: "32 hexadecimal digits." }
     NodeSetting:
       type: object
       required: [node, value, origin]
@@ -3578,6 +3684,16 @@ components:
       properties:
         versions_seen: { type: integer, minimum: 0 }
         versions_total: { type: integer, minimum: 0, description: "In the bucket now." }
+    ResealSecrets:
+      type: object
+      additionalProperties: false
+      properties:
+        discard_lost: { type: boolean, description: "Permanently discard the secrets that no node can decrypt." }
+    ResealedSecrets:
+      type: object
+      required: [discarded]
+      properties:
+        discarded: { type: array, items: { type: string }, description: "The records that have lost their secrets." }
     RestoreBucket:
       type: object
       additionalProperties: false
@@ -3642,6 +3758,15 @@ components:
         version: { type: integer, minimum: 0 }
         dry_run: { type: boolean }
         force: { type: boolean, description: "Retire a version that was never exported, or that the last scheduled backup needs." }
+    Revocation:
+      type: object
+      description: "Specify exactly one of `key`, `user` and `role`."
+      additionalProperties: false
+      properties:
+        key: { type: string, description: "The id of a key to disable." }
+        user: { type: string, description: "A user to remove." }
+        role: { type: string, description: "A role whose current sessions to revoke." }
+        account: { type: string, description: "Of the user or role; the first account by default." }
     RevokedCertificate:
       type: object
       required: [serial, revoked_by]
@@ -4102,6 +4227,7 @@ components:
         notifications: { $ref: "#/components/schemas/NotificationStatus", description: "Absent if unknown, or never used." }
         standby: { $ref: "#/components/schemas/StandbyRole", description: "Present while this cluster is a standby." }
         standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
+        minio_files: { $ref: "#/components/schemas/MinioFiles", description: "Only those of the responding node." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -4119,7 +4245,7 @@ components:
       required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery, created]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "redis", "s3"] }
         arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
         minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
         address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
@@ -4158,7 +4284,7 @@ components:
       required: [name, type, arn, minio_arn, address, format, accounts, credentials, batch, skip_statuses, buckets, delivery]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "redis", "s3"] }
         arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
         minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
         address: { type: string, description: "The URL without a webhook's path and query, which may be secret." }
@@ -4183,7 +4309,7 @@ components:
       required: [name, type, arn, minio_arn]
       properties:
         name: { type: string }
-        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "s3"] }
+        type: { type: string, enum: ["webhook", "kafka", "nats", "amqp", "redis", "s3"] }
         arn: { type: string, description: "For rules. A final `*` stands for the rest of a bucket name." }
         minio_arn: { type: string, description: "The form that `mc event add` expects. Empty for s3." }
     TargetSettings:
