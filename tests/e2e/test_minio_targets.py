@@ -133,6 +133,7 @@ class MinioTargets(OneServerTest):
         self.check_tenant_is_excluded()
 
         self.admin("config", "set", "s", "api", "requests_max=1", error="supports only notify_")
+        self.admin("config", "set", "s", "notify_redis:log", "key=other", error="repeat all")
         self.admin("config", "reset", "s", "notify_webhook:A", error="target rm A.webhook")
         self.cli("target", "discard", "A.webhook", "--rules", "--force")
         self.admin("config", "reset", "s", "notify_webhook:A")
@@ -143,6 +144,15 @@ class MinioTargets(OneServerTest):
         self.expect_not_logged("hidden")
         self.wait_for("the audit log", lambda: "MinioResetConfig" in self.read_log("audit"))
         self.assertNotIn("hidden", self.read_log("audit"))
+
+    def test_variables_do_not_turn_jetstream_off(self):
+        url = f"nats://{self.variables['MINIO_NOTIFY_NATS_ADDRESS_A']}/"
+        self.start()
+        for query, options in ("", []), ("?jetstream=off", ["--replace"]):
+            self.cli("target", "add", "A", url + "old" + query, *options)
+            self.start(**self.variables)
+            target = self.query("target", "ls")["targets"][0]
+            self.assertEqual(target["address"], url + "uploads" + query)
 
 
 if __name__ == "__main__":

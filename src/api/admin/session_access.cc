@@ -31,7 +31,9 @@ Result<void> check_sessions(const Route& route, std::span<const std::string> par
                        identity.key_policy == nullptr && identity.session_policies.empty() &&
                        identity.expires_ms == 0;
   if (sessions == Sessions::root && !is_root)
-    return denied("a root key without a key policy or expiry. Other users can call the IAM API");
+    return denied(
+        "a root key without a key policy or expiry. Others can manage identities through the IAM "
+        "API");
   return {};
 }
 

@@ -41,8 +41,12 @@ Task<Result<void>> apply_config(const ClusterCall& context, const ConfigLine& li
   if (!line.is_enabled && !exists) co_return Result<void>{};
   if (!line.is_enabled) co_return co_await remove_unused_target(context, name);
 
-  PREDA_CO_TRY(const auto settings, admin::translate_minio_target(*line.type, line.values));
-  api::SetTarget change{settings, exists};
+  const auto settings = admin::translate_minio_target(*line.type, line.values);
+  if (!settings) {
+    const char* advice = exists ? ". To change a target, repeat all of its keys" : "";
+    co_return make_error(settings.error().code, settings.error().detail + advice);
+  }
+  api::SetTarget change{*settings, exists};
   if (!exists) change.signing_secret.emplace();  // mc could not show a generated one
   const admin::RouteMatch match = match_of(context, api::kSetTarget, name);
   const std::string request = encode_json(change);

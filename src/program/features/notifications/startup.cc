@@ -80,6 +80,21 @@ class DeferredTargets final : public PeriodicTask {
   bool is_deferred_ = false;
 };
 
+// Earlier releases ignored the variables for NATS, and advised adding a JetStream target instead.
+// Plain NATS, the default of the variables, would lose its events while the stream is unavailable.
+void keep_jetstream(const events::Target& stored, std::string& url) {
+  constexpr std::string_view kPlain = "jetstream=off";
+  if (stored.type != events::TargetType::nats || !url.ends_with(kPlain) ||
+      stored.url.find(kPlain) != std::string::npos)
+    return;
+  url.resize(url.size() - kPlain.size() - 1);
+  telemetry::log_warn("kept JetStream for a target from MinIO variables",
+                      {{"target", stored.name},
+                       {"advice",
+                        "set the JETSTREAM variable to on. For plain NATS, add jetstream=off to "
+                        "the URL with `predastore target add --replace`"}});
+}
+
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,
                                       const access::AccessState& state,
                                       const std::string& minio_name, api::TargetSettings settings) {
@@ -103,6 +118,7 @@ Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsServ
       if (!url.user && !settings.user) settings.user.emplace();
       if (!url.password && !settings.password) settings.password.emplace();
     }
+    if (settings.url) keep_jetstream(*stored, *settings.url);
   }
   PREDA_CO_CHECK(plan.put(name, settings, state, state.first_account().id));
   PREDA_CO_CHECK(co_await plan.store(deadline));
