@@ -152,7 +152,8 @@ class MinioDifferences(DeclaredServerTest):
         for endpoint in endpoints:
             self.add_reader(endpoint, root)
         found = collections.defaultdict(list)
-        for row in zip(REQUESTS, *(responses_of(endpoint, root) for endpoint in endpoints)):
+        responses = [responses_of(endpoint, root) for endpoint in endpoints]
+        for row in zip(REQUESTS, *responses, strict=True):
             for difference, example in differences_of(*row):
                 found[difference].append(example)
         listed = set(listed_differences())

@@ -94,6 +94,8 @@ class Release(unittest.TestCase):
         listed = re.findall(r"(?m)^(lib\S+|openssl) +\d", (licences / "README").read_text())
         self.assertLessEqual({"openssl", "libgnutls30", "libstdcxx", "librocksdb-dev"}, set(listed))
         self.assertIn("librdkafka", listed)  # Debian's is librdkafka1
+        self.assertLessEqual({"libgfshare2", "libhighwayhash0", "libhiredis0.14", "libmpack0"},
+                             set(listed))
         self.assertLessEqual(set(listed),
                              {file.name.removesuffix(".gz") for file in licences.iterdir()})
 
