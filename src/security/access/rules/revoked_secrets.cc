@@ -19,18 +19,13 @@ std::string keyed_hash(std::string_view hash_key, DeclaredSecret declared) {
   return std::string{hash_key} + digest::hmac_sha256(hash_key, declared.secret);
 }
 
-bool has_hash_of(const Record& record, DeclaredSecret declared) {
-  const std::string& hash = record.stored.revoked().secret();
-  return digest::constant_time_equal(hash, keyed_hash(hash.substr(0, kHashKeyBytes), declared));
-}
-
 bool has_revocation_record(const AccessState& state, DeclaredSecret declared) {
   const auto matches = [declared](const Record* record) {
     const pb::RevokedSecret& revoked = record->stored.revoked();
     if (revoked.key() != declared.key_id) return false;
     // The hash cannot be unsealed, so it may be that of any secret.
     if (revoked.secret().size() != records::kRevokedSecretBytes) return true;
-    return has_hash_of(*record, declared);
+    return has_hash_of(revoked, declared);
   };
   return std::ranges::any_of(
       state.list(fmt::format("{}{}/", records::kRevokedSecrets, declared.key_id)), matches);
@@ -43,11 +38,18 @@ const Record* find_key_with(const AccessState& state, DeclaredSecret declared) {
 
 }  // namespace
 
+bool has_hash_of(const pb::RevokedSecret& revoked, DeclaredSecret declared) {
+  const std::string& hash = revoked.secret();
+  return digest::constant_time_equal(hash, keyed_hash(hash.substr(0, kHashKeyBytes), declared));
+}
+
 bool is_secret_revoked(const AccessState& state, DeclaredSecret declared) {
   const Record* stored = find_key_with(state, declared);
   if (stored != nullptr && stored->key().is_enabled()) return false;
   // Key ids are public, so another id does not make a leaked secret safe.
-  const auto matches = [declared](const Record* record) { return has_hash_of(*record, declared); };
+  const auto matches = [declared](const Record* record) {
+    return has_hash_of(record->stored.revoked(), declared);
+  };
   return has_revocation_record(state, declared) ||
          std::ranges::any_of(state.list(records::kRevokedSecrets), matches);
 }

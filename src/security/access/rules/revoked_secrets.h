@@ -12,6 +12,7 @@ struct DeclaredSecret {
   std::string_view secret;
 };
 
+bool has_hash_of(const pb::RevokedSecret& revoked, DeclaredSecret declared);
 // False while the key is enabled with this secret, as after `key enable` or `key import`.
 bool is_secret_revoked(const AccessState& state, DeclaredSecret declared);
 // Also true for a key that was disabled without a record, before feature::kFinalRevocation.

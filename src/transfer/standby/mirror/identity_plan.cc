@@ -6,6 +6,7 @@
 
 #include "access/bucket/standby_access.h"
 #include "access/identity/record.h"
+#include "access/rules/revoked_secrets.h"
 #include "access/rules/validation.h"
 #include "base/utf8.h"
 #include "standby/mirror/responses.h"
@@ -134,6 +135,7 @@ class MirroringPlanner {
     for (AccessRecord& record : records) {
       const std::string name = access_records::name_of(record);
       const access::Record* existing = local_.find(name);
+      if (record.has_revoked()) note_surviving_key(record.revoked(), source);
       if (existing != nullptr && !existing->is_mirrored())
         keep_local(*existing, record);
       else if (record.has_account() ? accept_account(name, record) : accept(name, record))
@@ -154,6 +156,15 @@ class MirroringPlanner {
         encode_access_record(record, false) == existing.stored.SerializeAsString())
       entities_[record.entity().id()] = &existing.entity();
     note(existing.name, kNotFollowedNote);
+  }
+
+  // Both sites can declare one key. Its removal at the source must not end the warning here.
+  void note_surviving_key(const meta::pb::RevokedSecret& revoked, const NamedValues& source) {
+    const access::Record* own = local_.find(std::string{access_records::kKeys} + revoked.key());
+    if (own != nullptr && !own->is_mirrored() && own->key().is_enabled() &&
+        !source.contains(own->name) &&
+        access::has_hash_of(revoked, {revoked.key(), own->key().secret()}))
+      note(own->name, kNotFollowedNote);
   }
 
   bool accept_account(const std::string& name, AccessRecord& record) {

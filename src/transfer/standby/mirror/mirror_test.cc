@@ -235,6 +235,17 @@ TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_pr
   EXPECT_TRUE(access::is_secret_revoked(*local(), {leaked.id, leaked.secret}));
 }
 
+TEST_F(Mirror, a_local_key_is_noted_while_it_has_a_secret_that_the_source_removed) {
+  const TestKey leaked = run(source_.add_user("alice", ""));
+  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret}}, soon())).value();
+  run(source_.keys().remove(leaked.id, soon())).value();
+  follow();
+  EXPECT_THAT(noted(), ElementsAre("key/" + leaked.id));
+  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret + "2"}}, soon())).value();
+  follow();
+  EXPECT_TRUE(noted().empty());
+}
+
 TEST_F(Mirror, an_older_standby_gets_keys_without_new_fields) {
   run(source_.keys().remove(run(source_.add_user("alice", "")).id, soon())).value();
   change_source([](access::Transaction& txn) {
