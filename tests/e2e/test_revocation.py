@@ -122,6 +122,9 @@ class Revocation(OneServerTest):
         self.cli("account", "disable", "tenant")
         self.assertEqual(browser.s3("GET", bucket="one").status, 401)
         self.assertEqual(fetch(f"127.0.0.1:{self.port}", link)[0], 403)
+        explained = self.query("policy", "explain", "s3:GetObject", "one/a",
+                               "--key", tenant["AccessKeyId"])
+        self.assertEqual(explained["reason"], "the account is disabled")
         self.cli("account", "enable", "tenant")
         self.assertEqual(fetch(f"127.0.0.1:{self.port}", link)[0], 200)
 

@@ -57,7 +57,7 @@ access::Identity user_without_policies(const access::AccessState& state,
   return access::principal_identity(state, *access::compile_record(std::move(stored)));
 }
 
-// Null if the key is disabled or has expired.
+// Null if the key has expired, or it or its account is disabled.
 Result<access::IdentityPtr> simulated_caller(const access::AccessStatePtr& state,
                                              const std::string& account,
                                              const api::Explain& request, std::int64_t now_ms) {
@@ -160,7 +160,12 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   PREDA_CO_TRY(const auto identity, simulated_caller(state, call.parameters[0], request, now_ms));
   api::Explanation explanation{.reason = "the access key is disabled or has expired"};
-  if (identity == nullptr) co_return explanation;
+  if (identity == nullptr) {
+    PREDA_CO_TRY(const access::Record* rejected, access::get_key(*state, request.key));
+    if (state->is_account_disabled(rejected->key().account()))
+      explanation.reason = "the account is disabled";
+    co_return explanation;
+  }
 
   std::string_view path = request.resource;
   if (const std::string_view arn = "arn:aws:s3:::"; path.starts_with(arn))

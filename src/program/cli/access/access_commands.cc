@@ -66,7 +66,9 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
   return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {
         for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
-          fmt::print(stderr, "warning: the secret of key {} is revoked. Declare a new secret\n",
+          fmt::print(stderr,
+                     "warning: the secret of key {} is revoked. Declare a new secret, with "
+                     "`enabled = true` if the key is disabled\n",
                      id);
         if (applied.changes.empty()) fmt::print("no changes\n");
         for (const api::AppliedChange& change : applied.changes)
