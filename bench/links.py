@@ -15,8 +15,8 @@ from common import report
 from common.options import Parser, program
 
 # isort: split
-import hosts
-from lossy_wire import Link, connect
+import hosts  # type: ignore[import-not-found]
+from lossy_wire import Link, connect  # type: ignore[import-not-found]
 
 LINKS = [
     Link(0, 0),
