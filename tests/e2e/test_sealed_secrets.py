@@ -55,7 +55,8 @@ class OneMachine(OneServerTest):
         for path in harness.find_files(self.base, "secrets.seal"):
             path.unlink()
         self.server = self.spawn(self.server.args, {})
-        self.wait_for_problem("sealing key", code="sealing_key_missing")
+        # The checks that read secrets have no result.
+        self.wait_for_status(lambda status: "sealing_key_missing" in str(status), partial=True)
 
     def test_no_drive_backup_or_debug_bundle_has_a_secret(self):
         self.start_with_object("b", "c")
@@ -68,7 +69,7 @@ class OneMachine(OneServerTest):
         self.cli(*target, "--user", "first")
         self.cli(*target, "--user", "second", "--replace")
         schedule = ("meta", "schedule", "--endpoint", self.endpoint(), "--bucket", "data")
-        self.cli(*schedule, "--key-file", "key.toml")
+        self.assertIn("kms export", self.cli(*schedule, "--key-file", "key.toml").stdout)
         self.wait_for("a backup", lambda: self.s3.list_objects_v2(Bucket="data")["KeyCount"] > 1)
         wait_for_recovery_point(self.expect_status)
         self.assertIn("are sealed", self.cli("meta", "backup", "backup").stdout)
@@ -80,14 +81,14 @@ class OneMachine(OneServerTest):
 
     def test_an_export_restores_the_keys_of_a_backup_from_before_a_rotation(self):
         self.start_with_object()
-        self.cli("meta", "backup", "backup")
+        self.assertIn("kms export", self.cli("meta", "backup", "backup").stdout)
         self.wait_for_report("kms key ls", lambda report: report["keys"])
         self.cli("kms", "rotate")
         self.cli("kms", "export", "export")
         self.assertEqual((self.base / "export").read_text().count("predastore/sealing"), 2)
         self.stop()
         shutil.rmtree(self.base / "data/data/meta")
-        self.cli("meta", "restore", "backup", "--yes")
+        self.assertIn("sealing key", self.cli("meta", "restore", "backup", "--yes").stdout)
         self.restart_without_sealing_keys()
         self.cli("kms", "import", "export")
         self.wait_for_probe(1, "health")
@@ -96,6 +97,9 @@ class OneMachine(OneServerTest):
     def test_objects_outlive_a_lost_sealing_key(self):
         self.start_with_object()
         self.restart_without_sealing_keys()
+        self.assertEqual(self.read(), "503 ServiceUnavailable")
+        self.assertEqual(self.cli("health", check=False).returncode, 1)
+        self.assertIn("sealing key", str(self.report("kms status")["warnings"]))
         self.assertIn("cannot decrypt", self.cli("kms", "reseal", check=False).stderr)
         damaged = self.base / "data/secrets.seal"
         damaged.write_text("may still hold the key")

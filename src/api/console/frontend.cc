@@ -73,8 +73,9 @@ class ApiRequest {
     const s3::LiveSettings& settings = *backend_.options().live_settings;
     if (!settings.is_known()) (void)co_await settings.fetch(clock_.now() + kConsoleSettingsTimeout);
     if (!settings.is_known())
-      co_return error_response(
-          503, "this node has not reached a metadata quorum since it started. Retry later");
+      co_return error_response(503,
+                               "this node has lacked a metadata quorum or the sealing key since it "
+                               "started. Retry later");
     request_.client = s3::client_of(exchange_, settings.get()->trusted_proxies);
     if (!is_same_origin(request_.head, backend_.options()))
       co_return error_response(

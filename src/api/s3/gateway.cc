@@ -139,9 +139,9 @@ Task<S3Result<Reply>> Gateway::fetch_settings_and_serve(http::Exchange& exchange
   const Instant deadline = services_.env.clock.now() + options_.auth_timeout;
   (void)co_await options_.live_settings->fetch(deadline);
   if (!follow_settings())
-    co_return S3Error{
-        S3Code::ServiceUnavailable,
-        "This node has not reached a metadata quorum since it started. Please try again."};
+    co_return S3Error{S3Code::ServiceUnavailable,
+                      "This node has lacked a metadata quorum or the sealing key since it started. "
+                      "Please try again."};
   co_return co_await serve_with_settings(exchange, trace);
 }
 

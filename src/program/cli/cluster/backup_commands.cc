@@ -26,6 +26,10 @@ namespace predastore::cli {
 
 namespace {
 
+constexpr const char* kBackupNeedsExport =
+    "A backup alone cannot restore the access keys. In case the nodes and their drives lose the "
+    "sealing key, run `predastore kms export FILE`, and keep that file elsewhere.\n";
+
 struct RestoreArguments : DriveRestoreOptions {
   std::string file;
   std::string config_file;
@@ -79,10 +83,10 @@ int write_backup(const ClusterChoice& cluster, const std::string& file) {
   const char* secrets =
       checked->has_plaintext_secrets
           ? "The backup contains S3 secret keys."
-          : "To restore the access keys without the drives, also keep a `predastore kms export`.\n"
-            "The backup's secrets are sealed, but its names and small objects are not.";
+          : "The backup's secrets are sealed, but its names and small objects are not.";
   fmt::print("{}: {}\n{}{} Store it securely.\n", file, summary_of(*checked),
              needed_keys_text(*checked), secrets);
+  if (!checked->has_plaintext_secrets) fmt::print("{}", kBackupNeedsExport);
   return kExitOk;
 }
 
@@ -142,9 +146,13 @@ int run_restore(const RestoreArguments& parsed) {
   std::uint64_t last_history = 0;
   if (checked->head.cluster == check.config->cluster_id)
     last_history = compare_backup(host, *check.config, checked->head);
+  std::string needed_keys = needed_keys_text(*checked, keyring);
+  if (!checked->has_plaintext_secrets)
+    needed_keys +=
+        "The access keys need the sealing key. If no node or drive has it, S3 requests get 503 "
+        "after the restore, and `predastore status` shows the remedy.\n";
   if (parsed.is_dry_run || !parsed.is_confirmed) {
-    fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked),
-               needed_keys_text(*checked, keyring));
+    fmt::print("{}: {}\n{}", parsed.file, summary_of(*checked), needed_keys);
     if (parsed.is_dry_run) return kExitOk;
     return fail(
         kExitUsage,
@@ -162,8 +170,7 @@ int run_restore(const RestoreArguments& parsed) {
       "it.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "{}{}{}",
-      summary_of(*restored), backup::kPausedWork, backup::kRevertedProtections,
-      needed_keys_text(*restored, keyring));
+      summary_of(*restored), backup::kPausedWork, backup::kRevertedProtections, needed_keys);
   return kExitOk;
 }
 
@@ -185,6 +192,7 @@ void print_schedule(const api::BackupState& state) {
         "`predastore meta schedule` without --endpoint in a minute\n");
   }
   if (!last.problem.empty()) fmt::print("the last attempt failed: {}\n", last.problem);
+  fmt::print("{}", kBackupNeedsExport);
 }
 
 int run_schedule(const ClusterChoice& cluster, const ScheduleArguments& parsed) {

@@ -164,7 +164,9 @@ void add_rotation_commands(Command& group) {
 }
 
 void print_resealed(const api::ResealedSecrets& result) {
-  for (const std::string& name : result.discarded) fmt::print("discarded the secret of {}\n", name);
+  for (const std::string& name : result.discarded)
+    fmt::print("discarded the secret of {}\n",
+               name == "cluster/gateway" ? "the audit webhook, if any" : name);
   if (!result.discarded.empty())
     fmt::print(
         "Run `predastore key rotate ID` for each access key, and set the other credentials "

@@ -94,6 +94,10 @@ Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
   }
   for (admin::Finding& finding : judge_keys(report).findings)
     status.warnings.push_back(std::move(finding.text));
+  PREDA_CO_TRY(const auto missing, co_await call.feature.sealing->fetch_missing(call.deadline()));
+  for (const std::string& id : missing)
+    status.warnings.push_back(
+        fmt::format("no reachable node has the sealing key {}; see `predastore status`", id));
   co_return status;
 }
 
@@ -162,8 +166,10 @@ Task<Result<api::ResealedSecrets>> reseal_secrets(const KeyCall& call, api::Rese
   for (const std::string& name : pass.discarded())
     telemetry::log_warn("discarded an unreadable secret", {{"record", name}});
   if (!done)
-    co_return kms_conflict("the new sealing key does not cover all secrets yet: " +
-                           done.error().detail);
+    co_return kms_conflict(
+        fmt::format("the new sealing key does not cover all secrets yet: {}. Correct this, and "
+                    "repeat the command",
+                    done.error().detail));
   co_return api::ResealedSecrets{pass.discarded()};
 }
 

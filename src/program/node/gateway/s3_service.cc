@@ -70,12 +70,15 @@ S3Service::S3Service(Environment env, Node& node, const s3::LiveSettings& settin
       waiting_(std::make_shared<std::atomic<std::size_t>>(0)) {}
 
 Health::Sources S3Service::health_sources() {
-  const auto is_read = [](Node& node, Instant deadline) -> Task<Result<void>> {
+  const auto is_read = [](Node& node, const s3::LiveSettings& settings,
+                          Instant deadline) -> Task<Result<void>> {
     PREDA_CO_TRY([[maybe_unused]] const auto state, co_await node.meta().cluster_state(deadline));
+    // Every request needs the settings, and they need the sealing key.
+    if (!settings.is_known()) co_return co_await settings.fetch(deadline);
     co_return Result<void>{};
   };
   const auto catch_up = std::make_shared<cluster::CatchUp>(env_.clock, node_.view());
-  return {[this, is_read](Instant deadline) { return is_read(node_, deadline); },
+  return {[this, is_read](Instant deadline) { return is_read(node_, settings_, deadline); },
           [this](Instant deadline) { return node_.clock_offsets(deadline); },
           [this] { return node_.registry().nodes().size(); },
           [catch_up](Instant deadline) { return catch_up->check(deadline); },
