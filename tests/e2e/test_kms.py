@@ -30,7 +30,9 @@ class Commands(KmsTest):
     def test_a_new_cluster_has_a_key_and_no_warning(self) -> None:
         # The first test by name: nothing is encrypted yet.
         harness.wait_for("the default key exists", self.versions, 60)
-        self.assertEqual(self.cluster.wait_healthy()["warnings"], [])
+        # A node with one disk cannot hide its keys.
+        warnings = self.cluster.wait_healthy()["warnings"]
+        self.assertEqual([text for text in warnings if "can reveal keys" not in text], [])
         self.assert_rejected("already exists.*kms rotate default", "kms", "init")
         self.assertRegex(self.cli("kms", "status").stdout, r"default +1 +current +0 +no")
 
