@@ -10,14 +10,22 @@ The metadata store's caches grow with the objects up to their limits, with any w
 source holds the same objects, so only growth beyond the source's is attributed to the import. A
 third cluster imports as many objects from MinIO's drives, with the same limit.
 
-Exits with 1 if the import is slower, or if its memory grows. A run takes about eight minutes on two
+Conversion: a server with the -minio image's settings starts on MinIO's three drives. Another starts
+on three empty drives, and imports from the running MinIO. Both compare only the listings, and are
+timed from their start until clients can write. From N to 10 N small objects, the conversion's
+memory must not grow beyond the import's.
+
+Exits with 1 if a copy is slower, or if its memory grows. A run takes about twelve minutes on two
 cores. It needs root, rclone, 18 GiB of disk space, and micromamba to install MinIO.
 """
 
 import argparse
+import contextlib
 import dataclasses
 import json
 import os
+import pathlib
+import shutil
 import statistics
 import subprocess
 import sys
@@ -47,6 +55,13 @@ class Workload:
         return f"{self.objects * self.size_kib / 1024 / seconds:,.0f} MiB/s"
 
 
+def fill(
+    store: stores.Store, client: pathlib.Path, bucket: str, size: str, objects: int, writers: int
+) -> None:
+    options = [f"--bucket={bucket}", f"--size={size}", f"--concurrency={writers}"]
+    store.bench(client, "stat", *options, f"--objects={objects}", "--requests=1")
+
+
 class Migration:
     """A source and a destination, and the programs that copy between them."""
 
@@ -65,8 +80,7 @@ class Migration:
         destination.wait_until("accept imports", lambda: self._run(plan).returncode == 0)
 
     def fill_source(self, bucket: str, size: str, objects: int, concurrency: int) -> None:
-        options = [f"--bucket={bucket}", f"--size={size}", f"--concurrency={concurrency}"]
-        self.source.bench(self.binary, "stat", *options, f"--objects={objects}", "--requests=1")
+        fill(self.source, self.binary, bucket, size, objects, concurrency)
 
     def rclone(self, *words: str) -> str:
         return self._output(["rclone", "--config=rclone.conf", *words])
@@ -162,11 +176,99 @@ def compare_memory(online: Migration, offline: Migration, objects: int) -> bool:
     return growth <= GROWTH_MAX_MIB
 
 
+class ImageServer(stores.Store):
+    """One server as the -minio image runs it, on the three drives in `parent` or on new ones."""
+
+    def __init__(
+        self, site: stores.Site, binary: pathlib.Path, parent: pathlib.Path | None
+    ) -> None:
+        super().__init__(site, "the image's server", 1)
+        self.binary = binary
+        self.start(
+            binary,
+            "server",
+            (parent or self.directory) / "drive{1...3}",
+            PREDASTORE_MINIO_DEFAULTS="on",
+            PREDASTORE_LISTEN=f"{self.hosts[0]}:{self.port}",
+            MINIO_ROOT_USER=stores.ACCESS_KEY,
+            MINIO_ROOT_PASSWORD=stores.SECRET_KEY,
+        )
+        while not self._is_serving():  # wait_until() is too coarse, and has a time limit
+            if self.processes[0].poll() is not None:
+                raise RuntimeError((self.directory / "0.log").read_text()[-2000:])
+            time.sleep(0.05)
+
+    def import_from(self, source: stores.Store) -> None:
+        (self.directory / "secret").write_text(stores.SECRET_KEY)
+        key = [f"--access-key={stores.ACCESS_KEY}", "--secret-key-file=secret"]
+        self.run(self.binary, "import", "start", source.endpoints[0], *key, "--dir=drive1")
+        self.run(self.binary, "import", "finish", "--verify=listing", "--dir=drive1")
+
+    def _is_serving(self) -> bool:
+        with contextlib.suppress(OSError):
+            return bool(stores.client(self).request("GET", "").status == 200)
+        return False
+
+
+def measure_conversion(
+    site: stores.Site, binary: pathlib.Path, load: Workload, rounds: int
+) -> tuple[float, float]:
+    """Return the speed relative to the online import, and the memory beyond it in MiB."""
+    minio = stores.Minio(site, nodes=1)
+    minio.wait_until_writable(binary)
+    fill(minio, binary, load.bucket, f"{load.size_kib}KiB", load.objects, load.transfers)
+    expected = stores.client(minio).versions(load.bucket)
+
+    def measure(converts: bool) -> tuple[float, float]:
+        with stores.new_site(site.directory) as own:
+            own.host_count = site.host_count  # MinIO keeps its address
+            start = time.monotonic()
+            server = ImageServer(own, binary, minio.directory if converts else None)
+            if not converts:
+                server.import_from(minio)
+            sample = time.monotonic() - start, server.peak_memory_mib()
+            copied = stores.client(server).versions(load.bucket)
+        if copied != expected or len(copied) != load.objects:
+            raise RuntimeError(f"the copy of {load.bucket} differs from its source")
+        for copy in minio.directory.glob("drive*/.predastore"):
+            shutil.rmtree(copy)
+        return sample
+
+    def medians(converts: bool) -> list[float]:
+        samples = [measure(converts) for _ in range(rounds)]
+        return [statistics.median(column) for column in zip(*samples, strict=True)]
+
+    online_seconds, online_mib = medians(converts=False)
+    minio.kill_node()
+    seconds, mib = medians(converts=True)
+    print(
+        f"| {load.objects:,} × {load.title} | {seconds:.1f} s | {online_seconds:.1f} s"
+        f" | {online_seconds / seconds:.2f} | {mib:.0f} MiB | {online_mib:.0f} MiB |",
+        flush=True,
+    )
+    return online_seconds / seconds, mib - online_mib
+
+
+def compare_conversion(
+    options: argparse.Namespace, minio: pathlib.Path, small: Workload, large: Workload
+) -> bool:
+    print("| Objects | Conversion | Online import | Speedup | Peak memory | Of the import |")
+    print("|---|---|---|---|---|---|")
+    results = []
+    for load in (small, dataclasses.replace(small, objects=10 * small.objects), large):
+        with stores.new_site(options.dir, minio) as site:
+            results.append(measure_conversion(site, options.binary, load, options.rounds))
+    speedups, excess = zip(*results, strict=True)
+    growth = excess[1] - excess[0]
+    print(f"\nGrowth beyond the import's: {growth:+.0f} MiB (limit: {GROWTH_MAX_MIB} MiB)\n")
+    return bool(min(speedups) >= 1 and growth <= GROWTH_MAX_MIB)
+
+
 def parse_options() -> argparse.Namespace:
     parser = Parser(__doc__)
     parser.add_binary()
     parser.add_directory()
-    parser.add_argument("--only", choices=("speed", "memory"), help="run one part")
+    parser.add_argument("--only", choices=("speed", "conversion", "memory"), help="run one part")
     parser.add_count("--rounds", 3, "runs of each program")
     parser.add_count("--small-objects", 4000, "the number of 4 KiB objects")
     parser.add_count("--large-objects", 12, "the number of 64 MiB objects")
@@ -181,19 +283,20 @@ def main() -> int:
     machine.enter_private_network()
 
     met = []
-    if options.only != "memory":
+    small = Workload("4 KiB", 4, options.small_objects, 64)
+    large = Workload("64 MiB", 65_536, options.large_objects, 8)
+    if options.only in (None, "speed"):
         with stores.new_site(options.dir, minio) as site:
             destination = stores.PredastoreCluster(site, "Predastore", binary)
             migration = Migration(stores.Minio(site, nodes=1), destination)
             print("| Objects | From drives | Import | rclone | rclone, tuned | Import / rclone |")
             print("|---|---|---|---|---|---|")
-            for load in (
-                Workload("4 KiB", 4, options.small_objects, 64),
-                Workload("64 MiB", 65_536, options.large_objects, 8),
-            ):
+            for load in (small, large):
                 met.append(compare_speed(migration, load, options.rounds))
             print()
-    if options.only != "speed":
+    if options.only in (None, "conversion"):
+        met.append(compare_conversion(options, minio, small, large))
+    if options.only in (None, "memory"):
         with stores.new_site(options.dir, minio) as site:
             source = stores.PredastoreCluster(site, "the source", binary)
             destination = stores.PredastoreCluster(site, "the destination", binary)
