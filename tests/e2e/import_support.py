@@ -8,7 +8,7 @@ from typing import Any
 
 import harness
 import outcomes
-from s3_store import Store, Version
+from s3_store import Store, Version, sha256_header
 
 TIMEOUT = 180
 
@@ -110,5 +110,9 @@ def assert_same_bucket(source: Store, copy: Store, bucket: str, local_name: str 
         found = describe(copy, local_name or bucket, version)
         if not any(name.startswith("x-amz-checksum-") for name in expected):
             found.pop("x-amz-checksum-crc64nvme", None)  # Predastore's default
+            # MinIO 2023 stores the checksum of an upload with one part, but does not return it.
+            for name, value in sha256_header(bytes.fromhex(expected["sha256"])).items():
+                if found.get(name) == f"{value}-1":
+                    del found[name]
         if expected != found:
             raise outcomes.DataLoss(f"{bucket}: {version} differs:\n{expected}\n{found}")
