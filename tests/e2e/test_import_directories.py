@@ -98,8 +98,9 @@ class InCluster(DirectoryTest):
         minio.mc("admin", "user", "add", "minio", "alice", minio_volumes.SECRET)
         minio.kill()
         self.assertIn("1 of 2 server pools", self.run_import("plan", *minio.drives[:2], code=1))
-        self.assertIn("is encrypted", self.run_import("iam", *minio.drives, code=1))
-        printed = self.run_import("start", *minio.drives, code=1)
+        self.assertIn("is a MinIO drive", self.run_import("plan", minio.dir, code=1))
+        self.assertIn("is encrypted", self.run_import("iam", minio.dir / "data{1...4}", code=1))
+        printed = self.run_import("start", minio.dir / "data{1...4}", code=1)
         self.assertRegex(printed, "secret.*is encrypted.*import start URL")
         self.assertRegex(printed, "table.csv.*is compressed")
         self.assertNotIn("pools", self.copy.buckets())
@@ -116,7 +117,7 @@ class InCluster(DirectoryTest):
             harness.wait_for(f"the import reports '{text}'", has_error, TIMEOUT)
 
         # Long keys fill several pages.
-        keys = sorted(f"{'d' * 250}/{number % 3}/{number:0200}.html" for number in range(500))
+        keys = sorted(f"{'d' * 250}/{number % 3}/{number:0200}.Html" for number in range(500))
         root = self.make_tree("tree", keys)
         self.run_import("start", root, "--node=n3")
         self.cluster.kill(3)
@@ -141,6 +142,7 @@ class InCluster(DirectoryTest):
         printed = self.run_import("start", root, code=1)
         self.assertIn("symbolic links are not followed", printed)
         self.assertIn("does not fit", printed)
+        self.assertIn("one parent directory", self.run_import("plan", root, "guarded/", code=1))
         for node in ("n1", "n2"):
             words = ("start", self.cluster.dir, f"{node}=guarded", "--accept-losses")
             self.assertIn("belongs to a node", self.run_import(*words, code=1))

@@ -116,12 +116,17 @@ class FileVolume final : public Volume {
   }
 
   Result<void> list(const std::string& path, const NameVisitor& visit) const override {
-    Result<void> listed = tree_.list(path, [&visit](std::string_view entry, EntryKind kind) {
+    bool is_drive = false;
+    Result<void> listed = tree_.list(path, [&](std::string_view entry, EntryKind kind) {
+      is_drive = !is_minio() && entry == kSystemBucket;
       std::string name{entry};
       if (kind == EntryKind::directory) visit(name += '/', true);
       visit(std::move(name), false);
-      return true;
+      return !is_drive;
     });
+    if (is_drive)
+      return make_error(ErrorCode::Unsupported,
+                        "it is a MinIO drive. Specify the drives instead of a parent directory");
     if (!listed && listed.error().code == ErrorCode::NotFound) return {};
     return listed;
   }
@@ -140,8 +145,9 @@ class FileVolume final : public Volume {
   Result<Version> load_file(const std::string& bucket, const std::string& key) const {
     PREDA_TRY(ReadOnlyFile file, tree_.open_file(bucket + "/" + key));
     Version version{.modified_ns = file.modified_ns, .size_bytes = file.size_bytes};
+    const std::string lowercase = ascii_lowercase(key);
     for (const auto& [suffix, type] : kTypesBySuffix) {
-      if (key.ends_with(suffix)) version.headers["content-type"] = type;
+      if (lowercase.ends_with(suffix)) version.headers["content-type"] = type;
     }
     if (is_minio() && bucket != kSystemBucket) {
       PREDA_TRY(const auto text,
@@ -167,6 +173,13 @@ class FileVolume final : public Volume {
 };
 
 }  // namespace
+
+std::string ascii_lowercase(std::string text) {
+  std::ranges::transform(text, text.begin(), [](char c) {
+    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  });
+  return text;
+}
 
 Result<void> apply_fs_json(std::string_view text, Version& version) {
   FsMetadata stored;

@@ -11,4 +11,6 @@ Result<VolumePtr> open_file_volume(ReadOnlyTree tree, std::string deployment);
 // Adds the metadata of an fs.json to a version that has its size.
 Result<void> apply_fs_json(std::string_view text, Version& version);
 
+std::string ascii_lowercase(std::string text);
+
 }  // namespace predastore::volume

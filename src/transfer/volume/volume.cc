@@ -113,6 +113,7 @@ class Deployment {
 Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
                               const std::vector<std::string>& excluded) {
   Deployment deployment;
+  bool has_tree = false, has_drive = false;
   for (const std::string& path : paths) {
     auto tree = ReadOnlyTree::open(path, excluded);
     if (!tree) {
@@ -126,6 +127,7 @@ Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
     const bool is_plain = !system && system.error().code == ErrorCode::NotFound;
     if (paths.size() == 1 && (is_plain || (format && format->format == "fs")))
       return open_file_volume(*std::move(tree), is_plain ? "" : "fs:" + format->id);
+    (is_plain ? has_tree : has_drive) = true;
     if (!format) {
       deployment.note(
           fmt::format("cannot read {}/.minio.sys/format.json: {}", path, format.error().detail));
@@ -133,6 +135,10 @@ Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
     }
     PREDA_CHECK(deployment.add(*std::move(tree), *format));
   }
+  if (has_tree && !has_drive)
+    return make_error(ErrorCode::NotFound,
+                      "none of the directories has .minio.sys. Mount MinIO's drives, or for plain "
+                      "files, specify one parent directory and then bucket names without a slash");
   return std::move(deployment).open();
 }
 
@@ -159,9 +165,7 @@ Result<std::optional<std::string>> Volume::load_system_file(const std::string& k
 
 void Version::set_metadata(std::string name, std::string value) {
   constexpr std::string_view kPrefix = "x-minio-internal-";
-  std::ranges::transform(name, name.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  name = ascii_lowercase(std::move(name));
   if (!name.starts_with(kPrefix)) {
     if (name != "x-amz-replication-status")
       (name == "etag" ? etag : headers[name]) = std::move(value);

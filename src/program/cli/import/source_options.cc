@@ -9,10 +9,13 @@
 #include "base/text.h"
 #include "cli/access/inputs.h"
 #include "cli/commands.h"
+#include "cli/server/ranges.h"
 #include "outbound/url.h"
 
 namespace predastore::cli {
 namespace {
+
+constexpr std::size_t kSourceDrivesMax = 1024;
 
 // The file's content if a file is named, or else the variable's value.
 CommandResult<std::string> load_source_value(const std::string& file, const char* variable) {
@@ -89,8 +92,12 @@ CommandResult<api::ImportDirectories> locate_directories(ImportClient& client,
   PREDA_CHECK(client.call(api::kListImports));
   api::ImportDirectories directories{{}, node.empty() ? client.node_name() : node};
   std::error_code ignored;  // the server rejects the empty result
-  for (const std::string& path : paths)
-    directories.paths.push_back(std::filesystem::absolute(path, ignored));
+  for (const std::string& pattern : paths) {
+    const auto expanded = expand_ranges(pattern, kSourceDrivesMax);
+    if (!expanded) return CommandError{kExitUsage, expanded.error().detail};
+    for (const std::string& path : *expanded)
+      directories.paths.push_back(std::filesystem::absolute(path, ignored));
+  }
   return directories;
 }
 
