@@ -173,7 +173,7 @@ def compare_memory(online: Migration, offline: Migration, objects: int) -> bool:
         excess.append([peak - source for peak in peaks])
     growth = max(after - before for before, after in zip(*excess, strict=True))
     print(f"\nGrowth beyond the source's: {growth:+.0f} MiB (limit: {GROWTH_MAX_MIB} MiB)")
-    return growth <= GROWTH_MAX_MIB
+    return bool(growth <= GROWTH_MAX_MIB)
 
 
 class ImageServer(stores.Store):
