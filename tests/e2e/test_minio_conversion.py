@@ -43,6 +43,7 @@ class Conversion(DeclaredServerTest):
         old = self.minio.store
         old.create_bucket("data", "Enabled")
         old.create_bucket("photos")
+        old.create_bucket("empty")
         old.put("photos", key, os.urandom(size))
         for number in range(30):
             old.put("data", f"a/{number % 20}", os.urandom(number * KIB))
@@ -128,11 +129,14 @@ class Conversion(DeclaredServerTest):
 
     def test_minio_still_starts_and_its_later_writes_are_noticed(self):
         self.write_volumes()
-        kill(self.serve())
+        server = self.serve()
+        self.store.call("DELETE", "empty")  # MinIO's directory must not bring it back
+        kill(server)
         self.minio.start()
         self.assertEqual(contents(self.minio.store), self.expected)
         self.minio.kill()
         kill(self.serve())
+        del self.expected["empty"]
         consent = {}
         for key in ("first", "second"):
             self.minio.start()

@@ -97,6 +97,11 @@ class MinioStartup(DeclaredServerTest):
             self.expect_log("created a bucket for an empty directory", count=count)
             client.delete_bucket(Bucket=name)
         self.assertEqual(len(client.list_buckets()["Buckets"]), 2)
+        (self.base / "mc").symlink_to(BINARY.resolve())
+        done = self.execute(["./mc", "-C", "aliases", "mb", "local/made", "local/Bad_Name"],
+                            self.local | IMAGE | {"MINIO_CONFIG_ENV_FILE": "env"})
+        self.assertIn("local/made", done.stdout, done.stderr)
+        self.assertIn("InvalidBucketName", done.stderr)
 
     def test_only_the_image_has_a_default_key(self):
         server = self.serve({})

@@ -11,7 +11,9 @@
 #include "base/parse.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/mc/session.h"
+#include "cli/server/data_location.h"
 #include "cli/server/health_check.h"
+#include "cli/server/minio_settings.h"
 #include "cli/server/variables.h"
 #include "env/open_path.h"
 
@@ -99,6 +101,8 @@ Result<void> wait_until_ready(Session& session) {
 
 // As in Bitnami's image, `local` has the root key of the container's environment.
 Result<std::optional<Alias>> local_node_alias(Variables& variables) {
+  PREDA_CHECK(merge_minio_file(variables));
+  add_image_defaults(variables);
   PREDA_TRY(const NamedValue id, variables.load({"MINIO_ROOT_USER", "MINIO_ACCESS_KEY"}));
   PREDA_TRY(const NamedValue secret, variables.load({"MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"}));
   PREDA_TRY(std::string url, local_node_url());

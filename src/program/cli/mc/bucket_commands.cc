@@ -24,7 +24,8 @@ Result<void> put_versioning(Session& session, const Remote& target) {
 // Scripts seed a bucket only if this succeeds, but CreateBucket also succeeds for an existing one.
 Result<void> make_bucket(Session& session, const std::string& path) {
   PREDA_TRY(Remote target, session.bucket(path));
-  PREDA_TRY(const auto found, session.send(*target.client, target.on_bucket("HEAD"), "403 404"));
+  PREDA_TRY(const auto found,
+            session.send(*target.client, target.on_bucket("HEAD"), "400 403 404"));
   if (!found.is_success()) {
     s3client::Request request = target.on_bucket("PUT");
     if (session.has("with-lock")) request.headers["x-amz-bucket-object-lock-enabled"] = "true";

@@ -9,6 +9,7 @@
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
+#include "features/import/minio_volumes.h"
 #include "model/bucket_name.h"
 #include "telemetry/log.h"
 
@@ -20,6 +21,13 @@ constexpr auto kNodeFileNames = std::to_array<std::string_view>(
     {"ca.key", "ca.pem", "drive.id", "drives.map", node::kKeyringFile, "node.key", "node.pem",
      "operator.key", "operator.pem", "scrub.json", crypto::kBundleFile, node::kSealingFile,
      drives::kHomeConfigFile});
+
+// The conversion has created such a bucket, and a client may have deleted it since.
+bool is_bucket_of_minio(const std::filesystem::path& volume, const std::string& name) {
+  std::error_code ignored;
+  return std::filesystem::exists(
+      volume / features::kMinioSystemDirectory / "buckets" / name / ".metadata.bin", ignored);
+}
 
 std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
                                                  const std::string& directory,
@@ -42,7 +50,7 @@ std::vector<std::string> list_bucket_directories(const ServerSettings& settings,
     };
     std::error_code ignored;
     if (!is_bucket_name(name) || std::ranges::count(kNodeFileNames, std::string_view{name}) > 0 ||
-        std::ranges::any_of(used_paths, contains) ||
+        std::ranges::any_of(used_paths, contains) || is_bucket_of_minio(directory, name) ||
         !std::filesystem::is_directory(entry->symlink_status(ignored)) || !drives::is_unused(path))
       continue;
     if (mounts.mounted.contains(path) || mounts.expected.contains(path)) {

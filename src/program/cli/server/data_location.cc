@@ -71,10 +71,22 @@ Result<void> check_location_variables(Variables& variables) {
   return {};
 }
 
+// An environment file leaves these in the value, which then names directories outside the volume.
+Result<void> check_no_shell_syntax(const NamedValue& paths) {
+  for (const std::string& item : paths.items()) {
+    if (item.find_first_of("#\"'") == 0)
+      return paths.invalid("the value includes a comment or quotes. Remove them from: " +
+                           paths.text);
+  }
+  return {};
+}
+
 Result<DirectoryList> bitnami_directories(Variables& variables, const drives::MountTable& mounts,
                                           const DirectoryList& usual) {
-  if (const std::string named = variables.get("MINIO_DATA_DIR"); !named.empty())
+  if (const std::string named = variables.get("MINIO_DATA_DIR"); !named.empty()) {
+    PREDA_CHECK(check_no_shell_syntax({"MINIO_DATA_DIR", named}));
     return DirectoryList{named};
+  }
   if (usual != DirectoryList{"/data"}) return usual;
   // Bitnami's earlier images used /data.
   if (has_entry("/data", features::kMinioSystemDirectory) && drives::is_unused(kBitnamiVolume))
@@ -94,12 +106,14 @@ Result<DirectoryList> image_directories(Variables& variables, const drives::Moun
   PREDA_CHECK(check_location_variables(variables));
   PREDA_TRY(const NamedValue named,
             variables.load({"MINIO_ARGS", "MINIO_VOLUMES", "MINIO_ENDPOINTS"}));
+  PREDA_CHECK(check_no_shell_syntax(named));
   if (!named.text.empty()) return expand_directories(named.items());
   if (has_arguments) return usual;
   return bitnami_directories(variables, mounts, usual);
 }
 
-// As in MinIO, the file need not exist.
+}  // namespace
+
 Result<void> merge_minio_file(Variables& variables) {
   const NamedValue file{kMinioFileVariable, variables.get(kMinioFileVariable)};
   if (std::error_code error; !std::filesystem::exists(file.text, error) && !error) return {};
@@ -107,8 +121,6 @@ Result<void> merge_minio_file(Variables& variables) {
   const Result<void> merged = text ? variables.merge(*text, "MINIO_") : text.error();
   return merged ? merged : file.invalid(merged.error().detail);
 }
-
-}  // namespace
 
 Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& variables,
                                  const drives::MountTable& mounts) {

@@ -13,6 +13,9 @@ struct DataLocation {
   std::string warning{};  // if the node is not where the setup expects its data
 };
 
+// Applies MINIO_CONFIG_ENV_FILE. As in MinIO, the file need not exist.
+Result<void> merge_minio_file(Variables& variables);
+
 // Selects the directories of `server` from its arguments and the environment. The -minio image
 // follows MinIO's and Bitnami's rules, and also merges MINIO_CONFIG_ENV_FILE into `variables`.
 Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& variables,

@@ -222,14 +222,21 @@ TEST_F(ServerSettingsTest, the_environment_file_overrides_minio_variables) {
                            {"MINIO_CONFIG_ENV_FILE", base_ + "/env"}};
   const ServerFlags flags{.directories = {base_}, .minio_directory = base_};
   std::ofstream(base_ + "/env") << "# key\nexport MINIO_ROOT_USER=\"a/b+c\"\r\n\n"
-                                   "MINIO_ROOT_PASSWORD='pass=#word'\nMINIO_VOLUMES=/v";
+                                   "MINIO_ROOT_PASSWORD='pass=#word'\nexport\tMINIO_VOLUMES=/v";
   const ServerSettings settings = settings_from(values, flags).value();
   EXPECT_EQ(settings.startup.root_key->access_key_id, "a/b+c");
   EXPECT_EQ(settings.startup.root_key->secret_access_key, "pass=#word");
   EXPECT_THAT(settings.directories, ElementsAre("/v"));
   EXPECT_EQ(settings.s3_port, 9100);
-  std::ofstream(base_ + "/env") << "\nsecret";
-  EXPECT_THAT(settings_from(values, flags).error().detail, HasSubstr("line 2"));
+  for (const auto& [text, message] :
+       VariableMap{{"\nsecret", "line 2"},
+                   {"# data\rMINIO_VOLUMES=/v", "line 1 ends with CR"},
+                   {"\xff\xfeM=", "UTF-16"},
+                   {"MINIO_VOLUMES=/v # data", "a comment"},
+                   {"MINIO_VOLUMES=\"/v", "quotes"}}) {
+    std::ofstream(base_ + "/env") << text;
+    EXPECT_THAT(settings_from(values, flags).error().detail, HasSubstr(message));
+  }
 }
 
 TEST(PeerName, is_the_first_label_only_if_that_identifies_the_host) {

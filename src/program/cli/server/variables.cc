@@ -75,14 +75,20 @@ Variables Variables::of_entries(const std::vector<std::string>& entries) {
 }
 
 Result<void> Variables::merge(std::string_view text, std::string_view prefix) {
+  if (const std::string_view problem = node::encoding_problem(text); !problem.empty())
+    return make_error(ErrorCode::InvalidArgument, std::string{problem});
   for (int number = 1; !text.empty(); ++number) {
     const std::string line = without_padding(take_until(text, '\n'));
+    if (line.find('\r') != std::string::npos)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("line {} ends with CR. Use LF or CRLF", number));
     if (line.empty() || line.starts_with('#')) continue;
     if (line.find('=') == std::string::npos)
       return make_error(ErrorCode::InvalidArgument,
                         fmt::format("line {} is not NAME=VALUE", number));
     std::string_view value = line;
-    if (value.starts_with("export ")) take_until(value, ' ');
+    if (const std::string_view word = "export"; value.starts_with(word))
+      value.remove_prefix(word.size());
     const std::string name{strip(take_until(value, '='))};
     value = strip(value);
     if (value.size() > 1 && value.front() == value.back() && (value[0] == '"' || value[0] == '\''))

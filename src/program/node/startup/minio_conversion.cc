@@ -107,8 +107,22 @@ class MinioConversion {
     PREDA_CO_CHECK(co_await copy_identities());
     for (const std::string& bucket : plan_.buckets) {
       PREDA_CO_CHECK(co_await start_bucket(bucket));
+      if (env_.clock.now() < log_at_) continue;
+      PREDA_CO_TRY(const auto imports, co_await imports_.list(context_.deadline()));
+      log_progress(imports);
     }
     co_return co_await wait_for_buckets();
+  }
+
+  void log_progress(const std::vector<importer::BucketImport>& imports) {
+    log_at_ = env_.clock.now() + kConversionLogInterval;
+    copy::Amount copied;
+    for (const importer::BucketImport& import : imports)
+      copied += copy::Amount{import.progress.versions_copied, import.progress.bytes_copied};
+    telemetry::log_info(
+        "made progress converting MinIO's data",
+        {{"versions", fmt::format("{} of {}", copied.versions, plan_.versions)},
+         {"size", fmt::format("{} of {}", size_text(copied.bytes), size_text(plan_.bytes))}});
   }
 
   bool is_read_only() const { return !node_.config().read_only_reason.empty(); }
@@ -187,13 +201,11 @@ class MinioConversion {
   }
 
   Task<Result<void>> wait_for_buckets() {
-    for (Instant log_at = env_.clock.now();;) {
+    for (;;) {
       PREDA_CO_TRY(const auto overview, co_await importer::fetch_overview(context_));
       if (overview.state == importer::ImportJobState::stopped)
         co_return incomplete("the import job has stopped");
-      copy::Amount copied;
       for (const importer::BucketImport& import : overview.imports) {
-        copied += copy::Amount{import.progress.versions_copied, import.progress.bytes_copied};
         if (import.progress.phase == importer::Phase::finished) {
           record_.has_losses = record_.has_losses || import.progress.difference_count > 0;
         } else if (importer::pending_finish_id(import) == 0) {
@@ -204,13 +216,7 @@ class MinioConversion {
         std::ranges::for_each(overview.imports, log_accepted_differences);
         co_return Result<void>{};
       }
-      if (env_.clock.now() >= log_at) {
-        log_at = env_.clock.now() + kConversionLogInterval;
-        telemetry::log_info(
-            "made progress converting MinIO's data",
-            {{"versions", fmt::format("{} of {}", copied.versions, plan_.versions)},
-             {"size", fmt::format("{} of {}", size_text(copied.bytes), size_text(plan_.bytes))}});
-      }
+      if (env_.clock.now() >= log_at_) log_progress(overview.imports);
       co_await sleep_for(env_.clock, 50ms + 1ms * std::ssize(overview.imports));
     }
   }
@@ -280,6 +286,7 @@ class MinioConversion {
   importer::DirectoryPlan plan_;
   features::ConversionRecord record_;
   std::vector<std::string> stamps_;
+  Instant log_at_ = env_.clock.now();
 };
 
 }  // namespace

@@ -287,7 +287,9 @@ class IamPlanner {
     if (account.has_external_parent) return missing("is a user of LDAP or OpenID Connect");
     const auto parent = users_.find(account.parent);
     if (parent == users_.end())
-      return missing("is not in the export. If it is MinIO's root user, name it with --root-user");
+      return missing(
+          "is not in the export. If it is MinIO's root user, name it with --root-user (in a "
+          "conversion: MINIO_ROOT_USER)");
     if (!parent->second.id) return missing("is not imported");
     // MinIO also applies the policies of the groups that are recorded in the account.
     if (!std::ranges::includes(memberships_[account.parent], account.groups))
