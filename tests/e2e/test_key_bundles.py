@@ -103,6 +103,21 @@ class KeyBundles(DeclaredServerTest):
         address = f"127.0.0.1:{self.port}"
         s3_client(address, key["access_key_id"], key["secret_access_key"]).list_buckets()
 
+    def test_a_new_drive_and_a_full_one_decrypt_the_keys(self):
+        self.create("abc")
+        self.wait_encrypted()
+        kill(self.server)
+        # A write of new shares fails, as on a full file system.
+        (self.base / "c/metadata/node/bundle.shares.new").mkdir()
+        self.mount("b")
+        self.start("abc", {})
+        self.wait_for("the keys are saved", lambda: is_encrypted(self.base / "b/metadata/node"))
+        self.wait_for_problem("bundle.shares.new", code="drive_reveals_keys")
+        kill(self.server)
+        self.mount("a")
+        done = self.execute([BINARY, "cert", "decrypt", "b/metadata/node/ca.key"], {})
+        self.assertIn("PRIVATE KEY", done.stdout, done)
+
     def keep_only_the_last_drive(self):
         kill(self.server)
         self.mount("a")
@@ -130,7 +145,8 @@ class KeyBundles(DeclaredServerTest):
         for name in ("keyring", "secrets.seal"):
             shutil.move(self.base / "c/metadata/node" / name, self.base / name)
         self.server = self.spawn(self.server.args, {})
-        self.wait_for_problem("sealing key", code="sealing_key_missing")
+        # The checks that read secrets cannot finish.
+        self.wait_for_status(lambda status: "sealing_key_missing" in str(status), partial=True)
         done = self.run_admin("kms", "reseal", "--discard-lost")
         self.assertEqual(done.returncode, 0, done)
         kill(self.server)

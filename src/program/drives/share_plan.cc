@@ -116,8 +116,14 @@ std::optional<KeyShare> active_share(const std::vector<ShareHolder>& holders,
 Result<ShareSteps> plan_shares(const std::vector<ShareHolder>& holders, const ShareGoal& goal,
                                const crypto::BundleKeys& keys) {
   const std::optional<KeyShare> active = active_share(holders, keys);
-  if (active && (!goal.sharing || meets_goal(holders, goal, *active, keys)))
-    return extend_shares(holders, *active, keys.find(active->key_id).value_or(crypto::Secret{}));
+  ShareSteps current;
+  if (active) {
+    auto extended =
+        extend_shares(holders, *active, keys.find(active->key_id).value_or(crypto::Secret{}));
+    if (!goal.sharing || meets_goal(holders, goal, *active, keys)) return extended;
+    // A new drive must combine with one that cannot store its new share, such as a full one.
+    if (extended && active->sharing == Sharing::drives) current = *std::move(extended);
+  }
   const Sharing sharing = goal.sharing.value_or(Sharing::none);
   if (holders.empty() || (!active && sharing == Sharing::none)) return ShareSteps{};
 
@@ -126,9 +132,9 @@ Result<ShareSteps> plan_shares(const std::vector<ShareHolder>& holders, const Sh
   if (sharing == Sharing::peers) share.index = goal.peer_index;
   if (sharing == Sharing::drives) share.index_max = count_slots(holders);
   ShareSteps steps(2);
-  for (const ShareHolder& holder : holders) {
-    if (sharing == Sharing::drives) share.index = static_cast<std::uint8_t>(holder.slot + 1);
-    KeyBundle bundle = holder.bundle;
+  for (std::size_t i = 0; i < holders.size(); ++i) {
+    if (sharing == Sharing::drives) share.index = static_cast<std::uint8_t>(holders[i].slot + 1);
+    KeyBundle bundle = current.empty() ? holders[i].bundle : current[0][i];
     put_share(bundle, share, goal.key);
     steps[0].push_back(bundle);
     std::erase_if(bundle.shares, [&](const KeyShare& old) {

@@ -70,6 +70,15 @@ TEST(SharePlan, a_new_drive_combines_with_one_that_was_absent) {
   EXPECT_FALSE(reveal({reshared(holders, fresh_goal(Sharing::drives))[0], before[2]}, first));
 }
 
+TEST(SharePlan, a_new_drive_combines_with_one_that_rejects_its_new_share) {
+  const ShareGoal first = fresh_goal(Sharing::drives);
+  const Holders before = reshared(empty_holders(3), first);
+  Holders holders = reshared({before[0], {.slot = 1}, before[2]}, fresh_goal(Sharing::drives), 2);
+  expect_threshold_of_two(holders, first);
+  holders = reshared(holders, fresh_goal(Sharing::drives));
+  for (const ShareHolder& holder : holders) EXPECT_FALSE(reveal({holder, before[1]}, first));
+}
+
 TEST(SharePlan, one_drive_suffices_after_a_change_to_mirrors) {
   const ShareGoal first = fresh_goal(Sharing::drives);
   for (const auto& holder : reshared(reshared(empty_holders(3), first), fresh_goal(Sharing::none)))
