@@ -143,9 +143,15 @@ class ClusterSecret(test_peers.PodTest):
 
         # Without the secret, the keys need two volumes.
         kill(self.pods[1])
-        decrypt = [BINARY, "cert", "decrypt", "volume-1/node.key"]
+        done = self.execute([BINARY, "cert", "decrypt", "volume-1/node.key"], {})
+        self.assertIn("PRIVATE KEY", done.stdout)
+        (self.base / "apart").mkdir()
+        alone = volumes[0].rename(self.base / "apart/volume")
+        decrypt = [BINARY, "cert", "decrypt", alone / "node.key"]
         self.assertIn("encrypted", self.execute(decrypt, {"PREDASTORE_CLUSTER_SECRET": old}).stderr)
-        shutil.copy(volumes[1] / "bundle.shares", volumes[0] / "peer.shares")
+        done = self.execute([BINARY, "recover", alone, "--yes"], {})
+        self.assertIn("encrypted with the cluster secret", done.stderr)
+        shutil.copy(volumes[1] / "bundle.shares", alone / "peer.shares")
         self.assertIn("PRIVATE KEY", self.execute(decrypt, {}).stdout)
 
 

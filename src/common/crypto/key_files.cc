@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <memory>
@@ -35,6 +36,28 @@ void load_from_server(const std::string& path) {
   }
 }
 
+KeyBundle read_bundle_file(const std::string& path) {
+  const auto bytes = load_text(path);
+  const auto bundle = decode_bundle(bytes ? *bytes : "");
+  return bundle ? *bundle : KeyBundle{};
+}
+
+// Another node's active key is not this node's.
+void add_peer_shares(const std::string& path) {
+  process_bundle_keys().add(KeyBundle{.shares = read_bundle_file(path).shares});
+}
+
+// Two volumes that are mounted side by side replace the cluster secret.
+void search_adjacent_volumes(const std::string& id, const std::filesystem::path& directory) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry{directory.parent_path(), error}, end;
+       !error && entry != end && !process_bundle_keys().find(id); entry.increment(error)) {
+    const std::filesystem::path file = entry->path() / kBundleFile;
+    std::error_code ignored;
+    if (std::filesystem::is_regular_file(file, ignored)) add_peer_shares(file);
+  }
+}
+
 void search_bundle_key(const std::string& id, const std::string& directory) {
   const auto is_found = [&id] { return process_bundle_keys().find(id).has_value(); };
   if (is_found()) return;
@@ -42,7 +65,7 @@ void search_bundle_key(const std::string& id, const std::string& directory) {
   if (!is_found()) load_from_server(bundle.server_path);
   if (is_found() || bundle.directories.empty()) return;
   // Each drive has a thread, because it may hang.
-  ThreadPool pool{bundle.directories.size()};
+  ThreadPool pool{bundle.directories.size() + 1};
   const auto loaded = std::make_shared<std::counting_semaphore<>>(0);
   for (const std::string& other : bundle.directories) {
     pool.run([loaded, other] {
@@ -51,6 +74,13 @@ void search_bundle_key(const std::string& id, const std::string& directory) {
     });
   }
   std::size_t pending = bundle.directories.size();
+  if (std::ranges::count(bundle.shares, Sharing::peers, &KeyShare::sharing) > 0) {
+    ++pending;
+    pool.run([loaded, id, directory] {
+      search_adjacent_volumes(id, directory);
+      loaded->release();
+    });
+  }
   while (pending > 0 &&
          loaded->try_acquire_for(is_found() ? std::chrono::seconds{1} : kShareReadTimeout))
     --pending;
@@ -59,9 +89,10 @@ void search_bundle_key(const std::string& id, const std::string& directory) {
 
 Result<Secret> require_bundle_key(const std::string& id) {
   if (auto key = process_bundle_keys().find(id)) return *std::move(key);
-  return make_error(ErrorCode::Unauthorized,
-                    "the file is encrypted. Mount a second drive of the node, or with a peer list, "
-                    "set PREDASTORE_CLUSTER_SECRET");
+  return make_error(
+      ErrorCode::Unauthorized,
+      "the file is encrypted. Mount a second drive of the node, or with a peer list, "
+      "set PREDASTORE_CLUSTER_SECRET. A copy is readable only in the node's directory");
 }
 
 }  // namespace
@@ -86,14 +117,9 @@ Result<std::string> load_key_file(const std::string& path) {
 }
 
 KeyBundle load_bundle(const std::string& directory) {
-  const auto load = [&directory](const char* name) {
-    const auto bytes = load_text(directory + "/" + name);
-    const auto bundle = decode_bundle(bytes ? *bytes : "");
-    return bundle ? *bundle : KeyBundle{};
-  };
   // An operator who has lost the cluster secret supplies the shares of another peer.
-  process_bundle_keys().add(KeyBundle{.shares = load("peer.shares").shares});
-  KeyBundle bundle = load(kBundleFile);
+  add_peer_shares(directory + "/peer.shares");
+  KeyBundle bundle = read_bundle_file(directory + "/" + kBundleFile);
   process_bundle_keys().add(bundle);
   return bundle;
 }

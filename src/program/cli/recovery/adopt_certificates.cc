@@ -67,9 +67,26 @@ class CertificatePlanner {
       }
       return issue(derived, "the CA of " + variable.name, true);
     }
+    PREDA_CHECK(check_secret_not_needed());
     if (!identity_.is_alone) return unauthorized();
     const auto kept = crypto::CertificateAuthority::load(saved("ca.pem"), saved("ca.key"));
     return kept ? issue(*kept, "the CA on the drives", true) : create_authority();
+  }
+
+  // A forgotten variable must not look like a lost key, which gives a single node a new CA.
+  Result<void> check_secret_not_needed() const {
+    const auto key = crypto::load_key_file(config_.key_file);
+    if (key || key.error().code != ErrorCode::Unauthorized) return {};
+    const crypto::KeyBundle bundle = crypto::load_bundle(home());
+    if (std::ranges::count(bundle.shares, crypto::Sharing::peers, &crypto::KeyShare::sharing) == 0)
+      return {};
+    return make_error(
+        ErrorCode::Unauthorized,
+        fmt::format("{} is encrypted with the cluster secret. Set "
+                    "PREDASTORE_CLUSTER_SECRET as for the server. Nothing was changed.\n"
+                    "If the secret is lost, copy bundle.shares of another peer to "
+                    "{}/peer.shares. If no other peer is left, add --new-ca",
+                    config_.key_file, home()));
   }
 
   // An operator may keep the keys on another host. They count as lost only in a directory that

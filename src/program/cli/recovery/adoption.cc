@@ -69,7 +69,12 @@ class AdoptionPlanner {
     PREDA_CHECK(set_host());
     load_members(config_.data_dir);
     PREDA_CHECK(check_drives());
-    PREDA_CHECK(add_certificates());
+    if (const Result<void> added = add_certificates(); !added) {
+      if (check_not_running(survey_, config_)) return added.error();
+      return make_error(added.error().code,
+                        fmt::format("the server of node {} is running. Stop it first.\n{}",
+                                    config_.node_name, added.error().detail));
+    }
     files_.contents.merge(newer.others);  // a newly issued certificate wins
     plan_.is_needed = is_lost_ || is_interrupted_ || text_ != original || !files_.contents.empty();
     if (plan_.is_needed) {
