@@ -246,7 +246,8 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
   if (policy == BundlePolicy::unknown) return {};
   if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
-    return "a scheme with one data shard must be recoverable from one drive";
+    return "a scheme with one data shard, which writes during an outage can also use, must be "
+           "recoverable from one drive";
   return layout.is_complete ? "key shares need three file systems or a peer list"
                             : "key shares are created only while all drives work";
 }

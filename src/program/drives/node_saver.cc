@@ -74,7 +74,9 @@ NodeSaver::NodeSaver(Environment env, const node::Config& config, shard::DriveSe
 
 Instant NodeSaver::next_run(Instant now) {
   const bool is_converting = now < converting_until_ && !bundle_.exposure().empty();
-  return is_converting ? now + 1s : PeriodicTask::next_run(now);
+  if (is_converting) return now + 1s;
+  // The keys are about to change, and the warning must end soon after `cert rotate finish`.
+  return trusts_several_cas_ ? now + 10s : PeriodicTask::next_run(now);
 }
 
 void NodeSaver::set_policy(BundlePolicy policy) {
