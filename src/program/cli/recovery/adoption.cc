@@ -70,6 +70,7 @@ class AdoptionPlanner {
     load_members(config_.data_dir);
     PREDA_CHECK(check_drives());
     if (const Result<void> added = add_certificates(); !added) {
+      // A server in another container can read keys that this process cannot.
       if (check_not_running(survey_, config_)) return added.error();
       return make_error(added.error().code,
                         fmt::format("the server of node {} is running. Stop it first.\n{}",
