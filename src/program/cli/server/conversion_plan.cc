@@ -92,7 +92,18 @@ Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::s
                      : node::with_liveness(host.environment(), settings.listen->to_string(), tls,
                                            std::move(planning))));
   startup.minio.conversion_plan = plan;
-  return check_conversion_space(volumes, plan->stored_bytes);
+  PREDA_CHECK(check_conversion_space(volumes, plan->stored_bytes));
+  warn_of_lower_parity(volumes.size());
+  return {};
+}
+
+void warn_of_lower_parity(std::size_t volume_count) {
+  constexpr std::size_t kTwoParityDrives = 4;  // from which MinIO's default has two parity shards
+  if (volume_count < kTwoParityDrives) return;
+  fmt::print(stderr,
+             "warning: a conversion stores objects as {}, which survives the loss of one drive. "
+             "MinIO's default survives at least two. `predastore rs migrate` adds parity\n",
+             to_text(automatic_rs(volume_count)));
 }
 
 }  // namespace predastore::cli

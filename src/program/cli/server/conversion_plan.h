@@ -17,4 +17,7 @@ std::vector<std::string> select_node_directories(const ServerSettings& settings,
 // nothing, and stores the plan in `settings`.
 Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::string>& volumes);
 
+// Prints a warning if MinIO probably tolerated more failed drives than the converted copy.
+void warn_of_lower_parity(std::size_t volume_count);
+
 }  // namespace predastore::cli

@@ -107,6 +107,7 @@ Result<void> fill_trash(ProductionHost& host, const node::Config& config, bool i
     return removal_rejected(
         "MinIO's files are the only copy of what the conversion omitted. Save what you need, and "
         "delete the files yourself");
+  warn_of_lower_parity(volumes.size());
   if (!is_confirmed)
     return removal_rejected(fmt::format(
         "MinIO's files in {} take {}. They include its server settings and incomplete uploads, "
