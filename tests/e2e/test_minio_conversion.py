@@ -109,7 +109,7 @@ class Conversion(DeclaredServerTest):
         kill(first)
         server = self.serve(MINIO_DEFAULT_BUCKETS="photos")
         self.assertEqual(contents(self.store), self.expected)
-        self.assertIn("pass --yes", self.remove(code=1))
+        self.assertRegex(self.remove(code=1), "(?s)the loss of one drive.*pass --yes")
         self.assertIn("MinIO's files still take", self.command("status", "--dir", self.drives[0]))
         self.assertEqual(self.minio_files(), before)
 

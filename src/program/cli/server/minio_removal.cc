@@ -11,6 +11,7 @@
 #include "base/size_text.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/server/conversion_plan.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
 #include "env/open_path.h"
