@@ -110,7 +110,8 @@ class Conversion(DeclaredServerTest):
         server = self.serve(MINIO_DEFAULT_BUCKETS="photos")
         self.assertEqual(contents(self.store), self.expected)
         self.assertRegex(self.remove(code=1), "(?s)the loss of one drive.*pass --yes")
-        self.assertIn("MinIO's files still take", self.command("status", "--dir", self.drives[0]))
+        status = [BINARY, "status", "--dir", self.drives[0]]
+        self.wait_for("the notice", lambda: "files still take" in self.execute(status, {}).stdout)
         self.assertEqual(self.minio_files(), before)
 
         (self.drives[0] / "later").mkdir()
@@ -154,11 +155,11 @@ class Conversion(DeclaredServerTest):
         (part,) = self.drives[0].glob("photos/large/*/part.1")
         hold = "strace -D -f -qq -o /dev/null -e trace=pread64 -e inject=pread64:delay_enter=600s"
         server = self.spawn([*hold.split(), "-P", part, BINARY, "server"], self.variables())
-        self.wait_for("the start", lambda: "checking MinIO" in self.read_log())
+        self.expect_log("checking MinIO")
         status = pathlib.Path(f"/proc/{server.pid}/status").read_text()
         tracer = int(re.search(r"TracerPid:\s+([1-9]\d*)", status)[1])
         try:
-            self.wait_for("the copy", lambda: "progress converting" in self.read_log())
+            self.expect_log("progress converting")
             self.wait_for("liveness", lambda: fetch(self.address, "/minio/health/live")[0] == 200)
             self.assertEqual(fetch(self.address, "/-/live")[0], 200)
             for path in ("/minio/health/ready", "/minio/health/cluster", "/-/ready", "/data/a/1"):
