@@ -13,7 +13,7 @@ x-node: &node
     PREDASTORE_BUCKETS: uploads
     PREDASTORE_S3_URL: http://localhost:9000  # for the console's links
     PREDASTORE_ENCRYPTION: ${PREDASTORE_ENCRYPTION:-}  # "on" encrypts new objects
-    PREDASTORE_BULK_TRANSPORT: ${PREDASTORE_BULK_TRANSPORT:-}  # "tcp" is faster for large objects
+    PREDASTORE_BULK_TRANSPORT: ${PREDASTORE_BULK_TRANSPORT:-}  # "tcp" is faster on a lossy network
   restart: unless-stopped
   read_only: true
   cap_drop: [ALL]

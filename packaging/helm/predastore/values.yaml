@@ -34,7 +34,7 @@ apply: ""
 #     secrets:
 #       signingSecret: {name: app-webhook, key: signing-secret}
 targets: {}
-# The transport of shard data between pods: quic, tcp (faster) or tcp-unencrypted (fastest, but
+# The transport of shard data between pods: quic, tcp or tcp-unencrypted (fastest, but
 # anyone on the network path can read, forge and overwrite object data). Empty means quic.
 # `predastore cluster set --bulk-transport` overrides this value.
 # See docs/guides/capacity.md.
