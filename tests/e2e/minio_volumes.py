@@ -30,14 +30,14 @@ def fill(minio):
     store = minio.store
     _fill_buckets(store)
     _configure(minio)
-    store.create_bucket("removed")
     for key in ("replaced", "removed", "tagged"):
         store.put("plain", f"late/{key}", data(key, 600 * KIB))
     removed = store.put("versioned", "late", b"removed")
     minio.kill()
     shutil.copytree(minio.drives[0], minio.dir / "outdated")
+    # A bucket that only this drive has. One that MinIO deletes just after its start can reappear.
+    (minio.dir / "outdated/removed").mkdir()
     minio.start()
-    store.call("DELETE", "removed")
     store.delete("plain", "late/removed")
     store.delete("versioned", "late", removed)
     store.delete("versioned", "history")

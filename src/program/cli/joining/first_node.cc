@@ -189,7 +189,7 @@ void add_start_option(Command& command, bool& is_started) {
 void add_bulk_transport_option(Command& command, std::optional<std::string>& transport) {
   command
       .option("--bulk-transport", transport,
-              "Transfer shard data between nodes over QUIC (default), or with less CPU over "
+              "Transfer shard data between nodes over QUIC (default), or over "
               "TCP with TLS, on the cluster port. With tcp-unencrypted, " +
                   std::string{kUnencryptedLaneRisk})
       .one_of({"quic", "tcp", "tcp-unencrypted"});
