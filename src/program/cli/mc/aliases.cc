@@ -89,7 +89,7 @@ Result<void> wait_until_ready(Session& session) {
     return {};
   };
   for (std::string reported;;) {
-    const Result<void> probed = probe();
+    Result<void> probed = probe();
     if (probed) return print_line("The cluster '{}' is ready", name);
     if (probed.error().code == ErrorCode::InvalidArgument) return probed;
     const std::string& problem = probed.error().detail;
