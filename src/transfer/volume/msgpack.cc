@@ -4,6 +4,7 @@
 
 namespace predastore::volume {
 
+// NOLINTBEGIN(clang-diagnostic-used-but-marked-unused): libmpack marks all its functions.
 PackReader::Token PackReader::next() {
   mpack_tokbuf_t state;
   mpack_tokbuf_init(&state);
@@ -27,6 +28,7 @@ PackReader::Token PackReader::next() {
     default: return {Kind::other};
   }
 }
+// NOLINTEND(clang-diagnostic-used-but-marked-unused)
 
 std::uint64_t PackReader::expect(Kind kind) {
   const Token token = next();

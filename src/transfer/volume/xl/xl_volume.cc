@@ -62,16 +62,16 @@ class XlVolume final : public Volume {
   }
 
   bool has_bucket(const std::string& name) const override {
-    return may_be_bucket(name) && std::ranges::any_of(sets_, [&name](const ErasureSet& set) {
-             std::size_t holders = 0, against = 0;
-             for (const Drive& drive : set.drives) {
-               const auto found = drive.tree->open_directory(name);
-               if (found) ++holders;
-               if (!found && found.error().code == ErrorCode::NotFound && !drive.is_healing)
-                 ++against;
-             }
-             return !set.sees_all_writes(against) || against <= holders;
-           });
+    if (!may_be_bucket(name)) return false;
+    return std::ranges::any_of(sets_, [&name](const ErasureSet& set) {
+      std::size_t holders = 0, against = 0;
+      for (const Drive& drive : set.drives) {
+        const auto found = drive.tree->open_directory(name);
+        if (found) ++holders;
+        if (!found && found.error().code == ErrorCode::NotFound && !drive.is_healing) ++against;
+      }
+      return !set.sees_all_writes(against) || against <= holders;
+    });
   }
 
   Key load_key(const std::string& bucket, const std::string& key,
