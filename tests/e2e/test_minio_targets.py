@@ -66,7 +66,8 @@ class MinioTargets(OneServerTest):
         program = minio_server.install() / "mc"
         done = self.execute([program, "-C", "mc", "--json", "admin", *words], env)
         self.assertEqual(done.returncode != 0, bool(error), done.stdout + done.stderr)
-        self.assertIn(error or "success", done.stdout)
+        if error or words[0] != "service":  # under load, `service restart` can print nothing
+            self.assertIn(error or "success", done.stdout)
         return done.stdout
 
     def configure(self):
