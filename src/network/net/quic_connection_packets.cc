@@ -189,7 +189,7 @@ std::size_t QuicConnection::add_packet(Batch& batch, std::size_t size_bytes,
   return sizes.count();
 }
 
-// One packet of whatever there is to say, with bytes of as many streams as fit.
+// Writes one packet with the pending frames, and with data of as many streams as fit.
 ngtcp2_ssize QuicConnection::write_packet(MutableByteSpan memory, ngtcp2_path& path,
                                           ngtcp2_tstamp now) {
   const bool takes_data = !is_braked_window_full();
