@@ -31,9 +31,11 @@ enum class FeatureLevel : std::uint32_t {
   nineteenth = 19,
   twentieth = 20,
   twenty_first = 21,
+  twenty_second = 22,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_first;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel =
+    FeatureLevel::twenty_second;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -108,6 +110,9 @@ inline constexpr FeatureLevel kFinalRevocation = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kAccountLimits = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kSealedSecrets = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kKeyBundles = FeatureLevel::twenty_first;
+inline constexpr FeatureLevel kBalancing = FeatureLevel::twenty_second;
+inline constexpr FeatureLevel kPools = FeatureLevel::twenty_second;
+inline constexpr FeatureLevel kAdministration = FeatureLevel::twenty_second;
 }  // namespace feature
 
 }  // namespace predastore
