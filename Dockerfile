@@ -11,7 +11,8 @@ RUN scripts/install_dependencies --basic
 
 FROM toolchain AS build
 COPY . .
-RUN scripts/build && scripts/package --out / rootfs
+# git reads the commit from the references only if this directory exists.
+RUN mkdir -p .git/objects && scripts/build && scripts/package --out / rootfs
 
 FROM build AS build-minio
 RUN apt-get -qq update && apt-get -qq -y --no-install-recommends install curl && scripts/package --out / minio-rootfs

@@ -14,14 +14,10 @@ endif()
 # Builds all unit test programs and fuzzers. tests_NAME builds those of one folder.
 add_custom_target(unit_tests ALL)
 
-# As of the last configuration; in one file, so that nothing else is compiled anew with each commit or release.
-execute_process(COMMAND git rev-parse --short=10 HEAD WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE commit
-                OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-if(commit)
-  set(commit "+${commit}")
-endif()
+# Only one file depends on the version, so that a commit recompiles nothing else.
+include(${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/common/base/build_name.cc PROPERTIES COMPILE_DEFINITIONS
-                            "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit}\"")
+                            "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit_suffix}\"")
 set_source_files_properties(
   metadata/raft/log/log_golden_test.cc storage/shard/store/shard_golden_test.cc storage/shard/drives/drive_identity_test.cc
   storage/object/encryption_vectors_test.cc control/cluster/members/golden_replica_test.cc control/cluster/message_golden_test.cc

@@ -76,6 +76,34 @@ class Build(unittest.TestCase):
         counters = subprocess.check_output(["ccache", "--print-stats"], env=environment, text=True)
         self.assertIn("direct_cache_hit\t1", counters.splitlines())
 
+    def test_only_the_sources_of_the_release_tag_show_no_commit(self):
+        base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        clone = base / "clone"
+        (clone / "cmake").mkdir(parents=True)
+        for name in (".gitattributes", "cmake/commit.cmake"):
+            (clone / name).write_text((harness.ROOT / name).read_text())
+        (clone / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(p VERSION 1.2.3 LANGUAGES NONE)\n"
+            'include(cmake/commit.cmake)\nfile(WRITE ${CMAKE_BINARY_DIR}/name "${commit_suffix}")')
+
+        def shell(script):
+            return subprocess.check_output(["sh", "-ec", script], cwd=clone, text=True).strip()
+
+        def suffix(source):
+            return shell(f"rm -rf ../out; cmake -S {source} -B ../out >/dev/null; cat ../out/name")
+
+        def check(expected):
+            shell("git archive --prefix=archive/ HEAD | tar -xC ..")
+            self.assertEqual([suffix("../archive"), suffix(".")], [expected] * 2)
+
+        self.assertEqual(suffix("."), "+unknown")
+        commit = "git -c user.name=test -c user.email= commit -q --allow-empty -m test"
+        shell(f"git init -q; git add .; {commit}; git tag v1.2.3")
+        check("")
+        later = "+" + shell(f"{commit}; git rev-parse HEAD")[:10]
+        self.assertEqual(shell("cmake --build ../out >/dev/null; cat ../out/name"), later)
+        check(later)
+
     def test_optimized_copies_of_inline_functions_are_linked_first(self):
         for program in ("predastore", "test_repair", "checked_test_repair"):
             commands = subprocess.check_output(

@@ -65,7 +65,8 @@ class Dockerfile(unittest.TestCase):
     def test_the_image_builds_and_runs(self):
         engine = self.environment["PREDASTORE_ENGINE"]
         output(engine, "build", "--tag", "predastore", self.clone)
-        self.assertIn("predastore ", output(engine, "run", "--rm", "predastore", "version"))
+        commit = output("git", "-C", self.clone, "rev-parse", "HEAD")[:10]
+        self.assertIn(commit, output(engine, "run", "--rm", "predastore", "version"))
 
     def test_quickstart_leaves_a_program_on_linux(self):
         self.check_quickstart(self.environment)

@@ -103,7 +103,7 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
       .region = options_.region,
       .share_seconds_max = static_cast<std::uint32_t>(share_lifetime_max(*session).count()),
       .node = options_.node_name,
-      .version = std::string{version()}};
+      .version = std::string{build_name()}};
   if (identity.type == access::Identity::Type::root) user.name = user.type = "root";
   if (identity.session == nullptr) {
     user.access_key_id = identity.access_key_id;

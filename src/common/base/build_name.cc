@@ -3,6 +3,5 @@
 namespace predastore {
 
 std::string_view build_name() { return PREDASTORE_VERSION PREDASTORE_COMMIT; }
-std::string_view version() { return PREDASTORE_VERSION; }
 
 }  // namespace predastore

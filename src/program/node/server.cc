@@ -141,7 +141,7 @@ class Process {
     Result<void> opened = co_await open();
     if (opened) {
       telemetry::log_info("serve", {{"node", config_.node_name},
-                                    {"version", version()},
+                                    {"version", build_name()},
                                     {"s3", config_.s3_address},
                                     {"cluster", config_.cluster_address},
                                     {"admin", config_.admin_address},
@@ -495,7 +495,7 @@ class Process {
     fmt::print(
         "predastore {} node {}\n  S3              {}://{}\n  admin API       https://{}\n"
         "  status          predastore status --config {}\n",
-        version(), config_.node_name, s3_certificate_ ? "https" : "http", config_.s3_address,
+        build_name(), config_.node_name, s3_certificate_ ? "https" : "http", config_.s3_address,
         config_.admin_address, config_.path);
     if (s3_->serves_console()) fmt::print("  console         {}\n", console_url());
     std::fflush(stdout);

@@ -190,7 +190,7 @@ void print_banner(const DemoLayout& layout) {
       "  {} status --dir {}\n"
       "  {}\n"
       "  {}\n",
-      version(), layout.nodes.size(), first.rs.data_shards, first.rs.parity_shards,
+      build_name(), layout.nodes.size(), first.rs.data_shards, first.rs.parity_shards,
       layout.directory, endpoints.substr(1), console, first.root_key_file, layout.directory,
       command_of(layout, "env"), program_name(), layout.directory, what_may_fail(layout),
       command_of(layout, "stop"));

@@ -128,7 +128,7 @@ int run(const std::vector<std::string>& words) {
     return words.empty() ? kExitFailed : kExitOk;
   }
   if (list_contains("--version -v", ' ', words.front())) {
-    fmt::print("mc of predastore {}\n", version());
+    fmt::print("mc of predastore {}\n", build_name());
     return kExitOk;
   }
   const Result<void> done = execute(words);
