@@ -24,7 +24,8 @@ install(DIRECTORY ${made}/man1 DESTINATION ${CMAKE_INSTALL_MANDIR})
 install(FILES ${made}/completion.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME predastore)
 install(FILES ${made}/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _predastore)
 install(FILES ${made}/completion.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d RENAME predastore.fish)
-install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/../docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/../docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
+        PATTERN internals EXCLUDE PATTERN invariants.md EXCLUDE)
 install(FILES predastore.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES monitoring/alerts.yml monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore/monitoring)

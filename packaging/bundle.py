@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Add the shared libraries and their licences to an installed tree, and print the glibc it needs.
+"""Add the shared libraries, their licences and an SBOM to a tree, and print the glibc it needs.
 
 Libraries are found by reading ELF headers, so the program may be for another architecture.
 """
@@ -7,11 +7,13 @@ import argparse
 import dataclasses
 import gzip
 import json
+import platform
 import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
+from urllib.parse import quote
 
 PORTABLE_GLIBC = (2, 34)
 GLIBC_LIBRARY = re.compile(r"(ld-linux.*|lib(c|dl|m|pthread|resolv|rt))\.so\.\d+")
@@ -19,8 +21,8 @@ RUNTIME_PACKAGES = {"libstdc++.so.6": "libstdcxx", "libgcc_s.so.1": "libgcc"}
 OPENSSL_LIBRARIES = ("libcrypto.so.3", "libssl.so.3")
 KAFKA_LIBRARIES = ("librdkafka.so.1", "libsasl2.so.3")
 # Header-only or statically linked.
-COMPILED_IN = ("libboost1.83-dev", "libcli11-dev", "libjemalloc-dev", "libprotobuf-dev",
-               "librocksdb-dev", "libtomlplusplus-dev")
+COMPILED_IN = ("libboost1.83-dev", "libboost-url1.83-dev", "libcli11-dev", "libjemalloc-dev",
+               "libprotobuf-dev", "librocksdb-dev", "libtomlplusplus-dev")
 # The npm packages in the console's bundle, and their files in licences/.
 CONSOLE_PACKAGES = {"preact": "preact", "uplot": "uplot", "@fontsource-variable/inter": "inter"}
 COMMON_LICENCES = Path("/usr/share/common-licenses")
@@ -44,6 +46,7 @@ class Component:
     version: str
     source: str
     licence: Path
+    package_url: str
 
 
 def output(*command: str | Path) -> str:
@@ -84,16 +87,21 @@ def owning_packages(libraries: list[Path]) -> list[str]:
 
 def debian_components(packages: list[str]) -> set[Component]:
     rows = output("dpkg-query", "--show", "--showformat",
-                  "${Package}\t${Version}\tDebian ${source:Package} ${source:Version}\n",
-                  *packages)
-    return {Component(name, version, source, Path("/usr/share/doc", name, "copyright"))
-            for name, version, source in (row.split("\t") for row in rows.splitlines())}
+                  "${Package}\t${Version}\t${source:Package}\t${source:Version}\n", *packages)
+    release = platform.freedesktop_os_release()["VERSION_ID"]
+    # Debian's advisories name the source package.
+    return {Component(name, version, f"Debian {source} {source_version}",
+                      Path("/usr/share/doc", name, "copyright"),
+                      f"pkg:deb/debian/{quote(name)}@{quote(version)}"
+                      f"?distro=debian-{release}&upstream={quote(source)}")
+            for name, version, source, source_version in map(str.split, rows.splitlines())}
 
 
 def conda_component(prefix: Path, name: str, project: str, licence: Path) -> Component:
     record = json.loads(next(prefix.glob(f"conda-meta/{name}-[0-9]*.json")).read_text())
     return Component(name, record["version"], f"{project}, conda-forge build {record['build']}",
-                     licence)
+                     licence, f"pkg:conda/{name}@{record['version']}?build={record['build']}"
+                     "&channel=conda-forge")
 
 
 def conda_libraries(runtime: Path | None, openssl: Path | None,
@@ -126,7 +134,8 @@ def conda_libraries(runtime: Path | None, openssl: Path | None,
 def console_components() -> set[Component]:
     here = Path(__file__).parent
     versions = json.loads((here.parent / "console/package.json").read_text())["dependencies"]
-    return {Component(name, versions[package], f"npm package {package}", here / "licences" / name)
+    return {Component(name, versions[package], f"npm package {package}", here / "licences" / name,
+                      f"pkg:npm/{quote(package)}@{versions[package]}")
             for package, name in CONSOLE_PACKAGES.items()}
 
 
@@ -151,6 +160,17 @@ def write_licences(directory: Path, components: set[Component]) -> None:
     table = "".join(f"{component.name:<28} {component.version:<32} {component.source}\n"
                     for component in sorted(components))
     (directory / "README").write_text(NOTICE + table)
+
+
+def write_sbom(file: Path, version: str, components: set[Component]) -> None:
+    program = {"type": "application", "name": "predastore", "version": version,
+               "licenses": [{"license": {"id": "Apache-2.0"}}]}
+    libraries = [{"type": "library", "name": each.name, "version": each.version,
+                  "description": each.source, "purl": each.package_url}
+                 for each in sorted(components)]
+    sbom = {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
+            "metadata": {"component": program}, "components": libraries}
+    file.write_text(json.dumps(sbom, indent=1) + "\n")
 
 
 def add_system_files(root: Path, program: Path, glibc: list[Path]) -> None:
@@ -189,6 +209,7 @@ def add_tools(root: Path, system: Path, packages: list[str]) -> list[str]:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tree", type=Path, help="the directory that contains bin/predastore")
+    parser.add_argument("--version", required=True, help="the version of the program")
     parser.add_argument("--triplet", required=True, help="for example x86_64-linux-gnu")
     parser.add_argument("--rpath", required=True, help="the path of lib/predastore at run time")
     kind = parser.add_mutually_exclusive_group()
@@ -232,7 +253,9 @@ def main() -> None:
         if options.tools:
             packages += add_tools(options.root, system, options.tools)
     components |= debian_components(packages) | console_components()
-    write_licences(options.tree / "share/doc/predastore/licences", components)
+    licences = options.tree / "share/doc/predastore/licences"
+    write_licences(licences, components)
+    write_sbom(licences / "sbom.cdx.json", options.version, components)
     print(*version, sep=".")
 
 

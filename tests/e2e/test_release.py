@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Runs scripts/release on the built program, and uses the archive, the .rpm and the image."""
+import json
 import os
 import pathlib
 import re
@@ -66,7 +67,19 @@ class Release(unittest.TestCase):
         self.assertCountEqual(
             [line.split(":")[0] for line in checked.splitlines()],
             [self.artefact(each).name for each in
-             ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz")])
+             ("*-linux-*", "*-image-*", "*-minio-*", "*.deb", "*.rpm", "*.tgz",
+              "*.packages.cdx.json", "*.image.cdx.json", "*.minio.cdx.json")])
+
+    def test_each_sbom_lists_the_contents_of_its_artefact(self):
+        def names(kind):
+            components = json.loads(self.artefact(f"*.{kind}.cdx.json").read_text())["components"]
+            for each in components:
+                self.assertRegex(each["purl"], r"^pkg:(deb|conda|npm)/[^@ ]+@\d")
+            return {each["name"] for each in components} & {"librocksdb-dev", "libc6", "bash"}
+
+        self.assertEqual(names("packages"), {"librocksdb-dev"})
+        self.assertEqual(names("image"), {"librocksdb-dev", "libc6"})
+        self.assertEqual(names("minio"), {"librocksdb-dev", "libc6", "bash"})
 
     def test_the_archive_needs_only_glibc_2_34(self):
         root = self.base / "chroot"

@@ -9,7 +9,7 @@ confirmScaleDown: 0
 forceUpgradeRevision: 0
 
 image:
-  # No public image exists. Push your build to a registry, or load it into the nodes under this name.
+  # For your own build, name its registry, or load it into the nodes under this name.
   repository: localhost/predastore
   tag: ""  # default: the chart version
   pullPolicy: IfNotPresent
