@@ -1,0 +1,42 @@
+"""MkDocs hooks that let the same Markdown serve the repository and the site."""
+import os
+import pathlib
+import re
+from typing import Any
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+DOCS = ROOT / "docs"
+INTERNALS = "internals/README.md"
+RELATIVE_LINK = re.compile(r"\[([^\]]+)\]\(([^):#]+)(#[^)]*)?\)")
+
+
+def menu_of(index: str) -> list[object]:
+    """Headings become sections. Rows and items that start with a link become pages."""
+    menu: list[object] = [{"Overview": index}]
+    for section in re.split(r"(?m)^## ", (DOCS / index).read_text())[1:]:
+        links = re.findall(r"(?m)^[|-] \[([^\]]+)\]\(([^)]+\.md)\)", section)
+        pages = [{title: os.path.normpath(pathlib.Path(index).parent / path)}
+                 for title, path in links]
+        if pages:
+            menu.append({section.splitlines()[0]: pages})
+    return menu
+
+
+def on_config(config: dict[str, object]) -> None:
+    config["nav"] = [*menu_of("README.md"), {"Internals": menu_of(INTERNALS)}]
+
+
+def on_page_markdown(markdown: str, **context: Any) -> str:
+    """Redirects the links to files that are not part of the site."""
+    directory = pathlib.Path(context["page"].file.abs_src_path).parent
+    sources = os.environ.get("PREDASTORE_SOURCE_URL")
+
+    def redirect(link: re.Match[str]) -> str:
+        target = (directory / link[2]).resolve()
+        if target.is_relative_to(DOCS) or not target.exists():
+            return link[0]
+        if not sources:
+            return link[1]
+        return f"[{link[1]}]({sources}/{target.relative_to(ROOT)}{link[3] or ''})"
+
+    return RELATIVE_LINK.sub(redirect, markdown)
