@@ -15,8 +15,8 @@
 
 namespace predastore::audit {
 
-// One JSON line for each request to this node: docs/guides/audit.md. The hooks may be called on any
-// thread; all else is used on one.
+// One JSON line for each request to this node: docs/reference/iam.md. The hooks may be called on
+// any thread; all else is used on one.
 class AuditLog {
  public:
   explicit AuditLog(const Clock& clock) : clock_(clock) {}

@@ -56,7 +56,7 @@ struct ClusterRoute {
   Task<Result<void>> (*authorize_decryption)(const ClusterCall&) = nullptr;
 };
 
-// docs/reference/minio_admin.md lists the same routes.
+// docs/reference/minio.md lists the same routes.
 std::span<const IdentityRoute> user_routes();
 std::span<const IdentityRoute> group_routes();
 std::span<const IdentityRoute> policy_routes();

@@ -44,7 +44,7 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
   std::string reverted =
       "a metadata restore or recovery may have reverted default encryption, versioning, Object "
       "Lock retentions and holds, access policies, and key revocations and rotations. Check them "
-      "as \"Check protections after a restore or recovery\" in the runbooks describes; `predastore "
+      "as \"Check protections after a restore or recovery\" in the manual describes; `predastore "
       "cluster set --sweep on` ends this warning";
   if (made_ms == 0) return {std::move(reverted)};
   const std::string made = utc_text(WallTime{std::chrono::milliseconds{made_ms}});

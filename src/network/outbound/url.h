@@ -22,7 +22,7 @@ Result<Url> parse_url(std::string_view text);
 // The same, but only slashes may follow.
 Result<Url> parse_endpoint(std::string_view text);
 
-// Whether a value of no_proxy lists the URL's host. See docs/reference/outbound.md.
+// Whether a value of no_proxy lists the URL's host. See docs/reference/events.md.
 bool matches_no_proxy(std::string_view list, const Url& url);
 
 // False for link-local and other addresses where cloud providers serve the credentials of a

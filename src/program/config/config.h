@@ -123,7 +123,7 @@ struct MinioStartup {
   std::shared_ptr<const admin::api::Manifest> webhooks{};  // only targets; null: none
 };
 
-// Settings from the environment of `predastore server`: docs/reference/environment.md.
+// Settings from the environment of `predastore server`: docs/reference/configuration.md.
 struct StartupOptions {
   std::optional<RootKey> root_key{};
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply

@@ -7,7 +7,7 @@
 
 #include "base/json/codec.h"
 
-// The response to `GET /BUCKET?changes`. See docs/reference/change_feed.md.
+// The response to `GET /BUCKET?changes`. See docs/reference/events.md.
 namespace predastore::events {
 
 inline constexpr std::uint32_t kListedChangesMax = 1000;

@@ -11,7 +11,7 @@
 #include "meta/feed.h"
 #include "s3wire/error_table.h"
 
-// A bucket's NotificationConfiguration. See docs/reference/notifications.md.
+// A bucket's NotificationConfiguration. See docs/reference/events.md.
 namespace predastore::events {
 
 inline constexpr std::size_t kRulesXmlMaxBytes = std::size_t{256} << 10;

@@ -7,7 +7,7 @@
 #include "admin/api/targets.h"
 
 // Translates MinIO's notification settings, from variables or from `mc admin config set`.
-// Errors quote no value. See docs/reference/minio_targets.md.
+// Errors quote no value. See docs/reference/minio.md.
 namespace predastore::admin {
 
 // By MinIO's keys, in lower case. An empty credential removes the stored one.

@@ -7,7 +7,7 @@
 #include "admin/api/access.h"
 #include "cli/server/variables.h"
 
-// The TOML file of `predastore apply`: docs/reference/apply.md.
+// The TOML file of `predastore apply`: docs/reference/iam.md.
 namespace predastore::cli {
 
 struct ManifestSources {

@@ -157,7 +157,7 @@ int run_restore(const RestoreArguments& parsed) {
     return fail(
         kExitUsage,
         "a restore resets the cluster's metadata to this backup, and objects written since then "
-        "become inaccessible. Read docs/guides/runbooks.md, then repeat the command with --yes");
+        "become inaccessible. Read docs/guides/metadata.md, then repeat the command with --yes");
   }
   const auto restored = run_until_done(
       host.loop, restore_here(host.environment(), *check.config, parsed.file, last_history));

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-// The `mc` of the -minio image: docs/reference/mc.md.
+// The `mc` of the -minio image: docs/reference/minio.md.
 namespace predastore::cli::mc {
 
 class Session;

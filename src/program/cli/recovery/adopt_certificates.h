@@ -6,7 +6,7 @@
 
 #include "cli/recovery/adoption.h"
 
-// Decides which certificates an adopted node gets: docs/reference/certificates.md.
+// Decides which certificates an adopted node gets: docs/guides/secrets.md.
 namespace predastore::cli {
 
 struct AdoptedIdentity {

@@ -4,7 +4,7 @@
 
 #include "cli/server/server_settings.h"
 
-// The settings of MinIO that are not aliases of Predastore's: docs/reference/environment.md.
+// The settings of MinIO that are not aliases of Predastore's: docs/reference/configuration.md.
 namespace predastore::cli {
 
 // Only the -minio image sets it.

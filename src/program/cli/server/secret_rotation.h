@@ -4,7 +4,7 @@
 
 #include "cli/server/server_settings.h"
 
-// Replacement of the cluster secret: docs/reference/certificates.md.
+// Replacement of the cluster secret: docs/guides/secrets.md.
 namespace predastore::cli {
 
 // The CA of the cluster secret, followed by those of the next and the previous secret.

@@ -30,8 +30,8 @@ struct ServerFlags {
   std::string minio_directory{};  // MinIO's --config-dir
 };
 
-// Flags and environment variables, combined and validated: docs/reference/environment.md. An empty
-// member leaves the node's configuration unchanged.
+// Flags and environment variables, combined and validated: docs/reference/configuration.md. An
+// empty member leaves the node's configuration unchanged.
 struct ServerSettings {
   std::vector<std::string> directories;  // empty with --config
   std::string host;                      // advertised, as in a URL; also bound without `listen`

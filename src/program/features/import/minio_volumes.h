@@ -7,7 +7,7 @@
 #include "config/config.h"
 #include "meta/settings_service.h"
 
-// A node on MinIO's volumes: docs/guides/minio_volumes.md.
+// A node on MinIO's volumes: docs/guides/migrating_from_minio.md.
 namespace predastore::features {
 
 // Entries of each volume.

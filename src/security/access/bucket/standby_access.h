@@ -5,7 +5,7 @@
 #include "access/bucket/decide.h"
 
 // The exceptions that a standby adds to the access decision: its key at the source, the source's
-// identities at the standby, and withheld reads. See docs/reference/standby_access.md.
+// identities at the standby, and withheld reads. See docs/reference/second_site.md.
 namespace predastore::access {
 
 // Whether an Allow statement has policy::kStandbyAction without a wildcard.

@@ -26,7 +26,7 @@ struct Account {
 struct AccessOptions {
   bool are_new_buckets_open = false;  // ACLs enabled and no public access block
   bool has_minio_clients = false;
-  bool has_minio_profile = false;  // docs/reference/minio_profile.md
+  bool has_minio_profile = false;  // docs/reference/minio.md
 
   // The profile includes the older option.
   bool serves_minio_clients() const { return has_minio_clients || has_minio_profile; }

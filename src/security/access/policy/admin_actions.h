@@ -9,7 +9,7 @@ namespace predastore::access::policy {
 inline constexpr std::string_view kAdminService = "predastore:";
 // Not a route: a notification rule requires it on arn:aws:sqs:REGION:ACCOUNT:TARGET.
 inline constexpr const char* kUseTargetAction = "predastore:UseTarget";
-// Not a route: it reads all buckets and identities. See docs/reference/standby_access.md.
+// Not a route: it reads all buckets and identities. See docs/reference/second_site.md.
 inline constexpr const char* kStandbyAction = "predastore:ReadForStandby";
 
 std::span<const std::string_view> admin_actions_on_buckets();

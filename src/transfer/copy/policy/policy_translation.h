@@ -8,7 +8,7 @@
 
 // Translates MinIO's policies, whose syntax is AWS's but whose meaning is not. The result never
 // grants more than the source did: an Allow that cannot be translated is dropped, and a Deny that
-// cannot be translated is widened until it can. docs/reference/minio_policies.md has the rules.
+// cannot be translated is widened until it can. docs/reference/minio.md has the rules.
 namespace predastore::copy {
 
 struct PolicyChange {
