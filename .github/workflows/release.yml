@@ -8,6 +8,8 @@ on:
 permissions:
   contents: read
 
+concurrency: release-${{ github.ref }}
+
 env:
   PREDASTORE_MAINTAINER: ${{ vars.PREDASTORE_MAINTAINER }}
   PREDASTORE_IMAGE: ghcr.io/${{ github.repository }}
@@ -60,13 +62,16 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [test, build]
+    needs: [test, build, site]
     runs-on: ubuntu-24.04
     permissions:
       attestations: write
       contents: write
       id-token: write
       packages: write
+    env:
+      GH_REPO: ${{ github.repository }}
+      GH_TOKEN: ${{ github.token }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -75,6 +80,7 @@ jobs:
         with:
           pattern: dist-*
           path: build
+      - run: scripts/publish unreleased
       - run: scripts/publish collect build/dist build/dist-amd64 build/dist-arm64
       - uses: docker/login-action@v3
         with:
@@ -91,12 +97,9 @@ jobs:
         with:
           subject-checksums: build/digests
       - run: scripts/publish github build/dist
-        env:
-          GH_REPO: ${{ github.repository }}
-          GH_TOKEN: ${{ github.token }}
 
   site:
-    needs: publish
+    needs: check
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
@@ -108,9 +111,10 @@ jobs:
       - uses: actions/upload-pages-artifact@v4
         with:
           path: build/site
+          retention-days: 30 # as long as a failed job can be repeated
 
   deploy-site:
-    needs: site
+    needs: publish
     runs-on: ubuntu-24.04
     permissions:
       id-token: write

@@ -36,14 +36,21 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache/restore@v4
         with:
           path: /var/cache/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
       - run: .ci/run
+      # actions/cache would discard the compiled files if a test fails.
+      - if: ${{ !cancelled() }}
+        uses: actions/cache/save@v4
+        with:
+          path: /var/cache/ccache
+          key: ccache-${{ github.sha }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: test-logs
-          path: build/jobs/**/*.log
+          path: build/jobs/**/*log
+          overwrite: true

@@ -105,6 +105,16 @@ class Publish(unittest.TestCase):
             self.publish("check", f"v{self.version}", PREDASTORE_MAINTAINER="")
         self.assertNotRegex(self.publish("notes"), r"\.md[)#]|\n## ")
 
+    def test_a_released_version_is_not_replaced(self):
+        def check(reply):
+            (self.base / "gh").write_text(f"#!/bin/sh\n{reply}\n")
+            (self.base / "gh").chmod(0o755)
+            self.publish("unreleased", PATH=f"{self.base}:{os.environ['PATH']}")
+
+        check("echo v0.0.1")
+        self.assertRaisesRegex(AssertionError, "already released", check, f"echo v{self.version}")
+        self.assertRaisesRegex(AssertionError, "HTTP 502", check, "echo HTTP 502 >&2; exit 1")
+
     def test_a_damaged_file_is_not_published(self):
         damaged = self.base / "damaged"
         damaged.mkdir()
