@@ -195,12 +195,16 @@ struct BucketRecord {
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;
 };
 
+// Who chose the weight of a slot, from feature::kBalancing on. The numbers are stored.
+enum class WeightSource : std::uint8_t { unspecified = 0, pinned = 1, fitted = 2 };
+
 struct RingSlot {
   SlotId slot;
   NodeId node;
   std::uint32_t weight = 100;  // per cent of the vnodes
   std::string zone;
   std::uint32_t drives = 1;  // so many shards of one chunk the node can hold apart from each other
+  WeightSource weight_source = WeightSource::unspecified;
   friend bool operator==(const RingSlot&, const RingSlot&) = default;
 };
 // One ring epoch as the state machine keeps it.

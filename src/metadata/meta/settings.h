@@ -48,6 +48,10 @@ inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seco
 inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};
 inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by an operator
+// 1: weights are fitted to capacity. 0: an operator disabled that. Absent: the cluster was created
+// before feature::kBalancing, and its operator has not decided.
+inline constexpr Setting<int> kBalancing{"ring/balancing"};
+inline constexpr Setting<std::int64_t> kLastRefitMs{"ring/last_refit/"};  // by pool
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 inline constexpr Setting<std::int64_t> kRestoredFromMs{"restore/from"};
 inline constexpr Setting<int> kIsRestoredFromDrives{"restore/drives"};

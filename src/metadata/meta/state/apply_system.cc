@@ -97,6 +97,8 @@ Result<void> apply_initialise(Transaction& txn, pb::Initialise& command) {
   if (txn.has_reached(feature::kBucketUsage)) txn.system.set_is_use_counted(true);
   if (txn.has_reached(feature::kEncryption))
     view.put(kTopology, keys::setting(settings::kCreatesFirstKey.name), "1");
+  if (txn.has_reached(feature::kBalancing))
+    view.put(kTopology, keys::setting(settings::kBalancing.name), "1");
   begin_access_control(txn, command.account_id());
   return {};
 }

@@ -417,6 +417,7 @@ pb::Ring to_message(const RingRecord& record) {
     added->set_weight(slot.weight);
     added->set_zone(slot.zone);
     if (slot.drives > 1) added->set_drives(slot.drives);
+    added->set_weight_source(static_cast<std::uint32_t>(slot.weight_source));
   }
   return message;
 }
@@ -427,7 +428,8 @@ Result<RingRecord> from_message(const pb::Ring& message) {
   record.vnodes_per_slot = message.vnodes_per_slot();
   for (const pb::RingSlot& slot : message.slots()) {
     record.slots.push_back({SlotId{slot.slot()}, NodeId{slot.node()}, slot.weight(), slot.zone(),
-                            std::max(slot.drives(), 1U)});
+                            std::max(slot.drives(), 1U),
+                            static_cast<WeightSource>(slot.weight_source())});
   }
   return record;
 }
