@@ -16,12 +16,6 @@ std::uint64_t first8(std::string_view text) {
   return Decoder{as_bytes(hash)}.be<std::uint64_t>();
 }
 
-std::uint32_t vnode_count(const RingRecord& record, const RingSlot& slot) {
-  if (slot.weight == 0) return 0;
-  const std::uint64_t scaled = std::uint64_t{record.vnodes_per_slot} * slot.weight / 100;
-  return static_cast<std::uint32_t>(std::max<std::uint64_t>(scaled, 1));
-}
-
 Result<void> check(const RingRecord& record) {
   const bool is_by_drive = record.algorithm_version == kByDriveVersion;
   if (record.algorithm_version != kAlgorithmVersion && !is_by_drive)
@@ -56,6 +50,12 @@ std::uint64_t token(SlotId slot, std::uint32_t vnode) {
   return first8(std::to_string(slot.value()) + ":" + std::to_string(vnode));
 }
 
+std::uint32_t vnode_count(const RingRecord& record, std::uint32_t weight) {
+  if (weight == 0) return 0;
+  const std::uint64_t scaled = std::uint64_t{record.vnodes_per_slot} * weight / 100;
+  return static_cast<std::uint32_t>(std::max<std::uint64_t>(scaled, 1));
+}
+
 Result<Ring> Ring::make(const RingRecord& record) {
   PREDA_CHECK(check(record));
   Ring ring;
@@ -64,7 +64,7 @@ Result<Ring> Ring::make(const RingRecord& record) {
   std::map<NodeId, std::uint32_t> node_indexes;
   std::map<std::string, std::uint32_t> zone_indexes;
   for (const RingSlot& slot : record.slots) {
-    const std::uint32_t vnodes = vnode_count(record, slot);
+    const std::uint32_t vnodes = vnode_count(record, slot.weight);
     if (vnodes == 0) continue;
     const auto [node, is_new] =
         node_indexes.emplace(slot.node, static_cast<std::uint32_t>(ring.nodes_.size()));

@@ -26,6 +26,7 @@ std::uint64_t placement_hash(std::string_view bucket, std::string_view key, Chun
 // Where on the ring the n-th vnode of a slot is: first8(SHA-256("slotId:vnode")), both counted from
 // 0 in decimal ASCII.
 std::uint64_t token(SlotId slot, std::uint32_t vnode);
+std::uint32_t vnode_count(const RingRecord& record, std::uint32_t weight);
 
 // One ring epoch, made for lookups; immutable. Pure: the same record gives the same answers for
 // ever, which docs/internals/formats/ring.md and the golden vectors hold it to.
