@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "ring/fit.h"
 #include "telemetry/log.h"
 #include "telemetry/node_names.h"
 
@@ -22,9 +23,18 @@ std::map<NodeId, double> weights_of(const RingRecord& ring) {
   return weights;
 }
 
+// In a small ring, a node with a shard of nearly every chunk has a weight far above its share.
+std::map<NodeId, double> data_shares_of(const RingRecord& ring, const std::set<RsConfig>& schemes) {
+  constexpr std::size_t kSmallRingSlots = 24;
+  const bool is_fitted =
+      std::ranges::count(ring.slots, WeightSource::fitted, &RingSlot::weight_source) > 0;
+  if (!is_fitted || schemes.empty() || ring.slots.size() > kSmallRingSlots) return weights_of(ring);
+  return ring::node_shares(ring, std::ranges::max(schemes, {}, &RsConfig::width));
+}
+
 // The node cannot report its usage, so that is estimated from the others and the weights.
 bool has_room_for(const OutageFacts& facts, NodeId node) {
-  auto weights = weights_of(facts.topology.ring);
+  auto weights = data_shares_of(facts.topology.ring, facts.topology.schemes);
   double live_bytes = 0;
   double room_bytes = 0;
   double weight_sum = 0;

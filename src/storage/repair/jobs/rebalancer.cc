@@ -17,6 +17,8 @@ constexpr std::uint32_t kRingEpochsKeptMax = 32;
 constexpr std::uint64_t kRateStepBytes = 1U << 20;
 constexpr Duration kSlotPollInterval = 500ms;
 constexpr Duration kJournalWaitPerPass = 15s;
+// The old copy of a moved shard is garbage, which is collected after 2 to 3 minutes.
+constexpr Duration kFreedSpaceDelay = 5min;
 constexpr std::size_t kNamedDamageMax = 100;
 
 std::uint64_t shard_bytes_of(const ChunkLayout& layout) {
@@ -171,6 +173,7 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
       note_full_nodes(layout, *pass);
       std::optional<Plan> planned = plan(std::move(layout), *pass);
       if (!planned) continue;
+      if (full_destination(*planned)) planned->uses.clear();  // it will not use the budget
       PREDA_CO_CHECK(co_await wait_for_turn(pass, &*planned));
       pass->busy.insert(planned->nodes.begin(), planned->nodes.end());
       tasks->spawn(run_move(pass, *std::move(planned)));
@@ -277,9 +280,17 @@ Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
   move_ended_.notify_all();
   JobProgress& progress = pass->control->progress();
   if (moved) progress.items_done += plan.moves.size();
+  for (const ShardMove& move : plan.moves) {
+    if (moved && !move.is_missing) relieved_at_[move.from] = env_.clock.now();
+  }
   if (plan.is_optional) co_return;
   if (moved) {
     ++pass->changed;
+    co_return;
+  }
+  if (moved.error().code == ErrorCode::NoSpace && expects_room(plan)) {
+    ++pass->waiting;
+    progress.detail = jobs::waiting_text("full nodes are freeing the space of moved shards");
     co_return;
   }
   // A worker that is stopping has not moved the chunk. A full node needs the operator.
@@ -306,7 +317,7 @@ Task<Result<void>> Rebalancer::try_move(Pass* pass, const Plan* plan) {
         !pass->up.contains(move.to))
       co_return chunk::node_obstacle(move.to, make_error(ErrorCode::Unavailable));
   }
-  PREDA_CO_CHECK(take_room(layout, plan->moves));
+  PREDA_CO_CHECK(take_room(*plan));
   if (plan->worker) {
     MoveOrder order{layout.object_id, layout.chunk_index, layout.generation, plan->ring_epoch,
                     plan->wanted};
@@ -324,12 +335,28 @@ Task<Result<void>> Rebalancer::try_move(Pass* pass, const Plan* plan) {
   co_return moved;
 }
 
-Result<void> Rebalancer::take_room(const ChunkLayout& layout, const std::vector<ShardMove>& moves) {
-  for (const ShardMove& move : moves) {
-    if (move.is_missing || chunks_.health().take_room_for_moves(move.to, shard_bytes_of(layout)))
-      continue;
-    return make_error(ErrorCode::NoSpace, "node " + telemetry::node_name(move.to) +
+std::optional<NodeId> Rebalancer::full_destination(const Plan& plan) const {
+  for (const ShardMove& move : plan.moves) {
+    if (!move.is_missing &&
+        !chunks_.health().has_room_for_moves(move.to, shard_bytes_of(plan.layout)))
+      return move.to;
+  }
+  return std::nullopt;
+}
+
+bool Rebalancer::expects_room(const Plan& plan) const {
+  const auto relieved = relieved_at_.find(full_destination(plan).value_or(NodeId{}));
+  return relieved != relieved_at_.end() && env_.clock.now() < relieved->second + kFreedSpaceDelay;
+}
+
+// All or nothing: a chunk that cannot move must not use up the room of its other destinations.
+Result<void> Rebalancer::take_room(const Plan& plan) {
+  if (const auto full = full_destination(plan))
+    return make_error(ErrorCode::NoSpace, "node " + telemetry::node_name(*full) +
                                               " is too full: lower its weight, or add capacity");
+  for (const ShardMove& move : plan.moves) {
+    if (!move.is_missing)
+      (void)chunks_.health().take_room_for_moves(move.to, shard_bytes_of(plan.layout));
   }
   return {};
 }

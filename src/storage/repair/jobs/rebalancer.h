@@ -36,6 +36,7 @@ struct RebalanceOptions {
 // meta::RingSettlement. Below that level the leader moves all bytes and rewrites every layout.
 //
 // Shards do not move to a node that is down and rebuilt elsewhere. Its return starts a rebalance.
+// Moves to a full node wait for a later pass, so shards leave that node first.
 class Rebalancer {
  public:
   // All outlive this. `on_damage`: into the repair queue. `load` may be empty.
@@ -84,7 +85,9 @@ class Rebalancer {
   Task<Result<void>> wait_for_turn(Pass* pass, const Plan* plan);
   Task<void> run_move(Pass* pass, Plan plan);
   Task<Result<void>> try_move(Pass* pass, const Plan* plan);
-  Result<void> take_room(const ChunkLayout& layout, const std::vector<ShardMove>& moves);
+  std::optional<NodeId> full_destination(const Plan& plan) const;
+  bool expects_room(const Plan& plan) const;
+  Result<void> take_room(const Plan& plan);
   Instant call_deadline() const { return env_.clock.now() + options_.call_timeout; }
 
   Environment env_;
@@ -96,6 +99,7 @@ class Rebalancer {
   ObjectNames names_;
   DriveBudget budget_;
   Signal move_ended_;
+  std::map<NodeId, Instant> relieved_at_;  // when a shard last left each node
 };
 
 }  // namespace predastore::repair

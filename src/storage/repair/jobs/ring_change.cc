@@ -73,7 +73,10 @@ void RingPreview::add(const ChunkLayout& layout) {
   ++counts_.chunks_moving;
   counts_.shards_moving += moves.size();
   counts_.bytes_moving += moves.size() * shard_bytes;
-  for (const ShardMove& move : moves) counts_.bytes_into[move.to] += shard_bytes;
+  for (const ShardMove& move : moves) {
+    counts_.bytes_into[move.to] += shard_bytes;
+    if (!move.is_missing) counts_.bytes_out_of[move.from] += shard_bytes;
+  }
 }
 
 }  // namespace predastore::repair

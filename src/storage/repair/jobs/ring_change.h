@@ -36,6 +36,7 @@ class RingPreview {
     std::map<NodeId, std::uint64_t> shards_before;
     std::map<NodeId, std::uint64_t> shards_after;
     std::map<NodeId, std::uint64_t> bytes_into;  // of what moves there
+    std::map<NodeId, std::uint64_t> bytes_out_of;
   };
   const Counts& counts() const { return counts_; }
 

@@ -117,6 +117,8 @@ Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, Ring
   moves.shards = all(counts.shards_moving, scale);
   moves.bytes = all(counts.bytes_moving, stored);
   for (const auto& [node, bytes] : counts.bytes_into) moves.bytes_into[node] = all(bytes, stored);
+  for (const auto& [node, bytes] : counts.bytes_out_of)
+    moves.bytes_out_of[node] = all(bytes, stored);
   co_return moves;
 }
 

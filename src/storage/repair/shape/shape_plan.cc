@@ -8,7 +8,7 @@
 #include "chunk/chunk_service.h"
 #include "model/limits.h"
 #include "repair/jobs/ring_change.h"
-#include "ring/ring.h"
+#include "ring/fit.h"
 
 namespace predastore::repair {
 namespace {
@@ -284,9 +284,14 @@ Result<ShapePlan> plan_shape(const ShapeFacts& facts, const ShapeWish& wish) {
 
 void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* plan) {
   if (!plan->change.ring) return;
-  for (const auto& [id, bytes] : moves.bytes_into) {
+  const std::set<NodeId> before = nodes_of(facts.topology.ring);
+  const std::set<NodeId> after = nodes_of(*plan->change.ring);
+  const bool only_grows = after != before && std::ranges::includes(after, before);
+  for (const auto& [id, incoming] : moves.bytes_into) {
+    const std::uint64_t outgoing = moves.bytes_out_of.contains(id) ? moves.bytes_out_of.at(id) : 0;
+    const std::uint64_t bytes = incoming - std::min(incoming, outgoing);
     const ShapeNode* node = find(facts, id);
-    if (node != nullptr && !node->is_up && bytes > 0)
+    if (node != nullptr && !node->is_up && incoming > 0)
       plan->notes.push_back(fmt::format(
           "node {} is down and would receive data; the job cannot finish until it is up",
           node->name));
@@ -295,6 +300,11 @@ void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* pl
                                   node->name, static_cast<double>(bytes) / kMiB,
                                   static_cast<double>(node->room_bytes) / kMiB);
     const auto slot = std::ranges::find(plan->change.ring->slots, id, &RingSlot::node);
+    // No weight would be better, and the job never fills the space that is kept for clients.
+    if (facts.is_balancing && only_grows && after.contains(id) && !ring::is_pinned(*slot)) {
+      plan->notes.push_back(why + "; the job moves what fits, and needs more capacity to finish");
+      continue;
+    }
     const bool is_new = !names(facts.topology.ring, id);
     if (is_new && slot != plan->change.ring->slots.end()) {
       const auto weight = static_cast<std::uint64_t>(0.9 * static_cast<double>(slot->weight) *

@@ -29,6 +29,7 @@ struct ShapeFacts {
   std::vector<ShapeNode> nodes;             // those that have not departed
   std::map<RsConfig, std::string> schemes;  // of the buckets, each with the name of one
   std::vector<RingRecord> old_rings;        // that are kept, the youngest first
+  bool is_balancing = false;
 };
 
 enum class ShapeVerb : std::uint8_t { drain, activate, replace, remove, apply };
@@ -69,10 +70,11 @@ struct ShapeMoves {
   std::uint64_t shards = 0;
   std::uint64_t bytes = 0;
   std::map<NodeId, std::uint64_t> bytes_into;
+  std::map<NodeId, std::uint64_t> bytes_out_of;
   bool is_estimate = false;
 };
 
-// Objects to moves that would leave a node less room than clients need.
+// Objects to moves that would leave a node less room than clients need. Counts net bytes.
 void weigh_moves(const ShapeFacts& facts, const ShapeMoves& moves, ShapePlan* plan);
 
 // Chunks that a node which is gone leaves with fewer shards than they need, on nodes that answer.
