@@ -274,6 +274,8 @@ void add_cluster_set(Command& cluster) {
   set.on_off("--minio-profile", request.minio_profile,
              "Follow MinIO's rules for regions, CORS, ACL headers and new buckets. Includes "
              "--minio-clients");
+  set.on_off("--balancing", request.balancing,
+             "Fit node weights to capacity automatically, and move data accordingly");
   set.parsed("--rebuild-after", request.rebuild_after_seconds, parse_rebuild_seconds,
              "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
              "been down for this long, such as 30m or 2h, or never (default: 1h)");

@@ -115,6 +115,7 @@ void Node::start_tasks() {
     parts.tasks.add_nested(parts.care->sweeper());
     parts.tasks.add_nested(parts.care->reconciler());
     parts.growing->start(parts.tasks);
+    parts.tasks.start(*parts.refit, !is_read_only());
   }
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);

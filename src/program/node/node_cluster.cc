@@ -204,9 +204,9 @@ void Node::open_control_plane() {
                                         .account_id = config().s3_account_id};
   parts.upgrades = std::make_unique<cluster::Upgrades>(env_, upgrade, meta(), parts.peers);
 
-  const cluster::AutomaticGrowth::Options growth{config().rs, config().is_rs_automatic,
-                                                 config().near_full_percent / 100.0,
-                                                 !config().startup.peer_hosts.empty()};
+  const cluster::AutomaticGrowth::Options growth{
+      config().rs, config().is_rs_automatic, config().near_full_percent / 100.0,
+      !config().startup.peer_hosts.empty(), config().full_percent / 100.0};
   parts.automatic_growth =
       std::make_unique<cluster::AutomaticGrowth>(env_, growth, meta(), parts.peers);
 }
@@ -262,6 +262,7 @@ void Node::open_view() {
                                         .tasks = tasks(),
                                         .copies = copies()};
   parts_->view = std::make_unique<cluster::ClusterView>(env_, std::move(sources));
+  parts_->refit = std::make_unique<cluster::AutomaticRefit>(env_, view());
   parts_->survey = std::make_unique<cluster::HealthSurvey>(env_, view(), parts_->client);
   const NodeId self = config().node_id;
   parts_->locator = std::make_unique<cluster::ShardLocator>(self, *parts_->drives, parts_->client);

@@ -10,6 +10,7 @@
 #include "chunk/chunk_service.h"
 #include "cluster/addresses/address_exchange.h"
 #include "cluster/growth/automatic_growth.h"
+#include "cluster/growth/automatic_refit.h"
 #include "cluster/growth/growing.h"
 #include "cluster/health/clocks.h"
 #include "cluster/health/cluster_view.h"
@@ -128,6 +129,7 @@ struct Node::Parts {
   std::unique_ptr<cluster::MembersFileWriter> members_writer;
   std::unique_ptr<cluster::Membership> membership;
   std::unique_ptr<cluster::ClusterView> view;
+  std::unique_ptr<cluster::AutomaticRefit> refit;
   std::unique_ptr<cluster::HealthSurvey> survey;
   std::unique_ptr<cluster::ShardLocator> locator;
   std::unique_ptr<activity::Collector> collector;

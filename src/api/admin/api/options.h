@@ -95,12 +95,13 @@ struct Cluster {
   // One of: protect, allow, reject. What a write does if only K nodes can store it.
   std::string degraded_writes{};
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
+  bool balancing = false;      // Whether node weights are fitted to capacity automatically.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
                        rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
-                       degraded_writes, minio_profile))
+                       degraded_writes, minio_profile, balancing))
 
 // At least one field must be present.
 struct SetCluster {
@@ -125,11 +126,12 @@ struct SetCluster {
   std::optional<bool> minio_profile{};           // From feature level 14.
   // Turns the sweep on although the journal has changes that the metadata lacks.
   std::optional<bool> accept_loss{};
+  std::optional<bool> balancing{};  // Turning it on may move data. From feature level 22.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
                        minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption, degraded_writes, minio_profile, accept_loss))
+                       encryption, degraded_writes, minio_profile, accept_loss, balancing))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

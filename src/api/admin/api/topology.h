@@ -75,8 +75,9 @@ struct Slot {
   std::string name{};
   std::uint32_t weight = 0;
   std::string zone{};
+  std::optional<bool> pinned{};  // True if an operator set the weight. Balancing keeps it.
 };
-BOOST_DESCRIBE_STRUCT(Slot, (), (slot, node, name, weight, zone))
+BOOST_DESCRIBE_STRUCT(Slot, (), (slot, node, name, weight, zone, pinned))
 
 struct Ring {
   std::uint32_t epoch = 0;
@@ -126,12 +127,13 @@ BOOST_DESCRIBE_STRUCT(RingState, (), (current, epochs, staged, preview))
 
 struct AssignNode {
   std::string node{};                     // Required. A name or an id.
-  std::optional<std::uint64_t> weight{};  // From 1 to 1000. Unchanged if absent.
+  std::optional<std::uint64_t> weight{};  // From 1 to 1000; pins the weight. Unchanged if absent.
   std::optional<std::string> zone{};      // Unchanged if absent.
   bool remove = false;
-  bool dry_run = false;  // Return the result without staging it.
+  bool dry_run = false;               // Return the result without staging it.
+  std::optional<bool> auto_weight{};  // Unpin the weight. Requires balancing.
 };
-BOOST_DESCRIBE_STRUCT(AssignNode, (), (node, weight, zone, remove, dry_run))
+BOOST_DESCRIBE_STRUCT(AssignNode, (), (node, weight, zone, remove, dry_run, auto_weight))
 
 struct Consent {
   bool dry_run = false;    // Return the plan and change nothing.

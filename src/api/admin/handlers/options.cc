@@ -264,6 +264,9 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   body.encryption = encrypts == 1;
   PREDA_CO_TRY(const auto policy, co_await kDegradedWrites.get(call.meta, call.deadline()));
   body.degraded_writes = policy.value_or(std::string{name_of(DegradedWrites::protect)});
+  PREDA_CO_TRY(const auto balancing,
+               co_await meta::settings::kBalancing.get(call.meta, call.deadline()));
+  body.balancing = balancing == 1;
   co_return body;
 }
 
@@ -309,6 +312,15 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
     PREDA_CO_CHECK(co_await meta::settings::kDriveSpeed.put(call.meta, *speed, call.deadline()));
   }
   co_return Result<void>{};
+}
+
+Task<Result<void>> set_balancing(const Call& call, std::optional<bool> is_on) {
+  if (!is_on.has_value()) co_return Result<void>{};
+  if (*is_on) {
+    PREDA_CO_CHECK(co_await require_level(call, feature::kBalancing, "balancing"));
+  }
+  const int value = *is_on ? 1 : 0;
+  co_return co_await meta::settings::kBalancing.put(call.meta, value, call.deadline());
 }
 
 // `quic` is stored too, so that a node's initial value cannot replace it.
@@ -374,6 +386,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
   }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
+  PREDA_CO_CHECK(co_await set_balancing(call, request.balancing));
   if (const auto& policy = request.degraded_writes) {
     PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
   }

@@ -8,8 +8,10 @@
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/topology/enrollment.h"
+#include "cluster/topology/ring_fitter.h"
 #include "cluster/topology/staged_ring.h"
 #include "cluster/topology/topology_changes.h"
+#include "ring/fit.h"
 
 namespace predastore::admin {
 namespace {
@@ -112,6 +114,7 @@ api::Ring ring_body(const RingRecord& ring, const std::vector<NodeRecord>& nodes
     const auto node = std::ranges::find(nodes, slot.node, &NodeRecord::node);
     body.slots.push_back({slot.slot.value(), id_of(slot.node),
                           node == nodes.end() ? "" : node->name, slot.weight, slot.zone});
+    if (ring::is_pinned(slot)) body.slots.back().pinned = true;
   }
   return body;
 }
@@ -141,10 +144,12 @@ Task<Result<api::RingState>> show_ring(const Call& call) {
 }
 
 Task<Result<api::RingState>> assign_node(const Call& call, api::AssignNode request) {
-  const cluster::RingAssignment assignment{request.node, request.weight, request.zone,
-                                           request.remove, request.dry_run};
+  const cluster::RingAssignment assignment{request.node,    request.weight,
+                                           request.zone,    request.remove,
+                                           request.dry_run, request.auto_weight.value_or(false)};
+  const cluster::RingFitter fitter{call.env, call.view};
   PREDA_CO_TRY(auto view,
-               co_await cluster::stage_assignment(call.env.clock, call.meta, assignment));
+               co_await cluster::stage_assignment(call.env.clock, call.meta, fitter, assignment));
   co_return co_await ring_state(call, std::move(view));
 }
 

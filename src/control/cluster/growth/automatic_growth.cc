@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/members/large_cluster.h"
+#include "cluster/topology/ring_fitter.h"
 #include "meta/administration.h"
 #include "model/node_digest.h"
 #include "model/rs_scheme.h"
@@ -46,6 +47,7 @@ AutomaticGrowth::AutomaticGrowth(Environment env, Options options, meta::MetaSer
       env_(env),
       is_automatic_(options.is_rs_automatic),
       near_full_share_(options.near_full_share),
+      full_share_(options.full_share),
       nodes_max_(options.takes_all_nodes ? SIZE_MAX : kAutomaticNodes),
       meta_(meta),
       peers_(peers),
@@ -140,6 +142,11 @@ Task<Result<void>> AutomaticGrowth::take_in(meta::Topology topology, Instant dea
     PREDA_CO_TRY(ring, repair::with_node(std::move(ring), node, kUsualWeight, {}));
   }
   if (ring.slots.size() == topology.ring.slots.size()) co_return Result<void>{};
+  // In a smaller ring the scheme is about to change. AutomaticRefit follows the migration.
+  if (holder_count(topology.ring) >= kAutomaticNodes) {
+    const RingFitter fitter{env_, {rs(), near_full_share_, full_share_}, meta_, peers_};
+    PREDA_CO_TRY(ring, co_await fitter.fit(ring));
+  }
   PREDA_CO_CHECK(co_await meta_.new_ring(topology.ring.epoch, ring, deadline));
   telemetry::log_info("added new nodes to the ring", {{"nodes", holder_count(ring)}});
   co_return Result<void>{};

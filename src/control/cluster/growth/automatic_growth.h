@@ -34,6 +34,7 @@ class AutomaticGrowth final : public PeriodicTask {
     bool is_rs_automatic = false;
     double near_full_share = 0;
     bool takes_all_nodes = false;  // a peer list declares the ring, so there are no spare nodes
+    double full_share = 0.95;
   };
   // All outlive this.
   AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
@@ -61,6 +62,7 @@ class AutomaticGrowth final : public PeriodicTask {
   Environment env_;
   const bool is_automatic_;
   const double near_full_share_;
+  const double full_share_;
   const std::size_t nodes_max_;  // that enter the ring automatically
   meta::MetaService& meta_;
   Peers& peers_;

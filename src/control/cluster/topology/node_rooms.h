@@ -10,8 +10,8 @@ namespace predastore::cluster {
 // The free space on the working drives of the nodes that are up, including reclaimable bytes.
 ring::Rooms free_rooms(const ClusterReport& report);
 
-// The space that the drives would have if they were empty. Omits a node that is down or waits for a
-// failed drive, because its size is unknown.
+// The space that the drives would have if they were empty. Omits a node that is down or has a
+// failed drive: its size is unknown until the drive is replaced or removed.
 ring::Rooms empty_rooms(const ClusterReport& report);
 
 }  // namespace predastore::cluster

@@ -8,7 +8,9 @@
 #include "base/reason.h"
 #include "base/text.h"
 #include "cluster/topology/enrollment.h"
+#include "cluster/topology/ring_fitter.h"
 #include "digest/hash.h"
+#include "ring/fit.h"
 
 namespace predastore::cluster {
 
@@ -18,8 +20,9 @@ struct StoredSlot {
   std::string name{};
   std::uint32_t weight = 0;
   std::string zone{};
+  std::optional<bool> pinned{};  // false: fitted; absent: WeightSource::unspecified
 };
-BOOST_DESCRIBE_STRUCT(StoredSlot, (), (slot, node, name, weight, zone))
+BOOST_DESCRIBE_STRUCT(StoredSlot, (), (slot, node, name, weight, zone, pinned))
 
 struct StoredRing {
   std::uint32_t epoch = 0;
@@ -43,6 +46,8 @@ std::string stored_form(const StagedRing& staged, const std::vector<NodeRecord>&
     const auto node = std::ranges::find(nodes, slot.node, &NodeRecord::node);
     slots.push_back({slot.slot.value(), meta::settings::id_of(slot.node),
                      node == nodes.end() ? "" : node->name, slot.weight, slot.zone});
+    if (slot.weight_source != WeightSource::unspecified)
+      slots.back().pinned = slot.weight_source == WeightSource::pinned;
   }
   return encode_json(StoredRing{ring.epoch.value(), ring.algorithm_version, ring.vnodes_per_slot,
                                 std::move(slots), staged.version});
@@ -54,6 +59,27 @@ Result<RingRecord> with_assignment(RingRecord ring, NodeId node, const RingAssig
   const RingSlot before = slot == ring.slots.end() ? RingSlot{} : *slot;
   const auto weight = static_cast<std::uint32_t>(assignment.weight.value_or(before.weight));
   return repair::with_node(std::move(ring), node, weight, assignment.zone.value_or(before.zone));
+}
+
+void record_pin(RingRecord& ring, NodeId node, const RingAssignment& assignment) {
+  for (RingSlot& slot : ring.slots) {
+    if (slot.node != node || slot.weight == 0) continue;
+    if (assignment.weight) slot.weight_source = WeightSource::pinned;
+    if (!assignment.unpins || !ring::is_pinned(slot)) continue;
+    slot.weight = RingSlot{}.weight;
+    slot.weight_source = WeightSource::unspecified;
+  }
+}
+
+// The data is placed by `current`, so a fit moves the least if it starts from those weights.
+void undo_staged_fit(RingRecord& ring, const RingRecord& current) {
+  for (RingSlot& slot : ring.slots) {
+    if (slot.weight == 0 || ring::is_pinned(slot)) continue;
+    const auto was = std::ranges::find(current.slots, slot.node, &RingSlot::node);
+    const bool is_new = was == current.slots.end() || ring::is_pinned(*was);
+    slot.weight = is_new ? RingSlot{}.weight : was->weight;
+    slot.weight_source = is_new ? WeightSource::unspecified : was->weight_source;
+  }
 }
 
 }  // namespace
@@ -70,6 +96,9 @@ std::optional<StagedRing> StagedRing::decode(std::string_view stored_text) {
     const auto node = parse_node_id(slot.node);
     if (!node || node->value() == 0) return std::nullopt;
     staged.ring.slots.push_back({SlotId{slot.slot}, *node, slot.weight, slot.zone});
+    if (slot.pinned.has_value())
+      staged.ring.slots.back().weight_source =
+          *slot.pinned ? WeightSource::pinned : WeightSource::fitted;
   }
   return staged;
 }
@@ -77,9 +106,11 @@ std::optional<StagedRing> StagedRing::decode(std::string_view stored_text) {
 std::string ring_checksum(const RingRecord& ring, RingEpoch from) {
   std::string text =
       fmt::format("{} {} {}", from.value(), ring.algorithm_version, ring.vnodes_per_slot);
-  for (const RingSlot& slot : ring.slots)
+  for (const RingSlot& slot : ring.slots) {
     text +=
         fmt::format("\n{} {} {} {}", slot.slot.value(), slot.node.value(), slot.weight, slot.zone);
+    if (slot.weight_source == WeightSource::pinned) text += "\npinned";
+  }
   return to_hex(as_bytes(digest::sha256(text)).first(6));
 }
 
@@ -92,8 +123,15 @@ Task<Result<RingView>> fetch_ring(Clock& clock, meta::MetaService& meta) {
 }
 
 Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
-                                        RingAssignment assignment) {
+                                        const RingFitter& fitter, RingAssignment assignment) {
   using meta::settings::kStagedRingVersion;
+  if (assignment.unpins && assignment.weight)
+    co_return make_error(ErrorCode::InvalidArgument, "specify either --weight or --auto-weight");
+  PREDA_CO_TRY(const bool is_balancing, co_await fitter.is_enabled());
+  if (assignment.unpins && !is_balancing)
+    co_return make_error(
+        ErrorCode::Conflict,
+        "cannot fit the weight: balancing is off. Run `predastore cluster set --balancing on`");
   const auto deadline = [&clock] { return clock.now() + kRingTimeout; };
   RingView view;
   PREDA_CO_TRY(view.topology, co_await meta.topology(deadline()));
@@ -105,6 +143,10 @@ Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
   const RingRecord& base = before && before->ring.epoch == current.epoch ? before->ring : current;
   StagedRing& staged = view.staged.emplace();
   PREDA_CO_TRY(staged.ring, with_assignment(base, node.node, assignment));
+  PREDA_CO_TRY(const bool has_pins, co_await meta.has_reached(feature::kBalancing, deadline()));
+  if (has_pins) record_pin(staged.ring, node.node, assignment);
+  if (is_balancing) undo_staged_fit(staged.ring, current);
+  PREDA_CO_TRY(staged.ring, co_await fitter.fit(staged.ring));
   staged.version = next(current.epoch).value();
   if (assignment.is_dry_run) co_return view;
 

@@ -11,6 +11,8 @@
 
 namespace predastore::cluster {
 
+class RingFitter;
+
 // A change of the ring that an operator reviews before applying it.
 struct StagedRing {
   RingRecord ring{};          // its epoch is that of the ring that it replaces
@@ -33,14 +35,16 @@ Task<Result<RingView>> fetch_ring(Clock& clock, meta::MetaService& meta);
 
 struct RingAssignment {
   std::string node;                     // a name or an id
-  std::optional<std::uint64_t> weight;  // unchanged if absent
+  std::optional<std::uint64_t> weight;  // pins the node; unchanged if absent
   std::optional<std::string> zone;      // unchanged if absent
   bool is_removed = false;
   bool is_dry_run = false;
+  bool unpins = false;
 };
-// Adds the assignment to the staged ring. Conflict if another one is staged concurrently.
+// Adds the assignment to the staged ring, and fits its weights. Conflict if another one is staged
+// concurrently.
 Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
-                                        RingAssignment assignment);
+                                        const RingFitter& fitter, RingAssignment assignment);
 
 // Counts the shards that `record` would move.
 Task<Result<repair::RingPreview::Counts>> preview_ring(Clock& clock, meta::MetaService& meta,

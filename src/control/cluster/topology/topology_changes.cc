@@ -7,6 +7,7 @@
 #include "cluster/health/drive_checks.h"
 #include "cluster/members/leader_wait.h"
 #include "cluster/topology/enrollment.h"
+#include "cluster/topology/ring_fitter.h"
 #include "cluster/topology/staged_ring.h"
 #include "jobs/job_runner.h"
 #include "model/node_digest.h"
@@ -133,6 +134,12 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
 Task<Result<TopologyOutcome>> TopologyChanges::change(TopologyRequest order) {
   PREDA_CO_TRY(Look now, co_await look(order.wish));
   PREDA_CO_TRY(repair::ShapePlan plan, repair::plan_shape(now.facts, order.wish));
+  const RingFitter fitter{env_, view_};
+  PREDA_CO_TRY(now.facts.is_balancing, co_await fitter.is_enabled());
+  // A staged ring is fitted already, and is applied as the operator has reviewed it.
+  if (plan.change.ring && order.wish.verb != ShapeVerb::apply) {
+    PREDA_CO_TRY(plan.change.ring, co_await fitter.fit(*plan.change.ring));
+  }
   repair::ShapeMoves moves;
   PREDA_CO_CHECK(co_await weigh(&order, &now, &plan, &moves));
   const std::string refusal = refusal_of(order, plan);

@@ -166,7 +166,7 @@ void print_slots(const api::Ring& ring) {
   Table table;
   for (const api::Slot& slot : ring.slots)
     table.add("", fmt::format("slot {}", slot.slot), slot.name,
-              fmt::format("weight {}", slot.weight),
+              fmt::format("weight {}{}", slot.weight, slot.pinned == true ? " (pinned)" : ""),
               "zone " + (slot.zone.empty() ? "-" : slot.zone));
   table.print();
 }
@@ -226,7 +226,8 @@ void add_ring(Command& root) {
   assign.option("NODE", change.node, "Node name or id").required();
   assign.option_as<std::optional<std::uint32_t>>(
       "--weight", change.weight,
-      "Set the node's relative share of data (default: unchanged; 100 for a new node)");
+      "Pin the node's relative weight, from 1 to 1000 (default: fitted to its capacity)");
+  assign.flag("--auto-weight", change.auto_weight, "Unpin the weight, and fit it to the capacity");
   // An empty value removes the zone.
   assign.option_as<std::string>(
       "--zone", change.zone,
@@ -248,7 +249,7 @@ void add_ring(Command& root) {
   ring.footer(
       "EXAMPLES\n"
       "    predastore ring show\n"
-      "    predastore ring assign n4 --weight 200 --zone east\n"
+      "    predastore ring assign n4 --zone east\n"
       "    predastore ring apply --sum 5f0c21d9a4be\n"
       "    predastore ring revert\n"
       "    predastore ring rebalance\n\n"

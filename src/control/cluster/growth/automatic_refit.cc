@@ -1,0 +1,94 @@
+#include "cluster/growth/automatic_refit.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "cluster/topology/node_rooms.h"
+#include "cluster/topology/ring_fitter.h"
+#include "cluster/topology/staged_ring.h"
+#include "telemetry/log.h"
+
+namespace predastore::cluster {
+namespace {
+
+using meta::settings::kLastRefitMs;
+
+bool are_holders_healthy(const RingRecord& ring, const ClusterReport& report,
+                         const ring::Rooms& sizes) {
+  return std::ranges::all_of(ring.slots, [&](const RingSlot& slot) {
+    const auto node = std::ranges::find(report.nodes, slot.node, &NodeReport::id);
+    return slot.weight == 0 || (sizes.contains(slot.node) && node->is_drive_good);
+  });
+}
+
+bool has_nearly_full_node(const ClusterReport& report) {
+  return std::ranges::any_of(free_rooms(report), [](const auto& node) {
+    return std::ranges::max(node.second, {}, &ring::DriveRoom::ample_bytes).ample_bytes == 0;
+  });
+}
+
+}  // namespace
+
+Task<Result<void>> AutomaticRefit::run_once() {
+  const RingFitter fitter{env_, view_};
+  PREDA_CO_TRY(const bool is_on, co_await fitter.is_enabled());
+  if (!is_on) co_return Result<void>{};
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
+  if (topology.ring.slots.size() < 2) co_return Result<void>{};
+  const ClusterReport drives = co_await fitter.fetch_drives(topology);
+  PREDA_CO_CHECK(co_await refit(topology, topology.ring, drives));
+  co_return Result<void>{};
+}
+
+Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRecord ring,
+                                         ClusterReport drives) {
+  const std::string pool = "default";
+  RefitTimer& timer = timer_;
+  const ring::Rooms sizes = empty_rooms(drives);
+  const bool is_urgent = has_nearly_full_node(drives);
+  if (!timer.is_due(ring.epoch, sizes, is_urgent, env_.clock.now())) co_return false;
+  if (is_stopping() || !are_holders_healthy(ring, drives, sizes)) co_return false;
+  const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
+  PREDA_CO_TRY(const auto last_ms, co_await kLastRefitMs.get(meta_, deadline(), pool));
+  if (!is_urgent && last_ms && std::abs(now_ms - *last_ms) < 24h / 1ms) co_return false;
+  PREDA_CO_TRY(const bool may_move, co_await may_move_data(is_urgent));
+  if (!may_move) co_return false;
+
+  const RingFitter fitter{env_, view_};
+  PREDA_CO_TRY(const auto schemes, co_await fitter.fetch_main_schemes());
+  auto work = std::bind_front(refitted, ring, sizes, schemes);
+  const RingRecord fitted = co_await run_blocking(env_.blocking, std::move(work));
+  if (fitted == ring) {
+    timer.note_fit(env_.clock.now());
+    co_return false;
+  }
+  // An operator may have acted during the fit.
+  PREDA_CO_TRY(const bool may_still_move, co_await may_move_data(is_urgent));
+  PREDA_CO_TRY(const bool is_still_on, co_await fitter.is_enabled());
+  if (!may_still_move || !is_still_on) co_return false;
+  meta::ShapeChange change;
+  change.from = topology.ring.epoch;
+  change.departed_count = static_cast<std::uint32_t>(
+      std::ranges::count(topology.nodes, true, &NodeRecord::is_departed));
+  change.ring = fitted;
+  PREDA_CO_TRY(const JobRecord job, co_await meta_.change_shape(std::move(change), deadline()));
+  telemetry::log_info("fitted the ring weights to the node sizes", {{"job", job.id.value()}});
+  PREDA_CO_CHECK(co_await kLastRefitMs.put(meta_, now_ms, deadline(), pool));
+  co_return true;
+}
+
+// A new ring would discard a staged one, and resume a paused rebalance. Pending repairs do not
+// delay an urgent refit, because they may be waiting for space.
+Task<Result<bool>> AutomaticRefit::may_move_data(bool is_urgent) {
+  PREDA_CO_TRY(const RingView current, co_await fetch_ring(env_.clock, meta_));
+  PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline()));
+  PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline()));
+  const bool is_moving = std::ranges::any_of(jobs, [is_urgent](const JobRecord& job) {
+    return is_active(job.state) &&
+           (job.kind == JobKind::rebalance || (job.kind == JobKind::rs_migrate && !is_urgent));
+  });
+  co_return !current.staged && !is_moving && !state.is_heal_paused &&
+      state.unsettled_nodes.empty() && (is_urgent || state.repair_pending == 0);
+}
+
+}  // namespace predastore::cluster

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <vector>
+
+#include "cluster/health/peers.h"
+#include "cluster/health/verdict.h"
+#include "env/environment.h"
+#include "meta/meta_service.h"
+
+namespace predastore::cluster {
+
+class ClusterView;
+
+// Gathers the inputs of ring::fit_weights() from the cluster, and runs it off the event loop.
+class RingFitter {
+ public:
+  struct Options {
+    RsConfig rs;  // of new buckets
+    double near_full_share = 0;
+    double full_share = 0;
+  };
+  // All outlive this.
+  RingFitter(Environment env, Options options, meta::MetaService& meta, Peers& peers)
+      : env_(std::move(env)), options_(options), meta_(meta), peers_(peers) {}
+  RingFitter(Environment env, const ClusterView& view);
+
+  Task<Result<bool>> is_enabled() const;
+  // Fits a successor of the current ring. Returns it unchanged while balancing is off.
+  Task<Result<RingRecord>> fit(RingRecord ring) const;
+
+  // Pings the members. The report has only those that respond, and only their drives.
+  Task<ClusterReport> fetch_drives(const meta::Topology& topology) const;
+  // The scheme with the most data, followed by those with at least half as much.
+  Task<Result<std::vector<RsConfig>>> fetch_main_schemes() const;
+
+ private:
+  Instant deadline() const { return env_.clock.now() + 10s; }
+
+  Environment env_;
+  Options options_;
+  meta::MetaService& meta_;
+  Peers& peers_;
+};
+
+}  // namespace predastore::cluster
