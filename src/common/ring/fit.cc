@@ -68,11 +68,17 @@ class Fit {
 
   RingRecord run(const RingRecord& before) {
     if (free_.empty()) return ring_;
-    const Slots newcomers = estimate_newcomers(before);
+    Slots newcomers = estimate_newcomers(before);
     if (are_equal() && (has_held_ || outcome_of(weights_).fill >= kGoodFill))
       return record_with(weights_);
     drop_tiny_slots();
-    targets_ = shares_.targets(sizes_, shares_.under(weights_));
+    const BySlot shares = shares_.under(weights_);
+    targets_ = shares_.targets(sizes_, shares);
+    // A replacement of about the same size gets exactly the shards of its predecessor.
+    std::erase_if(newcomers, [&](std::size_t i) {
+      return ring_.slots[i].weight_source == WeightSource::fitted &&
+             std::abs(shares[i] - targets_[i]) <= (kEqualSizeRatio - 1) * targets_[i];
+    });
     if (!newcomers.empty()) weights_ = converge(weights_, newcomers);
     if (before != record_with(weights_)) improve(before);
     // Ends where a second fit starts, which therefore changes nothing.
