@@ -1,6 +1,7 @@
 #include <benchmark/benchmark.h>
 
 #include "ring/ring.h"
+#include "ring/testing/sized_ring.h"
 
 namespace predastore::ring {
 namespace {
@@ -19,6 +20,30 @@ void place(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations());
 }
 BENCHMARK(place)->Arg(3)->Arg(6)->Arg(32)->Arg(256);
+
+using testing::repeated;
+using testing::SizedRing;
+
+// The first fit of `ring`, or the fit after nodes are added to the fitted ring. Reports the
+// writable share of the possible bytes, and the moved bytes per necessary byte.
+void fit(benchmark::State& state, const SizedRing& ring, const std::vector<double>& added = {}) {
+  const SizedRing before = added.empty() ? ring : ring.fitted();
+  const SizedRing changed = before.with(added);
+  SizedRing fitted;
+  for (auto _ : state) fitted = changed.fitted_after(before);
+  state.counters["fill_unfitted"] = changed.fill();
+  state.counters["fill"] = fitted.fill();
+  state.counters["moved"] = fitted.moves_since(before);
+}
+const SizedRing kHundred = SizedRing{{3, 2}}.with(repeated({4, 8, 12, 16, 20}, 100));
+BENCHMARK_CAPTURE(fit, 111_plus_44, SizedRing{}.with({1, 1, 1}), {4, 4});
+BENCHMARK_CAPTURE(fit, 11144, SizedRing{}.with({1, 1, 1, 4, 4}));
+BENCHMARK_CAPTURE(fit, 2211, SizedRing{}.with({2, 2, 1, 1}));
+BENCHMARK_CAPTURE(fit, three_zones,
+                  SizedRing{{4, 2}}.with({1, 1, 4, 2, 2, 2, 1, 2, 3}, "aaabbbccc"));
+BENCHMARK_CAPTURE(fit, four_zones, SizedRing{}.with({4, 4, 2, 2, 1, 1, 1, 1}, "aabbccdd"));
+BENCHMARK_CAPTURE(fit, hundred, kHundred);
+BENCHMARK_CAPTURE(fit, hundred_plus_one, kHundred, {24});
 
 }  // namespace
 }  // namespace predastore::ring

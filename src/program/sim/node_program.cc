@@ -61,6 +61,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   const node::NodeEntry& self = config.nodes[std::min(machine, machine_count)];
   config.node_id = self.id;
   config.node_name = self.name;
+  config.drive_capacity_bytes = tunables.drive_capacity_bytes;
   config.data_dir = kDataDirectory;
   config.drive_count = tunables.drive_count;
   if (!tunables.leaving_drives.empty()) {

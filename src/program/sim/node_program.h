@@ -41,7 +41,8 @@ struct Tunables {
   std::set<std::size_t> leaving_drives;    // of this machine, at this start
   Duration upgrade_wait = 24h;
   Duration checkpoint_interval = 24h;
-  std::byte site{};  // distinguishes the ids of two clusters
+  std::byte site{};                        // distinguishes the ids of two clusters
+  std::uint64_t drive_capacity_bytes = 0;  // 0: that of the disk
 
   static Tunables draw(SimRandom& random);
   std::string to_string() const;

@@ -170,6 +170,25 @@ TEST_F(RebalanceTest, nothing_moves_to_a_node_without_room_for_it) {
   expect_placed(12);
 }
 
+TEST_F(RebalanceTest, moves_to_a_full_node_wait_for_the_space_that_other_moves_free) {
+  put_all(30);
+  apply(with(4));
+  ASSERT_TRUE(rebalance());
+  RingRecord swapped = topology().ring;
+  std::swap(swapped.slots[0].node, swapped.slots[3].node);
+  apply(swapped);
+  chunks_.health().set_room_for_moves(NodeId{4}, 0);
+  jobs::JobControl control = claimed();
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(rebalancer_.run(&control));
+  for (int i = 0; i < 120; ++i) cluster_.advance(1s);
+  EXPECT_GT(control.progress().items_done, 0U);
+  EXPECT_TRUE(jobs::is_waiting(control.progress())) << control.progress().detail;
+  chunks_.health().set_room_for_moves(NodeId{4}, 100 * kSize);
+  ASSERT_TRUE(run(tasks.join()));
+  expect_placed(30);
+}
+
 TEST_F(RebalanceTest, a_node_is_emptied_by_drain) {
   put_all(20);
   apply(with(4));

@@ -204,6 +204,25 @@ TEST_F(ShapePlanTest, moves_that_leave_no_room_need_force) {
   EXPECT_NE(drain.objections.front().why.find("n2"), std::string::npos);
 }
 
+TEST_F(ShapePlanTest, a_full_cluster_grows_without_force_unless_a_pinned_weight_is_too_high) {
+  start(4, {2, 1});
+  add_node(5);
+  facts_.is_balancing = true;
+  ShapeWish wish;
+  wish.ring = facts_.topology.ring;
+  wish.ring.slots.push_back({SlotId{4}, NodeId{5}, 100, ""});
+  ShapeMoves moves;
+  moves.bytes_into = {{NodeId{1}, 150 * kMiB}, {NodeId{5}, 105 * kMiB}};
+  moves.bytes_out_of = {{NodeId{1}, 60 * kMiB}};
+  for (const bool is_pinned : {false, true}) {
+    if (is_pinned) wish.ring.slots.back().weight_source = WeightSource::pinned;
+    ShapePlan grown = plan_shape(facts_, wish).value();
+    weigh_moves(facts_, moves, &grown);
+    EXPECT_EQ(grown.objections.size(), is_pinned ? 1U : 0U);
+    EXPECT_EQ(grown.notes.size(), is_pinned ? 0U : 1U);
+  }
+}
+
 TEST_F(ShapePlanTest, a_destination_that_is_down_is_named) {
   start(5, {2, 1});
   kill(5);

@@ -1,0 +1,35 @@
+#include "cluster/growth/refit_plan.h"
+
+#include <gtest/gtest.h>
+
+#include "ring/testing/sized_ring.h"
+
+namespace predastore::cluster {
+namespace {
+
+using ring::testing::SizedRing;
+
+TEST(RefitTimer, waits_until_changed_sizes_have_settled) {
+  RefitTimer timer;
+  const auto is_due = [&timer](double size, Duration time, bool is_urgent) {
+    return timer.is_due(RingEpoch{1}, SizedRing{}.with({size}).sizes, is_urgent, Instant{time});
+  };
+  EXPECT_TRUE(is_due(4, 0min, false));
+  timer.note_fit(Instant{});
+  EXPECT_FALSE(is_due(4.01, 1min, true));
+  EXPECT_FALSE(is_due(2, 2min, true));
+  EXPECT_TRUE(is_due(2, 12min, false));
+  timer.note_fit(Instant{12min});
+  EXPECT_FALSE(is_due(8, 13min, false));
+  EXPECT_TRUE(is_due(8, 13min, true));
+}
+
+TEST(Refit, two_main_schemes_do_not_take_turns) {
+  const SizedRing ring = SizedRing{}.with({1, 1, 1, 3, 3}).fitted();
+  const RsConfig mirror{1, 1};
+  EXPECT_FALSE(refitted(ring.record, ring.sizes, {mirror}) == ring.record);
+  EXPECT_TRUE(refitted(ring.record, ring.sizes, {mirror, ring.rs}) == ring.record);
+}
+
+}  // namespace
+}  // namespace predastore::cluster
