@@ -23,7 +23,7 @@ constexpr double kFillGain = 1.02;
 constexpr double kClearGain = 1.05;
 constexpr double kLargeGain = 1.25;  // justifies more than kMovesMax
 constexpr double kMovesMax = 1.5;
-constexpr double kMovesAim = 1.4;
+constexpr double kMovesAim = 1.45;
 constexpr std::array kLooseTolerances{0.04, 0.08, 0.12};
 constexpr double kLooseEvenShare = 0.88;
 // Weights are integers, so lower ones are too coarse.
