@@ -24,64 +24,54 @@ std::optional<std::string> skip_element(XmlReader& reader) {
 }
 
 // Calls `child(name, text)` for each child of the element that has just been opened; a child's own
-// children are read over. False when the document is damaged or `child` returns false.
+// children are read over. Stops at the first error.
 template <class Child>
-bool for_each_child(XmlReader& reader, Child child) {
+S3Result<void> for_each_child(XmlReader& reader, Child child) {
   while (true) {
     const Event event = reader.next();
-    if (event == Event::end) return true;
-    if (event != Event::start) return false;
+    if (event == Event::end) return {};
+    if (event != Event::start) return reader.error();
     const std::string name = reader.name();
     const std::optional<std::string> text = skip_element(reader);
-    if (!text || !child(name, *text)) return false;
+    if (!text) return reader.error();
+    PREDA_CHECK(child(name, *text));
   }
 }
 
-bool starts_with_root(XmlReader& reader, std::string_view name) {
-  return reader.next() == Event::start && reader.name() == name;
-}
-
-bool read_delete_entry(XmlReader& reader, DeleteEntry& entry) {
-  return for_each_child(reader, [&](const std::string& name, const std::string& text) {
+S3Result<void> read_delete_entry(XmlReader& reader, DeleteEntry& entry) {
+  const auto read = [&](const std::string& name, const std::string& text) -> S3Result<void> {
     if (name == "Key") entry.key = text;
     if (name == "VersionId") entry.version_id = text;
     if (name == "ETag") entry.etag = text;
     // Conditions of directory buckets: they may not be left out of account.
-    return name != "LastModifiedTime" && name != "Size";
-  });
+    if (name == "LastModifiedTime" || name == "Size")
+      return reader.error("must not contain " + name);
+    return {};
+  };
+  return for_each_child(reader, read);
 }
 
 S3Result<CompleteEntry> read_complete_entry(XmlReader& reader) {
   CompleteEntry entry;
   bool has_number = false;
   bool has_etag = false;
-  S3Result<void> problem;
-  const bool is_good =
-      for_each_child(reader, [&](const std::string& name, const std::string& text) {
-        if (name == "PartNumber") {
-          const std::optional<std::uint64_t> number = parse_decimal(strip(text));
-          if (!number) return false;
-          if (*number < 1 || *number > kPartsMax) {
-            problem = S3Error{S3Code::InvalidPart};
-            return false;
-          }
-          entry.part_number = PartNumber{static_cast<std::uint16_t>(*number)};
-          has_number = true;
-        } else if (name == "ETag") {
-          entry.etag = std::string(unquoted_etag(strip(text)));
-          has_etag = true;
-        } else if (const auto algorithm = algorithm_of_element(name)) {
-          S3Result<ClaimedChecksum> claimed = parse_claimed(*algorithm, strip(text));
-          if (!claimed) {
-            problem = claimed.error();
-            return false;
-          }
-          entry.checksum = *std::move(claimed);
-        }
-        return true;
-      });
-  if (!problem) return std::move(problem).error();
-  if (!is_good || !has_number || !has_etag) return S3Code::MalformedXML;
+  const auto read = [&](const std::string& name, const std::string& text) -> S3Result<void> {
+    if (name == "PartNumber") {
+      const std::optional<std::uint64_t> number = parse_decimal(strip(text));
+      if (!number) return malformed_xml("PartNumber must be a whole number");
+      if (*number < 1 || *number > kPartsMax) return S3Code::InvalidPart;
+      entry.part_number = PartNumber{static_cast<std::uint16_t>(*number)};
+      has_number = true;
+    } else if (name == "ETag") {
+      entry.etag = std::string(unquoted_etag(strip(text)));
+      has_etag = true;
+    } else if (const auto algorithm = algorithm_of_element(name)) {
+      PREDA_TRY(entry.checksum, parse_claimed(*algorithm, strip(text)));
+    }
+    return {};
+  };
+  PREDA_CHECK(for_each_child(reader, read));
+  if (!has_number || !has_etag) return malformed_xml("Part must contain PartNumber and ETag");
   return entry;
 }
 
@@ -89,47 +79,52 @@ S3Result<CompleteEntry> read_complete_entry(XmlReader& reader) {
 
 S3Result<DeleteDocument> parse_delete(std::string_view document) {
   XmlReader reader{document};
-  if (!starts_with_root(reader, "Delete")) return S3Code::MalformedXML;
+  PREDA_CHECK(reader.enter("Delete"));
   DeleteDocument found;
   while (true) {
     const Event event = reader.next();
     if (event == Event::end) break;
-    if (event != Event::start) return S3Code::MalformedXML;
+    if (event != Event::start) return reader.error();
     if (reader.name() == "Object") {
       DeleteEntry entry;
-      if (!read_delete_entry(reader, entry) || entry.key.empty()) return S3Code::MalformedXML;
-      if (found.entries.size() == kDeleteKeysMax) return S3Code::MalformedXML;
+      PREDA_CHECK(read_delete_entry(reader, entry));
+      if (entry.key.empty()) return malformed_xml("Object must contain a Key that is not empty");
+      if (found.entries.size() == kDeleteKeysMax)
+        return malformed_xml("Object occurs too often; the limit is 1000");
       found.entries.push_back(std::move(entry));
       continue;
     }
     const bool is_quiet = reader.name() == "Quiet";
     const std::optional<std::string> text = skip_element(reader);
-    if (!text) return S3Code::MalformedXML;
+    if (!text) return reader.error();
     if (is_quiet) found.is_quiet = strip(*text) == "true";
   }
-  if (reader.next() != Event::finished || found.entries.empty()) return S3Code::MalformedXML;
+  if (reader.next() != Event::finished) return reader.error();
+  if (found.entries.empty()) return malformed_xml("Delete must contain Object");
   return found;
 }
 
 S3Result<std::vector<CompleteEntry>> parse_complete(std::string_view document) {
   XmlReader reader{document};
-  if (!starts_with_root(reader, "CompleteMultipartUpload")) return S3Code::MalformedXML;
+  PREDA_CHECK(reader.enter("CompleteMultipartUpload"));
   std::vector<CompleteEntry> parts;
   bool is_ascending = true;
   while (true) {
     const Event event = reader.next();
     if (event == Event::end) break;
-    if (event != Event::start) return S3Code::MalformedXML;
+    if (event != Event::start) return reader.error();
     if (reader.name() != "Part") {
-      if (!skip_element(reader)) return S3Code::MalformedXML;
+      if (!skip_element(reader)) return reader.error();
       continue;
     }
     PREDA_TRY(CompleteEntry entry, read_complete_entry(reader));
-    if (parts.size() == kPartsMax) return S3Code::MalformedXML;
+    if (parts.size() == kPartsMax)
+      return malformed_xml("Part occurs too often; the limit is 10000");
     if (!parts.empty() && entry.part_number <= parts.back().part_number) is_ascending = false;
     parts.push_back(std::move(entry));
   }
-  if (reader.next() != Event::finished || parts.empty()) return S3Code::MalformedXML;
+  if (reader.next() != Event::finished) return reader.error();
+  if (parts.empty()) return malformed_xml("CompleteMultipartUpload must contain Part");
   if (!is_ascending) return S3Code::InvalidPartOrder;
   return parts;
 }
@@ -138,23 +133,23 @@ S3Result<CreateBucketDocument> parse_create_bucket(std::string_view document) {
   CreateBucketDocument found;
   if (strip(document).empty()) return found;
   XmlReader reader{document};
-  if (!starts_with_root(reader, "CreateBucketConfiguration")) return S3Code::MalformedXML;
+  PREDA_CHECK(reader.enter("CreateBucketConfiguration"));
   bool is_directory = false;
   while (true) {
     const Event event = reader.next();
     if (event == Event::end) break;
-    if (event != Event::start) return S3Code::MalformedXML;
+    if (event != Event::start) return reader.error();
     const std::string name = reader.name();
     if (name == "Tags") {
       PREDA_CHECK(read_tags(reader, kBucketTagsMax, found.tags));
       continue;
     }
     const std::optional<std::string> text = skip_element(reader);
-    if (!text) return S3Code::MalformedXML;
+    if (!text) return reader.error();
     if (name == "LocationConstraint") found.location_constraint = std::string(strip(*text));
     if (name == "Location" || name == "Bucket") is_directory = true;
   }
-  if (reader.next() != Event::finished) return S3Code::MalformedXML;
+  if (reader.next() != Event::finished) return reader.error();
   // Leaving that out of account would make another bucket.
   if (is_directory) return S3Code::NotImplemented;
   return found;

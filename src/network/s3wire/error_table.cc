@@ -211,6 +211,10 @@ S3Error invalid_argument(std::string message, std::string_view name, std::string
       .with("ArgumentValue", std::string(value));
 }
 
+S3Error malformed_xml(std::string_view problem) {
+  return {MalformedXML, std::string{info_of(MalformedXML).message}.append(": ").append(problem)};
+}
+
 S3Error missing_object_lock() {
   return S3Error{InvalidRequest, "Bucket is missing Object Lock Configuration"};
 }

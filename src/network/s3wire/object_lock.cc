@@ -57,7 +57,7 @@ S3Result<Element> parse_lock_document(ElementRule rule, std::string_view documen
 S3Result<std::uint32_t> parse_retention_period(std::string_view text, std::uint32_t max) {
   const bool is_negative = text.starts_with('-');
   const std::optional<std::uint64_t> number = parse_decimal(text.substr(is_negative ? 1 : 0));
-  if (!number) return S3Code::MalformedXML;
+  if (!number) return malformed_xml("Days or Years must be an integer");
   if (is_negative || *number == 0 || *number > max) return S3Code::InvalidRetentionPeriod;
   return static_cast<std::uint32_t>(*number);
 }
@@ -124,14 +124,17 @@ void add_retention_headers(http::Headers& headers, const Retention& retention) {
 
 S3Result<DefaultRetention> parse_lock_configuration(std::string_view document) {
   PREDA_TRY(const Element root, parse_lock_document(kLockDocument, document));
-  if (root.text_of("ObjectLockEnabled") != "Enabled") return S3Code::MalformedXML;
+  if (root.text_of("ObjectLockEnabled") != "Enabled")
+    return malformed_xml("ObjectLockEnabled must be Enabled");
   DefaultRetention retention;
   const Element* rule = root.find("Rule");
   if (rule == nullptr) return retention;
   const Element& period = rule->children.front();
   const std::optional<RetentionMode> mode = retention_mode_named(period.text_of("Mode"));
   const bool has_days = period.find("Days") != nullptr;
-  if (!mode || has_days == (period.find("Years") != nullptr)) return S3Code::MalformedXML;
+  if (!mode) return malformed_xml("Mode must be GOVERNANCE or COMPLIANCE");
+  if (has_days == (period.find("Years") != nullptr))
+    return malformed_xml("DefaultRetention must contain either Days or Years");
   retention.mode = *mode;
   if (has_days) {
     PREDA_TRY(retention.days, parse_retention_period(period.text_of("Days"), kRetentionDaysMax));
@@ -146,14 +149,16 @@ S3Result<Retention> parse_retention(std::string_view document) {
   if (root.children.empty()) return Retention{};
   const std::optional<RetentionMode> mode = retention_mode_named(root.text_of("Mode"));
   const std::optional<std::int64_t> until_ms = parse_timestamp_ms(root.text_of("RetainUntilDate"));
-  if (!mode || !until_ms) return S3Code::MalformedXML;
+  if (!mode) return malformed_xml("Mode must be GOVERNANCE or COMPLIANCE");
+  if (!until_ms)
+    return malformed_xml("RetainUntilDate must be a time such as 2030-01-31T00:00:00Z");
   return Retention{*mode, *until_ms};
 }
 
 S3Result<LegalHold> parse_legal_hold(std::string_view document) {
   PREDA_TRY(const Element root, parse_lock_document(kLegalHoldDocument, document));
   const std::optional<LegalHold> hold = legal_hold_named(root.text_of("Status"));
-  if (!hold) return S3Code::MalformedXML;
+  if (!hold) return malformed_xml("Status must be ON or OFF");
   return *hold;
 }
 

@@ -59,18 +59,13 @@ S3Result<void> read_tag(XmlReader& reader, std::size_t tags_max, Tags& tags) {
   while (true) {
     const XmlReader::Event event = reader.next();
     if (event == XmlReader::Event::end) break;
-    if (event != XmlReader::Event::start) return S3Code::MalformedXML;
-    const std::string name = reader.name();
-    if (reader.next() != XmlReader::Event::end) return S3Code::MalformedXML;
-    if (name == "Key" && !key) {
-      key = reader.text();
-    } else if (name == "Value" && !value) {
-      value = reader.text();
-    } else {
-      return S3Code::MalformedXML;
-    }
+    if (event != XmlReader::Event::start) return reader.error();
+    std::optional<std::string>& field = reader.name() == "Key" ? key : value;
+    if (field || (reader.name() != "Key" && reader.name() != "Value")) return reader.error();
+    if (reader.next() != XmlReader::Event::end) return reader.error();
+    field = reader.text();
   }
-  if (!key || !value) return S3Code::MalformedXML;
+  if (!key || !value) return malformed_xml("Tag must contain Key and Value");
   return add_tag(tags, std::move(*key), std::move(*value), tags_max);
 }
 
@@ -79,10 +74,10 @@ S3Result<Tags> parse_tag_list(std::string_view document, std::string_view root,
   XmlReader reader{document};
   using Event = XmlReader::Event;
   Tags tags;
-  if (reader.next() != Event::start || reader.name() != root) return S3Code::MalformedXML;
-  if (reader.next() != Event::start || reader.name() != list) return S3Code::MalformedXML;
+  PREDA_CHECK(reader.enter(root));
+  PREDA_CHECK(reader.enter(list));
   PREDA_CHECK(read_tags(reader, tags_max, tags));
-  if (reader.next() != Event::end || reader.next() != Event::finished) return S3Code::MalformedXML;
+  if (reader.next() != Event::end || reader.next() != Event::finished) return reader.error();
   return tags;
 }
 
@@ -121,7 +116,7 @@ S3Result<void> read_tags(XmlReader& reader, std::size_t tags_max, Tags& tags) {
   while (true) {
     const XmlReader::Event event = reader.next();
     if (event == XmlReader::Event::end) return {};
-    if (event != XmlReader::Event::start || reader.name() != "Tag") return S3Code::MalformedXML;
+    if (event != XmlReader::Event::start || reader.name() != "Tag") return reader.error();
     PREDA_CHECK(read_tag(reader, tags_max, tags));
   }
 }

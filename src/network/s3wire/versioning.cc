@@ -30,7 +30,8 @@ S3Result<Versioning> parse_versioning(std::string_view document) {
     if (element.name == "Status") continue;
     const bool is_mfa = !element.name.starts_with("Exclude");
     if (is_mfa && element.text == "Disabled") continue;
-    if (is_mfa && element.text != "Enabled") return S3Code::MalformedXML;
+    if (is_mfa && element.text != "Enabled")
+      return malformed_xml(element.name + " must be Enabled or Disabled");
     return S3Error{S3Code::NotImplemented, element.name + " is not supported."}.with("Header",
                                                                                      element.name);
   }
@@ -38,7 +39,7 @@ S3Result<Versioning> parse_versioning(std::string_view document) {
   if (status == nullptr) return S3Code::IllegalVersioningConfigurationException;
   if (status->text == "Enabled") return Versioning::enabled;
   if (status->text == "Suspended") return Versioning::suspended;
-  return S3Code::MalformedXML;
+  return malformed_xml("Status must be Enabled or Suspended");
 }
 
 std::string versioning_xml(Versioning versioning) {

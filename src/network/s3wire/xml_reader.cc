@@ -10,6 +10,7 @@ namespace predastore::s3 {
 namespace {
 
 constexpr std::size_t kDepthMax = 16;
+constexpr std::size_t kQuotedNameMaxBytes = 64;
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
@@ -48,6 +49,25 @@ XmlReader::XmlReader(std::string_view document) : rest_(document) {
       rest_.remove_prefix(end + 2);
     }
   }
+}
+
+S3Result<void> XmlReader::enter(std::string_view element) {
+  const Event event = next();
+  if (event == Event::start && name_ == element) return {};
+  const std::string wanted{element};
+  if (event == Event::start) return error("is not allowed here; expected " + wanted);
+  if (event == Event::end) return malformed_xml(name_ + " must contain " + wanted);
+  return malformed_xml("expected a well-formed element " + wanted);
+}
+
+S3Error XmlReader::error(std::string_view problem) const {
+  std::string path;
+  for (const std::string_view element : open_) {
+    if (!path.empty()) path += '/';
+    path += element.size() > kQuotedNameMaxBytes ? "..." : local_name(element);
+  }
+  if (path.empty()) return malformed_xml("the document continues after its root element");
+  return malformed_xml(path.append(" ").append(has_failed_ ? "has a syntax error" : problem));
 }
 
 XmlReader::Event XmlReader::fail() {

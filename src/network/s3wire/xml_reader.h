@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "s3wire/error_table.h"
+
 namespace predastore::s3 {
 
 // Reads one XML document as a stream of events and holds no more of it than one name and one text.
@@ -24,6 +26,11 @@ class XmlReader {
   const std::string& name() const { return name_; }
   const std::string& text() const { return text_; }
   std::size_t depth() const { return open_.size(); }  // of elements that are open
+
+  // Reads the next event, which must be the start of this element.
+  S3Result<void> enter(std::string_view element);
+  // MalformedXML with the path of the open element. A syntax error replaces `problem`.
+  S3Error error(std::string_view problem = "is not allowed here") const;
 
  private:
   Event fail();

@@ -68,7 +68,7 @@ S3Result<std::optional<Unsigned>> number_in(const Element& parent, std::string_v
   if (element == nullptr) return std::optional<Unsigned>{};
   const std::string_view text = trimmed_text(*element);
   const auto parsed = parse_integer<std::make_signed_t<Unsigned>>(text);
-  if (!parsed) return S3Code::MalformedXML;
+  if (!parsed) return malformed_xml(fmt::format("{}/{} must be an integer", parent.name, name));
   const auto number = *parsed;
   if (number < 0)
     return invalid_argument(fmt::format("'{}' in {} must not be negative", name, parent.name), name,
@@ -81,7 +81,7 @@ S3Result<std::int64_t> read_rule_date(const Element& element) {
   if (text.ends_with("+00:00")) text.replace(text.size() - 6, 6, "Z");
   const std::optional<std::int64_t> seconds =
       text.ends_with('Z') ? parse_http_date(text) : std::nullopt;
-  if (!seconds) return S3Code::MalformedXML;
+  if (!seconds) return malformed_xml("Date must be a time such as 2030-01-31T00:00:00Z");
   const std::size_t point = text.find('.');
   const bool has_fraction =
       point != std::string::npos && text.find_first_not_of('0', point + 1) != text.size() - 1;
@@ -122,7 +122,7 @@ S3Result<lifecycle::Filter> read_rule_filter(const Element& rule, MissingFilter 
   if (conjunction != nullptr) conditions = conjunction;
   // Ignoring the text of <Filter>logs/</Filter> would expire the whole bucket.
   if (conditions->has_stray_text || (filter.is_conjunction && conditions->children.empty()))
-    return S3Code::MalformedXML;
+    return malformed_xml(conditions->name + " must contain elements, such as Prefix, and no text");
   PREDA_TRY(filter.size_greater_than,
             number_in<std::uint64_t>(*conditions, "ObjectSizeGreaterThan"));
   PREDA_TRY(filter.size_less_than, number_in<std::uint64_t>(*conditions, "ObjectSizeLessThan"));
@@ -147,7 +147,8 @@ S3Result<void> read_expiration(const Element& element, lifecycle::Rule& rule) {
     return unsupported_element("ExpiredObjectAllVersions");
   if (const Element* flag = element.find("ExpiredObjectDeleteMarker")) {
     const std::string_view text = trimmed_text(*flag);
-    if (text != "true" && text != "false") return S3Code::MalformedXML;
+    if (text != "true" && text != "false")
+      return malformed_xml("ExpiredObjectDeleteMarker must be true or false");
     rule.expires_delete_markers = text == "true";
     if (element.children.size() == 1) return {};
   }
@@ -159,7 +160,8 @@ S3Result<lifecycle::Rule> read_lifecycle_rule(const Element& element, MissingFil
   lifecycle::Rule rule;
   rule.id = element.text_of("ID");
   const std::string_view status = element.text_of("Status");
-  if (status != "Enabled" && status != "Disabled") return S3Code::MalformedXML;
+  if (status != "Enabled" && status != "Disabled")
+    return malformed_xml("Rule/Status must be Enabled or Disabled");
   rule.is_enabled = status == "Enabled";
   PREDA_TRY(rule.filter, read_rule_filter(element, missing));
   for (const Element& child : element.children) {

@@ -144,7 +144,7 @@ S3Result<void> read_rule_filter(const Element& element, Rule& rule) {
   if (filter == nullptr) return {};
   const Element* key = filter->find("S3Key");
   if (filter->has_stray_text || (key != nullptr && key->has_stray_text))
-    return S3Code::MalformedXML;
+    return s3::malformed_xml("Filter and S3Key must not contain text");
   if (key == nullptr) return {};
   bool has_prefix = false;
   bool has_suffix = false;
@@ -242,7 +242,8 @@ void write_rule_filter(s3::XmlWriter& xml, const KeyFilter& filter) {
 S3Result<std::vector<Rule>> parse_rules(std::string_view document, Overlaps overlaps) {
   if (document.size() > kRulesXmlMaxBytes) return S3Code::MaxMessageLengthExceeded;
   PREDA_TRY(const Element root, s3::parse_by(kDocumentSchema, document));
-  if (root.has_stray_text) return S3Code::MalformedXML;
+  if (root.has_stray_text)
+    return s3::malformed_xml("NotificationConfiguration must not contain text");
   if (root.children.size() > meta::kFeedRulesMax)
     return S3Error{
         S3Code::InvalidArgument,

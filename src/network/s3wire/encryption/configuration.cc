@@ -23,7 +23,7 @@ constexpr ElementRule kSseDocument{"ServerSideEncryptionConfiguration", 1, 1, kS
 S3Result<void> read_default_encryption(const Element& element, BucketEncryption& encryption) {
   const auto mode = parse_encryption_algorithm(element.text_of("SSEAlgorithm"), "SSEAlgorithm");
   if (!mode && mode.error().code == S3Code::NotImplemented) return mode.error();
-  if (!mode) return S3Code::MalformedXML;
+  if (!mode) return malformed_xml("SSEAlgorithm must be AES256 or aws:kms");
   encryption.mode = *mode;
   encryption.kms_key_id = element.text_of("KMSMasterKeyID");
   if (encryption.kms_key_id.empty()) return {};
@@ -44,16 +44,19 @@ S3Result<BucketEncryption> parse_encryption_configuration(std::string_view docum
   }
   if (const Element* flag = rule.find("BucketKeyEnabled")) {
     const std::string value = http::to_lower(flag->text);
-    if (value != "true" && value != "false") return S3Code::MalformedXML;
+    if (value != "true" && value != "false")
+      return malformed_xml("BucketKeyEnabled must be true or false");
     encryption.is_bucket_key_enabled = value == "true";
   }
   const Element* blocked = rule.find("BlockedEncryptionTypes");
   if (blocked != nullptr && !blocked->children.empty()) {
     const std::string_view type = blocked->text_of("EncryptionType");
-    if (type != "SSE-C" && type != "NONE") return S3Code::MalformedXML;
+    if (type != "SSE-C" && type != "NONE")
+      return malformed_xml("EncryptionType must be SSE-C or NONE");
     encryption.blocked = type == "NONE" ? BlockedEncryption::none : BlockedEncryption::sse_c;
   }
-  if (encryption == BucketEncryption{}) return S3Code::MalformedXML;
+  if (encryption == BucketEncryption{})
+    return malformed_xml("Rule must contain a setting, such as ApplyServerSideEncryptionByDefault");
   return encryption;
 }
 

@@ -47,8 +47,9 @@ S3Result<void> check_element(const Element& element) {
     return invalid(element.name + " \"" + element.text + "\" is not a valid header name.");
   // It is sent back as it is.
   const bool is_number = element.name != "MaxAgeSeconds" || parse_decimal(element.text).has_value();
-  if (!is_number || (element.name == "ID" && element.text.size() > kIdMaxBytes))
-    return S3Code::MalformedXML;
+  if (!is_number) return malformed_xml("MaxAgeSeconds must be a whole number");
+  if (element.name == "ID" && element.text.size() > kIdMaxBytes)
+    return malformed_xml("ID must not exceed " + std::to_string(kIdMaxBytes) + " bytes");
   return {};
 }
 

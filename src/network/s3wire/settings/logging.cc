@@ -48,9 +48,13 @@ S3Result<std::string> check_logging(std::string_view document, std::string_view 
   PREDA_TRY(const Element root, parse_by(kDocument, document));
   const Element* enabled = root.find("LoggingEnabled");
   if (enabled == nullptr) return std::string{};
-  if (enabled->text_of("TargetBucket").empty()) return S3Code::MalformedXML;
+  if (enabled->text_of("TargetBucket").empty())
+    return malformed_xml("TargetBucket must not be empty");
   const Element* format = enabled->find("TargetObjectKeyFormat");
-  if (format != nullptr && !is_good_format(*format)) return S3Code::MalformedXML;
+  if (format != nullptr && !is_good_format(*format))
+    return malformed_xml(
+        "TargetObjectKeyFormat must contain either SimplePrefix, or PartitionedPrefix with a "
+        "PartitionDateSource of EventTime or DeliveryTime");
   const bool is_partitioned = format != nullptr && format->find("PartitionedPrefix") != nullptr;
   PREDA_CHECK(check_log_prefix(enabled->text_of("TargetPrefix"), is_partitioned));
   const Element* grants = enabled->find("TargetGrants");

@@ -35,7 +35,8 @@ S3Result<std::string> check_access_block(std::string_view document, std::string_
   for (const ElementRule& flag : kBlockFlags) {
     const Element* element = sent.find(flag.name);
     const std::string value = element == nullptr ? "false" : http::to_lower(element->text);
-    if (value != "true" && value != "false") return S3Code::MalformedXML;
+    if (value != "true" && value != "false")
+      return malformed_xml(std::string{flag.name} + " must be true or false");
     complete.children.push_back({std::string{flag.name}, value, {}});
   }
   return to_xml(complete);
@@ -48,14 +49,17 @@ S3Result<std::string> check_tags(std::string_view document, std::string_view /*b
 
 S3Result<std::string> check_ownership(std::string_view document, std::string_view /*bucket*/) {
   PREDA_TRY(const Element root, parse_by(kOwnershipDocument, document));
-  if (!is_ownership(root.children.front().text_of("ObjectOwnership"))) return S3Code::MalformedXML;
+  if (!is_ownership(root.children.front().text_of("ObjectOwnership")))
+    return malformed_xml(
+        "ObjectOwnership must be BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
   return to_xml(root);
 }
 
 S3Result<std::string> check_payment(std::string_view document, std::string_view /*bucket*/) {
   PREDA_TRY(const Element root, parse_by(kPaymentDocument, document));
   const std::string_view payer = root.text_of("Payer");
-  if (payer != "BucketOwner" && payer != "Requester") return S3Code::MalformedXML;
+  if (payer != "BucketOwner" && payer != "Requester")
+    return malformed_xml("Payer must be BucketOwner or Requester");
   return to_xml(root);
 }
 
@@ -67,7 +71,8 @@ S3Result<std::string> check_acceleration(std::string_view document, std::string_
   }
   PREDA_TRY(const Element root, parse_by(kAccelerateDocument, document));
   const std::string_view status = root.text_of("Status");
-  if (status != "Enabled" && status != "Suspended") return S3Code::MalformedXML;
+  if (status != "Enabled" && status != "Suspended")
+    return malformed_xml("Status must be Enabled or Suspended");
   return to_xml(root);
 }
 

@@ -70,7 +70,7 @@ S3Result<void> check_routing_rule(const Element& rule) {
                            "400 to 417 and 500 to 505"));
   }
   const Element& redirect = *rule.find("Redirect");
-  if (redirect.children.empty()) return S3Code::MalformedXML;
+  if (redirect.children.empty()) return malformed_xml("Redirect must not be empty");
   if (redirect.find("ReplaceKeyWith") != nullptr &&
       redirect.find("ReplaceKeyPrefixWith") != nullptr)
     return invalid("You can only define ReplaceKeyPrefix or ReplaceKey but not both.");

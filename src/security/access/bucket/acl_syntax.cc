@@ -111,8 +111,12 @@ S3Result<Acl::Grant> parse_grant(const Element& grant, const access::AccessState
   const auto identifies = [](const Element& each) {
     return each.name != "DisplayName" && !each.text.empty();
   };
-  if (!permission || std::ranges::count_if(names, identifies) != 1)
-    return S3Code::MalformedACLError;
+  if (!permission)
+    return S3Error{S3Code::MalformedACLError,
+                   "Permission must be FULL_CONTROL, READ, WRITE, READ_ACP or WRITE_ACP"};
+  if (std::ranges::count_if(names, identifies) != 1)
+    return S3Error{S3Code::MalformedACLError,
+                   "Grantee must contain one of ID, URI and EmailAddress"};
   const auto name = std::ranges::find_if(names, identifies);
   PREDA_TRY(std::string grantee, resolve_grantee(name->name, name->text, state));
   return Acl::Grant{std::move(grantee), *permission};
@@ -181,7 +185,7 @@ S3Result<std::optional<Acl>> parse_acl_headers(const http::Headers& headers,
 S3Result<Acl> parse_acl_document(std::string_view document, const std::string& owner,
                                  const access::AccessState& state) {
   const S3Result<Element> root = parse_by(kAclRoot, document);
-  if (!root) return S3Code::MalformedACLError;
+  if (!root) return S3Error{S3Code::MalformedACLError, root.error().message};
   const Element* named = root->find("Owner");
   if (named != nullptr && named->text_of("ID") != Owner::of_account(state, owner).id)
     return S3Error{S3Code::AccessDenied, "An ACL cannot change the owner."};

@@ -189,7 +189,7 @@ s3::S3Result<lifecycle::Configuration> translate_lifecycle_document(
   const std::optional<s3::Element> root = parse_xml_tree(document);
   if (!root || root->name != "LifecycleConfiguration" ||
       root->children.size() > 2 * lifecycle::kRulesMax)
-    return s3::S3Code::MalformedXML;
+    return s3::malformed_xml("expected a LifecycleConfiguration with at most 1000 rules");
   const std::size_t note_count = translation.result.notes.size();
   std::vector<s3::Element> rules = LifecycleTranslator{translation}.translate(*root);
   if (unchanged && translation.result.notes.size() == note_count) return unchanged;

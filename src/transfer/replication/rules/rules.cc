@@ -70,9 +70,14 @@ S3Error invalid_request(std::string message) {
 }
 
 // Text in a Filter would otherwise select all objects.
-bool has_valid_text(const Element& element) {
-  if (element.name == "Status") return element.text == "Enabled" || element.text == "Disabled";
-  return !element.has_stray_text && std::ranges::all_of(element.children, has_valid_text);
+S3Result<void> check_element_text(const Element& element) {
+  if (element.has_stray_text) return s3::malformed_xml(element.name + " must not contain text");
+  for (const Element& child : element.children) {
+    if (child.name == "Status" && child.text != "Enabled" && child.text != "Disabled")
+      return s3::malformed_xml(element.name + "/Status must be Enabled or Disabled");
+    PREDA_CHECK(check_element_text(child));
+  }
+  return {};
 }
 
 // Empty if an element is absent.
@@ -101,7 +106,8 @@ S3Result<void> refuse_unbuilt_settings(const Element& rule) {
 }
 
 S3Result<void> read_filter(const Element& filter, Rule& rule) {
-  if (filter.children.size() > 1) return S3Code::MalformedXML;
+  if (filter.children.size() > 1)
+    return s3::malformed_xml("Filter must combine its conditions with And");
   const Element* conjunction = filter.find("And");
   const Element& terms = conjunction == nullptr ? filter : *conjunction;
   rule.prefix = terms.text_of("Prefix");
@@ -152,7 +158,10 @@ S3Result<void> read_selection(const Element& element, Rule& rule) {
   if (markers.empty())
     return invalid_request("DeleteMarkerReplication must be specified in a rule with a Filter.");
   const auto number = priority == nullptr ? 0 : parse_integer<std::int32_t>(priority->text);
-  if (element.find("Prefix") != nullptr || !number || *number < 0) return S3Code::MalformedXML;
+  if (element.find("Prefix") != nullptr)
+    return s3::malformed_xml("Rule must not contain both Filter and Prefix");
+  if (!number || *number < 0)
+    return s3::malformed_xml("Priority must be an integer from 0 to 2147483647");
   rule.priority = *number;
   return read_filter(*filter, rule);
 }
@@ -191,7 +200,7 @@ S3Result<void> check_rule_pair(const Rule& one, const Rule& other) {
 }
 
 S3Result<Configuration> read_configuration(const Element& root) {
-  if (!has_valid_text(root)) return S3Code::MalformedXML;
+  PREDA_CHECK(check_element_text(root));
   Configuration configuration;
   for (const Element& element : root.children) {
     if (element.name != "Rule") continue;
