@@ -81,8 +81,8 @@ class OneMachine(OneServerTest):
 
     def test_an_export_restores_the_keys_of_a_backup_from_before_a_rotation(self):
         self.start_with_object()
-        self.assertIn("kms export", self.cli("meta", "backup", "backup").stdout)
         self.wait_for_report("kms key ls", lambda report: report["keys"])
+        self.assertIn("kms export", self.cli("meta", "backup", "backup").stdout)
         self.cli("kms", "rotate")
         self.cli("kms", "export", "export")
         self.assertEqual((self.base / "export").read_text().count("predastore/sealing"), 2)
@@ -90,7 +90,11 @@ class OneMachine(OneServerTest):
         shutil.rmtree(self.base / "data/data/meta")
         self.assertIn("sealing key", self.cli("meta", "restore", "backup", "--yes").stdout)
         self.restart_without_sealing_keys()
+        partial = self.cli("kms", "export", "partial", check=False)
+        self.assertEqual(partial.returncode, 1, partial)
+        self.assertIn("incomplete: no reachable node has the sealing key", partial.stderr)
         self.cli("kms", "import", "export")
+        self.cli("kms", "export", "complete")
         self.wait_for_probe(1, "health")
         self.wait_for("the key works", lambda: self.read() == "ok")
 

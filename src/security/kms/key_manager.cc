@@ -382,8 +382,8 @@ Task<Result<KeyringExport>> KeyManager::export_keyring(Instant deadline) {
       result.key_ids.push_back(version.reference);
     }
   }
-  // A lost sealing key must not prevent the export of the master keys. `status` reports it.
-  PREDA_CO_CHECK(co_await parts_.sealing.fetch_missing(deadline));
+  // A lost sealing key must not prevent the export of the master keys.
+  PREDA_CO_TRY(result.missing_sealing_keys, co_await parts_.sealing.fetch_missing(deadline));
   for (const KeyringEntry& entry : parts_.sealing.present().entries) keyring.add(entry);
   if (!keyring.entries.empty()) result.text = encode_keyring(keyring);
   co_return result;

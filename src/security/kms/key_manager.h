@@ -32,7 +32,8 @@ struct NewKeyVersion {
 
 struct KeyringExport {
   crypto::Secret text;
-  std::vector<std::string> key_ids;  // of the master keys, for mark_exported()
+  std::vector<std::string> key_ids;               // of the master keys, for mark_exported()
+  std::vector<std::string> missing_sealing_keys;  // the ids that no reachable node has
 };
 
 struct KeyringImport {

@@ -87,8 +87,10 @@ BOOST_DESCRIBE_STRUCT(ResealedSecrets, (), (discarded))
 struct KeyringExport {
   std::string keyring{};  // The file, in Base64. It contains the master keys in plaintext.
   std::vector<std::string> key_ids{};
+  // The ids of sealing keys that the file lacks, because no reachable node has them.
+  std::vector<std::string> missing_sealing_keys{};
 };
-BOOST_DESCRIBE_STRUCT(KeyringExport, (), (keyring, key_ids))
+BOOST_DESCRIBE_STRUCT(KeyringExport, (), (keyring, key_ids, missing_sealing_keys))
 
 struct ConfirmExport {
   std::vector<std::string> key_ids{};  // Required. From the export.

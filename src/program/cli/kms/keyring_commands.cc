@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -84,7 +85,7 @@ Result<crypto::Secret> load_keyring_text(const std::string& file) {
 
 }  // namespace
 
-// The export counts only once the file is durable.
+// The export counts only once the file is durable and complete.
 int export_keyring(const ClusterChoice& cluster, const std::string& file) {
   const auto reply = call_cluster(cluster, api::kExportKeyring);
   if (reply.exit_code != kExitOk) return reply.exit_code;
@@ -94,6 +95,14 @@ int export_keyring(const ClusterChoice& cluster, const std::string& file) {
     return fail(kExitFailed, "the cluster returned an invalid keyring: " + keyring.error().detail);
   if (const auto stored = store_keyring(file, text); !stored)
     return fail_to_store(file, stored.error());
+  if (!reply.body.missing_sealing_keys.empty())
+    return fail(
+        kExitFailed,
+        fmt::format("the export was written, but is incomplete: no reachable node has the sealing "
+                    "key {}, which decrypts access keys and other secrets. Keep all earlier "
+                    "exports. Start all nodes or run `predastore kms import FILE`, and export "
+                    "again. If the key is lost, see `predastore kms reseal --help`",
+                    fmt::join(reply.body.missing_sealing_keys, ", ")));
   const api::ConfirmExport confirmation{reply.body.key_ids};
   const int exit_code = call_cluster(cluster, api::kConfirmExport, {}, confirmation).exit_code;
   if (exit_code != kExitOk)

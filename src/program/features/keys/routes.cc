@@ -318,13 +318,16 @@ Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireM
 Task<Result<api::KeyringExport>> export_keyring(const KeyCall& call) {
   PREDA_CO_TRY(kms::KeyringExport exported,
                co_await call.feature.keys->export_keyring(call.deadline(kKmsTimeout)));
+  if (exported.text.empty() && !exported.missing_sealing_keys.empty())
+    co_return kms_conflict("no reachable node has the sealing key; see `predastore status`");
   if (exported.text.empty())
     co_return kms_conflict(
         "the keyring holds no master key; see `predastore kms status`. Keys in Vault cannot be "
         "exported: back up Vault instead");
   telemetry::log_info("exported the keyring", {{"by", call.caller.name()}});
   co_return api::KeyringExport{to_base64(as_bytes(exported.text.reveal())),
-                               std::move(exported.key_ids)};
+                               std::move(exported.key_ids),
+                               std::move(exported.missing_sealing_keys)};
 }
 
 Task<Result<void>> confirm_export(const KeyCall& call, api::ConfirmExport request) {
