@@ -235,6 +235,29 @@ class WrittenArchives(IamTest):
         statuses = [self.status_for(name, bucket) for name in ("gus", "finn", "emil", "dora")]
         self.assertEqual(statuses, [403, 403, 403, 200])
 
+    def test_removed_users_and_keys_return_only_on_request(self) -> None:
+        bucket, keys = self.bucket(), ("left", "svc-left", "stays", "svc-leaked")
+        files: Json = {
+            "policies": self.READ,
+            "users": {"left": user(), "stays": user()},
+            "svcaccts": old.service_account("svc-left", "left")
+            | old.service_account("svc-leaked", "stays"),
+            "user_mappings": mappings({"left": "read", "stays": "read"}),
+        }
+        self.import_items(self.export(**files))
+        for key in ("left", "svc-left", "svc-leaked"):
+            self.command("key", "rm", key)
+        self.command("user", "rm", "left")
+        before = self.identities()
+        items = self.import_items(self.export(**files), code=1)
+        self.assertIn("--restore left", items["user left"]["reason"])
+        changed = files["users"] | {"left": user() | {"secretKey": "changed-in-minio"}}
+        self.import_items(self.export(**files | {"users": changed}), code=1)
+        self.assertEqual(self.identities(), before)
+
+        self.import_items(self.export(**files), "--restore", "left", code=1)
+        self.assertEqual([self.status_for(key, bucket) for key in keys], [200, 403, 200, 403])
+
     def test_what_cannot_be_imported_is_listed(self) -> None:
         bucket = self.bucket()
         archive = self.export(

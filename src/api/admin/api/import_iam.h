@@ -10,8 +10,10 @@ struct ImportIam {
   std::string root_user{};  // MinIO's root user. Without it, its service accounts are skipped.
   bool dry_run = false;     // Report the result without changing anything.
   std::optional<ImportDirectories> directories{};  // MinIO's drives, instead of `archive`.
+  // Users and keys to import although they were removed from this cluster, by their names in MinIO.
+  std::optional<std::vector<std::string>> restore{};
 };
-BOOST_DESCRIBE_STRUCT(ImportIam, (), (archive, root_user, dry_run, directories))
+BOOST_DESCRIBE_STRUCT(ImportIam, (), (archive, root_user, dry_run, directories, restore))
 
 struct IamImportChange {
   std::string detail{};

@@ -125,11 +125,14 @@ void add_import_iam(Command& group) {
   add_directory_node(iam, given.node);
   iam.option("--root-user", request.root_user,
              "Import the service accounts of MinIO's root user, which has this name");
+  iam.option("--restore", request.restore,
+             "Import this user or key although it was removed from the cluster; repeatable")
+      .one_per_use();
   iam.flag("--dry-run", request.dry_run, "Print the result without changing anything");
   iam.footer(
       "Access keys keep their ids and secrets. Policies are translated, and never grant more than\n"
-      "in MinIO. Existing identities are not changed. The exit code is 1 if an entry is skipped,\n"
-      "incomplete or in conflict.\n\n"
+      "in MinIO. Existing identities are not changed, and removed users and keys are skipped.\n"
+      "The exit code is 1 if an entry is skipped, incomplete or in conflict.\n\n"
       "EXAMPLES\n"
       "    predastore import iam old-iam-info.zip --dry-run\n"
       "    predastore import iam /mnt/minio1 /mnt/minio2\n"

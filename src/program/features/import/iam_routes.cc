@@ -44,6 +44,7 @@ Task<Result<api::IamImportReport>> import_iam_archive(const ImportCall& call,
   std::optional<std::string> archive = from_base64(request.archive);
   if (!archive) co_return make_error(ErrorCode::InvalidArgument, "archive is not valid base64");
   importer::IamImportOptions options{request.root_user, request.dry_run};
+  if (request.restore) options.restored = *request.restore;
   Result<importer::IamReport> report =
       make_error(ErrorCode::InvalidArgument, "\"archive\" excludes \"directories\"");
   if (!request.directories) {

@@ -60,6 +60,13 @@ bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared) {
   return is_secret_revoked(state, declared);
 }
 
+bool was_key_revoked(const AccessState& state, std::string_view key_id) {
+  // An imported id can contain a slash.
+  return std::ranges::any_of(
+      state.list(fmt::format("{}{}/", records::kRevokedSecrets, key_id)),
+      [key_id](const Record* record) { return record->stored.revoked().key() == key_id; });
+}
+
 Result<void> record_revoked_secrets(Transaction& transaction) {
   const AccessState& state = transaction.state();
   if (transaction.is_declaration() || state.feature_level() < feature::kFinalRevocation) return {};

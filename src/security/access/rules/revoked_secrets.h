@@ -4,7 +4,7 @@
 
 #include "access/identity/transaction.h"
 
-// Keeps an apply file or the environment from undoing a revocation.
+// Keeps an apply file, the environment or an import from undoing a revocation.
 namespace predastore::access {
 
 struct DeclaredSecret {
@@ -17,6 +17,8 @@ bool has_hash_of(const pb::RevokedSecret& revoked, DeclaredSecret declared);
 bool is_secret_revoked(const AccessState& state, DeclaredSecret declared);
 // Also true for a key that was disabled without a record, before feature::kFinalRevocation.
 bool is_root_secret_revoked(const AccessState& state, DeclaredSecret declared);
+// Whether any secret of this key was revoked, even if the key is valid now.
+bool was_key_revoked(const AccessState& state, std::string_view key_id);
 
 // Runs before every commit. Records the secrets that the transaction removes, replaces or
 // disables, unless their keys are known not to be declared. Records are never deleted.

@@ -74,14 +74,19 @@ std::size_t text_bytes_of(const IamItem& item) {
 
 class IamPlanner {
  public:
-  IamPlanner(const IamExport& source, const std::string& root_user, access::Transaction& trial)
-      : source_(source), root_user_(root_user), now_ms_(trial.now_ms()), records_(trial) {}
+  IamPlanner(const IamExport& source, const IamImportOptions& options, access::Transaction& trial)
+      : source_(source),
+        root_user_(options.root_user),
+        now_ms_(trial.now_ms()),
+        records_(trial, options.restored) {}
 
   Result<IamPlan> run() {
     for (const auto& entry : source_.policies) policy_names_.add(entry.first);
     for (const auto& entry : source_.groups) group_names_.add(entry.first);
     for (const auto& entry : source_.users) user_names_.add(entry.first);
     if (!root_user_.empty()) user_names_.add(root_user_);
+    for (const auto& entry : source_.users) records_.note_key(entry.first, entry.first);
+    for (const auto& [id, key] : source_.service_accounts) records_.note_key(id, key.parent);
 
     PREDA_CHECK(plan_each(source_.policies, &IamPlanner::plan_policy));
     PREDA_CHECK(plan_each(source_.groups, &IamPlanner::plan_group));
@@ -380,14 +385,21 @@ class IamPlanner {
 };
 
 // Creates the records in `trial`, which validates them. An entry is imported completely or not at
-// all, and only if everything that it depends on is. `root_user` may be empty. Errors: NoSpace if
-// the cluster cannot hold the result, InvalidArgument for `root_user`.
-Result<IamPlan> plan_iam_import(const IamExport& source, const std::string& root_user,
+// all, and only if everything that it depends on is. Errors: NoSpace if
+// the cluster cannot hold the result, InvalidArgument for the options.
+Result<IamPlan> plan_iam_import(const IamExport& source, const IamImportOptions& options,
                                 access::Transaction& trial) {
+  const std::string& root_user = options.root_user;
+  for (const std::string& name : options.restored) {
+    if (name != root_user && !source.users.contains(name) &&
+        !source.service_accounts.contains(name))
+      return make_error(ErrorCode::InvalidArgument,
+                        "cannot restore " + name + ": the export has no such user or key");
+  }
   if (!root_user.empty() && source.users.contains(root_user))
     return make_error(ErrorCode::InvalidArgument,
                       root_user + " is an ordinary user in the export, not MinIO's root user");
-  IamPlanner planner{source, root_user, trial};
+  IamPlanner planner{source, options, trial};
   PREDA_TRY(IamPlan plan, planner.run());
   std::size_t bytes = 0;
   for (const access::Record* record : trial.state().list(""))
@@ -397,6 +409,10 @@ Result<IamPlan> plan_iam_import(const IamExport& source, const std::string& root
     plan.report.notes.emplace_back(
         "MinIO lets users without s3:ListAllMyBuckets list their buckets, and call AssumeRole "
         "without a role. To allow both, run `predastore cluster set --minio-clients on`.");
+  if (trial.state().feature_level() < feature::kFinalRevocation)
+    plan.report.notes.emplace_back(
+        "Until its upgrade has finished, the cluster does not record removed keys, so a repeated "
+        "import creates them again.");
   return plan;
 }
 
@@ -436,7 +452,7 @@ Task<Result<IamReport>> import_iam_files(Environment env, access::AccessCache* i
     PREDA_TRY(const ArchiveFiles files, load_files());
     PREDA_TRY(const IamExport source, parse_iam_export(files));
     access::Transaction trial{state, now, env.random};
-    return plan_iam_import(source, options.root_user, trial);
+    return plan_iam_import(source, options, trial);
   };
   PREDA_CO_TRY(IamPlan plan, co_await run_blocking(env.blocking, prepare));
   if (options.is_dry_run) co_return std::move(plan.report);
@@ -481,7 +497,7 @@ Task<Result<IamReport>> import_iam(copy::ControlContext context, access::AccessC
 Result<IamReport> preview_iam_import(const IamExport& source, const std::string& root_user,
                                      access::AccessStatePtr state, Random& random) {
   access::Transaction trial{std::move(state), WallTime{}, random};
-  PREDA_TRY(IamPlan plan, plan_iam_import(source, root_user, trial));
+  PREDA_TRY(IamPlan plan, plan_iam_import(source, {root_user}, trial));
   return std::move(plan.report);
 }
 

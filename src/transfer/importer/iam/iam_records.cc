@@ -9,6 +9,7 @@
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
+#include "access/rules/revoked_secrets.h"
 #include "base/text.h"
 #include "copy/policy/stored_translation.h"
 #include "digest/hash.h"
@@ -53,7 +54,9 @@ std::string_view key_difference(const access::pb::AccessKey& local,
 
 void set_item_conflict(IamItem& item, std::string_view difference) {
   item.outcome = IamOutcome::conflict;
-  item.reason = fmt::format("{}. Remove it and repeat the import, or keep it", difference);
+  const bool has_keys = item.kind != "policy" && item.kind != "group";
+  item.reason = fmt::format("{}. Remove it and repeat the import{}, or keep it", difference,
+                            has_keys ? " with --restore " + item.name : "");
 }
 
 }  // namespace
@@ -80,10 +83,24 @@ std::string IamNames::local_name(const std::string& name) const {
   return local + suffix;
 }
 
-IamRecords::IamRecords(access::Transaction& transaction)
-    : transaction_(transaction), account_(transaction.state().first_account().id) {
+IamRecords::IamRecords(access::Transaction& transaction, std::vector<std::string> restored)
+    : transaction_(transaction),
+      restored_(std::move(restored)),
+      account_(transaction.state().first_account().id) {
   for (const auto kind : {access::Entity::USER, access::Entity::GROUP, access::Entity::POLICY})
     counts_[kind] = std::ssize(access::list_entities(transaction.state(), kind, account_));
+}
+
+void IamRecords::note_key(const std::string& id, std::string_view user) {
+  if (access::was_key_revoked(transaction_.state(), id)) users_with_revoked_keys_.emplace(user);
+}
+
+bool IamRecords::skip_unless_restored(IamItem& item) const {
+  if (std::ranges::count(restored_, item.name) > 0) return false;
+  skip_item(item, fmt::format("it was removed from this cluster, or a key of it was revoked. To "
+                              "import it anyway, run `predastore import iam` with --restore {}",
+                              item.name));
+  return true;
 }
 
 access::Entity IamRecords::new_entity(const IamNames& names, IamItem& item) const {
@@ -108,6 +125,9 @@ std::optional<std::string> IamRecords::add_entity(access::Entity entity, IamItem
                                   is_imported ? "has other permissions" : "was not imported"));
     return std::nullopt;
   }
+  if (kind == access::Entity::USER && users_with_revoked_keys_.contains(item.name) &&
+      skip_unless_restored(item))
+    return std::nullopt;
   const Result<void> fits =
       access::check_limit(fmt::format("{} records per account", kind_name), counts_[kind] + 1,
                           access::entities_per_account(kind));
@@ -134,6 +154,8 @@ void IamRecords::add_key(access::pb::AccessKey key, IamItem& item) {
       set_item_conflict(item, fmt::format("the access key exists with another {}", difference));
     return;
   }
+  // By id, because the secret may have changed in MinIO since the removal.
+  if (access::was_key_revoked(transaction_.state(), key.id()) && skip_unless_restored(item)) return;
   if (const auto saved = access::import_key(transaction_, std::move(key)))
     created_.push_back((*saved)->stored);
   else

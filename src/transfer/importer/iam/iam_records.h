@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,7 +40,10 @@ class IamNames {
 // of their items.
 class IamRecords {
  public:
-  explicit IamRecords(access::Transaction& transaction);
+  IamRecords(access::Transaction& transaction, std::vector<std::string> restored);
+
+  // Call it for all keys first. A missing user counts as removed if one of its keys was revoked.
+  void note_key(const std::string& id, std::string_view user);
 
   // An unsaved entity for `item`, whose local name it sets.
   access::Entity new_entity(const IamNames& names, IamItem& item) const;
@@ -50,7 +54,12 @@ class IamRecords {
   std::vector<access::pb::AccessRecord> take_created() { return std::move(created_); }
 
  private:
+  // For an item that was removed. False if the operator wants it back.
+  bool skip_unless_restored(IamItem& item) const;
+
   access::Transaction& transaction_;
+  std::vector<std::string> restored_;
+  std::set<std::string> users_with_revoked_keys_;
   std::string account_;
   std::map<access::Entity::Kind, std::ptrdiff_t> counts_;
   std::vector<access::pb::AccessRecord> created_;

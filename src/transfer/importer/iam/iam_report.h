@@ -36,6 +36,7 @@ struct IamReport {
 struct IamImportOptions {
   std::string root_user{};  // MinIO's, if its service accounts must be imported
   bool is_dry_run = false;
+  std::vector<std::string> restored{};  // users and keys to import although they were removed
 };
 
 }  // namespace predastore::importer
