@@ -362,6 +362,7 @@ Task<S3Result<Reply>> Gateway::operate(http::Exchange& exchange,
         co_return std::move(permit).error();
       continue;
     }
+    trace.has_bucket_permit = permit->bucket().incarnation != Incarnation{};
     S3Result<Reply> outcome = co_await run(request, *permit, trace);
     if (outcome) co_return outcome;
     // A PUT has consumed its body. It adapts to a re-created bucket when it commits.

@@ -44,7 +44,8 @@ struct RequestReport {
   std::string_view request_id{};
   std::string_view bucket{};
   std::string_view key{};
-  bool reads_feed = false;  // its duration is mostly idle time, not latency
+  bool reads_feed = false;         // its duration is mostly idle time, not latency
+  bool has_bucket_permit = false;  // it was authorized for an existing bucket
 };
 
 inline constexpr std::uint64_t kDocumentBytesMin = 2 * kDeleteBodyMaxBytes;

@@ -44,6 +44,7 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   over.bucket = trace.bucket;
   over.key = trace.key;
   over.reads_feed = trace.feed_slot != nullptr;
+  over.has_bucket_permit = trace.has_bucket_permit;
   options_.on_request(over);
 }
 

@@ -26,6 +26,7 @@ struct Gateway::Trace {
   std::string_view code;
   std::string detail;
   bool is_aborted = false;
+  bool has_bucket_permit = false;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
   SemaphoreHold reserved;

@@ -11,6 +11,8 @@
 #include <string_view>
 #include <utility>
 
+#include "node/gateway/bucket_traffic.h"
+
 namespace predastore::node {
 
 namespace {
@@ -54,11 +56,11 @@ struct S3Metrics::Families {
     prometheus::Counter& requests;
     prometheus::Histogram& durations;
   };
-  std::mutex mutex;  // for `places`; the library's own counts need none
+  std::mutex mutex;  // for `places` and `buckets`; the library's own counts need none
   std::map<std::pair<std::string, unsigned>, Place> places;
+  BucketTraffic buckets;
 
   Place& place_of(std::string_view operation, unsigned status) {
-    const std::lock_guard lock(mutex);
     std::pair<std::string, unsigned> key{operation, status};
     const auto found = places.find(key);
     if (found != places.end()) return found->second;
@@ -73,7 +75,10 @@ S3Metrics::S3Metrics() : families_(std::make_unique<Families>()) {}
 S3Metrics::~S3Metrics() = default;
 
 void S3Metrics::count(const s3::RequestReport& report) {
+  std::unique_lock lock{families_->mutex};
   Families::Place& place = families_->place_of(report.operation, report.status);
+  families_->buckets.count(report);
+  lock.unlock();
   place.requests.Increment();
   if (!report.reads_feed)
     place.durations.Observe(std::chrono::duration<double>(report.duration).count());
@@ -82,8 +87,15 @@ void S3Metrics::count(const s3::RequestReport& report) {
   if (report.is_aborted) families_->aborted.Increment();
 }
 
-std::vector<prometheus::MetricFamily> S3Metrics::collect() const {
-  return families_->registry.Collect();
+std::vector<prometheus::MetricFamily> S3Metrics::collect(Instant now) const {
+  std::unique_lock lock{families_->mutex};
+  families_->buckets.expire(now);
+  const BucketTraffic buckets = families_->buckets;  // requests must not wait for the formatting
+  lock.unlock();
+  admin::MetricsPage page;
+  page.add(families_->registry.Collect());
+  buckets.describe(page);
+  return page.families();
 }
 
 }  // namespace predastore::node

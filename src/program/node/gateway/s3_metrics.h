@@ -9,15 +9,14 @@
 
 namespace predastore::node {
 
-// Counts and durations of S3 requests by operation and status. No label that a client chooses. Any
-// thread.
+// Counts and durations of S3 requests by operation and status, and by bucket. Any thread.
 class S3Metrics {
  public:
   S3Metrics();
   ~S3Metrics();
 
   void count(const s3::RequestReport& report);
-  std::vector<prometheus::MetricFamily> collect() const;
+  std::vector<prometheus::MetricFamily> collect(Instant now) const;
 
  private:
   struct Families;

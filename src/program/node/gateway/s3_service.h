@@ -55,7 +55,9 @@ class S3Service {
   http::ServerStats stats() const;
   std::uint64_t lost_log_lines() const;
   std::uint64_t rate_limited_requests() const { return rate_limiter_->rejected_count(); }
-  std::vector<prometheus::MetricFamily> metrics() const { return metrics_.collect(); }
+  std::vector<prometheus::MetricFamily> metrics() const {
+    return metrics_.collect(env_.clock.now());
+  }
 
  private:
   struct Other {
