@@ -9,6 +9,7 @@
 #include "model/bucket_encryption.h"
 #include "model/encryption.h"
 #include "model/ids.h"
+#include "model/pool.h"
 #include "model/replica_mark.h"
 #include "model/version.h"
 
@@ -46,6 +47,7 @@ struct ChunkLayout {
   WriteEpoch write_epoch;
   std::uint64_t crc64nvme = 0;     // of the chunk's logical bytes
   std::vector<ShardPlace> places;  // K+M of them, by role
+  Pool pool{};                     // of the ring with that epoch
   friend bool operator==(const ChunkLayout&, const ChunkLayout&) = default;
 };
 
@@ -189,6 +191,7 @@ struct BucketRecord {
   bool has_feed = false;       // apply must record its changes
   bool is_standby = false;     // the import epoch belongs to the standby; see meta/standby.h
   bool has_replication = false;
+  Pool pool{};  // of new chunks, unless their storage class has one
 
   bool is_importing() const { return import_epoch != ImportEpoch{}; }
   bool was_versioned() const { return versioning != Versioning::never_enabled; }
@@ -201,6 +204,8 @@ struct RingSlot {
   std::uint32_t weight = 100;  // per cent of the vnodes
   std::string zone;
   std::uint32_t drives = 1;  // so many shards of one chunk the node can hold apart from each other
+  // Only in the ring of `default`: the weight is 0 because all drives are in other pools.
+  bool is_vacant = false;
   friend bool operator==(const RingSlot&, const RingSlot&) = default;
 };
 // One ring epoch as the state machine keeps it.
@@ -209,6 +214,7 @@ struct RingRecord {
   std::uint32_t algorithm_version = 1;
   std::uint32_t vnodes_per_slot = 256;
   std::vector<RingSlot> slots;
+  Pool pool{};
   friend bool operator==(const RingRecord&, const RingRecord&) = default;
 };
 

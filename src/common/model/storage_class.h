@@ -24,6 +24,7 @@ struct StorageClass {
   std::string name;
   std::optional<RsConfig> rs{};
   Compression compression = Compression::by_default;
+  std::optional<Pool> pool{};
   friend bool operator==(const StorageClass&, const StorageClass&) = default;
 };
 

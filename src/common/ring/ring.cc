@@ -60,6 +60,7 @@ Result<Ring> Ring::make(const RingRecord& record) {
   PREDA_CHECK(check(record));
   Ring ring;
   ring.epoch_ = record.epoch;
+  ring.pool_ = record.pool;
   ring.is_by_drive_ = record.algorithm_version == kByDriveVersion;
   std::map<NodeId, std::uint32_t> node_indexes;
   std::map<std::string, std::uint32_t> zone_indexes;

@@ -62,6 +62,7 @@ class Ring {
   // Of a chunk with so many shards, the most that one node gets; 0 when there are too few places.
   std::size_t shards_on_one_node(std::size_t width) const;
   RingEpoch epoch() const { return epoch_; }
+  Pool pool() const { return pool_; }
 
  private:
   struct Token {
@@ -81,6 +82,7 @@ class Ring {
   void walk(std::uint64_t hash, std::size_t count_max, Visit visit) const;
 
   RingEpoch epoch_;
+  Pool pool_;
   std::vector<Token> tokens_;  // by position, then slot
   std::vector<Node> nodes_;
   std::vector<Candidate> drives_;

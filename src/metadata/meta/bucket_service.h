@@ -19,6 +19,7 @@ struct BucketOptions {
   std::optional<Compression> compression;
   std::optional<RsConfig> rs;
   std::optional<std::uint64_t> quota_bytes;  // 0: none
+  std::optional<Pool> pool{};
 };
 
 // What a bucket holds, without parity.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 
 #include "meta/client/client.h"
 #include "meta/layout_reader.h"
+#include "meta/pools.h"
 #include "meta/versions.h"
 #include "model/degraded_writes.h"
 #include "model/feature_level.h"
@@ -150,9 +152,14 @@ struct WriteContext {
     RsConfig rs;
     Compression compression = Compression::none;
     std::uint32_t inline_max_bytes = 0;
+    Pool pool{};
+  };
+  struct Rings {
+    RingRecord of_default;
+    Pools pools;  // without `chunks`
   };
   BucketRecord bucket;
-  RingRecord ring;  // current epoch
+  RingRecord ring;  // the current one of `bucket.pool`
   WriteEpoch write_epoch;
   Compression compression = Compression::none;  // the bucket's, or the cluster's
   // Objects up to this size go with the metadata. 0: none, for the voters bear the loss of fewer
@@ -162,8 +169,14 @@ struct WriteContext {
   std::vector<Class> classes{};                      // the storage classes that have settings
   bool encrypts_by_default = false;                  // the cluster's setting
   DegradedWrites degraded_writes = DegradedWrites::protect;
+  std::shared_ptr<const Rings> rings{};  // null in a cluster with one pool
+
+  // Null if the pool does not exist.
+  const RingRecord* ring_of(Pool pool) const;
+  // The rings to try, in order, while the pool of `ring` is full. All fit `bucket.rs`.
+  std::vector<RingRecord> overflow_rings() const;
 };
-// The context with the scheme, compression and inline limit of a storage class. Apply it only once.
+// The context with the settings and the ring of a storage class. Apply it only once.
 WriteContext in_storage_class(WriteContext context, std::string_view name);
 
 // Uploads in parts that are neither completed nor aborted.

@@ -11,14 +11,16 @@
 // one list for each, from feature::kConversion and feature::kPlacementCheck on.
 namespace predastore::meta {
 
-// A key with a version or an upload that was written with a narrowed scheme.
+// A key with a version or an upload that was written with a narrowed scheme, or to another pool.
 struct Conversion {
   std::string bucket;
   Incarnation incarnation;
   std::string key;
-  std::uint64_t sequence = 0;  // increases with each such write
-  std::uint32_t width = 0;     // of the intended scheme
-  std::string cursor;          // continues a listing after this entry
+  std::uint64_t sequence = 0;   // increases with each such write
+  std::uint32_t width = 0;      // of the intended scheme
+  std::string cursor;           // continues a listing after this entry
+  Pool pool{};                  // the intended one
+  bool has_overflowed = false;  // a chunk is in another pool
 };
 
 Task<Result<std::vector<Conversion>>> fetch_conversions(Client* client, std::string after,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -8,6 +9,7 @@
 
 #include "meta/client/client.h"
 #include "meta/layout_reader.h"
+#include "meta/pools.h"
 #include "model/feature_level.h"
 #include "model/layout.h"
 
@@ -59,6 +61,7 @@ struct SharedNodes {
   RsConfig rs;
   std::uint32_t shards = 0;  // 2 or more
   std::uint64_t chunks = 0;
+  Pool pool{};
   friend bool operator==(const SharedNodes&, const SharedNodes&) = default;
 };
 
@@ -90,6 +93,13 @@ struct ClusterState {
   std::uint64_t conversion_sequence = 0;  // of the last one that was queued
   std::uint64_t misplaced_count = 0;      // chunks
   bool is_placement_checked = false;      // that count includes all stored layouts
+  Pools pools{};
+
+  bool has_pools() const { return !pools.rings.empty(); }
+  const RingRecord* ring_of(Pool pool) const { return pools.find(ring, pool); }
+  std::vector<RingRecord> rings() const { return pools.all(ring); }
+  // Changes whenever any ring does.
+  RingEpoch last_epoch() const { return std::max(ring.epoch, pools.last_epoch); }
 
   // Commits of an earlier write epoch are refused from now on.
   WriteEpoch oldest_accepted() const {

@@ -12,7 +12,7 @@
 namespace predastore::meta {
 
 struct RingSettlement {
-  // No layout of an older epoch has to move under this ring. Zero if that is not verified.
+  // No layout has to move while this is Topology::last_epoch(). Zero if that is not verified.
   RingEpoch ring_epoch;
   // Counts the events that invalidate a pass: commits under an old ring, and node activations.
   std::uint64_t change_count = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "meta/client/client.h"
+#include "meta/pools.h"
 #include "model/feature_level.h"
 #include "model/job.h"
 #include "model/layout.h"
@@ -49,6 +51,7 @@ struct StorageClassChange {
   StorageClass settings;
   bool sets_rs = false;
   bool sets_compression = false;
+  bool sets_pool = false;
 };
 
 // Chunks of objects that are there, under rings that were replaced.
@@ -76,13 +79,15 @@ struct ShapeChange {
   std::optional<RingRecord> ring;    // gets the next epoch, whatever it says; none: as it is
   std::vector<NodeChange> nodes;
   std::string staged;  // the value of kStagedRing that `ring` is, which is taken away; empty: none
+  // Of other pools. Each has the epoch of the ring that it replaces, or 0 for a new pool.
+  std::vector<RingRecord> pool_rings{};
 };
 
 // The nodes of the cluster and where its chunks belong.
 struct Topology {
   std::vector<NodeRecord> nodes;                        // those that have departed included
   std::set<NodeId> draining;                            // closed: nothing is placed there any more
-  RingRecord ring;                                      // the current one
+  RingRecord ring;                                      // the current one of `default`
   std::map<RingEpoch, std::uint64_t> layouts_by_epoch;  // of every epoch that is kept
   std::set<RingEpoch> droppable;                        // old enough, and nothing names them
   WriteEpoch write_epoch;
@@ -91,6 +96,16 @@ struct Topology {
   std::optional<std::uint8_t> parity_min;
   std::set<RsConfig> schemes;           // of chunks that are stored
   std::vector<StorageClass> classes{};  // those that have settings, by name
+  Pools pools{};
+
+  bool has_pools() const { return !pools.rings.empty(); }
+  const RingRecord* ring_of(Pool pool) const { return pools.find(ring, pool); }
+  std::vector<RingRecord> rings() const { return pools.all(ring); }
+  // Changes whenever any ring does.
+  RingEpoch last_epoch() const { return std::max(ring.epoch, pools.last_epoch); }
+  bool is_current(RingEpoch epoch) const {
+    return epoch == ring.epoch || std::ranges::count(pools.rings, epoch, &RingRecord::epoch) > 0;
+  }
 
   // Draining or departed.
   std::set<NodeId> closed() const {
@@ -124,6 +139,8 @@ class TopologyService : public virtual Client {
   Task<Result<void>> move_parts(MoveParts command, Instant deadline);
   // Conflict: the ring is too small for the scheme.
   Task<Result<void>> set_storage_class(StorageClassChange change, Instant deadline);
+  // NotFound: no such pool. Conflict: a cycle, or the target is too small for a scheme.
+  Task<Result<void>> set_pool(PoolChange change, Instant deadline);
 
   Task<Result<Topology>> topology(Instant deadline);
   Task<Result<RingRecord>> ring(RingEpoch epoch, Instant deadline);
@@ -134,7 +151,8 @@ class TopologyService : public virtual Client {
   Task<Result<void>> put_node(NodeRecord node, Instant deadline);
   // Conflict: it has departed, or is to depart while the ring names it. NotFound "node".
   Task<Result<void>> set_node_state(NodeId node, NodeState state, Instant deadline);
-  // The epoch after `from`, whatever `ring` says. Conflict: `from` is not the current one; a node
+  // Replaces the ring of `ring.pool`; `from` is 0 for a new pool, and no slots remove one.
+  // The next epoch is assigned. Conflict: `from` is not the current one; a node
   // is unknown or closed; there are chunks, or a bucket, of a wider scheme.
   Task<Result<void>> new_ring(RingEpoch from, RingRecord ring, Instant deadline);
   // Answers with the job that moves what the change moves: a new one, or an active one, which then

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "model/layout.h"
+#include "model/storage_class.h"
+
+// Each pool has one current ring, and all rings share the epoch counter. The ring of `default`
+// names every member of the cluster; the others name those with a drive in their pool.
+namespace predastore::meta {
+
+// Accompanies the ring of `default`.
+struct Pools {
+  std::vector<RingRecord> rings{};  // of the other pools, by name
+  std::map<Pool, Pool> overflow{};  // where chunks go while a pool is full; has no cycle
+  Pool of_new_buckets{};
+  RingEpoch last_epoch{};  // of any ring; zero if there never was a second pool
+  // The stored chunks, including those that await garbage collection. No count is 0.
+  std::map<Pool, std::map<RsConfig, std::uint64_t>> chunks{};
+
+  // Null if the pool does not exist.
+  const RingRecord* find(const RingRecord& default_ring, Pool pool) const;
+  // `default` comes first, and is omitted if only other pools have drives.
+  std::vector<RingRecord> all(const RingRecord& default_ring) const;
+  // The pools that take the overflow of `pool`, in order.
+  std::vector<Pool> overflow_of(Pool pool) const;
+};
+
+// Only what is given changes.
+struct PoolChange {
+  Pool pool{};
+  bool sets_overflow = false;
+  std::optional<Pool> overflow{};
+  bool takes_new_buckets = false;
+};
+
+// Nodes that may hold chunks.
+std::size_t holder_count(const RingRecord& ring);
+// How many shards of a chunk the ring can hold: nodes, or their drives in a ring by drive.
+std::size_t place_count(const RingRecord& ring);
+
+// Where and how new chunks are written.
+struct Selection {
+  Pool pool{};
+  RsConfig rs{};
+  friend auto operator<=>(const Selection&, const Selection&) = default;
+};
+// A class without a scheme has that of the bucket. If a bucket has outgrown the pool of such a
+// class, the class has the automatic scheme of that pool.
+Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,
+                       const StorageClass& storage_class);
+
+// Each with one user, such as "the bucket photos".
+using Selections = std::map<Selection, std::string>;
+// What buckets and storage classes write, without overflow.
+Selections selections_of(const RingRecord& default_ring, const Pools& pools,
+                         const std::vector<BucketRecord>& buckets,
+                         const std::vector<StorageClass>& classes);
+
+// Conflict, with advice, if `ring` is too small for a selection or a stored chunk of its pool, or
+// for the overflow into it.
+Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
+                             const Selections& selections);
+// NotFound, with advice, if the pool has no drives.
+Result<void> check_pool_exists(const RingRecord& default_ring, const Pools& pools, Pool pool);
+
+}  // namespace predastore::meta
