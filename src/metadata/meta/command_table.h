@@ -19,6 +19,7 @@
   ROW(OpenSession, open_session, apply_open_session, pb::Answer, kBase, leader)                    \
   ROW(KeepAlive, keep_alive, apply_keep_alive, void, kBase, internal)                              \
   ROW(SetClusterOptions, set_cluster_options, apply_set_cluster_options, void, kBase, internal)    \
+  ROW(SetPool, set_pool, apply_set_pool, void, kPools, internal)                                   \
   ROW(SetStorageClass, set_storage_class, apply_set_storage_class, void, kStorageClasses,          \
       internal)                                                                                    \
   ROW(PutSetting, put_setting, apply_put_setting, void, kBase, internal)                           \

@@ -156,7 +156,7 @@ struct WriteContext {
   };
   struct Rings {
     RingRecord of_default;
-    Pools pools;  // without `chunks`
+    Pools pools;
   };
   BucketRecord bucket;
   RingRecord ring;  // the current one of `bucket.pool`

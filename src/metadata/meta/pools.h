@@ -52,7 +52,8 @@ struct Selection {
   friend auto operator<=>(const Selection&, const Selection&) = default;
 };
 // A class without a scheme has that of the bucket. If a bucket has outgrown the pool of such a
-// class, the class has the automatic scheme of that pool.
+// class, the class has the automatic scheme of that pool, which has `places`.
+Selection selection_of(Selection bucket, const StorageClass& storage_class, std::size_t places);
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,
                        const StorageClass& storage_class);
 
@@ -62,6 +63,9 @@ using Selections = std::map<Selection, std::string>;
 Selections selections_of(const RingRecord& default_ring, const Pools& pools,
                          const std::vector<BucketRecord>& buckets,
                          const std::vector<StorageClass>& classes);
+// What `selections` write while their pools are full.
+Selections overflow_selections(const Pools& pools, const Selections& selections);
+Selections added_selections(const Selections& before, Selections after);
 
 // Conflict, with advice, if `ring` is too small for a selection or a stored chunk of its pool, or
 // for the overflow into it.
@@ -69,5 +73,8 @@ Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
                              const Selections& selections);
 // NotFound, with advice, if the pool has no drives.
 Result<void> check_pool_exists(const RingRecord& default_ring, const Pools& pools, Pool pool);
+// The same for each selection, and Conflict if its scheme does not fit.
+Result<void> check_selections(const RingRecord& default_ring, const Pools& pools,
+                              const Selections& selections);
 
 }  // namespace predastore::meta

@@ -36,6 +36,9 @@ Task<Result<BucketRecord>> BucketService::create_bucket_with(BucketRecord bucket
   if (bucket.is_standby) {
     PREDA_CO_CHECK(co_await require_level(feature::kStandby, "A standby", deadline.at));
   }
+  if (!bucket.pool.is_default()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline.at));
+  }
   while (bucket.incarnation.value() == 0) bucket.incarnation = Incarnation{env_.random.next_u64()};
   if (bucket.has_object_lock) bucket.versioning = Versioning::enabled;
   if (bucket.was_versioned()) {
@@ -113,12 +116,16 @@ Task<Result<BucketRecord>> BucketService::set_bucket_options(BucketOptions optio
           ErrorCode::Unsupported,
           "bucket quotas require feature level 3; finish the cluster upgrade first");
   }
+  if (options.pool) {
+    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
+  }
   contexts_->forget(options.bucket);
   pb::SetBucketOptions request;
   request.set_bucket(options.bucket);
   request.set_has_compression(options.compression.has_value());
   if (options.compression)
     request.set_compression(static_cast<std::uint32_t>(*options.compression));
+  if (options.pool) request.set_pool(options.pool->name());
   request.set_has_rs(options.rs.has_value());
   if (options.rs) {
     request.set_data_shards(options.rs->data_shards);

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "base/codec.h"
@@ -8,6 +9,7 @@
 #include "meta/object_service.h"
 #include "meta/service/answers.h"
 #include "meta/settings.h"
+#include "meta/state/pool_table.h"
 #include "model/checksum.h"
 
 namespace predastore::meta {
@@ -79,8 +81,20 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   for (const pb::ClassContext& each : found.classes()) {
     PREDA_CO_TRY(const StorageClass settings, from_message(each.settings()));
     context.classes.push_back({settings.name, settings.rs.value_or(context.bucket.rs),
-                               settings.compression, each.inline_max_bytes()});
+                               settings.compression, each.inline_max_bytes(),
+                               settings.pool.value_or(context.bucket.pool)});
   }
+  if (found.has_pools()) {
+    WriteContext::Rings rings{context.ring, {}};
+    PREDA_CO_TRY(rings.pools, from_message(found.pools()));
+    context.rings = std::make_shared<const WriteContext::Rings>(std::move(rings));
+  }
+  // A view is not a snapshot.
+  const auto exists = [&context](Pool pool) { return context.ring_of(pool) != nullptr; };
+  if (!exists(context.bucket.pool) ||
+      !std::ranges::all_of(context.classes, exists, &WriteContext::Class::pool))
+    co_return make_error(ErrorCode::Unavailable, "the pools changed during the read");
+  if (context.rings) context.ring = *context.ring_of(context.bucket.pool);
   contexts_->put(bucket, context, begin);
   co_return context;
 }

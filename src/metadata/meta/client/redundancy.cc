@@ -18,8 +18,10 @@ Task<Result<std::vector<Conversion>>> fetch_conversions(Client* client, std::str
   std::vector<Conversion> conversions;
   for (const pb::Conversion& entry : found.conversions()) {
     const Incarnation incarnation{entry.incarnation()};
+    PREDA_CO_TRY(const Pool pool, Pool::from_stored(entry.pool()));
     conversions.push_back({entry.bucket(), incarnation, entry.key(), entry.sequence(),
-                           entry.width(), keys::conversion(incarnation, entry.key())});
+                           entry.width(), keys::conversion(incarnation, entry.key()), pool,
+                           entry.has_overflowed()});
   }
   co_return conversions;
 }

@@ -4,6 +4,7 @@
 #include "meta/client/requests.h"
 #include "meta/repair_service.h"
 #include "meta/service/answers.h"
+#include "meta/state/pool_table.h"
 
 namespace predastore::meta {
 namespace {
@@ -52,8 +53,10 @@ Task<Result<ClusterState>> RepairService::cluster_state(Instant deadline) {
   for (const pb::SharedNodeCount& count : found.shared_nodes()) {
     const RsConfig rs{static_cast<std::uint8_t>(count.data_shards()),
                       static_cast<std::uint8_t>(count.parity_shards())};
-    state.shared_nodes.push_back({rs, count.shards(), count.count()});
+    PREDA_CO_TRY(const Pool pool, Pool::from_stored(count.pool()));
+    state.shared_nodes.push_back({rs, count.shards(), count.count(), pool});
   }
+  PREDA_CO_TRY(state.pools, from_message(found.pools()));
   PREDA_CO_CHECK(read_options(found, state));
   co_return state;
 }

@@ -9,20 +9,57 @@
 
 namespace predastore::meta {
 
+const RingRecord* WriteContext::ring_of(Pool pool) const {
+  if (rings) return rings->pools.find(rings->of_default, pool);
+  return pool == ring.pool ? &ring : nullptr;
+}
+
+std::vector<RingRecord> WriteContext::overflow_rings() const {
+  std::vector<RingRecord> found;
+  if (!rings) return found;
+  for (const Pool pool : rings->pools.overflow_of(ring.pool)) {
+    const RingRecord* target = ring_of(pool);
+    if (target != nullptr && place_count(*target) >= bucket.rs.width()) found.push_back(*target);
+  }
+  return found;
+}
+
 WriteContext in_storage_class(WriteContext context, std::string_view name) {
   const auto found = std::ranges::find(context.classes, name, &WriteContext::Class::name);
   if (found == context.classes.end()) return context;
   context.bucket.rs = found->rs;
+  if (found->pool != context.bucket.pool) {
+    const RingRecord* selected = context.ring_of(found->pool);
+    PREDA_ASSERT(selected != nullptr);
+    context.ring = *selected;
+    context.bucket.pool = found->pool;
+  }
   context.compression = found->compression;
   context.inline_max_bytes = found->inline_max_bytes;
   return context;
 }
 
 Task<Result<void>> TopologyService::set_storage_class(StorageClassChange change, Instant deadline) {
+  if (change.sets_pool || change.settings.pool) {
+    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
+  }
   pb::SetStorageClass request;
   *request.mutable_settings() = to_message(change.settings);
+  request.set_has_pool(change.sets_pool);
   request.set_has_rs(change.sets_rs);
   request.set_has_compression(change.sets_compression);
+  const Result<void> done = co_await submit(std::move(request), deadline);
+  contexts_->forget_all();
+  co_return done;
+}
+
+Task<Result<void>> TopologyService::set_pool(PoolChange change, Instant deadline) {
+  pb::SetPool request;
+  request.set_pool(change.pool.stored());
+  request.set_sets_overflow(change.sets_overflow);
+  request.set_has_overflow(change.overflow.has_value());
+  request.set_overflow(change.overflow.value_or(Pool{}).stored());
+  request.set_takes_new_buckets(change.takes_new_buckets);
   const Result<void> done = co_await submit(std::move(request), deadline);
   contexts_->forget_all();
   co_return done;

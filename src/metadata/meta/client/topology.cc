@@ -7,6 +7,7 @@
 #include "meta/client/version_ids.h"
 #include "meta/client/write_contexts.h"
 #include "meta/service/answers.h"
+#include "meta/state/pool_table.h"
 #include "meta/topology_service.h"
 
 namespace predastore::meta {
@@ -111,6 +112,9 @@ Task<Result<Topology>> TopologyService::topology(Instant deadline) {
     topology.schemes.insert({static_cast<std::uint8_t>(scheme.data_shards()), parity});
   }
   PREDA_CO_TRY(topology.classes, records_of(found.classes()));
+  pb::PoolsAnswer pools = found.pools();
+  *pools.mutable_schemes() = found.schemes();  // also sent by older nodes
+  PREDA_CO_TRY(topology.pools, from_message(pools));
   co_return topology;
 }
 
@@ -143,17 +147,24 @@ Task<Result<void>> TopologyService::set_node_state(NodeId node, NodeState state,
 }
 
 Task<Result<void>> TopologyService::new_ring(RingEpoch from, RingRecord ring, Instant deadline) {
+  if (!ring.pool.is_default()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
+  }
   pb::NewRing request;
   request.set_from(from.value());
   *request.mutable_ring() = to_message(ring);
-  return submit(std::move(request), deadline);
+  co_return co_await submit(std::move(request), deadline);
 }
 
 Task<Result<JobRecord>> TopologyService::change_shape(ShapeChange change, Instant deadline) {
+  if (!change.pool_rings.empty()) {
+    PREDA_CO_CHECK(co_await require_level(feature::kPools, "A pool", deadline));
+  }
   pb::ChangeShape request;
   request.set_from(change.from.value());
   request.set_departed_count(change.departed_count);
   if (change.ring) *request.mutable_ring() = to_message(*change.ring);
+  for (const RingRecord& each : change.pool_rings) *request.add_pool_rings() = to_message(each);
   for (const ShapeChange::NodeChange& node : change.nodes) {
     pb::NodeChange* added = request.add_nodes();
     added->set_node(node.node.value());
@@ -161,7 +172,7 @@ Task<Result<JobRecord>> TopologyService::change_shape(ShapeChange change, Instan
     added->set_to(static_cast<std::uint32_t>(node.to));
   }
   request.set_staged(std::move(change.staged));
-  return decoded(submit(std::move(request), deadline));
+  co_return co_await decoded(submit(std::move(request), deadline));
 }
 
 Task<Result<void>> TopologyService::drop_ring(RingEpoch epoch, Instant deadline) {

@@ -4,6 +4,7 @@
 
 #include "meta/queries/queries.h"
 #include "meta/settings.h"
+#include "meta/state/pool_table.h"
 #include "meta/state/storage_classes.h"
 #include "model/degraded_writes.h"
 
@@ -79,6 +80,7 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
   if (!current) return make_error(ErrorCode::NotFound, "ring");
   *out.mutable_bucket() = to_message(found);
   *out.mutable_ring() = to_message(*current);
+  if (has_pools(system)) *out.mutable_pools() = load_pools(state, system);
   out.set_write_epoch(system.write_epoch());
   const Compression compression = found.compression == Compression::by_default
                                       ? default_compression(system)
@@ -89,8 +91,9 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
   for (StorageClass& each : load_storage_classes(state)) {
     if (each.compression == Compression::by_default) each.compression = compression;
     pb::ClassContext& context = *out.add_classes();
-    context.set_inline_max_bytes(inline_max_bytes(nodes, system, each.rs.value_or(found.rs)));
-    if (!each.rs) each.rs = found.rs;
+    const auto ring = each.pool ? current_ring(state, system, *each.pool) : nullptr;
+    each.rs = selection_of({found.pool, found.rs}, each, ring ? ring->place_count() : 0).rs;
+    context.set_inline_max_bytes(inline_max_bytes(nodes, system, *each.rs));
     *context.mutable_settings() = to_message(each);
   }
   out.set_feature_level(system.feature_level());

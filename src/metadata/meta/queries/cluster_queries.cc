@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "meta/queries/queries.h"
+#include "meta/state/pool_table.h"
 #include "meta/state/storage_classes.h"
 
 namespace predastore::meta {
@@ -48,6 +49,7 @@ Result<void> answer_cluster_state(State& state, const pb::GetClusterState& /*que
   const auto current = state.find_ring(RingEpoch{system.ring_epoch()});
   if (current) *out.mutable_ring() = to_message(*current);
   out.set_write_epoch(system.write_epoch());
+  *out.mutable_pools() = load_pools(state, system);
   out.set_object_count(system.object_count());
   out.set_repair_pending(system.repair_pending());
   out.set_garbage_pending(system.garbage_pending());
@@ -88,6 +90,7 @@ Result<void> answer_topology(State& state, const pb::GetTopology& /*query*/,
   }
   *out.mutable_ring() = to_message(*current);
   out.set_write_epoch(system.write_epoch());
+  if (system.has_pools()) *out.mutable_pools() = load_pools(state, system);
   *out.mutable_schemes() = system.layout_counts().schemes();
   for (const StorageClass& each : load_storage_classes(state))
     *out.add_classes() = to_message(each);
@@ -100,7 +103,8 @@ Result<void> answer_topology(State& state, const pb::GetTopology& /*query*/,
     for (const pb::EpochCount& counted : system.layout_counts().epochs()) {
       if (counted.epoch() == ring->epoch()) epoch->set_count(counted.count());
     }
-    epoch->set_is_droppable(epoch->count() == 0 && ring->epoch() < system.ring_epoch() &&
+    epoch->set_is_droppable(epoch->count() == 0 && ring->epoch() < last_ring_epoch(system) &&
+                            !is_current_epoch(system, ring->epoch()) &&
                             system.write_epoch() - ring->superseded() >=
                                 system.limits().write_epochs());
   }

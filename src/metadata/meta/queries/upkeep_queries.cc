@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "meta/queries/queries.h"
+#include "meta/state/pool_table.h"
 
 namespace predastore::meta {
 namespace {
@@ -206,7 +207,7 @@ Result<void> answer_old_rings(State& state, const pb::GetOldRings& /*query*/, pb
   const pb::System system = state.system();
   ChunksByEpoch counts;
   for (const pb::EpochCount& each : system.layout_counts().epochs()) {
-    if (each.epoch() != system.ring_epoch() && each.count() > 0)
+    if (!is_current_epoch(system, each.epoch()) && each.count() > 0)
       counts[each.epoch()] = each.count();
   }
   std::size_t room = kReadMax;
@@ -223,7 +224,7 @@ Result<void> answer_old_rings(State& state, const pb::GetOldRings& /*query*/, pb
     if (!ring) continue;
     for (const RingSlot& slot : ring->slots) named.insert(slot.node.value());
   }
-  if (system.ring_settlement().ring_epoch() == system.ring_epoch()) out.clear_chunk_count();
+  if (system.ring_settlement().ring_epoch() == last_ring_epoch(system)) out.clear_chunk_count();
   for (const std::uint64_t id : system.ring_settlement().empty_nodes()) named.erase(id);
   for (const NodeRecord& node : state.nodes()) {
     if (node.is_departed && named.contains(node.node.value())) out.add_departed(node.node.value());

@@ -30,6 +30,11 @@ Result<void> check_layout(Transaction& txn, const ChunkLayout& layout, std::uint
   if (layout.write_epoch != WriteEpoch{epoch}) return refused("the write epoch of a layout");
   if (!txn.state.has_ring(layout.ring_epoch))
     return make_error(ErrorCode::StaleEpoch, "ring epoch");
+  if (layout.ring_epoch != current_epoch(txn.system, layout.pool)) {
+    const auto ring = txn.state.made_ring(layout.ring_epoch);
+    if (ring != nullptr && ring->pool() != layout.pool)
+      return refused("a layout with the ring of another pool");
+  }
   for (const ShardPlace& place : layout.places) {
     if (place.node.value() == 0) return refused("a place without a node");
     if (place.is_missing && !place.is_stored) return refused("a role both missing and not stored");
@@ -154,7 +159,7 @@ Result<std::vector<ChunkLayout>> new_layouts(
           layout.size_bytes != expected || layout.generation != Generation{1})
         return refused("a layout that is not of its part");
       PREDA_CHECK(check_layout(txn, layout, epoch));
-      PREDA_CHECK(check_ring_epoch(txn, layout.ring_epoch));
+      PREDA_CHECK(check_ring_epoch(txn, layout));
       open_places(txn, layout);
       PREDA_CHECK(settle_drives(txn, layout));
       const auto missing = std::count_if(layout.places.begin(), layout.places.end(),
@@ -176,7 +181,7 @@ void put_new_layouts(Transaction& txn, const std::vector<ChunkLayout>& layouts) 
   for (const ChunkLayout& layout : layouts) {
     txn.state.put_layout(layout);
     count_layout(txn, layout, true);
-    if (layout.ring_epoch.value() != txn.system.ring_epoch()) unsettle_ring(txn);
+    if (!is_current_epoch(txn.system, layout.ring_epoch.value())) unsettle_ring(txn);
     if (has_missing(layout)) update_repair(txn, layout, {});
     note_placement(txn, layout);
   }
@@ -224,7 +229,8 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
   PREDA_CHECK(check_layout(txn, after, command.write_epoch()));
   PREDA_CHECK(settle_drives(txn, after));
   if (before->size_bytes != after.size_bytes || before->rs != after.rs ||
-      before->crc64nvme != after.crc64nvme || before->placement_hash != after.placement_hash)
+      before->pool != after.pool || before->crc64nvme != after.crc64nvme ||
+      before->placement_hash != after.placement_hash)
     return refused("a swap that changes what the chunk is");
   for (std::size_t role = 0; role < after.places.size(); ++role) {
     const ShardPlace& place = after.places[role];
@@ -236,7 +242,8 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
   count_layout(txn, *before, false);
   count_layout(txn, after, true);
   // A move that was planned under a ring that has since been replaced.
-  if (after.ring_epoch != before->ring_epoch && after.ring_epoch.value() != txn.system.ring_epoch())
+  if (after.ring_epoch != before->ring_epoch &&
+      !is_current_epoch(txn.system, after.ring_epoch.value()))
     unsettle_ring(txn);
   txn.state.put_layout(after);
   release_replaced(txn, *before, after);

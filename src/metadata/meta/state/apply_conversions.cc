@@ -1,5 +1,5 @@
-// The keys that wait for conversion to the scheme of their class. An entry names a key rather than
-// a chunk, because a conversion replaces parts through their owner.
+// The keys that wait for conversion to the scheme and pool of their class. An entry names a key
+// rather than a chunk, because a conversion replaces parts through their owner.
 #include <algorithm>
 #include <utility>
 
@@ -11,25 +11,27 @@
 namespace predastore::meta {
 namespace {
 
-RsConfig scheme_of_class(State& state, const BucketRecord& bucket, const std::string& name) {
-  if (name == kStandardClass) return bucket.rs;
-  const std::vector<StorageClass> classes = load_storage_classes(state);
+Selection selection_of_class(Transaction& txn, const BucketRecord& bucket,
+                             const std::string& name) {
+  const Selection standard{bucket.pool, bucket.rs};
+  if (name == kStandardClass) return standard;
+  const std::vector<StorageClass> classes = load_storage_classes(txn.state);
   const auto found = std::ranges::find(classes, name, &StorageClass::name);
-  return found == classes.end() ? bucket.rs : found->rs.value_or(bucket.rs);
+  if (found == classes.end()) return standard;
+  const auto ring = current_ring(txn.state, txn.system, found->pool.value_or(bucket.pool));
+  return selection_of(standard, *found, ring == nullptr ? 0 : ring->place_count());
 }
 
 void put_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
-                    std::uint32_t width) {
+                    pb::Conversion entry) {
   std::string row = keys::conversion(bucket.incarnation, key);
   if (!txn.state.view().has(kTopology, row))
     txn.system.set_conversion_pending(txn.system.conversion_pending() + 1);
   txn.system.set_conversion_sequence(txn.system.conversion_sequence() + 1);
-  pb::Conversion entry;
   entry.set_bucket(bucket.name);
   entry.set_incarnation(bucket.incarnation.value());
   entry.set_key(key);
   entry.set_sequence(txn.system.conversion_sequence());
-  entry.set_width(width);
   txn.state.view().put(kTopology, std::move(row), encode_record(std::move(entry)));
 }
 
@@ -38,10 +40,17 @@ void put_conversion(Transaction& txn, const BucketRecord& bucket, const std::str
 void queue_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                       const std::string& storage_class, const std::vector<ChunkLayout>& layouts) {
   if (!txn.has_reached(feature::kConversion)) return;
-  const RsConfig intended = scheme_of_class(txn.state, bucket, storage_class);
-  const std::optional<RsConfig> narrow = narrowed(intended);
-  if (narrow && std::ranges::find(layouts, *narrow, &ChunkLayout::rs) != layouts.end())
-    put_conversion(txn, bucket, key, intended.width());
+  const Selection intended = selection_of_class(txn, bucket, storage_class);
+  const std::optional<RsConfig> narrow = narrowed(intended.rs);
+  const bool is_narrowed = narrow && std::ranges::count(layouts, *narrow, &ChunkLayout::rs) > 0;
+  const bool has_overflowed =
+      std::ranges::count(layouts, intended.pool, &ChunkLayout::pool) < std::ssize(layouts);
+  if (!is_narrowed && !has_overflowed) return;
+  pb::Conversion entry;
+  entry.set_width(intended.rs.width());
+  entry.set_pool(intended.pool.stored());
+  entry.set_has_overflowed(has_overflowed);
+  put_conversion(txn, bucket, key, std::move(entry));
 }
 
 void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& from,
@@ -49,7 +58,7 @@ void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::
   if (txn.system.conversion_pending() == 0) return;
   const auto entry = txn.state.view().get_record<pb::Conversion>(
       kTopology, keys::conversion(bucket.incarnation, from));
-  if (entry) put_conversion(txn, bucket, to, entry->width());
+  if (entry) put_conversion(txn, bucket, to, *entry);
 }
 
 Result<void> apply_finish_conversion(Transaction& txn, pb::FinishConversion& command) {

@@ -48,7 +48,8 @@ void count_shared_node(Transaction& txn, const ChunkLayout& layout, bool is_adde
   auto* counts = txn.system.mutable_layout_counts()->mutable_shared_nodes();
   auto count = std::ranges::find_if(*counts, [&](const pb::SharedNodeCount& each) {
     return each.data_shards() == layout.rs.data_shards &&
-           each.parity_shards() == layout.rs.parity_shards && each.shards() == shards;
+           each.parity_shards() == layout.rs.parity_shards && each.shards() == shards &&
+           each.pool() == layout.pool.stored();
   });
   if (count == counts->end()) {
     if (!is_added) return;  // of before the fourth feature level
@@ -56,6 +57,7 @@ void count_shared_node(Transaction& txn, const ChunkLayout& layout, bool is_adde
     added->set_data_shards(layout.rs.data_shards);
     added->set_parity_shards(layout.rs.parity_shards);
     added->set_shards(static_cast<std::uint32_t>(shards));
+    added->set_pool(layout.pool.stored());
     count = counts->end() - 1;
   }
   count->set_count(is_added ? count->count() + 1 : count->count() - 1);

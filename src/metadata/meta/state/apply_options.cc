@@ -37,7 +37,7 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
 
 Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  // The operator of a standby chooses its scheme and compression.
+  // The operator of a standby chooses its scheme, pool and compression.
   if (command.has_quota() || txn.import_epoch != ImportEpoch{}) {
     PREDA_CHECK(check_import_epoch(txn, bucket));
   }
@@ -52,6 +52,13 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
       return make_error(ErrorCode::InvalidArgument, "an RS scheme out of range");
     bucket.rs = {static_cast<std::uint8_t>(command.data_shards()),
                  static_cast<std::uint8_t>(command.parity_shards())};
+  }
+  if (!command.pool().empty()) {
+    PREDA_TRY(bucket.pool, Pool::parse(command.pool()));
+  }
+  if (!command.pool().empty() || (command.has_rs() && has_pools(txn.system))) {
+    PREDA_CHECK(check_bucket_pool(txn, bucket));
+  } else if (command.has_rs()) {
     const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
     const std::size_t places = ring == nullptr ? 0 : ring->place_count();
     if (places < bucket.rs.width())

@@ -27,7 +27,7 @@ void set_misplaced(Transaction& txn, std::string_view chunk, bool is_misplaced) 
 
 void note_placement(Transaction& txn, const ChunkLayout& layout) {
   if (!txn.has_reached(feature::kPlacementCheck)) return;
-  const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
+  const auto ring = current_ring(txn.state, txn.system, layout.pool);
   const bool is_misplaced = ring != nullptr && ring->is_misplaced(layout);
   if (is_misplaced || txn.system.misplaced_count() > 0)
     set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);
@@ -43,9 +43,13 @@ void forget_placement(Transaction& txn, const ObjectPart& part) {
 bool is_placement_checked(State& state, const pb::System& system) {
   if (feature_level_of(system) < feature::kPlacementCheck) return false;
   const pb::PlacementCheck& check = system.placement_check();
-  if (check.ring_epoch() == system.ring_epoch() && check.is_complete()) return true;
-  const auto ring = state.made_ring(RingEpoch{system.ring_epoch()});
-  return ring != nullptr && !ring->has_shared_zones() && system.misplaced_count() == 0;
+  if (check.ring_epoch() == last_ring_epoch(system) && check.is_complete()) return true;
+  const auto needs_no_check = [&state](std::uint32_t epoch) {
+    const auto ring = state.made_ring(RingEpoch{epoch});
+    return ring != nullptr && !ring->has_shared_zones();
+  };
+  return needs_no_check(system.ring_epoch()) && system.misplaced_count() == 0 &&
+         std::ranges::all_of(system.pools().current(), needs_no_check, &pb::PoolEpoch::epoch);
 }
 
 Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command) {
@@ -54,8 +58,8 @@ Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command
   if (is_placement_checked(txn.state, txn.system))
     return make_error(ErrorCode::AlreadyExists, "all layouts have been checked");
   pb::PlacementCheck* check = txn.system.mutable_placement_check();
-  if (check->ring_epoch() != txn.system.ring_epoch()) check->Clear();
-  check->set_ring_epoch(txn.system.ring_epoch());
+  if (check->ring_epoch() != last_ring_epoch(txn.system)) check->Clear();
+  check->set_ring_epoch(last_ring_epoch(txn.system));
   const std::size_t count_max = std::clamp(command.layouts_max(), 1U, kCheckedLayoutsMax);
   std::vector<ChunkLayout> layouts;
   {
@@ -68,8 +72,8 @@ Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command
       check->set_cursor(std::string{cursor.key()});
     }
   }
-  const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
   for (const ChunkLayout& layout : layouts) {
+    const auto ring = current_ring(txn.state, txn.system, layout.pool);
     const bool is_misplaced =
         ring != nullptr && ring->is_misplaced(layout) && !txn.state.is_released(layout.object_id);
     set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);

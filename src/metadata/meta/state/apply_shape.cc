@@ -49,11 +49,12 @@ Result<pb::Job> apply_change_shape(Transaction& txn, pb::ChangeShape& command) {
     PREDA_CHECK(change_node(txn, change));
   }
   if (command.has_ring()) {
-    pb::NewRing ring;
-    ring.set_from(command.from());
-    *ring.mutable_ring() = command.ring();
-    PREDA_CHECK(apply_new_ring(txn, ring));
+    PREDA_CHECK(replace_ring(txn, RingEpoch{command.from()}, command.ring()));
   }
+  for (const pb::Ring& ring : command.pool_rings()) {
+    PREDA_CHECK(replace_ring(txn, RingEpoch{ring.epoch()}, ring));
+  }
+  PREDA_CHECK(check_pool_members(txn));
   for (const pb::NodeChange& change : command.nodes()) {
     if (opens(change)) continue;
     PREDA_CHECK(change_node(txn, change));

@@ -159,6 +159,11 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
   if (bucket.was_versioned() != (bucket.history.value() != 0) ||
       (bucket.has_object_lock && bucket.versioning != Versioning::enabled))
     return make_error(ErrorCode::InvalidArgument, "inconsistent versioning state of a new bucket");
+  if (bucket.pool.is_default()) {
+    PREDA_TRY(bucket.pool, Pool::from_stored(txn.system.pools().of_new_buckets()));
+  } else {
+    PREDA_CHECK(check_bucket_pool(txn, bucket));
+  }
   bucket.created_ms = txn.time_ms;
   if (is_demoted(txn, bucket)) return make_error(Reason::cluster_demoted);
   for (const pb::Pair& document : command.documents()) {

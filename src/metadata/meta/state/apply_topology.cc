@@ -29,6 +29,8 @@ Result<void> check_ring(Transaction& txn, const RingRecord& record) {
     if (!is_known) return make_error(Reason::ring_node_unknown);
     if (is_closed(txn, slot.node)) return make_error(Reason::ring_node_draining);
   }
+  if (has_pools(txn.system) || !record.pool.is_default()) return check_pool_ring(txn, record);
+  // The state hash covers these messages, so they stay as older replicas have them.
   const auto count = ring.place_count();
   const std::string places = ring.is_by_drive() ? " drives" : " nodes";
   for (const pb::SchemeCount& scheme : txn.system.layout_counts().schemes()) {
@@ -77,16 +79,18 @@ void count_layout(Transaction& txn, const ChunkLayout& layout, bool is_added) {
   }
   epoch->set_count(change(epoch->count()));
   if (epoch->count() == 0) by_epoch->erase(epoch);
+  const std::string pool = layout.pool.stored();
   auto* by_scheme = counts->mutable_schemes();
   auto scheme =
       std::find_if(by_scheme->begin(), by_scheme->end(), [&](const pb::SchemeCount& each) {
         return each.data_shards() == layout.rs.data_shards &&
-               each.parity_shards() == layout.rs.parity_shards;
+               each.parity_shards() == layout.rs.parity_shards && each.pool() == pool;
       });
   if (scheme == by_scheme->end()) {
     pb::SchemeCount* added = by_scheme->Add();
     added->set_data_shards(layout.rs.data_shards);
     added->set_parity_shards(layout.rs.parity_shards);
+    added->set_pool(pool);
     scheme = by_scheme->end() - 1;
   }
   scheme->set_count(change(scheme->count()));
@@ -177,20 +181,33 @@ Result<void> apply_set_voters(Transaction& txn, pb::SetVoters& command) {
 
 // ---- rings
 
-Result<void> apply_new_ring(Transaction& txn, pb::NewRing& command) {
-  if (command.from() != txn.system.ring_epoch()) return make_error(Reason::ring_epoch_changed);
-  const RingEpoch before{txn.system.ring_epoch()};
-  PREDA_TRY(RingRecord ring, from_message(command.ring()));
-  ring.epoch = next(before);
+Result<void> replace_ring(Transaction& txn, RingEpoch from, const pb::Ring& message) {
+  PREDA_TRY(RingRecord ring, from_message(message));
+  if (from != current_epoch(txn.system, ring.pool)) return make_error(Reason::ring_epoch_changed);
+  ring.epoch = next(RingEpoch{last_ring_epoch(txn.system)});
   PREDA_CHECK(check_ring(txn, ring));
   StateView& view = txn.state.view();
-  auto old = view.get_record<pb::Ring>(kTopology, keys::ring(before));
-  if (!old) return make_error(ErrorCode::NotFound, "ring");
-  old->set_superseded(txn.system.write_epoch());
-  view.put(kTopology, keys::ring(before), encode_record(*std::move(old)));
-  view.put(kTopology, keys::ring(ring.epoch), encode_record(to_message(ring)));
-  txn.system.set_ring_epoch(ring.epoch.value());
+  if (ring.pool.is_default() || from != RingEpoch{}) {
+    auto old = view.get_record<pb::Ring>(kTopology, keys::ring(from));
+    if (!old) return make_error(ErrorCode::NotFound, "ring");
+    old->set_superseded(txn.system.write_epoch());
+    view.put(kTopology, keys::ring(from), encode_record(*std::move(old)));
+  }
+  // Nothing has to move because a pool without chunks changes.
+  const bool is_settled = txn.system.ring_settlement().ring_epoch() == last_ring_epoch(txn.system);
+  const auto& stored = txn.system.layout_counts().schemes();
+  if (is_settled && !ring.pool.is_default() &&
+      std::ranges::count(stored, ring.pool.stored(), &pb::SchemeCount::pool) == 0)
+    txn.system.mutable_ring_settlement()->set_ring_epoch(ring.epoch.value());
+  set_current_ring(txn.system, ring);
+  if (is_current_epoch(txn.system, ring.epoch.value()))
+    view.put(kTopology, keys::ring(ring.epoch), encode_record(to_message(ring)));
   return {};
+}
+
+Result<void> apply_new_ring(Transaction& txn, pb::NewRing& command) {
+  PREDA_CHECK(replace_ring(txn, RingEpoch{command.from()}, command.ring()));
+  return check_pool_members(txn);
 }
 
 // No layout names it, and none that is on its way can: those that take a write epoch younger than
@@ -199,7 +216,7 @@ Result<void> apply_drop_ring(Transaction& txn, pb::DropRing& command) {
   const RingEpoch epoch{command.epoch()};
   const auto ring = txn.state.view().get_record<pb::Ring>(kTopology, keys::ring(epoch));
   if (!ring) return make_error(ErrorCode::NotFound, "ring");
-  if (epoch.value() >= txn.system.ring_epoch()) return refused("the current epoch of the ring");
+  if (is_current_epoch(txn.system, epoch.value())) return refused("the current epoch of the ring");
   for (const pb::EpochCount& count : txn.system.layout_counts().epochs()) {
     if (count.epoch() == epoch.value())
       return make_error(ErrorCode::Conflict,
@@ -213,7 +230,7 @@ Result<void> apply_drop_ring(Transaction& txn, pb::DropRing& command) {
 
 Result<void> apply_settle_ring(Transaction& txn, pb::SettleRing& command) {
   const pb::RingSettlement& settlement = command.settlement();
-  if (settlement.ring_epoch() != txn.system.ring_epoch() ||
+  if (settlement.ring_epoch() != last_ring_epoch(txn.system) ||
       settlement.change_count() != txn.system.ring_settlement().change_count())
     return make_error(ErrorCode::Conflict, "placement changed during the pass");
   const auto is_open = [&txn](std::uint64_t id) { return !is_closed(txn, NodeId{id}); };
@@ -232,11 +249,16 @@ void unsettle_ring(Transaction& txn) {
 
 // A layout that is new, or places a shard anew, names the current ring, or one that was the current
 // one when the oldest upload that is still accepted began.
-Result<void> check_ring_epoch(Transaction& txn, RingEpoch epoch) {
-  if (epoch.value() == txn.system.ring_epoch()) return {};
+Result<void> check_ring_epoch(Transaction& txn, const ChunkLayout& layout) {
+  const RingEpoch epoch = layout.ring_epoch;
+  if (is_current_epoch(txn.system, epoch.value())) return {};
+  if (txn.system.has_pools()) {  // the pool may have lost its drives during the upload
+    const auto current = current_ring(txn.state, txn.system, layout.pool);
+    if (current == nullptr || current->place_count() < layout.rs.width())
+      return make_error(ErrorCode::StaleEpoch, "ring epoch");
+  }
   const auto ring = txn.state.view().get_record<pb::Ring>(kTopology, keys::ring(epoch));
-  if (!ring || epoch.value() > txn.system.ring_epoch() ||
-      txn.system.write_epoch() - ring->superseded() >= txn.system.limits().write_epochs())
+  if (!ring || txn.system.write_epoch() - ring->superseded() >= txn.system.limits().write_epochs())
     return make_error(ErrorCode::StaleEpoch, "ring epoch");
   return {};
 }
@@ -251,7 +273,7 @@ void open_places(Transaction& txn, ChunkLayout& layout) {
     if (!is_closed(txn, place.node)) continue;
     if (candidates.empty())
       candidates =
-          txn.state.ring_candidates(RingEpoch{txn.system.ring_epoch()}, layout.placement_hash);
+          txn.state.ring_candidates(current_epoch(txn.system, layout.pool), layout.placement_hash);
     std::map<NodeId, std::ptrdiff_t> named;
     const auto free = std::ranges::find_if(candidates, [&](NodeId node) {
       return std::ranges::count(layout.places, node, &ShardPlace::node) < ++named[node];

@@ -70,6 +70,7 @@ Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chun
   const std::size_t width = layout.rs.width();
   layout.size_bytes = stored.size_bytes();
   layout.ring_epoch = RingEpoch{stored.ring_epoch()};
+  layout.pool = ring.pool();
   layout.placement_hash = stored.placement_hash();
   layout.generation = Generation{stored.generation()};
   layout.write_epoch = WriteEpoch{stored.write_epoch()};

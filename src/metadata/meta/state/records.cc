@@ -283,6 +283,7 @@ pb::Bucket to_message(const BucketRecord& record) {
   message.set_has_feed(record.has_feed);
   message.set_has_replication(record.has_replication);
   message.set_is_standby(record.is_standby);
+  if (!record.pool.is_default()) message.set_pool(record.pool.stored());
   return message;
 }
 Result<BucketRecord> from_message(const pb::Bucket& message) {
@@ -308,6 +309,7 @@ Result<BucketRecord> from_message(const pb::Bucket& message) {
   record.has_feed = message.has_feed();
   record.has_replication = message.has_replication();
   record.is_standby = message.is_standby();
+  PREDA_TRY(record.pool, Pool::from_stored(message.pool()));
   return record;
 }
 
@@ -376,6 +378,7 @@ pb::Layout to_message(const ChunkLayout& layout) {
   message.set_generation(layout.generation.value());
   message.set_write_epoch(layout.write_epoch.value());
   message.set_crc64nvme(layout.crc64nvme);
+  if (!layout.pool.is_default()) message.set_pool(layout.pool.stored());
   for (const ShardPlace& place : layout.places) {
     pb::Place* added = message.add_places();
     added->set_node(place.node.value());
@@ -397,6 +400,7 @@ Result<ChunkLayout> from_message(const pb::Layout& message) {
   layout.generation = Generation{message.generation()};
   layout.write_epoch = WriteEpoch{message.write_epoch()};
   layout.crc64nvme = message.crc64nvme();
+  PREDA_TRY(layout.pool, Pool::from_stored(message.pool()));
   for (const pb::Place& place : message.places()) {
     layout.places.push_back({NodeId{place.node()}, WriteId{place.write_id()}, place.missing(),
                              !place.not_stored(), ShortDriveId{place.drive()}});
@@ -410,12 +414,14 @@ pb::Ring to_message(const RingRecord& record) {
   message.set_epoch(record.epoch.value());
   message.set_algorithm_version(record.algorithm_version);
   message.set_vnodes_per_slot(record.vnodes_per_slot);
+  if (!record.pool.is_default()) message.set_pool(record.pool.stored());
   for (const RingSlot& slot : record.slots) {
     pb::RingSlot* added = message.add_slots();
     added->set_slot(slot.slot.value());
     added->set_node(slot.node.value());
     added->set_weight(slot.weight);
     added->set_zone(slot.zone);
+    added->set_is_vacant(slot.is_vacant);
     if (slot.drives > 1) added->set_drives(slot.drives);
   }
   return message;
@@ -425,9 +431,11 @@ Result<RingRecord> from_message(const pb::Ring& message) {
   record.epoch = RingEpoch{message.epoch()};
   record.algorithm_version = message.algorithm_version();
   record.vnodes_per_slot = message.vnodes_per_slot();
+  PREDA_TRY(record.pool, Pool::from_stored(message.pool()));
   for (const pb::RingSlot& slot : message.slots()) {
     record.slots.push_back({SlotId{slot.slot()}, NodeId{slot.node()}, slot.weight(), slot.zone(),
                             std::max(slot.drives(), 1U)});
+    record.slots.back().is_vacant = slot.is_vacant();
   }
   return record;
 }

@@ -50,6 +50,7 @@ pb::StorageClass to_message(const StorageClass& record) {
     message.set_parity_shards(record.rs->parity_shards);
   }
   message.set_compression(static_cast<std::uint32_t>(record.compression));
+  if (record.pool) message.set_pool(record.pool->name());
   return message;
 }
 
@@ -62,6 +63,9 @@ Result<StorageClass> from_message(const pb::StorageClass& message) {
   if (message.data_shards() > 0)
     record.rs = RsConfig{static_cast<std::uint8_t>(message.data_shards()),
                          static_cast<std::uint8_t>(message.parity_shards())};
+  if (!message.pool().empty()) {
+    PREDA_TRY(record.pool, Pool::parse(message.pool()));
+  }
   return record;
 }
 
@@ -74,12 +78,16 @@ Result<void> apply_set_storage_class(Transaction& txn, pb::SetStorageClass& comm
   auto entry = std::ranges::lower_bound(classes, wanted->name, {}, &StorageClass::name);
   if (entry == classes.end() || entry->name != wanted->name)
     entry = classes.insert(entry, StorageClass{.name = wanted->name});
-  if (command.has_rs() && wanted->rs) {
+  if (command.has_rs()) entry->rs = wanted->rs;
+  if (command.has_pool()) entry->pool = wanted->pool;
+  if (command.has_pool() || (command.has_rs() && has_pools(txn.system))) {
+    PREDA_CHECK(check_class_pool(txn, *entry));
+  } else if (command.has_rs() && wanted->rs) {
     PREDA_CHECK(check_class_fits_ring(txn, *wanted->rs));
   }
-  if (command.has_rs()) entry->rs = wanted->rs;
   if (command.has_compression()) entry->compression = wanted->compression;
-  if (!entry->rs && entry->compression == Compression::by_default) classes.erase(entry);
+  if (!entry->rs && !entry->pool && entry->compression == Compression::by_default)
+    classes.erase(entry);
   put_storage_classes(txn.state, classes);
   return {};
 }

@@ -8,6 +8,7 @@
 
 #include "meta/command_table.h"
 #include "meta/feed.h"
+#include "meta/state/pool_table.h"
 #include "meta/state/sessions.h"
 #include "meta/state/state.h"
 
@@ -151,10 +152,19 @@ std::size_t erase_upload(Transaction& txn, const UploadRecord& upload);
 // ---- apply_topology.cc
 void count_layout(Transaction& txn, const ChunkLayout& layout, bool is_added);
 bool is_closed(const Transaction& txn, NodeId node);
-Result<void> check_ring_epoch(Transaction& txn, RingEpoch epoch);
+Result<void> check_ring_epoch(Transaction& txn, const ChunkLayout& layout);
+// Must be followed by check_pool_members().
+Result<void> replace_ring(Transaction& txn, RingEpoch from, const pb::Ring& message);
 void open_places(Transaction& txn, ChunkLayout& layout);
 // Invalidates the last rebalance pass, and any that is running.
 void unsettle_ring(Transaction& txn);
+
+// ---- apply_pools.cc
+Result<void> check_pool_ring(Transaction& txn, const RingRecord& ring);
+// The ring of `default` must name every node of the other rings.
+Result<void> check_pool_members(Transaction& txn);
+Result<void> check_bucket_pool(Transaction& txn, const BucketRecord& bucket);
+Result<void> check_class_pool(Transaction& txn, const StorageClass& storage_class);
 
 // ---- apply_drives.cc
 // Keeps drive ids only for shards that share a node, and rejects two shards on one drive.
@@ -176,7 +186,7 @@ void release(Transaction& txn, const std::vector<ObjectPart>& parts);
 
 // ---- apply_conversions.cc
 
-// Queues the key if one of its new layouts has the narrowed scheme of its class.
+// Queues the key if one of its new layouts has the narrowed scheme of its class, or another pool.
 void queue_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                       const std::string& storage_class, const std::vector<ChunkLayout>& layouts);
 void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& from,

@@ -43,6 +43,7 @@ class TestObjects {
       layout.size_bytes = std::min<std::uint64_t>(left, part.chunk_size_bytes);
       layout.rs = context.bucket.rs;
       layout.ring_epoch = context.ring.epoch;
+      layout.pool = context.ring.pool;
       layout.placement_hash = std::uint64_t{count_} << 56 | i;
       layout.generation = Generation{1};
       layout.write_epoch = context.write_epoch;
