@@ -37,6 +37,8 @@ struct LifecycleRulesChange {
   std::uint32_t first_action_days = 0;
   // Rules act only on keys with one of these prefixes. Sorted, and none starts with another.
   std::vector<std::string> prefixes{};
+  // As in BucketDocumentChange. Needs feature::kAdministration.
+  std::optional<std::uint64_t> expected_changes{};
 };
 
 // A version as the rules saw it. The digest covers every field that a rule can read.

@@ -100,6 +100,8 @@ Task<Result<void>> LifecycleClient::set_rules(LifecycleRulesChange change, Write
   request.set_bucket(std::move(change.bucket));
   request.set_document(std::move(change.document));
   request.set_first_action_days(change.first_action_days);
+  request.set_has_expected(change.expected_changes.has_value());
+  request.set_expected(change.expected_changes.value_or(0));
   for (std::string& prefix : change.prefixes) request.add_prefixes(std::move(prefix));
   return client_.submit(std::move(request), std::move(deadline));
 }

@@ -182,6 +182,9 @@ void end_lifecycle(Transaction& txn, const BucketRecord& bucket) {
 // Rows of earlier rules stay: they only cause an evaluation under the new ones.
 Result<void> apply_set_lifecycle_rules(Transaction& txn, pb::SetLifecycleRules& command) {
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
+  if (command.has_expected()) {
+    PREDA_CHECK(check_document_changes(txn, bucket.incarnation, command.expected()));
+  }
   if (command.document().size() > kLifecycleDocumentMaxBytes ||
       command.prefixes_size() > static_cast<int>(kLifecyclePrefixesMax))
     return make_error(ErrorCode::InvalidArgument, "the lifecycle rules are too large");

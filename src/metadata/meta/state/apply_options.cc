@@ -84,9 +84,9 @@ Result<void> apply_set_bucket_document(Transaction& txn, pb::SetBucketDocument& 
   if (command.name() != kChosenRs || txn.import_epoch != ImportEpoch{}) {
     PREDA_CHECK(check_import_epoch(txn, bucket));
   }
-  if (command.has_expected() &&
-      command.expected() != txn.state.document_changes(bucket.incarnation))
-    return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
+  if (command.has_expected()) {
+    PREDA_CHECK(check_document_changes(txn, bucket.incarnation, command.expected()));
+  }
   if (command.name().empty())
     return make_error(ErrorCode::InvalidArgument, "a bucket's document without a name");
   if (command.has_value()) {
@@ -114,6 +114,12 @@ Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::
   }
   view.put(kTopology, std::move(key), std::move(value));
   return {};
+}
+
+Result<void> check_document_changes(Transaction& txn, Incarnation incarnation,
+                                    std::uint64_t expected) {
+  if (expected == txn.state.document_changes(incarnation)) return {};
+  return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
 }
 
 void count_document_change(Transaction& txn, Incarnation incarnation) {

@@ -298,6 +298,9 @@ Result<void> run_replication_action(Transaction& txn, const std::optional<Bucket
 Result<void> apply_set_replication(Transaction& txn, pb::SetReplication& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
   PREDA_CHECK(check_import_epoch(txn, bucket));
+  if (command.has_expected()) {
+    PREDA_CHECK(check_document_changes(txn, bucket.incarnation, command.expected()));
+  }
   const bool has_rules = !command.rules().empty();
   // After an undone demotion, the bucket's own queues are still valid.
   const bool inherits =

@@ -64,6 +64,9 @@ void reset_access_after_recovery(Transaction& txn);
 Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::string& name,
                           std::string value);
 void count_document_change(Transaction& txn, Incarnation incarnation);
+// Conflict unless the bucket's documents have changed exactly `expected` times.
+Result<void> check_document_changes(Transaction& txn, Incarnation incarnation,
+                                    std::uint64_t expected);
 void erase_documents(Transaction& txn, Incarnation incarnation);
 
 // ---- apply_objects.cc

@@ -14,6 +14,7 @@
 #include "meta/replication.h"
 #include "model/bucket_name.h"
 #include "s3wire/settings/schema.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::replication {
 namespace {
@@ -202,6 +203,7 @@ S3Result<void> check_rule_pair(const Rule& one, const Rule& other) {
 S3Result<Configuration> read_configuration(const Element& root) {
   PREDA_CHECK(check_element_text(root));
   Configuration configuration;
+  configuration.role = root.text_of("Role");
   for (const Element& element : root.children) {
     if (element.name != "Rule") continue;
     if (configuration.rules.size() == meta::kReplicationRulesMax)
@@ -215,6 +217,33 @@ S3Result<Configuration> read_configuration(const Element& root) {
   }
   std::ranges::stable_sort(configuration.rules, std::greater{}, &Rule::priority);
   return configuration;
+}
+
+void write_rule(s3::XmlWriter& xml, const Rule& rule) {
+  const auto write_switch = [&xml](const char* name, bool is_on) {
+    xml.open(name).element("Status", is_on ? "Enabled" : "Disabled").close();
+  };
+  xml.open("Rule").element("ID", rule.id).element("Priority", std::to_string(rule.priority));
+  xml.element("Status", rule.is_enabled ? "Enabled" : "Disabled").open("Filter");
+  if (!rule.tags.empty()) xml.open("And");
+  xml.element("Prefix", rule.prefix);
+  for (const auto& [key, value] : rule.tags)
+    xml.open("Tag").element("Key", key).element("Value", value).close();
+  if (!rule.tags.empty()) xml.close();
+  xml.close();
+  write_switch("DeleteMarkerReplication", rule.sends_deletes);
+  write_switch("ExistingObjectReplication", rule.sends_existing);
+  if (rule.omits_kms_objects) {
+    xml.open("SourceSelectionCriteria");
+    write_switch("SseKmsEncryptedObjects", false);
+    xml.close();
+  }
+  const std::string path = rule.bucket.empty() ? rule.target : rule.target + '/' + rule.bucket;
+  xml.open("Destination").element("Bucket", std::string{kDestinationArnPrefix} + path);
+  if (!rule.storage_class.empty()) xml.element("StorageClass", rule.storage_class);
+  if (!rule.kms_key_id.empty())
+    xml.open("EncryptionConfiguration").element("ReplicaKmsKeyID", rule.kms_key_id).close();
+  xml.close().close();
 }
 
 }  // namespace
@@ -231,6 +260,14 @@ S3Result<Configuration> parse_configuration(std::string_view document) {
   if (again.rules != configuration.rules)
     return invalid_request("A replication rule cannot contain control characters.");
   return configuration;
+}
+
+std::string configuration_xml(const Configuration& configuration) {
+  s3::XmlWriter xml;
+  xml.open_root(kConfiguration.name).element("Role", configuration.role);
+  for (const Rule& rule : configuration.rules) write_rule(xml, rule);
+  xml.close();
+  return std::move(xml).take();
 }
 
 S3Result<std::string> without_target(std::string_view document, std::string_view target) {

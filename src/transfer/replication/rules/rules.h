@@ -36,9 +36,12 @@ struct Rule {
 struct Configuration {
   std::vector<Rule> rules{};  // by falling priority
   std::string xml{};          // as GetBucketReplication returns it
+  std::string role{};         // has no effect
 };
 
 s3::S3Result<Configuration> parse_configuration(std::string_view document);
+// Writes the role and the rules, all with a Filter.
+std::string configuration_xml(const Configuration& configuration);
 // The document without the rules for a target. Empty if no rule remains.
 s3::S3Result<std::string> without_target(std::string_view document, std::string_view target);
 

@@ -79,12 +79,13 @@ Result<Configuration> parse_unless_empty(std::string_view document) {
 
 Task<Result<meta::pb::SetReplication>> compile_rules(meta::Client& meta,
                                                      const std::string& account_id,
-                                                     const std::string& document,
-                                                     Instant deadline) {
+                                                     const std::string& document, Instant deadline,
+                                                     const Targets* planned = nullptr) {
   PREDA_CO_TRY(const Configuration configuration, parse_unless_empty(document));
   meta::pb::SetReplication command;
   command.set_document(configuration.xml);
   std::map<std::string, std::optional<events::Target>> targets;
+  if (planned != nullptr) targets.insert(planned->begin(), planned->end());
   for (const Rule& rule : configuration.rules) {
     std::optional<events::Target>& target = targets[rule.target];
     if (!target) {
@@ -107,9 +108,12 @@ std::string destination_arn(const events::Target& target) {
 }
 
 Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
-                                 std::string document, meta::WriteDeadline deadline) {
+                                 std::string document, meta::WriteDeadline deadline,
+                                 std::optional<std::uint64_t> expected_changes) {
   PREDA_CO_TRY(auto command, co_await compile_rules(meta, account_id, document, deadline.at));
   command.set_bucket(std::move(bucket));
+  command.set_has_expected(expected_changes.has_value());
+  command.set_expected(expected_changes.value_or(0));
   co_return co_await meta.submit(std::move(command), std::move(deadline));
 }
 
@@ -143,14 +147,12 @@ Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
 
 Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
                                Instant deadline) {
-  PREDA_CO_TRY(const Configuration configuration, parse_unless_empty(document));
-  meta::pb::SetReplication unsent;
-  for (const Rule& each : configuration.rules) {
-    PREDA_CO_TRY(const auto target,
-                 co_await events::fetch_rule_target(meta, each.target, deadline));
-    PREDA_CO_TRY(const auto destination, resolve_destination(each, target, account_id));
-    PREDA_CO_CHECK(add_destination(destination, unsent));
-  }
+  return check_rules(meta, std::move(account_id), std::move(document), {}, deadline);
+}
+
+Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
+                               Targets planned, Instant deadline) {
+  PREDA_CO_CHECK(co_await compile_rules(meta, account_id, document, deadline, &planned));
   co_return Result<void>{};
 }
 

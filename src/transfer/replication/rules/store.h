@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 
 #include "events/target.h"
@@ -13,9 +15,10 @@ std::string destination_arn(const events::Target& target);
 
 // Replaces the replication rules of a bucket that `account_id` owns. An empty document removes
 // them. InvalidArgument if the document is invalid, or the account may not use a destination.
-// `meta` outlives the task.
+// `meta` outlives the task. `expected_changes` is as in meta::LifecycleRulesChange.
 Task<Result<void>> install_rules(meta::Client& meta, std::string bucket, std::string account_id,
-                                 std::string document, meta::WriteDeadline deadline);
+                                 std::string document, meta::WriteDeadline deadline,
+                                 std::optional<std::uint64_t> expected_changes = std::nullopt);
 
 // The same in a promotion, for the document that the source has served to its standby. Even if the
 // rules are rejected, later ones recognize the source's replicas.
@@ -29,5 +32,9 @@ Result<meta::pb::ReplicationRules> rules_for(std::string_view document,
 // The error that install_rules() would return for the document or its targets.
 Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
                                Instant deadline);
+// The same, if the `planned` targets were stored.
+using Targets = std::map<std::string, events::Target>;
+Task<Result<void>> check_rules(meta::Client& meta, std::string account_id, std::string document,
+                               Targets planned, Instant deadline);
 
 }  // namespace predastore::replication
