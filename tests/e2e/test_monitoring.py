@@ -120,6 +120,13 @@ class ExportedMetrics(harness.ClusterTest):
             sample = f"{name}_count" if kind == "histogram" else name
             self.assertEqual(set(re.findall(r"\w+", labels)), set(exported[sample]), name)
 
+    def test_only_existing_buckets_get_series(self):
+        with self.assertRaises(self.s3.exceptions.NoSuchBucket):
+            self.s3.list_objects_v2(Bucket="invented")
+        page = harness.wait_for("the metrics", self.complete_page, 120)
+        self.assertRegex(page, r'predastore_bucket_received_bytes_total\{bucket="data"\} [1-9]')
+        self.assertNotIn("invented", page)
+
     def test_every_selector_of_alerts_and_dashboard_matches_a_series(self):
         variables = [variable["query"] for variable in DASHBOARD["templating"]["list"]]
         text = "\n".join([RULES, *QUERIES, *variables])

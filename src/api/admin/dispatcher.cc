@@ -50,7 +50,7 @@ std::vector<Route> core_routes() {
        {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
         heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
         option_routes(), class_routes(), lifecycle_routes(), restore_routes(), activity_routes(),
-        placement_routes(), permission_routes()})
+        placement_routes(), permission_routes(), bucket_routes()})
     table.insert(table.end(), section.begin(), section.end());
   return table;
 }

@@ -172,6 +172,7 @@ constexpr auto route(api::Endpoint<Request, Body> endpoint, Audience audience,
 std::span<const Route> status_routes();
 std::span<const Route> key_routes();
 std::span<const Route> account_routes();
+std::span<const Route> bucket_routes();
 std::span<const Route> identity_routes();
 std::span<const Route> job_routes();
 std::span<const Route> heal_routes();

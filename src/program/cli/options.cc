@@ -7,6 +7,7 @@
 #include "admin/api/access.h"
 #include "base/text.h"
 #include "cli/bench/options.h"
+#include "cli/buckets/rule_commands.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/shared_settings.h"
@@ -91,6 +92,7 @@ void print_bucket(const api::Bucket& bucket) {
   print_buckets({.buckets = {bucket}});
   if (was_versioned(bucket)) print_versioning(bucket);
   print_feed_options(bucket);
+  if (bucket.rules) print_bucket_rules(*bucket.rules);
   if (bucket.part_bytes.value_or(0) > 0)
     fmt::print("\nThe size includes {} of incomplete uploads.\n", size_text(*bucket.part_bytes));
   if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
@@ -113,19 +115,54 @@ int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   return kExitOk;
 }
 
-int bucket_create(const ClusterChoice& cluster, const std::string& name) {
+// Adds the options that `bucket create` and `bucket set` share. Returns the value of --yes.
+const bool& add_protection_options(Command& command, auto& request) {
+  command.on_off(
+      "--versioning", request.versioning,
+      "Keep overwritten and deleted objects. off suspends this, and keeps existing versions");
+  command.on_off("--object-lock", request.object_lock,
+                 "Allow retention and legal holds. This enables versioning, and cannot be undone");
+  command.option(
+      "--default-retention", request.default_retention,
+      "Lock each new version: governance:30d, compliance:7y, or none. Needs Object Lock");
+  return command.flag("--yes",
+                      "Confirm a compliance retention, or Object Lock for an existing bucket");
+}
+
+constexpr const char* kComplianceWarning =
+    "no user or operator can delete a version before its compliance retention ends. Confirm with "
+    "--yes";
+
+bool has_compliance_mode(const auto& request) {
+  return request.default_retention.value_or("").starts_with("compliance");
+}
+
+int bucket_create(const ClusterChoice& cluster, const std::string& name,
+                  const api::BucketSettings& settings, bool is_confirmed) {
   if (const auto checked = s3::check_bucket_name(name); !checked)
     return fail(kExitUsage,
                 fmt::format("cannot create bucket \"{}\". {}", name, checked.error().message));
+  if (!is_confirmed && has_compliance_mode(settings)) return fail(kExitUsage, kComplianceWarning);
   api::Manifest manifest;
-  manifest.buckets.emplace_back(name, api::BucketSettings{});
-  const auto reply = call_cluster(cluster, api::kApply, {api::kFirstAccount}, manifest);
-  if (reply.exit_code != kExitOk) return reply.exit_code;
-  if (reply.body.changes.empty())
-    return fail(kExitFailed, fmt::format("bucket {} already exists", name));
+  manifest.buckets.emplace_back(name, settings);
+  // The dry run keeps the settings away from an existing bucket.
+  for (const bool is_dry_run : {true, false}) {
+    manifest.dry_run = is_dry_run;
+    const auto reply = call_cluster(cluster, api::kApply, {api::kFirstAccount}, manifest);
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    if (reply.body.changes.empty() || reply.body.changes[0].action != "create")
+      return fail(kExitFailed, fmt::format("bucket {} already exists", name));
+  }
   if (cluster.is_json()) return call_cluster(cluster, api::kGetBucket, {name}).print_json();
   fmt::print("created bucket {}\n", name);
   return kExitOk;
+}
+
+int bucket_remove(const ClusterChoice& cluster, const std::string& name) {
+  if (!is_bucket_path(name)) return reject_bucket_name(name);
+  return call_cluster(cluster, api::kRemoveBucket, {name}).print(cluster, [&](api::Empty) {
+    fmt::print("removed bucket {}\n", name);
+  });
 }
 
 int bucket_show(const ClusterChoice& cluster, const std::string& name) {
@@ -134,11 +171,15 @@ int bucket_show(const ClusterChoice& cluster, const std::string& name) {
   return call_cluster(cluster, api::kGetBucket, {name}).print(cluster, print_bucket);
 }
 
-int bucket_set(const ClusterChoice& cluster, const std::string& name,
-               const api::SetBucket& request) {
+int bucket_set(const ClusterChoice& cluster, const std::string& name, const api::SetBucket& request,
+               bool is_confirmed) {
   if (!is_bucket_path(name)) return reject_bucket_name(name);
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
+  if (!is_confirmed && has_compliance_mode(request)) return fail(kExitUsage, kComplianceWarning);
+  if (!is_confirmed && request.object_lock == true)
+    return fail(kExitUsage,
+                "Object Lock and versioning could never be turned off again. Confirm with --yes");
   const auto reply = call_cluster(cluster, api::kSetBucket, {name}, request);
   if (request.rs && reply.body.rs.ends_with("+0"))
     fmt::print(stderr,
@@ -211,9 +252,10 @@ int cluster_set_all(const ClusterChoice& cluster, const api::SetCluster& request
 }
 
 void add_bucket_set(Command& bucket) {
-  ClusterCommand set{bucket, "set", "Change the storage settings or quota of a bucket"};
+  ClusterCommand set{bucket, "set", "Change the versioning, locks, storage or quota of a bucket"};
   auto& request = set.state<api::SetBucket>();
-  set.runs(bucket_set, set.argument("NAME", "Bucket name"), request);
+  const auto& name = set.argument("NAME", "Bucket name");
+  set.runs(bucket_set, name, request, add_protection_options(set, request));
   set.option("--compression", request.compression, "Compress new objects with this algorithm")
       .one_of({"default", "none", "lz4", "snappy", "zstd"});
   set.parsed("--rs", request.rs, unless_empty,
@@ -294,20 +336,28 @@ void add_cluster_set(Command& cluster) {
 void add_bucket_commands(Command& root) {
   Command bucket = root.group("bucket", "Create, list, configure and restore buckets");
   ClusterCommand create{bucket, "create", "Create a bucket in the first account"};
-  create.runs(bucket_create, create.argument("NAME", "Bucket name"));
+  const auto& name = create.argument("NAME", "Bucket name");
+  auto& settings = create.state<api::BucketSettings>();
+  create.runs(bucket_create, name, settings, add_protection_options(create, settings));
   ClusterCommand{bucket, "ls", "List the buckets with their usage"}.sends(api::kListBuckets,
                                                                           print_buckets);
-  ClusterCommand show{bucket, "show", "Show bucket usage, settings, versioning and Object Lock"};
+  ClusterCommand show{bucket, "show", "Show bucket usage, settings and rules"};
   show.runs(bucket_show, show.text("NAME", "Bucket name (default: all buckets)"));
   add_bucket_set(bucket);
+  ClusterCommand remove{bucket, "rm", "Remove an empty bucket with its settings and open uploads"};
+  remove.runs(bucket_remove, remove.argument("NAME", "Bucket name"));
+  add_bucket_rule_commands(bucket);
   add_bucket_restore_command(bucket);
   add_placement_command(bucket);
   bucket.footer(
       "Settings apply to new objects within a second. Existing objects do not change.\n\n"
       "EXAMPLES\n"
       "    predastore bucket create photos\n"
+      "    predastore bucket create audit --object-lock on --default-retention governance:30d\n"
       "    predastore bucket ls\n"
       "    predastore bucket show photos\n"
+      "    predastore bucket rm scratch\n"
+      "    predastore bucket set photos --versioning on\n"
       "    predastore bucket set logs --compression zstd\n"
       "    predastore bucket set logs --quota 10GiB\n"
       "    predastore bucket set photos --keep-changes 7d\n"

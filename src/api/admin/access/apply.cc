@@ -12,6 +12,7 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
+#include "admin/buckets/bucket_update.h"
 #include "admin/targets/declared_notifications.h"
 #include "model/bucket_name.h"
 
@@ -42,6 +43,7 @@ class DeclaredBucket {
 
   const std::string& name() const { return name_; }
   bool exists() const { return exists_; }
+  const std::vector<std::string>& details() const { return details_; }
 
   // A missing bucket gets the state in which it would be created.
   Task<Result<void>> load(const access::AccessState& state) {
@@ -76,6 +78,30 @@ class DeclaredBucket {
     return about_entry("bucket", name_, std::move(writes));
   }
 
+  // A new bucket is created with its versioning and Object Lock, so that no object precedes them.
+  Task<Result<void>> plan_data_settings(const replication::Targets& targets) {
+    if (!has_data_settings(settings_)) co_return Result<void>{};
+    if (target_.caller != nullptr) co_return data_settings_need_certificate();
+    BucketUpdate change{stored_.bucket};
+    if (exists_) {
+      PREDA_CO_TRY(change, co_await fetch_update());
+    }
+    PREDA_CO_CHECK(about_entry("bucket", name_, change.declare(settings_)));
+    if (!exists_) stored_.bucket = change.bucket();
+    details_ = change.changes();
+    auto checked = co_await change.check(&target_.buckets, account_, targets, target_.deadline());
+    if (!checked) checked.error().detail.insert(0, "bucket " + name_ + ": ");
+    co_return checked;
+  }
+
+  // After update(), and after the targets are stored.
+  Task<Result<void>> store_data_settings() {
+    if (!has_data_settings(settings_)) co_return Result<void>{};
+    PREDA_CO_TRY(BucketUpdate change, co_await fetch_update());
+    PREDA_CO_CHECK(change.declare(settings_));
+    co_return co_await change.store(&target_.buckets, account_, target_.deadline());
+  }
+
   // Every write is conditional. After a concurrent change, the plan is computed again.
   Task<Result<void>> update(const access::AccessState& state) {
     for (int attempt = 1;; ++attempt) {
@@ -89,6 +115,13 @@ class DeclaredBucket {
   }
 
  private:
+  // plan() checks the owner of this incarnation only.
+  Task<Result<BucketUpdate>> fetch_update() {
+    auto found = co_await BucketUpdate::fetch(&target_.buckets, name_, target_.deadline());
+    if (!found || found->bucket().incarnation == stored_.bucket.incarnation) co_return found;
+    co_return make_error(ErrorCode::Unavailable, "bucket " + name_ + " was replaced. Try again");
+  }
+
   Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
     static const std::vector<std::string> kNames{access::kPolicyDocument,
                                                  access::kPublicAccessDocument};
@@ -124,7 +157,15 @@ class DeclaredBucket {
   api::BucketSettings settings_;
   bool exists_ = false;
   meta::BucketWithDocuments stored_;
+  std::vector<std::string> details_;
 };
+
+// A starting node repeats Internal, but not InvalidArgument.
+Error incomplete_apply(ErrorCode code, const std::string& subject, const Error& cause) {
+  return make_error(
+      code, fmt::format("failed to update {}: {}. Earlier changes are stored; apply the file again",
+                        subject, cause.to_string()));
+}
 
 bool needs_access_control(const api::Manifest& manifest) {
   return !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
@@ -197,7 +238,9 @@ Result<api::AppliedChanges> planned_changes(const access::Transaction& transacti
   }
   for (const DeclaredBucket& bucket : buckets) {
     PREDA_TRY(const auto writes, bucket.plan(transaction.state()));
-    if (!bucket.exists() || !writes.empty()) add(bucket.exists(), "bucket", bucket.name());
+    if (bucket.exists() && writes.empty() && bucket.details().empty()) continue;
+    add(bucket.exists(), "bucket", bucket.name());
+    if (!bucket.details().empty()) planned.changes.back().details = bucket.details();
   }
   return planned;
 }
@@ -218,6 +261,9 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   DeclaredNotifications notifications{target.env, target.buckets, target.region, before,
                                       owner->account.id};
   PREDA_CO_CHECK(co_await notifications.plan(manifest));
+  for (DeclaredBucket& bucket : buckets) {
+    PREDA_CO_CHECK(co_await bucket.plan_data_settings(notifications.targets().all()));
+  }
 
   api::AppliedChanges applied;
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
@@ -241,13 +287,16 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   for (DeclaredBucket& bucket : buckets) {
     const Result<void> updated = co_await bucket.update(*after);
     if (!updated)
-      co_return make_error(
-          ErrorCode::Internal,
-          fmt::format(
-              "failed to update bucket {}: {}. Earlier changes are stored; apply the file again",
-              bucket.name(), updated.error().to_string()));
+      co_return incomplete_apply(ErrorCode::Internal, "bucket " + bucket.name(), updated.error());
   }
   PREDA_CO_CHECK(co_await notifications.store());
+  for (DeclaredBucket& bucket : buckets) {
+    const Result<void> stored = co_await bucket.store_data_settings();
+    if (stored) continue;
+    const auto code =
+        is_transient(stored.error()) ? ErrorCode::Internal : ErrorCode::InvalidArgument;
+    co_return incomplete_apply(code, "bucket " + bucket.name(), stored.error());
+  }
   co_return applied;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "admin/api/bucket_rules.h"
 #include "admin/api/keys.h"
 #include "admin/api/targets.h"
 
@@ -103,14 +104,6 @@ struct PolicyHolders {
 };
 BOOST_DESCRIBE_STRUCT(PolicyHolders, (), (users, groups, roles))
 
-struct NotificationRule {
-  std::string target{};               // Required. Its name.
-  std::vector<std::string> events{};  // Required. Such as `s3:ObjectCreated:*`.
-  std::string prefix{};               // Not URL-encoded.
-  std::string suffix{};               // Not URL-encoded.
-};
-BOOST_DESCRIBE_STRUCT(NotificationRule, (), (target, events, prefix, suffix))
-
 // A field that is present replaces the stored value.
 struct BucketSettings {
   std::optional<bool> is_public{};      // Whether everyone may read the objects.
@@ -119,9 +112,15 @@ struct BucketSettings {
   std::optional<std::string> keep_changes{};                 // Such as 7d, or `off`.
   std::optional<std::string> backlog_limit{};                // Such as 1GiB, or `default`.
   std::optional<std::string> when_full{};                    // One of: drop, refuse.
+  std::optional<bool> versioning{};                   // False suspends it, if it was enabled.
+  std::optional<bool> object_lock{};                  // Enables versioning, and cannot be undone.
+  std::optional<std::string> default_retention{};     // Such as governance:30d, or `none`.
+  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // All rules, by id.
+  std::optional<JsonMap<ReplicationRule>> replication{};  // All rules, by id.
 };
 BOOST_DESCRIBE_STRUCT(BucketSettings, (),
-                      (is_public, policy, notifications, keep_changes, backlog_limit, when_full))
+                      (is_public, policy, notifications, keep_changes, backlog_limit, when_full,
+                       versioning, object_lock, default_retention, lifecycle, replication))
 
 // Resources to create or update, by name.
 struct Manifest {
@@ -140,8 +139,9 @@ struct AppliedChange {
   std::string action{};  // One of: create, update.
   std::string kind{};    // One of: bucket, group, key, policy, target, user.
   std::string name{};
+  std::optional<std::vector<std::string>> details{};  // Such as `remove lifecycle rule old`.
 };
-BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name))
+BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name, details))
 
 struct AppliedChanges {
   std::vector<AppliedChange> changes{};

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "admin/api/endpoint.h"
+#include "admin/api/bucket_rules.h"
 
 namespace predastore::admin::api {
 
@@ -42,13 +42,14 @@ struct Bucket {
   // For kept changes and undelivered events; 0 is the default. Absent in lists.
   std::optional<std::uint64_t> backlog_limit_bytes{};
   std::optional<std::string> when_full{};  // One of: drop, refuse. Absent in lists.
+  std::optional<BucketRules> rules{};      // Absent in lists, and for console sessions.
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
                        encryption, kms_key, account, account_id, leading_slashes,
-                       keep_changes_seconds, backlog_limit_bytes, when_full))
+                       keep_changes_seconds, backlog_limit_bytes, when_full, rules))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -68,10 +69,13 @@ struct SetBucket {
   std::optional<std::string> backlog_limit{};  // Such as 1GiB, at least 64KiB, or `default`.
   // One of: drop, refuse. At the backlog limit, drop the oldest events or refuse writes.
   std::optional<std::string> when_full{};
+  std::optional<bool> versioning{};                // False suspends it, if it was enabled.
+  std::optional<bool> object_lock{};               // Enables versioning, and cannot be undone.
+  std::optional<std::string> default_retention{};  // Such as governance:30d, or `none`.
 };
 BOOST_DESCRIBE_STRUCT(SetBucket, (),
                       (compression, rs, quota, is_public, leading_slashes, keep_changes,
-                       backlog_limit, when_full))
+                       backlog_limit, when_full, versioning, object_lock, default_retention))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.

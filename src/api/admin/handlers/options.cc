@@ -6,6 +6,7 @@
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/requests.h"
+#include "admin/buckets/bucket_update.h"
 #include "admin/handlers/feed_options.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
@@ -126,7 +127,13 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
 
 Task<Result<api::Bucket>> show_bucket(const Call& call) {
   PREDA_CO_TRY(auto bucket, co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
-  co_return co_await bucket_details(call, std::move(bucket));
+  PREDA_CO_TRY(api::Bucket body, co_await bucket_details(call, std::move(bucket)));
+  // A session needs the permission of the S3 operation for each kind of rule.
+  if (call.caller.identity != nullptr) co_return body;
+  const auto stored = co_await BucketUpdate::fetch(&call.meta, body.name, call.deadline());
+  if (!stored && stored.error().code != ErrorCode::Unsupported) co_return stored.error();
+  if (stored) body.rules = stored->rules();
+  co_return body;
 }
 
 // Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
@@ -233,6 +240,25 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   telemetry::log_info("changed bucket settings",
                       {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
   co_return co_await bucket_details(call, std::move(bucket));
+}
+
+// Object Lock is permanent, so it is validated first and stored last.
+Task<Result<api::Bucket>> set_bucket(const Call& call, api::SetBucket request) {
+  const api::BucketSettings settings{.versioning = request.versioning,
+                                     .object_lock = request.object_lock,
+                                     .default_retention = request.default_retention};
+  if (!has_data_settings(settings)) co_return co_await change_bucket(call, std::move(request));
+  if (call.caller.identity != nullptr) co_return data_settings_need_certificate();
+  PREDA_CO_CHECK(co_await require_level(call, feature::kVersioning, "versioning"));
+  PREDA_CO_TRY(BucketUpdate update,
+               co_await BucketUpdate::fetch(&call.meta, call.parameters[0], call.deadline()));
+  PREDA_CO_CHECK(update.declare(settings));
+  PREDA_CO_TRY(const api::Bucket bucket, co_await change_bucket(call, std::move(request)));
+  const std::string account = bucket.account_id.value_or("");
+  Result<void> stored = co_await update.store(&call.meta, account, call.deadline());
+  call.invalidate_buckets();
+  PREDA_CO_CHECK(std::move(stored));
+  co_return co_await show_bucket(call);
 }
 
 Task<Result<api::Cluster>> show_cluster(const Call& call) {
@@ -412,9 +438,10 @@ std::span<const Route> option_routes() {
                           "List the storage options and usage of all buckets."),
       route<show_bucket>(api::kGetBucket, Audience::operators, "predastore:GetBucket",
                          "Show the storage options and usage of a bucket."),
-      route<change_bucket>(api::kSetBucket, Audience::operators, "predastore:SetBucket",
-                           "Change a bucket's storage options or public access. All nodes apply "
-                           "the change within a second."),
+      route<set_bucket>(
+          api::kSetBucket, Audience::operators, "predastore:SetBucket",
+          "Change a bucket's storage options, protection or public access. All nodes apply "
+          "the change within a second."),
       route<show_cluster>(api::kGetCluster, Audience::nodes, "predastore:GetCluster",
                           "Show the cluster settings."),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",

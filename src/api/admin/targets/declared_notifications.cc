@@ -38,7 +38,10 @@ bool declares_notifications(const api::Manifest& manifest) {
 
 api::Manifest without_notifications(api::Manifest manifest) {
   manifest.targets.reset();
-  for (auto& [name, bucket] : manifest.buckets) bucket = {bucket.is_public, bucket.policy};
+  for (auto& [name, bucket] : manifest.buckets) {
+    bucket.notifications.reset();
+    bucket.keep_changes = bucket.backlog_limit = bucket.when_full = std::nullopt;
+  }
   return manifest;
 }
 

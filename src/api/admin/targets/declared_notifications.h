@@ -31,6 +31,7 @@ class DeclaredNotifications {
 
   // Sends no request if the manifest has none of these settings.
   Task<Result<void>> plan(const api::Manifest& manifest);
+  const TargetPlan& targets() const { return targets_; }
   void add_changes(api::AppliedChanges& applied) const;
   // The buckets must exist.
   Task<Result<void>> store();

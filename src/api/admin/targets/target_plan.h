@@ -25,6 +25,7 @@ class TargetPlan {
   Task<Result<void>> load(Instant deadline);
   // Includes the planned changes. Null if the target does not exist.
   const events::Target* find(const std::string& name) const;
+  const std::map<std::string, events::Target>& all() const { return planned_; }
   // Returns whether the target changes. By default, a new target is for `account_id`.
   Result<bool> put(const std::string& name, const api::TargetSettings& settings,
                    const access::AccessState& state, const std::string& account_id);

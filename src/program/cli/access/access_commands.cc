@@ -71,9 +71,12 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
                      "`enabled = true` if the key is disabled\n",
                      id);
         if (applied.changes.empty()) fmt::print("no changes\n");
-        for (const api::AppliedChange& change : applied.changes)
+        for (const api::AppliedChange& change : applied.changes) {
           fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",
                      change.kind, change.name);
+          for (const std::string& detail : change.details.value_or(std::vector<std::string>{}))
+            fmt::print("  {}\n", detail);
+        }
       });
 }
 
@@ -113,8 +116,9 @@ void add_access_commands(Command& root) {
   apply.in_account();
   apply.footer(
       "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
-      "[keys.ID] and [targets.NAME]. Nothing is deleted, and an invalid file changes "
-      "nothing.\n\n"
+      "[keys.ID], [targets.NAME], [classes.NAME] and [pools.NAME]. No resource is deleted, and\n"
+      "an invalid file changes nothing. The tables [buckets.NAME.lifecycle.ID] replace all\n"
+      "lifecycle rules of a bucket; the same holds for `replication` and `notifications`.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
       "    predastore apply access.toml");

@@ -11,6 +11,7 @@
 #include "access/access_keys.h"
 #include "access/policy/parse.h"
 #include "access/rules/validation.h"
+#include "admin/buckets/bucket_update.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/parse.h"
 #include "base/text.h"
@@ -120,6 +121,14 @@ class ManifestTable {
       entries.emplace_back(name, read(entry, name));
     });
     return entries;
+  }
+
+  template <class Settings>
+  std::optional<JsonMap<Settings>> optional_section(const char* key,
+                                                    Settings (*read)(ManifestTable&,
+                                                                     const std::string&)) {
+    JsonMap<Settings> entries = section(key, read);
+    return has(key) ? std::optional{std::move(entries)} : std::nullopt;
   }
 
   // An unquoted dot in the name of an entry turns the rest of the name into a nested table.
@@ -305,10 +314,39 @@ wire::NotificationRule read_notification(ManifestTable& table, const std::string
 }
 
 std::optional<JsonMap<wire::NotificationRule>> read_notifications(ManifestTable& table) {
-  auto rules = table.section("notifications", read_notification);
-  if (!table.has("notifications")) return std::nullopt;
-  table.accept("notifications", admin::declared_rules(rules, "", ""));
+  auto rules = table.optional_section("notifications", read_notification);
+  if (rules) table.accept("notifications", admin::declared_rules(*rules, "", ""));
   return rules;
+}
+
+wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string& /*id*/) {
+  return {.enabled = table.flag("enabled"),
+          .prefix = table.text("prefix"),
+          .tags = table.list("tags"),
+          .larger_than = table.amount("larger_than"),
+          .smaller_than = table.amount("smaller_than"),
+          .transitions = table.list("transitions"),
+          .expire_days = table.number("expire_days"),
+          .expire_date = table.text("expire_date"),
+          .expire_delete_markers = table.flag("expire_delete_markers"),
+          .noncurrent_transitions = table.list("noncurrent_transitions"),
+          .noncurrent_expire_days = table.number("noncurrent_expire_days"),
+          .keep_noncurrent = table.number("keep_noncurrent"),
+          .abort_upload_days = table.number("abort_upload_days")};
+}
+
+wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::string& /*id*/) {
+  return {.enabled = table.flag("enabled"),
+          .target = table.text("target"),
+          .destination = table.text("destination"),
+          .prefix = table.text("prefix"),
+          .tags = table.list("tags"),
+          .existing = table.flag("existing"),
+          .deletes = table.flag("deletes"),
+          .kms_objects = table.flag("kms_objects"),
+          .storage_class = table.text("storage_class"),
+          .kms_key = table.text("kms_key"),
+          .priority = table.number("priority")};
 }
 
 wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
@@ -324,7 +362,13 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
       read_notifications(table),
       table.text("keep_changes"),
       table.text("backlog_limit"),
-      table.text("when_full")};
+      table.text("when_full"),
+      table.flag("versioning"),
+      table.flag("object_lock"),
+      table.text("default_retention"),
+      table.optional_section("lifecycle", read_lifecycle_rule),
+      table.optional_section("replication", read_replication_rule)};
+  table.accept("", admin::BucketUpdate{BucketRecord{}}.declare(bucket));
   table.accept("", admin::declared_feed_settings(bucket));
   return bucket;
 }

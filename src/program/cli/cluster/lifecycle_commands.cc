@@ -94,7 +94,7 @@ void add_lifecycle_commands(Command& root) {
       .range(1, 86'400)
       .required();
   group.footer(
-      "Clients set the rules through the S3 API. Actions fall due at midnight UTC.\n\n"
+      "`bucket lifecycle` or the S3 API sets the rules. Actions fall due at midnight UTC.\n\n"
       "EXAMPLES\n"
       "    predastore lifecycle status\n"
       "    predastore lifecycle dry-run logs --days 30 --include-disabled\n"

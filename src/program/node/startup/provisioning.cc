@@ -1,5 +1,7 @@
 #include "node/startup/provisioning.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <functional>
 #include <string>
@@ -181,10 +183,14 @@ class Provisioner {
     const auto applied = co_await admin::apply_manifest(target, manifest);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
     if (applied->revoked_keys) std::ranges::for_each(*applied->revoked_keys, warn_revoked_secret);
-    for (const admin::api::AppliedChange& change : applied->changes)
-      telemetry::log_info(
-          "applied a declared change",
-          {{"action", change.action}, {"kind", change.kind}, {"name", change.name}});
+    for (const admin::api::AppliedChange& change : applied->changes) {
+      const std::string details =
+          change.details ? fmt::to_string(fmt::join(*change.details, "; ")) : "";
+      telemetry::log_info("applied a declared change", {{"action", change.action},
+                                                        {"kind", change.kind},
+                                                        {"name", change.name},
+                                                        {"details", details}});
+    }
     co_return Result<void>{};
   }
 

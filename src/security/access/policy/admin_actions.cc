@@ -7,8 +7,8 @@ namespace {
 
 // clang-format off
 constexpr auto kAdminActionsOnBuckets = std::to_array<std::string_view>({
-    "CancelImport", "FinishImport", "GetBucket", "GetImport", "GetObjectPlacement", "PlanRestore",
-    "RestoreBucket", "SetBucket",
+    "CancelImport", "ChangeBucketRule", "FinishImport", "GetBucket", "GetImport",
+    "GetObjectPlacement", "PlanRestore", "RemoveBucket", "RestoreBucket", "SetBucket",
 });
 constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "Apply", "ApplyRing", "Browse", "ChangeDrives", "ChangeGroupMembers", "ChangeHeal",

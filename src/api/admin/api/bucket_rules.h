@@ -1,0 +1,74 @@
+#pragma once
+
+#include "admin/api/endpoint.h"
+
+namespace predastore::admin::api {
+
+struct NotificationRule {
+  std::string target{};               // Required. Its name.
+  std::vector<std::string> events{};  // Required. Such as `s3:ObjectCreated:*`.
+  std::string prefix{};               // Not URL-encoded.
+  std::string suffix{};               // Not URL-encoded.
+};
+BOOST_DESCRIBE_STRUCT(NotificationRule, (), (target, events, prefix, suffix))
+
+// A rule needs at least one action. Without a prefix, tags or sizes, it applies to all objects.
+struct LifecycleRule {
+  std::optional<bool> enabled{};  // The default is true.
+  std::optional<std::string> prefix{};
+  std::optional<std::vector<std::string>> tags{};         // Each is KEY=VALUE. All must match.
+  std::optional<std::uint64_t> larger_than{};             // In bytes.
+  std::optional<std::uint64_t> smaller_than{};            // In bytes.
+  std::optional<std::vector<std::string>> transitions{};  // Each is CLASS:DAYS or CLASS:YYYY-MM-DD.
+  std::optional<std::uint32_t> expire_days{};
+  std::optional<std::string> expire_date{};     // YYYY-MM-DD.
+  std::optional<bool> expire_delete_markers{};  // Those that are the only version of their key.
+  // Each is CLASS:DAYS, or CLASS:DAYS:COUNT to spare the newest COUNT noncurrent versions.
+  std::optional<std::vector<std::string>> noncurrent_transitions{};
+  std::optional<std::uint32_t> noncurrent_expire_days{};
+  std::optional<std::uint32_t> keep_noncurrent{};  // The number of versions that do not expire.
+  std::optional<std::uint32_t> abort_upload_days{};
+};
+BOOST_DESCRIBE_STRUCT(LifecycleRule, (),
+                      (enabled, prefix, tags, larger_than, smaller_than, transitions, expire_days,
+                       expire_date, expire_delete_markers, noncurrent_transitions,
+                       noncurrent_expire_days, keep_noncurrent, abort_upload_days))
+
+struct ReplicationRule {
+  std::optional<bool> enabled{};             // The default is true.
+  std::optional<std::string> target{};       // The name of an s3 target. A new rule needs it.
+  std::optional<std::string> destination{};  // The bucket, if the target has several.
+  std::optional<std::string> prefix{};
+  std::optional<std::vector<std::string>> tags{};  // Each is KEY=VALUE. All must match.
+  std::optional<bool> existing{};     // Whether older objects are sent. The default is true.
+  std::optional<bool> deletes{};      // Whether deletions are sent. The default is false.
+  std::optional<bool> kms_objects{};  // Whether SSE-KMS objects are sent. The default is true.
+  std::optional<std::string> storage_class{};  // Of the replicas.
+  std::optional<std::string> kms_key{};        // Of the replicas.
+  std::optional<std::uint32_t> priority{};     // The highest applies. The default is above all.
+};
+BOOST_DESCRIBE_STRUCT(ReplicationRule, (),
+                      (enabled, target, destination, prefix, tags, existing, deletes, kms_objects,
+                       storage_class, kms_key, priority))
+
+// By id.
+struct BucketRules {
+  JsonMap<LifecycleRule> lifecycle{};
+  JsonMap<NotificationRule> notifications{};
+  JsonMap<ReplicationRule> replication{};
+};
+BOOST_DESCRIBE_STRUCT(BucketRules, (), (lifecycle, notifications, replication))
+
+// Has either `lifecycle` or `replication`. The verb `set` changes only the fields that are present.
+struct ChangeBucketRule {
+  std::string id{};  // Required.
+  std::optional<LifecycleRule> lifecycle{};
+  std::optional<ReplicationRule> replication{};
+};
+BOOST_DESCRIBE_STRUCT(ChangeBucketRule, (), (id, lifecycle, replication))
+
+inline constexpr Endpoint<ChangeBucketRule, BucketRules> kChangeBucketRule{
+    "POST", "/v1/buckets/{name}/rules/{verb}", "create/set/remove"};
+inline constexpr Endpoint<Empty, Empty> kRemoveBucket{"DELETE", "/v1/buckets/{name}"};
+
+}  // namespace predastore::admin::api

@@ -1,0 +1,283 @@
+#include "admin/buckets/bucket_update.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "access/bucket/bucket_access.h"
+#include "events/rules.h"
+#include "meta/replication.h"
+
+namespace predastore::admin {
+namespace {
+
+Error rejected_update(std::string reason) {
+  return make_error(ErrorCode::InvalidArgument, std::move(reason));
+}
+
+auto find_rule(auto& rules, const std::string& id) {
+  return std::ranges::find_if(rules, [&id](const auto& rule) { return rule.id == id; });
+}
+
+// S3 allows replication rules without an id, and MinIO allows notification rules with the same one.
+void assign_distinct_ids(auto& rules) {
+  std::set<std::string> seen{""};
+  for (auto& rule : rules) {
+    if (seen.insert(rule.id).second) continue;
+    std::string id = rule.id;
+    for (int number = 1; find_rule(rules, id) != rules.end(); ++number)
+      id = fmt::format("{}-{}", rule.id.empty() ? "rule" : rule.id, number);
+    rule.id = id;
+  }
+}
+
+Result<void> replace_rules(std::string_view kind, auto& configuration, const auto& declared) {
+  configuration.rules.clear();
+  for (const auto& [id, settings] : declared) {
+    // Validating the rule alone lets the error name it.
+    std::remove_cvref_t<decltype(configuration)> alone;
+    Result<void> valid = edit_rule(add_rule(configuration, id), settings);
+    alone.rules = {configuration.rules.back()};
+    if (valid) valid = validate_rules(alone);
+    if (!valid)
+      return rejected_update(fmt::format("{} rule {}: {}", kind, id, valid.error().detail));
+  }
+  return validate_rules(configuration);
+}
+
+Result<void> change_one_rule(std::string_view verb, auto& configuration, const std::string& id,
+                             const auto& settings) {
+  const auto found = find_rule(configuration.rules, id);
+  const bool exists = found != configuration.rules.end();
+  if (exists == (verb == "create"))
+    return make_error(exists ? ErrorCode::AlreadyExists : ErrorCode::NotFound,
+                      fmt::format("rule {} {}; see `predastore bucket show BUCKET`", id,
+                                  exists ? "already exists" : "does not exist"));
+  if (verb == "remove") {
+    configuration.rules.erase(found);
+  } else {
+    PREDA_CHECK(edit_rule(exists ? *found : add_rule(configuration, id), settings));
+  }
+  return validate_rules(configuration);
+}
+
+void list_rule_changes(std::string_view kind, const auto& before, const auto& after,
+                       std::vector<std::string>& lines) {
+  for (const auto& rule : before) {
+    if (find_rule(after, rule.id) == after.end())
+      lines.push_back(fmt::format("remove {} rule {}", kind, rule.id));
+  }
+  for (const auto& rule : after) {
+    const auto old = find_rule(before, rule.id);
+    if (old != before.end() && *old == rule) continue;
+    lines.push_back(
+        fmt::format("{} {} rule {}", old == before.end() ? "create" : "change", kind, rule.id));
+  }
+}
+
+}  // namespace
+
+bool has_data_settings(const api::BucketSettings& settings) {
+  return settings.versioning.has_value() || settings.object_lock.has_value() ||
+         settings.default_retention || settings.lifecycle || settings.replication;
+}
+
+Error data_settings_need_certificate() {
+  return make_error(ErrorCode::Unauthorized,
+                    "versioning, Object Lock, lifecycle and replication settings require a "
+                    "certificate. Use the command line or the S3 API");
+}
+
+Task<Result<BucketUpdate>> BucketUpdate::fetch(meta::MetaService* meta, std::string name,
+                                               Instant deadline) {
+  static const std::vector<std::string> kNames{
+      meta::kLifecycleDocument, std::string{meta::kReplicationDocument},
+      std::string{meta::kNotificationDocument}, access::kStripSlashesDocument};
+  PREDA_CO_TRY(const auto stored, co_await meta->get_bucket_documents(name, kNames, deadline));
+  BucketUpdate update{stored.bucket};
+  PREDA_CO_CHECK(update.load(stored));
+  co_return update;
+}
+
+// Rules in S3's first schema are converted, because they cannot be combined with new ones.
+Result<void> BucketUpdate::load(const meta::BucketWithDocuments& stored) {
+  document_changes_ = stored.changes;
+  strips_leading_slashes_ = stored.documents.contains(access::kStripSlashesDocument);
+  for (const auto& [name, document] : stored.documents) {
+    const Error unreadable =
+        make_error(ErrorCode::Corruption, "cannot read the bucket's " + name + " rules");
+    if (name == meta::kLifecycleDocument) {
+      PREDA_TRY(before_.lifecycle, lifecycle::decode(document));
+    } else if (name == meta::kReplicationDocument) {
+      auto parsed = replication::parse_configuration(document);
+      if (!parsed) return unreadable;
+      before_.replication = *std::move(parsed);
+    } else if (name == meta::kNotificationDocument) {
+      auto parsed = events::parse_rules(document, events::Overlaps::allowed);
+      if (!parsed) return unreadable;
+      assign_distinct_ids(*parsed);
+      for (const events::Rule& rule : *parsed) {
+        const events::KeyFilter& filter = rule.decoded_filter;
+        notifications_.push_back(
+            {rule.id, {rule.target, rule.events, filter.prefix, filter.suffix}});
+      }
+    }
+  }
+  for (lifecycle::Rule& rule : before_.lifecycle.rules) rule.filter.is_legacy = false;
+  assign_distinct_ids(before_.replication.rules);
+  for (std::int32_t priority = 0; replication::Rule & rule : before_.replication.rules) {
+    if (std::exchange(rule.is_legacy, false)) rule.priority = ++priority;
+  }
+  after_ = before_;
+  return {};
+}
+
+Result<void> BucketUpdate::declare(const api::BucketSettings& settings) {
+  PREDA_CHECK(declare_protection(settings));
+  if (settings.lifecycle) {
+    PREDA_CHECK(replace_rules("lifecycle", after_.lifecycle, *settings.lifecycle));
+  }
+  if (auto declared = settings.replication) {
+    // Default priorities must not collide with explicit ones.
+    std::ranges::stable_partition(
+        *declared, [](const auto& rule) { return rule.second.priority.has_value(); });
+    PREDA_CHECK(replace_rules("replication", after_.replication, *declared));
+  }
+  return check_combination();
+}
+
+Result<void> BucketUpdate::declare_protection(const api::BucketSettings& settings) {
+  BucketRecord& record = after_.bucket;
+  if (settings.object_lock == false && record.has_object_lock)
+    return rejected_update("Object Lock cannot be turned off. Set the default retention to none");
+  if (settings.object_lock == true) record.has_object_lock = true;
+  if (settings.versioning == false && record.has_object_lock)
+    return rejected_update("versioning cannot be off in a bucket with Object Lock");
+  if (settings.versioning == true || record.has_object_lock)
+    record.versioning = Versioning::enabled;
+  if (settings.versioning == false && record.was_versioned())
+    record.versioning = Versioning::suspended;
+  if (settings.default_retention) {
+    PREDA_TRY(record.default_retention, parse_default_retention(*settings.default_retention));
+  }
+  if (record.default_retention.mode != RetentionMode::none && !record.has_object_lock)
+    return rejected_update("a default retention requires Object Lock. Turn that on too");
+  return {};
+}
+
+Result<void> BucketUpdate::change_rule(std::string_view verb,
+                                       const api::ChangeBucketRule& request) {
+  is_conditional_ = true;
+  if (request.lifecycle && !request.replication) {
+    PREDA_CHECK(change_one_rule(verb, after_.lifecycle, request.id, *request.lifecycle));
+  } else if (request.replication && !request.lifecycle) {
+    PREDA_CHECK(change_one_rule(verb, after_.replication, request.id, *request.replication));
+  } else {
+    return rejected_update(R"(specify either "lifecycle" or "replication")");
+  }
+  return check_combination();
+}
+
+Result<void> BucketUpdate::check_combination() const {
+  if (changes().empty()) return {};
+  if (bucket().is_standby)
+    return rejected_update("the bucket is a standby. Make the change at the source");
+  if (bucket().is_importing())
+    return rejected_update("the bucket is being imported. Finish the import first");
+  for (const replication::Rule& rule : after_.replication.rules) {
+    if (bucket().versioning == Versioning::suspended)
+      return rejected_update("versioning cannot be suspended in a bucket with replication rules");
+    if (strips_leading_slashes_ && rule.prefix.starts_with('/') && changes_replication())
+      return rejected_update("no key of this bucket starts with /. Remove it from the prefix");
+  }
+  return {};
+}
+
+bool BucketUpdate::changes_lifecycle() const {
+  return !std::ranges::is_permutation(before_.lifecycle.rules, after_.lifecycle.rules);
+}
+
+bool BucketUpdate::changes_replication() const {
+  return !std::ranges::is_permutation(before_.replication.rules, after_.replication.rules);
+}
+
+api::BucketRules BucketUpdate::rules() const {
+  api::BucketRules body{.notifications = notifications_};
+  for (const auto& rule : after_.lifecycle.rules)
+    body.lifecycle.emplace_back(rule.id, rule_settings(rule));
+  for (const auto& rule : after_.replication.rules)
+    body.replication.emplace_back(rule.id, rule_settings(rule));
+  return body;
+}
+
+std::vector<std::string> BucketUpdate::changes() const {
+  const BucketRecord& old = before_.bucket;
+  std::vector<std::string> lines;
+  if (bucket().versioning != old.versioning)
+    lines.emplace_back(bucket().versioning == Versioning::enabled ? "enable versioning"
+                                                                  : "suspend versioning");
+  if (bucket().has_object_lock != old.has_object_lock)
+    lines.emplace_back("enable Object Lock permanently");
+  if (bucket().default_retention != old.default_retention)
+    lines.push_back("set the default retention to " +
+                    default_retention_text(bucket().default_retention));
+  list_rule_changes("lifecycle", before_.lifecycle.rules, after_.lifecycle.rules, lines);
+  list_rule_changes("replication", before_.replication.rules, after_.replication.rules, lines);
+  return lines;
+}
+
+Task<Result<void>> BucketUpdate::check(meta::MetaService* meta, std::string account_id,
+                                       replication::Targets planned, Instant deadline) const {
+  PREDA_CO_CHECK(co_await meta->require_level(feature::kVersioning, "this setting", deadline));
+  if (!changes_replication()) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await meta->require_level(feature::kReplication, "replication", deadline));
+  co_return co_await replication::check_rules(*meta, account_id, after_.replication.xml,
+                                              std::move(planned), deadline);
+}
+
+// Order of writes: what protects objects from expiry, the lifecycle rules, and what ends that
+// protection. Versioning precedes both Object Lock and replication.
+Task<Result<void>> BucketUpdate::store(meta::MetaService* meta, std::string account_id,
+                                       Instant deadline) const {
+  const BucketRecord& old = before_.bucket;
+  meta::WriteDeadline until{deadline};
+  until.incarnation = old.incarnation;
+  std::optional<std::uint64_t> expected;
+  PREDA_CO_TRY(const bool can_compare,
+               co_await meta->has_reached(feature::kAdministration, deadline));
+  if (is_conditional_ && can_compare) expected = document_changes_;
+  const auto replicate = [&] {
+    return replication::install_rules(*meta, old.name, account_id, after_.replication.xml, until,
+                                      expected);
+  };
+
+  const Versioning versioning = bucket().versioning;
+  if (versioning != old.versioning && versioning == Versioning::enabled) {
+    PREDA_CO_CHECK(co_await meta->set_versioning(old.name, versioning, until));
+  }
+  if (bucket().has_object_lock != old.has_object_lock ||
+      bucket().default_retention != old.default_retention) {
+    PREDA_CO_CHECK(co_await meta->set_bucket_lock(old.name, bucket().default_retention, until));
+  }
+  if (changes_replication() && !after_.replication.rules.empty()) {
+    PREDA_CO_CHECK(co_await replicate());
+  }
+  if (changes_lifecycle()) {
+    meta::LifecycleRulesChange change{old.name};
+    if (!after_.lifecycle.rules.empty())
+      change = lifecycle::rules_change(old.name, after_.lifecycle);
+    change.expected_changes = expected;
+    meta::LifecycleClient client{*meta};
+    PREDA_CO_CHECK(co_await client.set_rules(std::move(change), until));
+  }
+  if (changes_replication() && after_.replication.rules.empty()) {
+    PREDA_CO_CHECK(co_await replicate());
+  }
+  if (versioning != old.versioning && versioning == Versioning::suspended) {
+    PREDA_CO_CHECK(co_await meta->set_versioning(old.name, versioning, until));
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::admin

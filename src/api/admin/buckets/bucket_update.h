@@ -1,0 +1,59 @@
+#pragma once
+
+#include "admin/api/access.h"
+#include "admin/buckets/rule_settings.h"
+#include "meta/meta_service.h"
+#include "replication/rules/store.h"
+
+namespace predastore::admin {
+
+// Whether BucketUpdate::declare() has anything to do.
+bool has_data_settings(const api::BucketSettings& settings);
+// For a console session, which would bypass the policies that govern the S3 operations.
+Error data_settings_need_certificate();
+
+// A change of one bucket's versioning, Object Lock, lifecycle rules and replication rules.
+class BucketUpdate {
+ public:
+  // For a bucket that does not exist yet.
+  explicit BucketUpdate(BucketRecord bucket) : before_{std::move(bucket)}, after_{before_} {}
+  static Task<Result<BucketUpdate>> fetch(meta::MetaService* meta, std::string name,
+                                          Instant deadline);
+
+  // Both are pure. Discard the update after an error.
+  Result<void> declare(const api::BucketSettings& settings);
+  Result<void> change_rule(std::string_view verb, const api::ChangeBucketRule& request);
+
+  // These include the planned changes.
+  const BucketRecord& bucket() const { return after_.bucket; }
+  api::BucketRules rules() const;
+  std::vector<std::string> changes() const;  // such as "remove lifecycle rule old"
+
+  // Checks the feature level, and that the owning account may use the replication targets.
+  Task<Result<void>> check(meta::MetaService* meta, std::string account_id,
+                           replication::Targets planned, Instant deadline) const;
+  // Writes only differences. After change_rule(), Conflict if the bucket's documents have changed.
+  Task<Result<void>> store(meta::MetaService* meta, std::string account_id, Instant deadline) const;
+
+ private:
+  struct State {
+    BucketRecord bucket;
+    lifecycle::Configuration lifecycle{};
+    replication::Configuration replication{};
+  };
+
+  Result<void> load(const meta::BucketWithDocuments& stored);
+  Result<void> declare_protection(const api::BucketSettings& settings);
+  Result<void> check_combination() const;
+  bool changes_lifecycle() const;
+  bool changes_replication() const;
+
+  State before_;
+  State after_;
+  JsonMap<api::NotificationRule> notifications_;
+  std::uint64_t document_changes_ = 0;
+  bool strips_leading_slashes_ = false;
+  bool is_conditional_ = false;
+};
+
+}  // namespace predastore::admin

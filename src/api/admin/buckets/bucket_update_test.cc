@@ -1,0 +1,122 @@
+#include "admin/buckets/bucket_update.h"
+
+#include "access/testing/access_fixture.h"
+#include "admin/access/apply.h"
+
+namespace predastore::admin {
+namespace {
+
+class BucketUpdateTest : public access::AccessFixture {
+ protected:
+  using Lines = std::vector<std::string>;
+
+  BucketUpdateTest() {
+    const api::TargetSettings offsite{
+        .url = "s3+http://127.0.0.1:1/copy", .user = "key", .password = "secret-key"};
+    manifest_.targets.emplace().emplace_back("offsite", offsite);
+  }
+
+  // The details of the bucket's change, or the error.
+  Lines apply(std::string_view settings) {
+    manifest_.buckets = {{"files", {}}};
+    EXPECT_TRUE(decode_json(settings, manifest_.buckets[0].second, {.is_strict = true}));
+    const auto applied = run(apply_manifest(target_, manifest_));
+    if (!applied) return {applied.error().detail};
+    return applied->changes.empty() ? Lines{} : applied->changes.back().details.value_or(Lines{});
+  }
+  void expect_error(std::string_view settings, std::string_view text) {
+    const std::string message = apply(settings).at(0);
+    EXPECT_NE(message.find(text), std::string::npos) << message;
+  }
+  Result<BucketUpdate> fetch() {
+    return run(BucketUpdate::fetch(&meta_.service(), "files", soon()));
+  }
+  Result<void> store(const BucketUpdate& update) {
+    return run(update.store(&meta_.service(), account_, soon()));
+  }
+
+  const std::string account_ = "000000000000";
+  const std::string complete_ = R"({"object_lock": true, "default_retention": "governance:2d",
+      "lifecycle": {"old": {"prefix": "a/", "tags": ["k=v"], "expire_days": 9}},
+      "replication": {"all": {"target": "offsite"}}})";
+  api::Manifest manifest_;
+  ApplyTarget target_{env_, meta_.service(), here_.cache(), RsConfig{1, 0}, "us-east-1"};
+};
+
+TEST_F(BucketUpdateTest, the_preview_matches_the_changes_and_a_repetition_has_none) {
+  const Lines expected{"enable versioning", "enable Object Lock permanently",
+                       "set the default retention to governance:2d", "create lifecycle rule old",
+                       "create replication rule all"};
+  manifest_.dry_run = true;
+  EXPECT_EQ(apply(complete_), expected);
+  EXPECT_FALSE(fetch());
+  manifest_.dry_run = false;
+  EXPECT_EQ(apply(complete_), expected);
+  EXPECT_EQ(apply(R"({"versioning": true})"), Lines{});
+  EXPECT_EQ(apply(complete_), Lines{});
+  EXPECT_EQ(apply(R"({"lifecycle": {}})"), Lines{"remove lifecycle rule old"});
+  EXPECT_EQ(fetch()->bucket().lifecycle.generation, 0U);
+  EXPECT_TRUE(fetch()->bucket().has_replication);
+  expect_error(R"({"object_lock": false})", "cannot be turned off");
+}
+
+TEST_F(BucketUpdateTest, invalid_settings_create_no_bucket) {
+  expect_error(R"({"object_lock": true, "versioning": false})", "cannot be off");
+  expect_error(R"({"object_lock": true, "default_retention": "governance:30"})", "governance:30d");
+  expect_error(R"({"lifecycle": {"a": {}}})", "At least one action");
+  expect_error(R"({"lifecycle": {"a": {"expire_days": 1, "tags": ["k"]}}})", "KEY=VALUE");
+  expect_error(R"({"lifecycle": {"a": {"expire_date": "2030-02-31"}}})", "YYYY-MM-DD");
+  expect_error(R"({"lifecycle": {"a": {"transitions": ["GLACIER:1"]}}})", "not implemented");
+  expect_error(R"({"replication": {"a": {"target": "absent"}}})", "not an s3 target");
+  expect_error(R"({"replication": {"a": {"target": "offsite", "destination": "other"}}})",
+               "must match");
+  EXPECT_FALSE(fetch());
+}
+
+TEST_F(BucketUpdateTest, versioning_is_suspended_only_without_replication) {
+  ASSERT_EQ(apply(R"({"versioning": true, "replication": {"a": {"target": "offsite"}}})").size(),
+            2U);
+  expect_error(R"({"versioning": false})", "cannot be suspended");
+  EXPECT_EQ(apply(R"({"versioning": false, "replication": {}})").size(), 2U);
+  EXPECT_EQ(fetch()->bucket().versioning, Versioning::suspended);
+  EXPECT_EQ(apply(complete_).size(), 5U);
+  EXPECT_EQ(apply(complete_), Lines{});
+}
+
+TEST_F(BucketUpdateTest, a_change_of_one_setting_keeps_the_filter) {
+  apply(complete_);
+  BucketUpdate update = fetch().value();
+  ASSERT_TRUE(update.change_rule("set", {"old", api::LifecycleRule{.expire_days = 5}}));
+  ASSERT_TRUE(store(update));
+  EXPECT_EQ(encode_json(fetch()->rules().lifecycle),
+            R"({"old":{"enabled":true,"prefix":"a/","tags":["k=v"],"expire_days":5}})");
+}
+
+TEST_F(BucketUpdateTest, a_concurrent_edit_does_not_restore_a_removed_rule) {
+  apply(complete_);
+  BucketUpdate expiry = fetch().value();
+  BucketUpdate copies = expiry;
+  ASSERT_TRUE(expiry.change_rule("create", {"new", api::LifecycleRule{.abort_upload_days = 1}}));
+  ASSERT_TRUE(copies.change_rule("create", {"new", {}, api::ReplicationRule{.target = "offsite"}}));
+  apply(R"({"lifecycle": {}, "replication": {}})");
+  EXPECT_EQ(store(expiry).error().code, ErrorCode::Conflict);
+  EXPECT_EQ(store(copies).error().code, ErrorCode::Conflict);
+}
+
+TEST_F(BucketUpdateTest, a_legacy_rule_without_an_id_keeps_its_meaning_beside_a_new_one) {
+  apply("{}");
+  const std::string legacy =
+      "<ReplicationConfiguration><Rule><Prefix>a/</Prefix><Status>Enabled</Status><Destination>"
+      "<Bucket>arn:aws:s3:::offsite</Bucket></Destination></Rule></ReplicationConfiguration>";
+  ASSERT_TRUE(run(replication::install_rules(meta_.service(), "files", account_, legacy, soon())));
+  BucketUpdate update = fetch().value();
+  ASSERT_TRUE(update.change_rule("create", {"b", {}, api::ReplicationRule{.target = "offsite"}}));
+  ASSERT_TRUE(store(update));
+  const auto [id, rule] = fetch()->rules().replication.at(1);
+  EXPECT_EQ(id, "rule-1");
+  EXPECT_EQ(encode_json(rule), R"({"enabled":true,"target":"offsite","prefix":"a/",)"
+                               R"("existing":false,"deletes":true,"priority":1})");
+}
+
+}  // namespace
+}  // namespace predastore::admin

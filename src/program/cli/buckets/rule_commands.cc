@@ -1,0 +1,208 @@
+#include "cli/buckets/rule_commands.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "admin/api/options.h"
+#include "base/text.h"
+#include "cli/cluster/cluster_command.h"
+#include "cli/table.h"
+#include "model/bucket_name.h"
+
+namespace predastore::cli {
+namespace {
+
+// With the names and values of the options, such as "prefix logs/, expire-days 30".
+std::string rule_options_text(const boost::json::value& rule) {
+  std::vector<std::string> options;
+  for (const auto& [key, value] : rule.as_object()) {
+    std::string name{key};
+    std::ranges::replace(name, '_', '-');
+    if (value.is_array()) name.pop_back();  // a repeatable option is in the singular
+    for (const auto& item : value.is_array() ? value.as_array() : boost::json::array(1, value)) {
+      std::string text =
+          item.is_string() ? std::string{item.as_string()} : boost::json::serialize(item);
+      if (item.is_bool()) text = item.as_bool() ? "on" : "off";
+      if (text.empty() || (name == "enabled" && text == "on")) continue;
+      options.push_back(fmt::format("{} {}", name, text));
+    }
+  }
+  return fmt::to_string(fmt::join(options, ", "));
+}
+
+void print_rule_table(const char* title, const auto& rules) {
+  if (rules.empty()) return;
+  Table table{title, "SETTINGS"};
+  for (const auto& [id, rule] : rules)
+    table.add(id, rule_options_text(boost::json::parse(encode_json(rule))));
+  fmt::print("\n{}", table.text());
+}
+
+struct RuleArguments {
+  std::string verb;  // of the route
+  api::ChangeBucketRule request;
+  std::string bucket{};
+  bool is_confirmed = false;
+};
+
+bool has_key_filter(const api::LifecycleRule& rule) { return rule.prefix || rule.tags; }
+bool has_expiry(const api::LifecycleRule& rule) { return rule.expire_days || rule.expire_date; }
+
+// A forgotten filter must not empty the bucket.
+int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given) {
+  const auto& rule = given.request.lifecycle;
+  if (given.is_confirmed || !rule || !has_expiry(*rule) || has_key_filter(*rule)) return kExitOk;
+  if (given.verb == "set") {
+    const auto reply = call_cluster(cluster, api::kGetBucket, {given.bucket});
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    const auto is_unfiltered = [&given](const auto& stored) {
+      return stored.first == printable(given.request.id) && !has_key_filter(stored.second);
+    };
+    if (!reply.body.rules || std::ranges::none_of(reply.body.rules->lifecycle, is_unfiltered))
+      return kExitOk;
+  }
+  return fail(kExitUsage,
+              fmt::format("the rule would expire objects anywhere in bucket {}, including existing "
+                          "ones. Limit it with --prefix or --tag, or confirm with --yes",
+                          given.bucket));
+}
+
+int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
+  const api::ChangeBucketRule& request = given.request;
+  if (!is_bucket_name(given.bucket)) return reject_bucket_name(given.bucket);
+  if (given.verb == "set" && api::has_no_fields(request.lifecycle.value_or(api::LifecycleRule{})) &&
+      api::has_no_fields(request.replication.value_or(api::ReplicationRule{})))
+    return fail(kExitUsage, "specify a setting to change, such as --enabled off");
+  if (const int code = check_expiry_scope(cluster, given); code != kExitOk) return code;
+  return call_cluster(cluster, api::kChangeBucketRule, {given.bucket, given.verb}, request)
+      .print(cluster, [&](const api::BucketRules& rules) {
+        fmt::print("{}d rule {}\n", given.verb == "set" ? "update" : given.verb,
+                   printable(request.id));
+        print_bucket_rules(rules);
+      });
+}
+
+Result<std::uint64_t> parse_rule_size(const std::string& text) {
+  if (const auto bytes = parse_size(text)) return *bytes;
+  return make_error(ErrorCode::InvalidArgument, "specify a size such as 10MiB");
+}
+
+void add_rule_filter_options(Command& command, auto& rule) {
+  command.on_off("--enabled", rule.enabled, "Apply the rule (default: on)");
+  command
+      .option("--prefix", rule.prefix, "Select keys that start with this text; it has no wildcards")
+      .non_empty();
+  command.option("--tag", rule.tags, "Select objects with this tag, as KEY=VALUE; repeatable")
+      .one_per_use()
+      .non_empty();
+}
+
+void add_rule_options(Command& command, api::LifecycleRule& rule) {
+  add_rule_filter_options(command, rule);
+  command
+      .parsed("--larger-than", rule.larger_than, parse_rule_size,
+              "Select objects above this size, such as 1MiB")
+      .non_empty();
+  command
+      .parsed("--smaller-than", rule.smaller_than, parse_rule_size,
+              "Select objects below this size")
+      .non_empty();
+  command
+      .option("--expire-days", rule.expire_days,
+              "Delete objects at this age. With versioning, they become noncurrent")
+      .non_empty();
+  command
+      .option("--expire-date", rule.expire_date,
+              "Delete objects of any age from this day on, as YYYY-MM-DD")
+      .excludes("--expire-days");
+  command
+      .option("--transition", rule.transitions,
+              "Move objects to a storage class, as CLASS:DAYS or CLASS:YYYY-MM-DD; repeatable")
+      .one_per_use();
+  command
+      .option("--noncurrent-expire-days", rule.noncurrent_expire_days,
+              "Delete versions permanently this many days after they became noncurrent")
+      .non_empty();
+  command
+      .option("--keep-noncurrent", rule.keep_noncurrent,
+              "Exempt this many of a key's newest noncurrent versions from expiry")
+      .non_empty();
+  command
+      .option("--noncurrent-transition", rule.noncurrent_transitions,
+              "Move noncurrent versions, as CLASS:DAYS, or CLASS:DAYS:COUNT to exempt the newest "
+              "COUNT; repeatable")
+      .one_per_use();
+  command.on_off("--expire-delete-markers", rule.expire_delete_markers,
+                 "Remove delete markers that are the only version of their key");
+  command
+      .option("--abort-upload-days", rule.abort_upload_days,
+              "Abort incomplete multipart uploads at this age")
+      .non_empty();
+}
+
+void add_rule_options(Command& command, api::ReplicationRule& rule) {
+  command.option("--target", rule.target, "Send to this s3 target; a new rule needs it");
+  command.option("--destination", rule.destination,
+                 "Send to this bucket, if the target covers several");
+  add_rule_filter_options(command, rule);
+  command.on_off("--existing", rule.existing, "Send existing objects too (default: on)");
+  command.on_off("--deletes", rule.deletes, "Repeat deletions at the destination (default: off)");
+  command.on_off("--kms-objects", rule.kms_objects, "Send SSE-KMS objects too (default: on)");
+  command.option("--storage-class", rule.storage_class, "Store replicas in this class");
+  command.option("--kms-key", rule.kms_key, "Use this KMS key of the destination for replicas");
+  command.option("--priority", rule.priority,
+                 "Rank overlapping rules; the highest applies (default: above all others)");
+}
+
+// `empty` has one kind of rule, without settings.
+void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
+  const auto add = [&](const char* name, const char* verb, const char* help) {
+    ClusterCommand command{group, name, help};
+    auto& given = command.state(RuleArguments{verb, empty});
+    command.runs(send_rule_change, given);
+    command.option("BUCKET", given.bucket, "Bucket name").required();
+    command.option("RULE", given.request.id, "The rule's id").required().non_empty();
+    if (given.verb == "remove") return;
+    if (auto& rule = given.request.replication) add_rule_options(command, *rule);
+    if (auto& rule = given.request.lifecycle) {
+      add_rule_options(command, *rule);
+      command.flag("--yes", given.is_confirmed, "Confirm an expiry without a prefix or tag");
+    }
+  };
+  add("create", "create", "Create a rule");
+  add("set", "set", "Change the given settings of a rule, and keep the others");
+  add("rm", "remove", "Remove a rule");
+}
+
+}  // namespace
+
+void print_bucket_rules(const api::BucketRules& rules) {
+  print_rule_table("LIFECYCLE RULE", rules.lifecycle);
+  print_rule_table("NOTIFICATION RULE", rules.notifications);
+  print_rule_table("REPLICATION RULE", rules.replication);
+}
+
+void add_bucket_rule_commands(Command& bucket) {
+  Command expiry = bucket.group("lifecycle", "Manage the rules that expire and move objects");
+  add_rule_verbs(expiry, {.lifecycle = api::LifecycleRule{}});
+  expiry.footer(
+      "Rules also apply to existing objects. To preview one, create it with --enabled off, and\n"
+      "run `predastore lifecycle dry-run BUCKET --include-disabled`.\n\n"
+      "EXAMPLES\n"
+      "    predastore bucket lifecycle create logs old --prefix app/ --expire-days 90\n"
+      "    predastore bucket lifecycle set logs old --transition STANDARD_IA:30\n"
+      "    predastore bucket lifecycle rm logs old");
+  Command copies =
+      bucket.group("replication", "Manage the rules that copy objects to an s3 target");
+  add_rule_verbs(copies, {.replication = api::ReplicationRule{}});
+  copies.footer(
+      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n\n"
+      "EXAMPLES\n"
+      "    predastore bucket replication create photos all --target offsite\n"
+      "    predastore bucket replication set photos all --deletes on\n"
+      "    predastore bucket replication rm photos all");
+}
+
+}  // namespace predastore::cli
