@@ -26,18 +26,19 @@ class LocalShards final : public shard::ShardService {
  public:
   std::map<NodeId, std::unique_ptr<shard::ShardStore>> stores;
 
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, ShardKey key,
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, shard::PooledKey key,
                                                            shard::ShardStamp stamp, RoleSet,
                                                            Instant) override {
     co_return stores.at(node)->create(key, stamp);
   }
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
-                                                  SegmentIndex first, std::uint16_t count,
-                                                  Instant deadline) override {
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, shard::PooledKey key,
+                                                  WriteId write_id, SegmentIndex first,
+                                                  std::uint16_t count, Instant deadline) override {
     if (node == down) co_return make_error(ErrorCode::Unavailable, "down");
     co_return co_await stores.at(node)->fetch(key, write_id, first, count, deadline);
   }
-  Task<Result<shard::ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override {
+  Task<Result<shard::ShardInfo>> stat(NodeId node, shard::PooledKey key,
+                                      Instant deadline) override {
     co_return co_await stores.at(node)->stat(key, deadline);
   }
   Task<Result<void>> remove(NodeId node, std::vector<shard::ShardRemoval> removals,

@@ -30,21 +30,21 @@ class LocalShards {
   virtual ~LocalShards() = default;
   // NoSpace: no drive has room for more. Unavailable: none takes part. `apart`: see
   // ShardService::create().
-  virtual Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp,
+  virtual Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp,
                                                            RoleSet apart, Instant deadline) = 0;
   // As begin(), but a later call of the writer may report the rejection instead.
-  virtual Task<Result<std::unique_ptr<ShardWriter>>> begin_lazily(ShardKey key, ShardStamp stamp,
+  virtual Task<Result<std::unique_ptr<ShardWriter>>> begin_lazily(PooledKey key, ShardStamp stamp,
                                                                   RoleSet apart, Instant deadline) {
     return begin(key, stamp, apart, deadline);
   }
   // At most kFetchSegmentsMax segments; fewer than asked for only at the shard's end; `first` past
   // the end: none.
-  virtual Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id,
+  virtual Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) = 0;
   // Locates a shard for a reader on any loop, and opens the files of the given segments. Errors are
   // those of fetch(). Null: leases are not supported.
-  virtual Task<Result<Lease>> lease(ShardKey, WriteId, SegmentIndex, std::uint16_t, Instant) {
+  virtual Task<Result<Lease>> lease(PooledKey, WriteId, SegmentIndex, std::uint16_t, Instant) {
     co_return Lease{};
   }
   // False while no lease may be used. Any thread.
@@ -52,9 +52,9 @@ class LocalShards {
   // For another node, which checks the payloads against the headers. Here the headers are checked,
   // and the payload only of a segment that is asked for alone: as the other node does when it finds
   // damage, so that this one knows and counts what is damaged here.
-  virtual Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  virtual Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                               std::uint16_t count, Instant deadline) = 0;
-  virtual Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) = 0;
+  virtual Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) = 0;
   virtual Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) = 0;
   // What is stored, in the order of the keys, after `after`; about `count_max` (all of a key come
   // together). Drives that are out of order are left out, so that a shard is not in the inventory

@@ -2,7 +2,7 @@
 
 namespace predastore::shard {
 
-Task<Result<std::vector<Segment>>> ShardService::fetch_relayed(NodeId /*node*/, ShardKey /*key*/,
+Task<Result<std::vector<Segment>>> ShardService::fetch_relayed(NodeId /*node*/, PooledKey /*key*/,
                                                                WriteId /*write_id*/,
                                                                SegmentIndex /*first*/,
                                                                std::uint16_t /*count*/,

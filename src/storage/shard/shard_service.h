@@ -8,12 +8,22 @@
 #include "env/clock.h"
 #include "env/task.h"
 #include "model/ids.h"
+#include "model/pool.h"
 #include "model/role_set.h"
 
 namespace predastore::shard {
 
 // A fetch gives no more segments than this, however many are asked for.
 inline constexpr std::uint16_t kFetchSegmentsMax = 16;
+
+// A shard, and the pool of its chunk. A request concerns only the node's drives in that pool.
+struct PooledKey : ShardKey {
+  PooledKey() = default;
+  // NOLINTNEXTLINE(google-explicit-constructor): a plain key is in the default pool
+  PooledKey(const ShardKey& key, Pool in_pool = Pool{}) : ShardKey(key), pool(in_pool) {}
+
+  Pool pool;
+};
 
 // What every record of one try at writing one shard carries.
 struct ShardStamp {
@@ -66,12 +76,14 @@ struct ShardInfo {
   ShardStamp stamp;
   std::uint32_t segment_count = 0;
   std::uint64_t logical_size_bytes = 0;
+  Pool pool{};  // of its drive
 };
 
 struct ShardRemoval {
   ShardKey key;
   Generation generation;  // affects only shards of it or older
   WriteId write_id{};     // not zero: only that very try (the sweep's way)
+  Pool pool{};
 };
 
 // The shards of one node, whichever it is: local by a direct call, remote over QUIC; the caller
@@ -82,21 +94,21 @@ class ShardService {
   // `apart`: the other roles of the chunk that this node holds, or will hold. The node stores the
   // shard on a drive without any of them. NoSpace or Unavailable: it has no such drive. Not empty
   // only in clusters of the fourth feature level.
-  virtual Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, ShardKey key,
+  virtual Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, PooledKey key,
                                                             ShardStamp stamp, RoleSet apart,
                                                             Instant deadline) = 0;
   // Whole segments first .. first+count-1 (fewer only at the shard's end), checked against their
   // headers. `write_id` non-zero asks for that very try. NotFound, Corruption (a record was
   // damaged), Unavailable, TimedOut. At most kFetchBodyMaxBytes an answer.
-  virtual Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
+  virtual Task<Result<std::vector<Segment>>> fetch(NodeId node, PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) = 0;
   // As fetch(), but through a third node, for a caller that cannot reach the shard's node.
   // Unavailable: no other node can relay the request.
-  virtual Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key,
+  virtual Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, PooledKey key,
                                                            WriteId write_id, SegmentIndex first,
                                                            std::uint16_t count, Instant deadline);
-  virtual Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) = 0;
+  virtual Task<Result<ShardInfo>> stat(NodeId node, PooledKey key, Instant deadline) = 0;
   // Durable when it returns. A shard that is not there is no error.
   virtual Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,
                                     Instant deadline) = 0;

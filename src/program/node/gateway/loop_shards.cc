@@ -36,10 +36,8 @@ Task<Result<T>> LoopShards::ask(NodeId node, Call call) {
   co_return co_await call(at_home_);
 }
 
-Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node, ShardKey key,
-                                                                     shard::ShardStamp stamp,
-                                                                     RoleSet apart,
-                                                                     Instant deadline) {
+Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(
+    NodeId node, shard::PooledKey key, shard::ShardStamp stamp, RoleSet apart, Instant deadline) {
   if (node == self_) return own_.begin(key, stamp, apart, deadline);
   // Retrying a failed node on both paths would wait for two timeouts.
   if (health_ != nullptr && !health_->is_good(node, chunk::NodeUse::write))
@@ -50,7 +48,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node
   return ask<std::unique_ptr<shard::ShardWriter>>(node, call);
 }
 
-Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKey key,
+Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, shard::PooledKey key,
                                                             WriteId write_id, SegmentIndex first,
                                                             std::uint16_t count, Instant deadline) {
   if (node == self_) return own_.fetch(key, write_id, first, count, deadline);
@@ -60,15 +58,14 @@ Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKe
   return ask<std::vector<shard::Segment>>(node, call);
 }
 
-Task<Result<std::vector<shard::Segment>>> LoopShards::fetch_relayed(NodeId node, ShardKey key,
-                                                                    WriteId write_id,
-                                                                    SegmentIndex first,
-                                                                    std::uint16_t count,
-                                                                    Instant deadline) {
+Task<Result<std::vector<shard::Segment>>> LoopShards::fetch_relayed(
+    NodeId node, shard::PooledKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
+    Instant deadline) {
   return at_home_.fetch_relayed(node, key, write_id, first, count, deadline);
 }
 
-Task<Result<shard::ShardInfo>> LoopShards::stat(NodeId node, ShardKey key, Instant deadline) {
+Task<Result<shard::ShardInfo>> LoopShards::stat(NodeId node, shard::PooledKey key,
+                                                Instant deadline) {
   const auto call = [=](shard::ShardService& shards) { return shards.stat(node, key, deadline); };
   return ask<shard::ShardInfo>(node, call);
 }

@@ -45,17 +45,17 @@ class LoopShards final : public shard::ShardService {
   Task<void> stop();
   Task<void> join_writes() { return own_.stop(); }  // after all writers were destroyed
 
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, ShardKey key,
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, shard::PooledKey key,
                                                            shard::ShardStamp stamp, RoleSet apart,
                                                            Instant deadline) override;
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
-                                                  SegmentIndex first, std::uint16_t count,
-                                                  Instant deadline) override;
-  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId node, ShardKey key,
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, shard::PooledKey key,
+                                                  WriteId write_id, SegmentIndex first,
+                                                  std::uint16_t count, Instant deadline) override;
+  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId node, shard::PooledKey key,
                                                           WriteId write_id, SegmentIndex first,
                                                           std::uint16_t count,
                                                           Instant deadline) override;
-  Task<Result<shard::ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
+  Task<Result<shard::ShardInfo>> stat(NodeId node, shard::PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<shard::ShardRemoval> removals,
                             Instant deadline) override;
 

@@ -17,17 +17,18 @@ constexpr NodeId kOther{2};
 class HomeShards final : public shard::ShardService {
  public:
   int calls = 0;
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId, ShardKey, shard::ShardStamp,
-                                                           RoleSet, Instant) override {
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId, shard::PooledKey,
+                                                           shard::ShardStamp, RoleSet,
+                                                           Instant) override {
     ++calls;
     co_return make_error(ErrorCode::NotFound);
   }
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId, ShardKey, WriteId, SegmentIndex,
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId, shard::PooledKey, WriteId, SegmentIndex,
                                                   std::uint16_t, Instant) override {
     ++calls;
     co_return make_error(ErrorCode::NotFound);
   }
-  Task<Result<shard::ShardInfo>> stat(NodeId, ShardKey, Instant) override {
+  Task<Result<shard::ShardInfo>> stat(NodeId, shard::PooledKey, Instant) override {
     ++calls;
     co_return make_error(ErrorCode::NotFound);
   }
@@ -39,19 +40,19 @@ class HomeShards final : public shard::ShardService {
 
 class OwnShards final : public shard::LocalShards {
  public:
-  Task<Result<std::vector<shard::Segment>>> fetch(ShardKey, WriteId, SegmentIndex, std::uint16_t,
-                                                  Instant) override {
+  Task<Result<std::vector<shard::Segment>>> fetch(shard::PooledKey, WriteId, SegmentIndex,
+                                                  std::uint16_t, Instant) override {
     co_return std::vector<shard::Segment>(3);
   }
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> begin(ShardKey, shard::ShardStamp, RoleSet,
-                                                          Instant) override {
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> begin(shard::PooledKey, shard::ShardStamp,
+                                                          RoleSet, Instant) override {
     return refuse<std::unique_ptr<shard::ShardWriter>>();
   }
-  Task<Result<Records>> fetch_records(ShardKey, WriteId, SegmentIndex, std::uint16_t,
+  Task<Result<Records>> fetch_records(shard::PooledKey, WriteId, SegmentIndex, std::uint16_t,
                                       Instant) override {
     return refuse<Records>();
   }
-  Task<Result<shard::ShardInfo>> stat(ShardKey, Instant) override {
+  Task<Result<shard::ShardInfo>> stat(shard::PooledKey, Instant) override {
     return refuse<shard::ShardInfo>();
   }
   Task<Result<void>> remove(std::vector<shard::ShardRemoval>, Instant) override {

@@ -135,7 +135,7 @@ class TestCluster final : public shard::ShardService {
 
   // ---- ShardService
 
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId id, ShardKey key,
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId id, shard::PooledKey key,
                                                            shard::ShardStamp stamp, RoleSet apart,
                                                            Instant deadline) override {
     TestNode& at = node(id);
@@ -147,7 +147,7 @@ class TestCluster final : public shard::ShardService {
         std::make_unique<Writer>(*this, at, std::move(inner), key, drive, apart);
     co_return std::move(writer);
   }
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId id, ShardKey key, WriteId write_id,
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId id, shard::PooledKey key, WriteId write_id,
                                                   SegmentIndex first, std::uint16_t count,
                                                   Instant deadline) override {
     TestNode& at = node(id);
@@ -180,15 +180,16 @@ class TestCluster final : public shard::ShardService {
       co_return make_error(ErrorCode::Corruption, "a segment arrived damaged");
     co_return segments;
   }
-  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId id, ShardKey key, WriteId write_id,
-                                                          SegmentIndex first, std::uint16_t count,
+  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId id, shard::PooledKey key,
+                                                          WriteId write_id, SegmentIndex first,
+                                                          std::uint16_t count,
                                                           Instant deadline) override {
     TestNode& at = node(id);
     ++at.relayed_count;
     if (!at.faults.is_link_broken) co_return make_error(ErrorCode::Unavailable, "no relay");
     co_return co_await at.store->fetch(key, write_id, first, count, deadline);
   }
-  Task<Result<shard::ShardInfo>> stat(NodeId id, ShardKey key, Instant deadline) override {
+  Task<Result<shard::ShardInfo>> stat(NodeId id, shard::PooledKey key, Instant deadline) override {
     TestNode& at = node(id);
     PREDA_CO_CHECK(co_await pass(at, deadline));
     co_return co_await at.store->stat(key, deadline);

@@ -19,21 +19,22 @@ class MeteredNode final : public shard::ShardService {
   explicit MeteredNode(TestCluster& cluster)
       : chunks(cluster.env(), *this, chunk::ChunkOptions{}), cluster_(cluster) {}
 
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, ShardKey key,
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, shard::PooledKey key,
                                                            shard::ShardStamp stamp, RoleSet apart,
                                                            Instant deadline) override {
     ++written_shards;
     return cluster_.create(node, key, stamp, apart, deadline);
   }
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
-                                                  SegmentIndex first, std::uint16_t count,
-                                                  Instant deadline) override {
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, shard::PooledKey key,
+                                                  WriteId write_id, SegmentIndex first,
+                                                  std::uint16_t count, Instant deadline) override {
     PREDA_CO_TRY(auto segments,
                  co_await cluster_.fetch(node, key, write_id, first, count, deadline));
     for (const shard::Segment& segment : segments) read_bytes += segment.logical_size_bytes;
     co_return segments;
   }
-  Task<Result<shard::ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override {
+  Task<Result<shard::ShardInfo>> stat(NodeId node, shard::PooledKey key,
+                                      Instant deadline) override {
     return cluster_.stat(node, key, deadline);
   }
   Task<Result<void>> remove(NodeId node, std::vector<shard::ShardRemoval> removals,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 
 #include "env/environment.h"
 #include "model/ids.h"
+#include "model/pool.h"
 
 namespace predastore::shard {
 
@@ -75,6 +77,8 @@ struct DrivePlace {
   // How the list calls it: the path as it is configured.
   std::string place;
   FileSystem* files = nullptr;  // with which it is looked at; none: those of the environment
+  // Labels a new or empty drive. None: a new drive inherits the pool of the one that it replaces.
+  std::optional<Pool> pool{};
 };
 
 // One drive as it was found at start.

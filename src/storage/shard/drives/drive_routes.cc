@@ -104,7 +104,7 @@ Task<Error> DriveSet::not_found(ShardKey key, std::string detail) {
   co_return make_error(ErrorCode::NotFound, std::move(detail));
 }
 
-Task<Result<ShardInfo>> DriveSet::stat(ShardKey key, Instant deadline) {
+Task<Result<ShardInfo>> DriveSet::stat(PooledKey key, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");
   std::optional<ShardInfo> newest;
@@ -156,22 +156,23 @@ Task<Result<T>> DriveSet::read_from_holder(StoreRead<T> read, ShardKey key, Writ
   co_return co_await not_found(key, "no such shard with this write id");
 }
 
-Task<Result<std::vector<Segment>>> DriveSet::fetch(ShardKey key, WriteId write_id,
+Task<Result<std::vector<Segment>>> DriveSet::fetch(PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) {
   return read_from_holder<std::vector<Segment>>(&ShardStore::fetch, key, write_id, first, count,
                                                 deadline);
 }
 
-Task<Result<LocalShards::Records>> DriveSet::fetch_records(ShardKey key, WriteId write_id,
+Task<Result<LocalShards::Records>> DriveSet::fetch_records(PooledKey key, WriteId write_id,
                                                            SegmentIndex first, std::uint16_t count,
                                                            Instant deadline) {
   return read_from_holder<Records>(&ShardStore::fetch_records, key, write_id, first, count,
                                    deadline);
 }
 
-Task<Result<LocalShards::Lease>> DriveSet::lease(ShardKey key, WriteId write_id, SegmentIndex first,
-                                                 std::uint16_t count, Instant deadline) {
+Task<Result<LocalShards::Lease>> DriveSet::lease(PooledKey key, WriteId write_id,
+                                                 SegmentIndex first, std::uint16_t count,
+                                                 Instant deadline) {
   return read_from_holder<Lease>(&ShardStore::lease, key, write_id, first, count, deadline);
 }
 
@@ -222,7 +223,7 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory(std::optional<ShardKey>
 
 // ---- changes
 
-Task<Result<std::unique_ptr<ShardWriter>>> DriveSet::begin(ShardKey key, ShardStamp stamp,
+Task<Result<std::unique_ptr<ShardWriter>>> DriveSet::begin(PooledKey key, ShardStamp stamp,
                                                            RoleSet apart, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");

@@ -62,6 +62,7 @@ struct DriveInfo {
   DriveStatus status;   // zeros when it was not opened
   ScrubStatus scrub{};  // the defaults while the drive is offline
   bool is_slow = false;
+  Pool pool{};  // also known while the drive is missing or failed
 };
 
 // The drive works, but damage was found on it, and the repair queue may not have all of it yet. It
@@ -130,16 +131,16 @@ class DriveSet final : public LocalShards {
   DriveSet(const DriveSet&) = delete;
   DriveSet& operator=(const DriveSet&) = delete;
 
-  Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp, RoleSet apart,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp, RoleSet apart,
                                                    Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override;
-  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
-                            Instant deadline) override;
-  Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<Lease>> lease(PooledKey key, WriteId write_id, SegmentIndex first,
+                            std::uint16_t count, Instant deadline) override;
+  Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override;
   // Of the highest generation that can be seen.
-  Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override;
+  Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override;
   // From every drive. Unavailable when one that is out of order may hold one of them; those on
   // the others are removed all the same.
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
@@ -234,7 +235,7 @@ class DriveSet final : public LocalShards {
   Task<Error> not_found(ShardKey key, std::string detail);
   Task<Result<WriteId>> newest_of(ShardKey key, Instant deadline);
   template <class T>
-  using StoreRead = Task<Result<T>> (ShardStore::*)(ShardKey, WriteId, SegmentIndex, std::uint16_t,
+  using StoreRead = Task<Result<T>> (ShardStore::*)(PooledKey, WriteId, SegmentIndex, std::uint16_t,
                                                     Instant);
   template <class T>
   Task<Result<T>> read_from_holder(StoreRead<T> read, ShardKey key, WriteId write_id,

@@ -35,7 +35,7 @@ struct BatchingWriter::State {
   }
 
   std::shared_ptr<WriteBatches> batches;
-  ShardKey key;
+  PooledKey key;
   ShardStamp stamp;
   RoleSet apart;
   std::vector<Segment> pending;
@@ -51,7 +51,7 @@ struct BatchingWriter::State {
   std::vector<ShardDrive> drives;
 };
 
-BatchingWriter::BatchingWriter(std::shared_ptr<WriteBatches> batches, ShardKey key,
+BatchingWriter::BatchingWriter(std::shared_ptr<WriteBatches> batches, PooledKey key,
                                ShardStamp stamp, RoleSet apart)
     : state_(std::make_shared<State>(std::move(batches))) {
   state_->key = key;

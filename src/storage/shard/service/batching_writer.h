@@ -30,7 +30,7 @@ struct WriteBatches {
 // As with a remote writer, a later call may report the error of an append.
 class BatchingWriter final : public ShardWriter {
  public:
-  BatchingWriter(std::shared_ptr<WriteBatches> batches, ShardKey key, ShardStamp stamp,
+  BatchingWriter(std::shared_ptr<WriteBatches> batches, PooledKey key, ShardStamp stamp,
                  RoleSet apart);
   ~BatchingWriter() override;
   BatchingWriter(const BatchingWriter&) = delete;

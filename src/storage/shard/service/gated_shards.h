@@ -18,27 +18,27 @@ class GatedShards final : public LocalShards {
   void open() { is_closed_ = false; }
   bool is_closed() const { return is_closed_; }
 
-  Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp, RoleSet apart,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp, RoleSet apart,
                                                    Instant deadline) override {
     return shards_.begin(key, stamp, apart, deadline);
   }
-  Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override {
     if (is_closed_) return refuse<std::vector<Segment>>();
     return shards_.fetch(key, write_id, first, count, deadline);
   }
-  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
-                            Instant deadline) override {
+  Task<Result<Lease>> lease(PooledKey key, WriteId write_id, SegmentIndex first,
+                            std::uint16_t count, Instant deadline) override {
     if (is_closed_) return refuse<Lease>();
     return shards_.lease(key, write_id, first, count, deadline);
   }
   bool is_readable() const override { return !is_closed_; }
-  Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override {
     if (is_closed_) return refuse<Records>();
     return shards_.fetch_records(key, write_id, first, count, deadline);
   }
-  Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override {
+  Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override {
     if (is_closed_) return refuse<ShardInfo>();
     return shards_.stat(key, deadline);
   }

@@ -47,7 +47,7 @@ auto LoopLocalShards::at_home(Call call) {
 
 // ---- reading
 
-Task<Result<std::vector<Segment>>> LoopLocalShards::fetch(ShardKey key, WriteId write_id,
+Task<Result<std::vector<Segment>>> LoopLocalShards::fetch(PooledKey key, WriteId write_id,
                                                           SegmentIndex first, std::uint16_t count,
                                                           Instant deadline) {
   if (is_home_ && count < kHomeLeaseSegmentsMin)
@@ -55,7 +55,7 @@ Task<Result<std::vector<Segment>>> LoopLocalShards::fetch(ShardKey key, WriteId 
   return read_segments({key, first, std::min(count, kFetchSegmentsMax), write_id}, deadline);
 }
 
-Task<Result<LocalShards::Records>> LoopLocalShards::fetch_records(ShardKey key, WriteId write_id,
+Task<Result<LocalShards::Records>> LoopLocalShards::fetch_records(PooledKey key, WriteId write_id,
                                                                   SegmentIndex first,
                                                                   std::uint16_t count,
                                                                   Instant deadline) {
@@ -151,7 +151,7 @@ void LoopLocalShards::keep_lease(const Lease& granted, const FetchRequest& reque
   leases_[request.key] = granted;
 }
 
-Task<Result<ShardInfo>> LoopLocalShards::stat(ShardKey key, Instant deadline) {
+Task<Result<ShardInfo>> LoopLocalShards::stat(PooledKey key, Instant deadline) {
   return at_home([this, key, deadline] { return shards_.stat(key, deadline); });
 }
 
@@ -162,13 +162,13 @@ Task<Result<std::vector<ShardInfo>>> LoopLocalShards::inventory(std::optional<Sh
 
 // ---- writing
 
-Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin(ShardKey key, ShardStamp stamp,
+Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin(PooledKey key, ShardStamp stamp,
                                                                   RoleSet apart, Instant deadline) {
   if (is_home_) return shards_.begin(key, stamp, apart, deadline);
   return begin_batches(key, stamp, apart, deadline);
 }
 
-Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin_lazily(ShardKey key,
+Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin_lazily(PooledKey key,
                                                                          ShardStamp stamp,
                                                                          RoleSet apart,
                                                                          Instant deadline) {
@@ -177,7 +177,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin_lazily(ShardKe
 }
 
 Task<Result<std::unique_ptr<ShardWriter>>> LoopLocalShards::begin_batches(
-    ShardKey key, ShardStamp stamp, RoleSet apart, std::optional<Instant> open_by) {
+    PooledKey key, ShardStamp stamp, RoleSet apart, std::optional<Instant> open_by) {
   auto batching = std::make_unique<BatchingWriter>(batches_, key, stamp, apart);
   if (open_by) {
     PREDA_CO_CHECK(co_await batching->open(*open_by));

@@ -24,15 +24,15 @@ class LoopLocalShards final : public LocalShards {
   // Waits for the batches of aborted writes. Not needed on the home loop.
   Task<void> stop();
 
-  Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp, RoleSet apart,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp, RoleSet apart,
                                                    Instant deadline) override;
-  Task<Result<std::unique_ptr<ShardWriter>>> begin_lazily(ShardKey key, ShardStamp stamp,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin_lazily(PooledKey key, ShardStamp stamp,
                                                           RoleSet apart, Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override;
-  Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override;
-  Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override;
+  Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
   Task<Result<std::vector<ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                  std::size_t count_max) override;
@@ -43,7 +43,7 @@ class LoopLocalShards final : public LocalShards {
 
   template <class Call>
   auto at_home(Call call);
-  Task<Result<std::unique_ptr<ShardWriter>>> begin_batches(ShardKey key, ShardStamp stamp,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin_batches(PooledKey key, ShardStamp stamp,
                                                            RoleSet apart,
                                                            std::optional<Instant> open_by);
   Task<Result<std::vector<Segment>>> read_segments(FetchRequest request, Instant deadline);

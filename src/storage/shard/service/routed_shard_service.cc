@@ -134,7 +134,7 @@ Result<LocalShards*> RoutedShardService::local() const {
   return local_;
 }
 
-Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId node, ShardKey key,
+Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId node, PooledKey key,
                                                                       ShardStamp stamp,
                                                                       RoleSet apart,
                                                                       Instant deadline) {
@@ -162,14 +162,14 @@ Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId nod
   co_return std::move(writer);
 }
 
-Task<Result<std::vector<Segment>>> RoutedShardService::fetch(NodeId node, ShardKey key,
+Task<Result<std::vector<Segment>>> RoutedShardService::fetch(NodeId node, PooledKey key,
                                                              WriteId write_id, SegmentIndex first,
                                                              std::uint16_t count,
                                                              Instant deadline) {
   return fetch_by(Path::automatic, node, key, write_id, first, count, deadline);
 }
 
-Task<Result<std::vector<Segment>>> RoutedShardService::fetch_relayed(NodeId node, ShardKey key,
+Task<Result<std::vector<Segment>>> RoutedShardService::fetch_relayed(NodeId node, PooledKey key,
                                                                      WriteId write_id,
                                                                      SegmentIndex first,
                                                                      std::uint16_t count,
@@ -178,7 +178,7 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_relayed(NodeId node
 }
 
 Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeId node,
-                                                                ShardKey key, WriteId write_id,
+                                                                PooledKey key, WriteId write_id,
                                                                 SegmentIndex first,
                                                                 std::uint16_t count,
                                                                 Instant deadline) {
@@ -224,7 +224,7 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
   }
 }
 
-Task<Result<ShardInfo>> RoutedShardService::stat(NodeId node, ShardKey key, Instant deadline) {
+Task<Result<ShardInfo>> RoutedShardService::stat(NodeId node, PooledKey key, Instant deadline) {
   if (node == self_) {
     PREDA_CO_TRY(LocalShards* const store, local());
     co_return co_await store->stat(key, deadline);

@@ -34,23 +34,23 @@ class RoutedShardService final : public ShardService {
 
   ShardRelay& relay() { return relay_; }
 
-  Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, ShardKey key, ShardStamp stamp,
+  Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, PooledKey key, ShardStamp stamp,
                                                     RoleSet apart, Instant deadline) override;
   // At most kFetchSegmentsMax segments a call.
-  Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
+  Task<Result<std::vector<Segment>>> fetch(NodeId node, PooledKey key, WriteId write_id,
                                            SegmentIndex first, std::uint16_t count,
                                            Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key, WriteId write_id,
+  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) override;
-  Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
+  Task<Result<ShardInfo>> stat(NodeId node, PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,
                             Instant deadline) override;
 
  private:
   enum class Path { automatic, relayed };
   Result<LocalShards*> local() const;
-  Task<Result<std::vector<Segment>>> fetch_by(Path path, NodeId node, ShardKey key,
+  Task<Result<std::vector<Segment>>> fetch_by(Path path, NodeId node, PooledKey key,
                                               WriteId write_id, SegmentIndex first,
                                               std::uint16_t count, Instant deadline);
 

@@ -51,7 +51,7 @@ class ProxyWriter final : public ShardWriter {
 
 }  // namespace
 
-Task<Result<std::unique_ptr<ShardWriter>>> ShardProxy::create(NodeId node, ShardKey key,
+Task<Result<std::unique_ptr<ShardWriter>>> ShardProxy::create(NodeId node, PooledKey key,
                                                               ShardStamp stamp, RoleSet apart,
                                                               Instant deadline) {
   auto call = [&shards = shards_, node, key, stamp, apart, deadline] {
@@ -62,7 +62,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> ShardProxy::create(NodeId node, Shard
   co_return std::move(proxy);
 }
 
-Task<Result<std::vector<Segment>>> ShardProxy::fetch(NodeId node, ShardKey key, WriteId write_id,
+Task<Result<std::vector<Segment>>> ShardProxy::fetch(NodeId node, PooledKey key, WriteId write_id,
                                                      SegmentIndex first, std::uint16_t count,
                                                      Instant deadline) {
   auto call = [&shards = shards_, node, key, write_id, first, count, deadline] {
@@ -71,7 +71,7 @@ Task<Result<std::vector<Segment>>> ShardProxy::fetch(NodeId node, ShardKey key, 
   return call_on(home_, std::move(call));
 }
 
-Task<Result<std::vector<Segment>>> ShardProxy::fetch_relayed(NodeId node, ShardKey key,
+Task<Result<std::vector<Segment>>> ShardProxy::fetch_relayed(NodeId node, PooledKey key,
                                                              WriteId write_id, SegmentIndex first,
                                                              std::uint16_t count,
                                                              Instant deadline) {
@@ -81,7 +81,7 @@ Task<Result<std::vector<Segment>>> ShardProxy::fetch_relayed(NodeId node, ShardK
   return call_on(home_, std::move(call));
 }
 
-Task<Result<ShardInfo>> ShardProxy::stat(NodeId node, ShardKey key, Instant deadline) {
+Task<Result<ShardInfo>> ShardProxy::stat(NodeId node, PooledKey key, Instant deadline) {
   auto call = [&shards = shards_, node, key, deadline] { return shards.stat(node, key, deadline); };
   return call_on(home_, std::move(call));
 }

@@ -12,15 +12,15 @@ class ShardProxy final : public ShardService {
   // `shards` is used on the loop `home`, and outlives this and its writers.
   ShardProxy(Executor home, ShardService& shards) : home_(std::move(home)), shards_(shards) {}
 
-  Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, ShardKey key, ShardStamp stamp,
+  Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, PooledKey key, ShardStamp stamp,
                                                     RoleSet apart, Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
+  Task<Result<std::vector<Segment>>> fetch(NodeId node, PooledKey key, WriteId write_id,
                                            SegmentIndex first, std::uint16_t count,
                                            Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, ShardKey key, WriteId write_id,
+  Task<Result<std::vector<Segment>>> fetch_relayed(NodeId node, PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant deadline) override;
-  Task<Result<ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
+  Task<Result<ShardInfo>> stat(NodeId node, PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<ShardRemoval> removals,
                             Instant deadline) override;
 

@@ -168,22 +168,22 @@ TEST_F(ShardRemoteTest, a_commit_that_yields_hears_which_shard_is_stored) {
 class TwoDrives final : public LocalShards {
  public:
   explicit TwoDrives(LocalShards& store) : store_(store) {}
-  Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp, RoleSet apart,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp, RoleSet apart,
                                                    Instant deadline) override {
     asked = apart;
     PREDA_CO_TRY(auto inner, co_await store_.begin(key, stamp, RoleSet{}, deadline));
     std::unique_ptr<ShardWriter> writer = std::make_unique<Writer>(key.role, std::move(inner));
     co_return std::move(writer);
   }
-  Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override {
     return store_.fetch(key, write_id, first, count, deadline);
   }
-  Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override {
     return store_.fetch_records(key, write_id, first, count, deadline);
   }
-  Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override {
+  Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override {
     return store_.stat(key, deadline);
   }
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override {

@@ -265,7 +265,7 @@ Result<std::unique_ptr<ShardWriter>> ShardStore::create(ShardKey key, ShardStamp
   return make_shard_writer(writer_, std::move(attempt));
 }
 
-Task<Result<std::unique_ptr<ShardWriter>>> ShardStore::begin(ShardKey key, ShardStamp stamp,
+Task<Result<std::unique_ptr<ShardWriter>>> ShardStore::begin(PooledKey key, ShardStamp stamp,
                                                              RoleSet apart, Instant) {
   if (!apart.empty())
     co_return make_error(ErrorCode::InvalidArgument,
@@ -307,7 +307,7 @@ Task<Result<IndexEntry>> ShardStore::find(ShardKey key) {
   co_return entry;
 }
 
-Task<Result<ShardInfo>> ShardStore::stat(ShardKey key, Instant) {
+Task<Result<ShardInfo>> ShardStore::stat(PooledKey key, Instant) {
   InFlight in_flight{*this};
   PREDA_CO_TRY(const IndexEntry entry, co_await find(key));
   co_return ShardInfo{key, entry.stamp, entry.segment_count, entry.logical_size_bytes};
@@ -331,7 +331,7 @@ Task<Result<std::shared_ptr<File>>> ShardStore::file_for_reading(ShardFileId fil
   co_return file;
 }
 
-Task<Result<ShardStore::Records>> ShardStore::fetch_records(ShardKey key, WriteId write_id,
+Task<Result<ShardStore::Records>> ShardStore::fetch_records(PooledKey key, WriteId write_id,
                                                             SegmentIndex first, std::uint16_t count,
                                                             Instant deadline) {
   return find_records(key, write_id, first, count, count == 1, deadline);
@@ -414,7 +414,7 @@ Error ShardStore::report_unless_removed(const Damage& damage) {
   return make_error(ErrorCode::Corruption, damage.detail);
 }
 
-Task<Result<LocalShards::Lease>> ShardStore::lease(ShardKey key, WriteId write_id,
+Task<Result<LocalShards::Lease>> ShardStore::lease(PooledKey key, WriteId write_id,
                                                    SegmentIndex first, std::uint16_t count,
                                                    Instant) {
   InFlight in_flight{*this};
@@ -435,7 +435,7 @@ Task<Result<LocalShards::Lease>> ShardStore::lease(ShardKey key, WriteId write_i
   co_return std::make_shared<const ReadLease>(std::move(granted));
 }
 
-Task<Result<std::vector<Segment>>> ShardStore::fetch(ShardKey key, WriteId write_id,
+Task<Result<std::vector<Segment>>> ShardStore::fetch(PooledKey key, WriteId write_id,
                                                      SegmentIndex first, std::uint16_t count,
                                                      Instant deadline) {
   InFlight in_flight{*this};

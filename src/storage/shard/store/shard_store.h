@@ -165,19 +165,19 @@ class ShardStore final : public LocalShards {
 
   Result<std::unique_ptr<ShardWriter>> create(ShardKey key, ShardStamp stamp);
   // One drive cannot keep shards apart: InvalidArgument, unless `apart` is empty.
-  Task<Result<std::unique_ptr<ShardWriter>>> begin(ShardKey key, ShardStamp stamp, RoleSet apart,
+  Task<Result<std::unique_ptr<ShardWriter>>> begin(PooledKey key, ShardStamp stamp, RoleSet apart,
                                                    Instant deadline) override;
-  Task<Result<std::vector<Segment>>> fetch(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<std::vector<Segment>>> fetch(PooledKey key, WriteId write_id, SegmentIndex first,
                                            std::uint16_t count, Instant deadline) override;
-  Task<Result<Lease>> lease(ShardKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
-                            Instant deadline) override;
+  Task<Result<Lease>> lease(PooledKey key, WriteId write_id, SegmentIndex first,
+                            std::uint16_t count, Instant deadline) override;
   // Reports a failed read, and returns the error for the reader. NotFound: compaction has removed
   // the file.
   Error report_read(const ShardKey& key, const IndexEntry& entry, const Extent& extent,
                     const CheckedPiece& piece);
-  Task<Result<ShardInfo>> stat(ShardKey key, Instant deadline) override;
+  Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
-  Task<Result<Records>> fetch_records(ShardKey key, WriteId write_id, SegmentIndex first,
+  Task<Result<Records>> fetch_records(PooledKey key, WriteId write_id, SegmentIndex first,
                                       std::uint16_t count, Instant deadline) override;
   // At most `count_max`.
   Task<Result<std::vector<ShardInfo>>> inventory(std::optional<ShardKey> after,
