@@ -116,6 +116,15 @@ void condition_fields(auto& io, auto& info) {
   io.text(scrub.problem, kFailureMaxBytes);
 }
 
+void pool_field(auto& io, auto& info) {
+  std::string name = info.pool.stored();
+  io.text(name, kPoolNameMaxBytes);
+  const Result<Pool> pool = Pool::from_stored(name);
+  if (io.check(pool.has_value())) io.set(info.pool, *pool);
+}
+
+bool is_labelled(const shard::DriveInfo& info) { return !info.pool.is_default(); }
+
 bool has_condition(const shard::DriveInfo& info) {
   return info.scrub != shard::ScrubStatus{} || info.is_slow || info.status.reclaimable_bytes > 0;
 }
@@ -168,8 +177,9 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool lacks_space = status.is_metadata_near_full || status.is_metadata_full;
-  const bool has_conditions = lacks_space || std::ranges::any_of(status.drives, has_condition);
+  const bool has_pools = std::ranges::any_of(status.drives, is_labelled);
+  const bool has_flags = has_pools || status.is_metadata_near_full || status.is_metadata_full;
+  const bool has_conditions = has_flags || std::ranges::any_of(status.drives, has_condition);
   lane_fields(io, status.lane, has_conditions);
   if (!io.has_more(has_conditions)) return;
   std::uint64_t reclaimable_bytes = 0;
@@ -178,7 +188,9 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
     reclaimable_bytes += info.status.reclaimable_bytes;
   }
   io.set(status.drive.reclaimable_bytes, reclaimable_bytes);
-  if (io.has_more(lacks_space)) io(status.is_metadata_near_full, status.is_metadata_full);
+  if (io.has_more(has_flags)) io(status.is_metadata_near_full, status.is_metadata_full);
+  if (!io.has_more(has_pools)) return;
+  for (auto& info : status.drives) pool_field(io, info);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

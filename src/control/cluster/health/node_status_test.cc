@@ -188,6 +188,18 @@ NodeStatus as_received(const NodeStatus& status) {
   return decode_node_status(as_bytes(encode_node_status(status))).value();
 }
 
+TEST(NodeStatus, pools_extend_the_message_and_must_be_valid) {
+  NodeStatus status = sample();
+  status.drives[1].pool = Pool::parse("hdd").value();
+  std::string bytes = encode_node_status(status);
+  EXPECT_TRUE(bytes.starts_with(encode_node_status(sample())));
+  EXPECT_TRUE(bytes.ends_with(std::string_view{"\0\0\0\0\3\0\0\0hdd\0\0\0\0", 15}));
+  EXPECT_TRUE(as_received(status).drives[0].pool.is_default());
+  EXPECT_EQ(as_received(status).drives[1].pool.name(), "hdd");
+  bytes[bytes.rfind("hdd")] = '/';
+  EXPECT_FALSE(decode_node_status(as_bytes(bytes)));
+}
+
 TEST(NodeStatus, shards_are_unverified_until_their_adoption_has_ended) {
   NodeStatus status;
   status.upkeep.reconcile.passes = 1;
