@@ -49,8 +49,8 @@ std::vector<Route> core_routes() {
   for (const auto section :
        {status_routes(), key_routes(), account_routes(), identity_routes(), job_routes(),
         heal_routes(), topology_routes(), drive_routes(), metadata_routes(), certificate_routes(),
-        option_routes(), class_routes(), lifecycle_routes(), restore_routes(), activity_routes(),
-        placement_routes(), permission_routes()})
+        option_routes(), class_routes(), pool_routes(), lifecycle_routes(), restore_routes(),
+        activity_routes(), placement_routes(), permission_routes()})
     table.insert(table.end(), section.begin(), section.end());
   return table;
 }

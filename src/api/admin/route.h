@@ -182,6 +182,7 @@ std::span<const Route> metadata_routes();
 std::span<const Route> certificate_routes();
 std::span<const Route> option_routes();
 std::span<const Route> class_routes();
+std::span<const Route> pool_routes();
 std::span<const Route> restore_routes();
 std::span<const Route> activity_routes();
 std::span<const Route> placement_routes();

@@ -138,6 +138,13 @@ Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
   return {};
 }
 
+Result<void> check_no_cycle(const Pools& pools, Pool source, Pool target) {
+  if (target != source && std::ranges::count(pools.overflow_of(target), source) == 0) return {};
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("the pool {} cannot overflow to {}: that would form a cycle",
+                                source.name(), target.name()));
+}
+
 Result<void> check_pool_exists(const RingRecord& default_ring, const Pools& pools, Pool pool) {
   std::string names;
   for (const RingRecord& ring : pools.all(default_ring)) {

@@ -71,6 +71,8 @@ Selections added_selections(const Selections& before, Selections after);
 // for the overflow into it.
 Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
                              const Selections& selections);
+// Conflict if an overflow from `source` to `target` would lead back to `source`.
+Result<void> check_no_cycle(const Pools& pools, Pool source, Pool target);
 // NotFound, with advice, if the pool has no drives.
 Result<void> check_pool_exists(const RingRecord& default_ring, const Pools& pools, Pool pool);
 // The same for each selection, and Conflict if its scheme does not fit.

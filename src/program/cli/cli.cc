@@ -65,6 +65,7 @@ CommandLine program_commands() {
   add_access_commands(root);
   add_bucket_commands(root);
   add_class_commands(root);
+  add_pool_commands(root);
   add_cluster_commands(root);
   add_config_commands(root);
   add_cert_commands(root);

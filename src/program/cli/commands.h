@@ -12,6 +12,7 @@ void add_bench_command(Command& root);
 void add_bucket_commands(Command& root);
 void add_cert_commands(Command& root);
 void add_class_commands(Command& root);
+void add_pool_commands(Command& root);
 void add_cluster_commands(Command& root);
 void add_config_commands(Command& root);
 void add_debug_commands(Command& root);

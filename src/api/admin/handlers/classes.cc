@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "admin/route.h"
+#include "cluster/topology/pool_choice.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
 #include "model/storage_class.h"
@@ -19,7 +20,8 @@ api::StorageClass class_body(std::string_view name, const std::vector<StorageCla
   const StorageClass settings = found == configured.end() ? StorageClass{} : *found;
   return {.name = std::string{name},
           .rs = settings.rs ? to_text(*settings.rs) : "default",
-          .compression = std::string{name_of(settings.compression)}};
+          .compression = std::string{name_of(settings.compression)},
+          .pool = settings.pool ? std::optional{settings.pool->name()} : std::nullopt};
 }
 
 Result<void> check_configurable(const std::string& name) {
@@ -47,7 +49,7 @@ Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass
   meta::StorageClassChange change{.settings = {.name = name},
                                   .sets_rs = request.rs.has_value(),
                                   .sets_compression = request.compression.has_value()};
-  if (!change.sets_rs && !change.sets_compression)
+  if (!change.sets_rs && !change.sets_compression && !request.pool)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
   if (request.rs && *request.rs != "default") {
     PREDA_CO_TRY(change.settings.rs, parse_rs(*request.rs));
@@ -57,6 +59,15 @@ Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass
     co_return make_error(ErrorCode::InvalidArgument,
                          "\"compression\" must be none, lz4, snappy, zstd or default");
   change.settings.compression = *compression;
+  if (request.pool == "none") {  // no class has a pool below that level
+    PREDA_CO_TRY(change.sets_pool,
+                 co_await call.meta.has_reached(feature::kPools, call.deadline()));
+  } else if (request.pool) {
+    change.sets_pool = true;
+    PREDA_CO_TRY(change.settings.pool, Pool::parse(*request.pool));
+  }
+  const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
+  PREDA_CO_CHECK(co_await cluster::check_class_choice(chooser, change));
   PREDA_CO_CHECK(co_await call.meta.set_storage_class(std::move(change), call.deadline()));
   PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
   api::StorageClass body = class_body(name, topology.classes);
@@ -66,7 +77,7 @@ Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass
 }
 
 Task<Result<api::StorageClass>> reset_class(const Call& call) {
-  return set_class(call, {.rs = "default", .compression = "default"});
+  return set_class(call, {.rs = "default", .compression = "default", .pool = "none"});
 }
 
 }  // namespace
@@ -76,10 +87,11 @@ std::span<const Route> class_routes() {
   static constexpr std::array kRoutes{
       route<list_classes>(api::kListClasses, Audience::nodes, "predastore:ListStorageClasses",
                           "List the storage classes."),
-      route<set_class>(api::kSetClass, Audience::operators, "predastore:SetStorageClass",
-                       "Set the scheme or compression of a storage class. All nodes apply the "
-                       "change to new objects within a second.",
-                       kGated),
+      route<set_class>(
+          api::kSetClass, Audience::operators, "predastore:SetStorageClass",
+          "Set the scheme, pool or compression of a storage class. All nodes apply the "
+          "change to new objects within a second.",
+          kGated),
       route<reset_class>(api::kResetClass, Audience::operators, "predastore:ResetStorageClass",
                          "Make a storage class use the settings of each bucket.", kGated),
   };

@@ -51,10 +51,7 @@ Result<void> set_overflow(Transaction& txn, PoolFacts facts, Pool pool,
   if (command.has_overflow()) {
     PREDA_TRY(const Pool target, Pool::from_stored(command.overflow()));
     PREDA_CHECK(check_pool_exists(facts.default_ring, pools, target));
-    if (target == pool || std::ranges::count(pools.overflow_of(target), pool) > 0)
-      return make_error(ErrorCode::Conflict,
-                        fmt::format("the pool {} cannot overflow to {}: that would form a cycle",
-                                    pool.name(), target.name()));
+    PREDA_CHECK(check_no_cycle(pools, pool, target));
     const Selections selections = facts.selections(load_distinct_buckets(txn));
     const Selections before = overflow_selections(pools, selections);
     pools.overflow[pool] = target;

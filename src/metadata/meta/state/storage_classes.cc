@@ -80,7 +80,8 @@ Result<void> apply_set_storage_class(Transaction& txn, pb::SetStorageClass& comm
     entry = classes.insert(entry, StorageClass{.name = wanted->name});
   if (command.has_rs()) entry->rs = wanted->rs;
   if (command.has_pool()) entry->pool = wanted->pool;
-  if (command.has_pool() || (command.has_rs() && has_pools(txn.system))) {
+  const bool has_choice = entry->pool || (entry->rs && has_pools(txn.system));
+  if (has_choice && (command.has_pool() || command.has_rs())) {
     PREDA_CHECK(check_class_pool(txn, *entry));
   } else if (command.has_rs() && wanted->rs) {
     PREDA_CHECK(check_class_fits_ring(txn, *wanted->rs));

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <vector>
+
+#include "cluster/health/peers.h"
+#include "meta/meta_service.h"
+#include "repair/shape/pool_rings.h"
+
+namespace predastore::cluster {
+
+// Adds the drives of one node. Failed drives count, because they are expected to be replaced.
+void count_drives(NodeId node, const std::vector<shard::DriveInfo>& drives,
+                  repair::DriveCounts& counts);
+repair::DriveCounts count_drives(const NodeStatuses& statuses);
+// The nodes with a drive in `pool`, each with only those drives.
+NodeStatuses statuses_in_pool(NodeStatuses statuses, Pool pool);
+
+// Makes the rings follow the labels of the drives. Every step compares an epoch, so several nodes
+// may do this concurrently. Used on one loop.
+class PoolFollower {
+ public:
+  struct Facts {
+    meta::Topology topology;
+    NodeStatuses statuses;
+    std::vector<BucketRecord> buckets;  // empty in a cluster without labels
+  };
+  PoolFollower(Environment env, meta::MetaService& meta, Peers& peers)
+      : env_(std::move(env)), meta_(meta), peers_(peers) {}
+
+  // Returns the facts after the changes. A ring with unchanged nodes switches from drives to nodes
+  // only with `may_narrow`, because an operator may be about to select a wider scheme.
+  Task<Result<Facts>> follow(bool may_narrow);
+
+ private:
+  Task<Result<Facts>> fetch_facts();
+  // These return whether they changed anything.
+  Task<Result<bool>> change_rings(const Facts* facts, bool may_narrow);
+  Task<Result<bool>> leave_default(const Facts* facts);
+  Task<Result<void>> replace_ring(const Facts* facts, RingRecord ring);
+  Instant deadline() const { return env_.clock.now() + 10s; }
+
+  Environment env_;
+  meta::MetaService& meta_;
+  Peers& peers_;
+};
+
+}  // namespace predastore::cluster
