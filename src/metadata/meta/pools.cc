@@ -23,8 +23,8 @@ std::map<NodeId, std::size_t> places_by_node(const RingRecord& ring) {
 
 // Such as "4+2, which needs 6 drives".
 std::string describe_need(RsConfig rs, const RingRecord& ring) {
-  const bool counts_drives =
-      ring.algorithm_version == ring::kByDriveVersion || holder_count(ring) == 0;
+  const bool counts_drives = ring.algorithm_version == ring::kByDriveVersion ||
+                             (holder_count(ring) == 0 && !ring.slots.empty());
   return fmt::format("{}, which needs {} {}{}", to_text(rs), rs.width(),
                      counts_drives ? "drive" : "node", rs.width() == 1 ? "" : "s");
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/growth/scheme_growth.h"
 #include "cluster/health/peers.h"
 #include "env/environment.h"
 #include "env/periodic_task.h"
@@ -20,7 +21,8 @@ namespace predastore::cluster {
 // more. In a large cluster new buckets get 3+2, and existing ones are not migrated.
 //
 // In every ring by drive, also where somebody chose the scheme, the leader keeps the number of
-// drives right.
+// drives right. It also makes the rings follow the pools of the drives. Each pool has its own
+// scheme.
 //
 // The ring changes without a rebalance: first the migration writes each object anew, on the new
 // nodes. A rebalance would spread chunks without parity over several nodes, and the loss of any of
@@ -38,25 +40,23 @@ class AutomaticGrowth final : public PeriodicTask {
   // All outlive this.
   AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
 
-  bool is_enabled() const override { return !is_by_node_; }
+  bool is_enabled() const override { return !is_by_node_ || peers_.self().is_leader(); }
 
   bool is_automatic() const { return is_automatic_; }
   RsConfig rs() const;  // any thread
+  // Whether rs() reflects the rings up to this epoch.
+  bool has_seen(RingEpoch epoch) const { return !is_automatic_ || chosen_epoch_ >= epoch; }
 
  private:
   RsConfig target_rs() const { return rs_; }  // to which existing buckets are raised
   Task<Result<void>> run_once() override;
   Instant next_run(Instant now) override;
-  Task<void> choose_scheme(meta::Topology topology);
+  Task<void> choose_schemes(meta::Topology topology);
   Task<Result<void>> take_in(meta::Topology topology, Instant deadline);
   Task<Result<void>> follow_drives(RingRecord ring, std::vector<NodeRecord> nodes,
                                    Instant deadline);
   Task<NodeStatuses> ask_all(const std::vector<NodeRecord>& nodes);
-  Task<Result<void>> raise_buckets(meta::Topology topology, Instant deadline);
-  Task<Result<void>> yield_to_conversion(Instant deadline);
-  Task<Result<bool>> has_room_for(meta::Topology topology, std::vector<BucketRecord> buckets);
-  Task<Result<bool>> raise_bucket(BucketRecord bucket, Instant deadline);
-  Task<Result<void>> migrate(bool is_raised, Instant deadline);
+  Task<Result<void>> follow_pools(RingEpoch last_epoch);
 
   Environment env_;
   const bool is_automatic_;
@@ -66,21 +66,17 @@ class AutomaticGrowth final : public PeriodicTask {
   Peers& peers_;
   std::atomic<RsConfig> rs_;
   std::atomic<bool> is_large_ = false;
-  bool is_said_ = false;          // in this run, that nothing may fail
-  bool is_by_node_ = false;       // where somebody chose the scheme: then there is nothing to do
-  int looks_left_ = 0;            // at all buckets, since the ring has changed or this node leads
-  RingEpoch looked_at_{};         // for which these looks are
-  bool keeps_mirroring_ = false;  // 1+1, because 2+1 would reduce the usable capacity
-  RingEpoch sized_epoch_{};       // the ring for which that was decided
-  Instant size_again_at_{};
+  bool is_said_ = false;     // in this run, that nothing may fail
+  bool is_by_node_ = false;  // where somebody chose the scheme: then only pools can change
+  std::map<Pool, SchemeGrowth> schemes_;
+  RingEpoch chosen_epoch_{};
+  Instant follow_pools_at_{};
+  RingEpoch stable_epoch_{};
+  Instant narrow_at_{};
   // Rings that were refused.
   Instant by_node_again_at_{};
   std::map<NodeId, std::uint32_t> refused_drives_;
   Instant drives_again_at_{};
-  RingEpoch refused_at_{};      // for which there was no room for a wider scheme
-  Instant migrate_again_at_{};  // for chunks that a migration has left
-  std::pair<std::uint64_t, std::uint64_t> conversions_seen_{};  // sequence, and pending keys
-  Duration migrate_interval_{};
 };
 
 }  // namespace predastore::cluster

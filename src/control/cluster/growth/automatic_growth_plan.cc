@@ -10,24 +10,9 @@
 
 namespace predastore::cluster {
 
-std::size_t holder_count(const RingRecord& ring) {
-  std::set<NodeId> holders;
-  for (const RingSlot& slot : ring.slots) {
-    if (slot.weight > 0) holders.insert(slot.node);
-  }
-  return holders.size();
-}
-
-std::size_t place_count(const RingRecord& ring) {
-  if (ring.algorithm_version != ring::kByDriveVersion) return holder_count(ring);
-  std::map<NodeId, std::size_t> drives;
-  for (const RingSlot& slot : ring.slots) {
-    std::size_t& most = drives[slot.node];
-    if (slot.weight > 0) most = std::max<std::size_t>(most, slot.drives);
-  }
-  std::size_t count = 0;
-  for (const auto& [node, most] : drives) count += most;
-  return count;
+std::size_t member_count(const RingRecord& ring) {
+  return holder_count(ring) +
+         static_cast<std::size_t>(std::ranges::count_if(ring.slots, &RingSlot::is_vacant));
 }
 
 std::optional<RingRecord> with_drives(RingRecord ring,
@@ -37,7 +22,7 @@ std::optional<RingRecord> with_drives(RingRecord ring,
   const RingRecord before = ring;
   for (RingSlot& slot : ring.slots) {
     const auto found = drives.find(slot.node);
-    if (found != drives.end())
+    if (found != drives.end() && !slot.is_vacant)
       slot.drives = std::clamp(found->second, std::uint32_t{1}, ring::kDrivesPerNodeMax);
   }
   if (ring.slots == before.slots) return std::nullopt;
@@ -123,15 +108,9 @@ bool has_room(const RingRecord& ring, const std::map<NodeId, NodeStatus>& nodes,
   return taken >= needed * (1 - 1e-9);
 }
 
-RingRecord by_node(RingRecord ring) {
-  ring.algorithm_version = ring::kAlgorithmVersion;
-  for (RingSlot& slot : ring.slots) slot.drives = 1;
-  return ring;
-}
-
 std::vector<NodeId> waiting_nodes(const meta::Topology& topology, std::size_t nodes_max) {
   std::vector<NodeId> waiting;
-  if (holder_count(topology.ring) >= nodes_max) return waiting;
+  if (member_count(topology.ring) >= nodes_max) return waiting;
   for (const NodeRecord& node : topology.nodes) {
     if (!node.is_departed && !topology.draining.contains(node.node) &&
         !repair::names(topology.ring, node.node))

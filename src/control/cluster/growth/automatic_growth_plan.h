@@ -11,6 +11,7 @@
 #include "cluster/health/node_status.h"
 #include "meta/topology_service.h"
 #include "model/layout.h"
+#include "repair/shape/pool_rings.h"
 
 namespace predastore::cluster {
 
@@ -18,18 +19,17 @@ namespace predastore::cluster {
 // operators decide (`ring assign`).
 inline constexpr std::size_t kAutomaticNodes = 3;
 
-// Nodes that may hold chunks.
-std::size_t holder_count(const RingRecord& ring);
+using meta::holder_count;
+using meta::place_count;
+using repair::by_node;
 
-// How many shards of a chunk the ring can hold: nodes, or their drives in a ring by drive.
-std::size_t place_count(const RingRecord& ring);
+// Nodes that may hold chunks of any pool, by the ring of `default`.
+std::size_t member_count(const RingRecord& ring);
 
 // The ring with so many drives of its nodes; none when nothing changes. A node that is alone may
 // make it a ring by drive. Nodes that are not in `drives` keep theirs.
 std::optional<RingRecord> with_drives(RingRecord ring,
                                       const std::map<NodeId, std::uint32_t>& drives);
-// A ring with enough nodes needs no drives.
-RingRecord by_node(RingRecord ring);
 
 // Nodes that wait for a place in the ring: they are registered, and nobody drains them. None when
 // the ring has enough.

@@ -19,7 +19,7 @@ inline bool is_large_cluster(const meta::Topology& topology) {
   const std::set<NodeId> closed = topology.closed();
   std::set<NodeId> open;
   for (const RingSlot& slot : topology.ring.slots) {
-    if (slot.weight > 0 && !closed.contains(slot.node)) open.insert(slot.node);
+    if ((slot.weight > 0 || slot.is_vacant) && !closed.contains(slot.node)) open.insert(slot.node);
   }
   return open.size() >= kLargeClusterNodes;
 }

@@ -25,8 +25,9 @@ Selection selection_of_class(Transaction& txn, const BucketRecord& bucket,
 void put_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                     pb::Conversion entry) {
   std::string row = keys::conversion(bucket.incarnation, key);
-  if (!txn.state.view().has(kTopology, row))
-    txn.system.set_conversion_pending(txn.system.conversion_pending() + 1);
+  const auto queued = txn.state.view().get_record<pb::Conversion>(kTopology, row);
+  if (queued && queued->has_overflowed()) entry.set_has_overflowed(true);
+  if (!queued) txn.system.set_conversion_pending(txn.system.conversion_pending() + 1);
   txn.system.set_conversion_sequence(txn.system.conversion_sequence() + 1);
   entry.set_bucket(bucket.name);
   entry.set_incarnation(bucket.incarnation.value());

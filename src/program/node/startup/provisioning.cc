@@ -11,8 +11,11 @@
 #include "admin/access/apply.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
+#include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
+#include "cluster/health/cluster_view.h"
 #include "cluster/members/founders.h"
+#include "cluster/topology/pool_follower.h"
 #include "features/features.h"
 #include "features/notifications/startup.h"
 #include "meta/settings.h"
@@ -69,6 +72,7 @@ class Provisioner {
       : env_(env), node_(node), wanted_(node.config().startup), minio_(env, node) {}
 
   Task<Result<void>> apply(ProvisionScope scope) {
+    co_await wait_for_pools();
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
     }
@@ -132,15 +136,35 @@ class Provisioner {
     co_return co_await declared_id.put(node_.meta(), id, deadline());
   }
 
+  // The first bucket and the declared settings need the rings of this node's pools. The leader
+  // creates them anyway, so a failure does not prevent the start.
+  Task<void> wait_for_pools() {
+    const cluster::ClusterView::Sources& own = node_.view().sources();
+    if (std::ranges::all_of(own.peers.self().status().drives, &Pool::is_default,
+                            &shard::DriveInfo::pool))
+      co_return;
+    const Instant until = deadline();
+    cluster::PoolFollower follower{env_, own.meta, own.peers};
+    while (env_.clock.now() < until) {
+      const auto facts = co_await follower.follow(false);
+      if (facts && own.growth.has_seen(facts->topology.last_epoch())) break;
+      co_await sleep_for(env_.clock, 100ms);
+    }
+  }
+
   // A cluster starts as one node without redundancy. It gets its first key, and so its first write,
   // only after it has grown.
   Task<Result<void>> check_cluster_formed() {
     const std::size_t nodes = std::min(wanted_.peer_hosts.size(), cluster::kAutomaticNodes);
     const std::size_t voters = nodes == cluster::kAutomaticNodes ? nodes : 1;
     PREDA_CO_TRY(const meta::Topology topology, co_await node_.meta().topology(deadline()));
-    if (cluster::holder_count(topology.ring) < nodes || node_.rs().parity_shards == 0 ||
+    // A pool with one drive never gets parity.
+    const bool awaits_parity = node_.rs().parity_shards == 0 && !topology.has_pools();
+    if (cluster::member_count(topology.ring) < nodes || awaits_parity ||
+        !node_.view().sources().growth.has_seen(topology.last_epoch()) ||
         cluster::count_voters(node_.replica().group()) < voters)
       co_return make_error(ErrorCode::Unavailable, "the peers are still joining the new cluster");
+    co_await wait_for_pools();
     co_return Result<void>{};
   }
 

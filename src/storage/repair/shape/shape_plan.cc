@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "chunk/chunk_service.h"
 #include "model/limits.h"
@@ -36,15 +37,6 @@ bool is_up(const ShapeFacts& facts, NodeId id) {
 
 NodeState state_of(const ShapeFacts& facts, NodeId id) {
   return facts.topology.draining.contains(id) ? NodeState::draining : NodeState::active;
-}
-
-// Those that get chunks.
-std::set<NodeId> nodes_of(const RingRecord& ring) {
-  std::set<NodeId> nodes;
-  for (const RingSlot& slot : ring.slots) {
-    if (slot.weight > 0) nodes.insert(slot.node);
-  }
-  return nodes;
 }
 
 // What the node had in the youngest ring that names it.
@@ -175,55 +167,65 @@ Result<void> apply(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& pl
 
 std::string text_of(RsConfig rs) { return fmt::format("{}+{}", rs.data_shards, rs.parity_shards); }
 
-// The schemes of new objects, each with one bucket or storage class that uses it.
-std::map<RsConfig, std::string> write_schemes(const ShapeFacts& facts) {
-  std::map<RsConfig, std::string> schemes;
-  for (const auto& [rs, bucket] : facts.schemes) schemes.emplace(rs, "the bucket " + bucket);
-  for (const StorageClass& each : facts.topology.classes) {
-    if (each.rs) schemes.emplace(*each.rs, "the storage class " + each.name);
-  }
-  return schemes;
+meta::Selections write_schemes(const ShapeFacts& facts) {
+  const meta::Topology& topology = facts.topology;
+  return meta::selections_of(topology.ring, topology.pools, facts.buckets, topology.classes);
 }
 
-Result<void> check_width(const ShapeFacts& facts, std::size_t count) {
-  for (const auto& [rs, user] : write_schemes(facts)) {
-    if (rs.width() > count)
-      return conflict(fmt::format(
-          "{} uses {}, which needs {} nodes, but the ring would have {}. Add a node first, or move "
-          "the data to a new node with `predastore node replace`",
-          user, text_of(rs), rs.width(), count));
+// The verbs change the members. This gives each pool those that have drives in it.
+void plan_pools(const ShapeFacts& facts, ShapePlan& plan) {
+  if (!plan.change.ring || !involves_pools(facts.topology, facts.drives)) return;
+  const meta::Selections selections = write_schemes(facts);
+  const RingRecord members = std::exchange(*plan.change.ring, facts.topology.ring);
+  for (RingRecord& ring : derive_rings({facts.topology, selections, facts.drives}, members)) {
+    if (ring.pool.is_default()) {
+      plan.change.ring = std::move(ring);
+    } else {
+      plan.change.pool_rings.push_back(std::move(ring));
+    }
   }
-  for (const RsConfig rs : facts.topology.schemes) {
-    if (rs.width() > count)
-      return conflict(fmt::format(
-          "existing objects use {}, which needs {} nodes, but the ring would have {}. Run "
-          "`predastore rs migrate --all`. Migrated and deleted objects count for 2 to 3 more "
-          "minutes",
-          text_of(rs), rs.width(), count));
+}
+
+// A pool with few nodes tolerates fewer failures without one of them.
+void weigh_tolerance(const ShapeFacts& facts, const RingRecord& ring, ShapePlan& plan) {
+  const RingRecord& current = *facts.topology.ring_of(ring.pool);
+  for (const auto& [selection, user] : write_schemes(facts)) {
+    if (selection.pool != ring.pool) continue;
+    const std::uint32_t before = tolerated_node_failures(current, selection.rs);
+    const std::uint32_t after = tolerated_node_failures(ring, selection.rs);
+    if (after >= before) continue;
+    plan.objections.push_back(
+        {Consent::force,
+         fmt::format("{} in the pool {} would tolerate fewer node failures ({} instead of {})",
+                     user, ring.pool.name(), after, before)});
+    return;
   }
-  return {};
 }
 
 // A write needs the quorum of its scheme among the nodes of the ring that are up.
 void weigh_writes(const ShapeFacts& facts, const RingRecord& ring, ShapePlan& plan) {
-  const auto up_in = [&facts](const RingRecord& record) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        nodes_of(record), [&facts](NodeId node) { return is_up(facts, node); }));
+  const auto up_in = [&facts](RingRecord record) {
+    std::erase_if(record.slots,
+                  [&facts](const RingSlot& slot) { return !is_up(facts, slot.node); });
+    return meta::place_count(record);
   };
-  const std::size_t before = up_in(facts.topology.ring);
+  const std::size_t before = up_in(*facts.topology.ring_of(ring.pool));
   const std::size_t after = up_in(ring);
-  for (const auto& [rs, user] : write_schemes(facts)) {
+  const char* unit = ring.algorithm_version == ring::kByDriveVersion ? "drives" : "nodes";
+  for (const auto& [selection, user] : write_schemes(facts)) {
+    if (selection.pool != ring.pool) continue;
+    const RsConfig rs = selection.rs;
     const std::size_t needed = chunk::write_quorum(rs);
     if (before < needed || after >= needed) continue;
     std::string down;
-    for (const NodeId node : nodes_of(ring)) {
+    for (const NodeId node : holders_of(ring)) {
       if (!is_up(facts, node)) down += (down.empty() ? "" : ", ") + name_of(facts, node);
     }
     plan.objections.push_back(
         {Consent::force,
-         fmt::format("writes to {} would stop: {} nodes of the ring would be up, and {} "
+         fmt::format("writes to {} would stop: {} {} of the ring would be up, and {} "
                      "needs {}; down: {}",
-                     user, after, text_of(rs), needed, down)});
+                     user, after, unit, text_of(rs), needed, down)});
     return;
   }
 }
@@ -235,29 +237,53 @@ std::int64_t spare_voters(const ShapeFacts& facts, const std::set<NodeId>& voter
   return up - std::ssize(voters) / 2 - 1;
 }
 
+// How many more nodes may fail without the loss of a chunk of the ring's pool.
+std::int64_t spare_holders(const ShapeFacts& facts, const RingRecord& ring,
+                           std::set<NodeId> holders) {
+  std::set<RsConfig> schemes;
+  for (const auto& [selection, user] : write_schemes(facts)) {
+    if (selection.pool == ring.pool) schemes.insert(selection.rs);
+  }
+  if (facts.topology.pools.chunks.contains(ring.pool)) {
+    for (const auto& [rs, count] : facts.topology.pools.chunks.at(ring.pool)) schemes.insert(rs);
+  }
+  std::int64_t spare = kParityShardsMax;
+  for (const RsConfig rs : schemes)
+    spare = std::min<std::int64_t>(spare, tolerated_node_failures(ring, rs));
+  holders.merge(holders_of(ring));
+  return spare -
+         std::ranges::count_if(holders, [&facts](NodeId node) { return !is_up(facts, node); });
+}
+
 void count_failures(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& plan) {
-  std::uint8_t parity = facts.topology.parity_min.value_or(kParityShardsMax);
-  for (const auto& [rs, user] : write_schemes(facts)) parity = std::min(parity, rs.parity_shards);
-  std::set<NodeId> holders = nodes_of(facts.topology.ring);
-  for (const NodeId node : facts.topology.draining) holders.insert(node);
   std::set<NodeId> voters;
   for (const ShapeNode& node : facts.nodes) {
     if (node.is_voter) voters.insert(node.id);
   }
-  const auto left = [&](const std::set<NodeId>& nodes) {
-    const auto down =
-        std::ranges::count_if(nodes, [&facts](NodeId node) { return !is_up(facts, node); });
-    const std::int64_t spare = std::min<std::int64_t>(parity - down, spare_voters(facts, voters));
-    return static_cast<std::uint32_t>(std::max<std::int64_t>(0, spare));
-  };
-  plan.failures_during = left(holders);
+  std::int64_t during = spare_voters(facts, voters);
   // A replacement takes over the vote, and a removed node loses it.
   if (wish.verb == ShapeVerb::replace && voters.erase(wish.node) > 0) voters.insert(wish.with);
   if (wish.verb == ShapeVerb::remove) voters.erase(wish.node);
-  plan.failures_after = left(nodes_of(plan.change.ring ? *plan.change.ring : facts.topology.ring));
+  std::int64_t after = spare_voters(facts, voters);
+  const std::vector<RingRecord> changed = changed_rings(plan.change);
+  for (const RingRecord& ring : facts.topology.rings()) {
+    const auto successor = std::ranges::find(changed, ring.pool, &RingRecord::pool);
+    const std::int64_t then =
+        spare_holders(facts, successor == changed.end() ? ring : *successor, {});
+    during = std::min({during, then, spare_holders(facts, ring, facts.topology.draining)});
+    after = std::min(after, then);
+  }
+  plan.failures_during = static_cast<std::uint32_t>(std::max<std::int64_t>(0, during));
+  plan.failures_after = static_cast<std::uint32_t>(std::max<std::int64_t>(0, after));
 }
 
 }  // namespace
+
+std::vector<RingRecord> changed_rings(const meta::ShapeChange& change) {
+  std::vector<RingRecord> rings = change.pool_rings;
+  if (change.ring) rings.insert(rings.begin(), *change.ring);
+  return rings;
+}
 
 Result<ShapePlan> plan_shape(const ShapeFacts& facts, const ShapeWish& wish) {
   ShapePlan plan;
@@ -273,10 +299,17 @@ Result<ShapePlan> plan_shape(const ShapeFacts& facts, const ShapeWish& wish) {
     case ShapeVerb::apply: planned = apply(facts, wish, plan); break;
   }
   PREDA_CHECK(planned);
-  if (plan.change.ring) {
-    PREDA_TRY(const ring::Ring ring, ring::Ring::make(*plan.change.ring));
-    PREDA_CHECK(check_width(facts, ring.place_count()));
-    weigh_writes(facts, *plan.change.ring, plan);
+  plan_pools(facts, plan);
+  const meta::Topology& topology = facts.topology;
+  for (const RingRecord& ring : changed_rings(plan.change)) {
+    PREDA_CHECK(ring::Ring::make(ring));
+    const RingRecord* before = topology.ring_of(ring.pool);
+    if (before == nullptr) continue;
+    if (!topology.has_pools() || meta::place_count(ring) < meta::place_count(*before)) {
+      PREDA_CHECK(meta::check_ring_fits(ring, topology.pools, write_schemes(facts)));
+    }
+    weigh_writes(facts, ring, plan);
+    if (topology.has_pools()) weigh_tolerance(facts, ring, plan);
   }
   count_failures(facts, wish, plan);
   return plan;

@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "meta/topology_service.h"
 #include "model/layout.h"
+#include "repair/shape/pool_rings.h"
 
 // Plans every change of a cluster's shape: which nodes there are, and where data belongs. Pure: it
 // gets what is known and answers with the change, and with what speaks against it.
@@ -26,9 +27,10 @@ struct ShapeNode {
 
 struct ShapeFacts {
   meta::Topology topology;
-  std::vector<ShapeNode> nodes;             // those that have not departed
-  std::map<RsConfig, std::string> schemes;  // of the buckets, each with the name of one
-  std::vector<RingRecord> old_rings;        // that are kept, the youngest first
+  std::vector<ShapeNode> nodes;  // those that have not departed
+  std::vector<BucketRecord> buckets;
+  std::vector<RingRecord> old_rings;  // of `default` that are kept, the youngest first
+  DriveCounts drives;
 };
 
 enum class ShapeVerb : std::uint8_t { drain, activate, replace, remove, apply };
@@ -62,6 +64,9 @@ struct ShapePlan {
 
 // An error says why the change is impossible, and what the operator can do instead.
 Result<ShapePlan> plan_shape(const ShapeFacts& facts, const ShapeWish& wish);
+
+// The rings that a change replaces, that of `default` first.
+std::vector<RingRecord> changed_rings(const meta::ShapeChange& change);
 
 // What a ring moves, over all chunks; `is_estimate`: a part of them was looked at.
 struct ShapeMoves {

@@ -25,9 +25,10 @@ class ShapePlanTest : public ::testing::Test {
       slot.node = NodeId{id};
       facts_.topology.ring.slots.push_back(slot);
     }
-    facts_.topology.schemes = {rs};
-    facts_.topology.parity_min = rs.parity_shards;
-    facts_.schemes = {{rs, "photos"}};
+    facts_.topology.pools.chunks[Pool{}][rs] = 1;
+    facts_.buckets.resize(1);
+    facts_.buckets[0].name = "photos";
+    facts_.buckets[0].rs = rs;
   }
   void add_node(std::uint64_t id) {
     NodeRecord record;
