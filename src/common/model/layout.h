@@ -198,6 +198,9 @@ struct BucketRecord {
   friend bool operator==(const BucketRecord&, const BucketRecord&) = default;
 };
 
+// Who chose the weight of a slot, from feature::kBalancing on. The numbers are stored.
+enum class WeightSource : std::uint8_t { unspecified = 0, pinned = 1, fitted = 2 };
+
 struct RingSlot {
   SlotId slot;
   NodeId node;
@@ -206,6 +209,7 @@ struct RingSlot {
   std::uint32_t drives = 1;  // so many shards of one chunk the node can hold apart from each other
   // Only in the ring of `default`: the weight is 0 because all drives are in other pools.
   bool is_vacant = false;
+  WeightSource weight_source = WeightSource::unspecified;
   friend bool operator==(const RingSlot&, const RingSlot&) = default;
 };
 // One ring epoch as the state machine keeps it.

@@ -23,8 +23,8 @@ std::map<NodeId, std::size_t> places_by_node(const RingRecord& ring) {
 
 // Such as "4+2, which needs 6 drives".
 std::string describe_need(RsConfig rs, const RingRecord& ring) {
-  const bool counts_drives =
-      ring.algorithm_version == ring::kByDriveVersion || holder_count(ring) == 0;
+  const bool counts_drives = ring.algorithm_version == ring::kByDriveVersion ||
+                             (holder_count(ring) == 0 && !ring.slots.empty());
   return fmt::format("{}, which needs {} {}{}", to_text(rs), rs.width(),
                      counts_drives ? "drive" : "node", rs.width() == 1 ? "" : "s");
 }
@@ -136,6 +136,13 @@ Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
   }
   if (places == 0) return check_pool_is_unused(pools, ring.pool);
   return {};
+}
+
+Result<void> check_no_cycle(const Pools& pools, Pool source, Pool target) {
+  if (target != source && std::ranges::count(pools.overflow_of(target), source) == 0) return {};
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("the pool {} cannot overflow to {}: that would form a cycle",
+                                source.name(), target.name()));
 }
 
 Result<void> check_pool_exists(const RingRecord& default_ring, const Pools& pools, Pool pool) {

@@ -423,6 +423,7 @@ pb::Ring to_message(const RingRecord& record) {
     added->set_zone(slot.zone);
     added->set_is_vacant(slot.is_vacant);
     if (slot.drives > 1) added->set_drives(slot.drives);
+    added->set_weight_source(static_cast<std::uint32_t>(slot.weight_source));
   }
   return message;
 }
@@ -434,7 +435,8 @@ Result<RingRecord> from_message(const pb::Ring& message) {
   PREDA_TRY(record.pool, Pool::from_stored(message.pool()));
   for (const pb::RingSlot& slot : message.slots()) {
     record.slots.push_back({SlotId{slot.slot()}, NodeId{slot.node()}, slot.weight(), slot.zone(),
-                            std::max(slot.drives(), 1U)});
+                            std::max(slot.drives(), 1U),
+                            static_cast<WeightSource>(slot.weight_source())});
     record.slots.back().is_vacant = slot.is_vacant();
   }
   return record;
