@@ -137,6 +137,13 @@ bool has_compliance_mode(const auto& request) {
   return request.default_retention.value_or("").starts_with("compliance");
 }
 
+void warn_without_redundancy(std::string_view rs, const std::string& bucket) {
+  if (!rs.ends_with("+0")) return;
+  fmt::print(stderr,
+             "warning: {} has no redundancy. New objects in {} are lost if one drive fails\n", rs,
+             bucket);
+}
+
 int bucket_create(const ClusterChoice& cluster, const std::string& name,
                   const api::BucketSettings& settings, bool is_confirmed) {
   if (const auto checked = s3::check_bucket_name(name); !checked)
@@ -153,6 +160,7 @@ int bucket_create(const ClusterChoice& cluster, const std::string& name,
     if (reply.body.changes.empty() || reply.body.changes[0].action != "create")
       return fail(kExitFailed, fmt::format("bucket {} already exists", name));
   }
+  if (settings.rs) warn_without_redundancy(*settings.rs, name);
   if (cluster.is_json()) return call_cluster(cluster, api::kGetBucket, {name}).print_json();
   fmt::print("created bucket {}\n", name);
   return kExitOk;
@@ -181,10 +189,7 @@ int bucket_set(const ClusterChoice& cluster, const std::string& name, const api:
     return fail(kExitUsage,
                 "Object Lock and versioning could never be turned off again. Confirm with --yes");
   const auto reply = call_cluster(cluster, api::kSetBucket, {name}, request);
-  if (request.rs && reply.body.rs.ends_with("+0"))
-    fmt::print(stderr,
-               "warning: {} has no redundancy. New objects in {} are lost if one drive fails\n",
-               reply.body.rs, name);
+  if (request.rs) warn_without_redundancy(reply.body.rs, name);
   if (reply.body.quota_bytes > 0 && request.quota == std::to_string(reply.body.quota_bytes))
     fmt::print(stderr,
                "note: a size without a unit is in bytes. Units are, for example, GB and GiB\n");
@@ -338,6 +343,9 @@ void add_bucket_commands(Command& root) {
   ClusterCommand create{bucket, "create", "Create a bucket in the first account"};
   const auto& name = create.argument("NAME", "Bucket name");
   auto& settings = create.state<api::BucketSettings>();
+  create.option("--pool", settings.pool, "Store objects in this pool");
+  create.option("--rs", settings.rs, "Set the Reed-Solomon scheme, as DATA+PARITY");
+  create.flag("--force", settings.force, "Accept a pool that tolerates fewer node failures");
   create.runs(bucket_create, name, settings, add_protection_options(create, settings));
   ClusterCommand{bucket, "ls", "List the buckets with their usage"}.sends(api::kListBuckets,
                                                                           print_buckets);

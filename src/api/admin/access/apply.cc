@@ -13,6 +13,7 @@
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/buckets/bucket_update.h"
+#include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
 #include "model/bucket_name.h"
 
@@ -76,6 +77,10 @@ class DeclaredBucket {
     if (writes && !writes->empty() && stored_.bucket.is_standby)
       writes = make_error(ErrorCode::Conflict, "it is a standby. Make the change at the source");
     return about_entry("bucket", name_, std::move(writes));
+  }
+
+  void place(const DeclaredStorage& storage) {
+    if (!exists_) storage.place(stored_.bucket);
   }
 
   // A new bucket is created with its versioning and Object Lock, so that no object precedes them.
@@ -160,11 +165,15 @@ class DeclaredBucket {
   std::vector<std::string> details_;
 };
 
-// A starting node repeats Internal, but not InvalidArgument.
-Error incomplete_apply(ErrorCode code, const std::string& subject, const Error& cause) {
+// A starting node retries after Internal, but not after InvalidArgument.
+Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
+                           bool always_retries = false) {
+  if (stored) return {};
   return make_error(
-      code, fmt::format("failed to update {}: {}. Earlier changes are stored; apply the file again",
-                        subject, cause.to_string()));
+      always_retries || is_transient(stored.error()) ? ErrorCode::Internal
+                                                     : ErrorCode::InvalidArgument,
+      fmt::format("failed to update {}: {}. Earlier changes are stored; apply the file again",
+                  subject, stored.error().to_string()));
 }
 
 bool needs_access_control(const api::Manifest& manifest) {
@@ -261,7 +270,10 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   DeclaredNotifications notifications{target.env, target.buckets, target.region, before,
                                       owner->account.id};
   PREDA_CO_CHECK(co_await notifications.plan(manifest));
+  DeclaredStorage storage{target};
+  PREDA_CO_CHECK(co_await storage.plan(manifest));
   for (DeclaredBucket& bucket : buckets) {
+    bucket.place(storage);
     PREDA_CO_CHECK(co_await bucket.plan_data_settings(notifications.targets().all()));
   }
 
@@ -281,21 +293,22 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   };
   PREDA_CO_CHECK(co_await target.identities.change(std::move(edit), target.deadline()));
   notifications.add_changes(applied);
+  storage.add_changes(applied);
   if (manifest.dry_run || applied.changes.empty()) co_return applied;
 
   PREDA_CO_TRY(const auto after, co_await target.identities.latest(target.deadline()));
+  Result<void> stored = co_await storage.store();
+  PREDA_CO_CHECK(as_apply_step("the storage settings", stored));
   for (DeclaredBucket& bucket : buckets) {
-    const Result<void> updated = co_await bucket.update(*after);
-    if (!updated)
-      co_return incomplete_apply(ErrorCode::Internal, "bucket " + bucket.name(), updated.error());
+    stored = co_await bucket.update(*after);
+    PREDA_CO_CHECK(as_apply_step("bucket " + bucket.name(), stored, true));
   }
+  stored = co_await storage.store_new_buckets();
+  PREDA_CO_CHECK(as_apply_step("the storage settings", stored));
   PREDA_CO_CHECK(co_await notifications.store());
   for (DeclaredBucket& bucket : buckets) {
-    const Result<void> stored = co_await bucket.store_data_settings();
-    if (stored) continue;
-    const auto code =
-        is_transient(stored.error()) ? ErrorCode::Internal : ErrorCode::InvalidArgument;
-    co_return incomplete_apply(code, "bucket " + bucket.name(), stored.error());
+    stored = co_await bucket.store_data_settings();
+    PREDA_CO_CHECK(as_apply_step("bucket " + bucket.name(), stored));
   }
   co_return applied;
 }

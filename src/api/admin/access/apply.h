@@ -6,6 +6,10 @@
 #include "admin/api/access.h"
 #include "meta/meta_service.h"
 
+namespace predastore::cluster {
+class ClusterView;
+}  // namespace predastore::cluster
+
 namespace predastore::admin {
 
 struct ApplyTarget {
@@ -15,7 +19,8 @@ struct ApplyTarget {
   RsConfig rs{};  // of new buckets
   std::string region{};
   std::string account = api::kFirstAccount;
-  access::IdentityPtr caller{};  // of a console session
+  access::IdentityPtr caller{};                // of a console session
+  const cluster::ClusterView* view = nullptr;  // without it, no pool switches from nodes to drives
 
   Instant deadline() const { return env.clock.now() + 10s; }  // of one step
 };

@@ -1,7 +1,9 @@
 #pragma once
 
 #include "admin/api/bucket_rules.h"
+#include "admin/api/classes.h"
 #include "admin/api/keys.h"
+#include "admin/api/pools.h"
 #include "admin/api/targets.h"
 
 namespace predastore::admin::api {
@@ -117,10 +119,14 @@ struct BucketSettings {
   std::optional<std::string> default_retention{};     // Such as governance:30d, or `none`.
   std::optional<JsonMap<LifecycleRule>> lifecycle{};  // All rules, by id.
   std::optional<JsonMap<ReplicationRule>> replication{};  // All rules, by id.
+  std::optional<std::string> pool{};                      // Of new objects.
+  std::optional<std::string> rs{};                        // Of new objects, such as 4+2.
+  std::optional<bool> force{};  // Accepts a pool that tolerates fewer node failures.
 };
 BOOST_DESCRIBE_STRUCT(BucketSettings, (),
                       (is_public, policy, notifications, keep_changes, backlog_limit, when_full,
-                       versioning, object_lock, default_retention, lifecycle, replication))
+                       versioning, object_lock, default_retention, lifecycle, replication, pool, rs,
+                       force))
 
 // Resources to create or update, by name.
 struct Manifest {
@@ -132,12 +138,15 @@ struct Manifest {
   bool dry_run = false;  // Validates and reports the changes without applying them.
   // A new webhook needs `signing_secret`, which is empty for unsigned requests.
   std::optional<JsonMap<TargetSettings>> targets{};
+  std::optional<JsonMap<SetStorageClass>> classes{};
+  std::optional<JsonMap<PoolRequest>> pools{};  // Their drives must exist.
 };
-BOOST_DESCRIBE_STRUCT(Manifest, (), (policies, groups, users, keys, buckets, dry_run, targets))
+BOOST_DESCRIBE_STRUCT(Manifest, (),
+                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools))
 
 struct AppliedChange {
   std::string action{};  // One of: create, update.
-  std::string kind{};    // One of: bucket, group, key, policy, target, user.
+  std::string kind{};    // One of: bucket, class, group, key, policy, pool, target, user.
   std::string name{};
   std::optional<std::vector<std::string>> details{};  // Such as `remove lifecycle rule old`.
 };

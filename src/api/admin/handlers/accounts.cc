@@ -69,8 +69,8 @@ Task<Result<void>> remove_account(const Call& call) {
 }
 
 Task<Result<api::AppliedChanges>> apply_to_account(const Call& call, api::Manifest manifest) {
-  const ApplyTarget target{call.env,    call.meta,          call.identities,     call.bucket_rs(),
-                           call.region, call.parameters[0], call.caller.identity};
+  const ApplyTarget target{call.env,    call.meta,          call.identities,      call.bucket_rs(),
+                           call.region, call.parameters[0], call.caller.identity, &call.view};
   auto applied = co_await apply_manifest(target, manifest);
   call.invalidate_buckets();
   co_return with_admin_error(std::move(applied));

@@ -1,10 +1,8 @@
 #include "admin/api/classes.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 
+#include "admin/buckets/declared_storage.h"
 #include "admin/route.h"
 #include "cluster/topology/pool_choice.h"
 #include "model/compression.h"
@@ -24,17 +22,6 @@ api::StorageClass class_body(std::string_view name, const std::vector<StorageCla
           .pool = settings.pool ? std::optional{settings.pool->name()} : std::nullopt};
 }
 
-Result<void> check_configurable(const std::string& name) {
-  if (name == kStandardClass)
-    return make_error(ErrorCode::InvalidArgument,
-                      "STANDARD always uses the settings of the bucket; change them with "
-                      "`predastore bucket set`");
-  if (is_storage_class(name)) return {};
-  return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("\"{}\" is not a supported storage class; use one of {}", name,
-                                fmt::join(std::span{kStorageClassNames}.subspan(1), ", ")));
-}
-
 Task<Result<api::StorageClassList>> list_classes(const Call& call) {
   PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
   api::StorageClassList list;
@@ -45,26 +32,12 @@ Task<Result<api::StorageClassList>> list_classes(const Call& call) {
 
 Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass request) {
   const std::string& name = call.parameters[0];
-  PREDA_CO_CHECK(check_configurable(name));
-  meta::StorageClassChange change{.settings = {.name = name},
-                                  .sets_rs = request.rs.has_value(),
-                                  .sets_compression = request.compression.has_value()};
+  PREDA_CO_TRY(meta::StorageClassChange change, parse_class_change(name, request));
   if (!change.sets_rs && !change.sets_compression && !request.pool)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
-  if (request.rs && *request.rs != "default") {
-    PREDA_CO_TRY(change.settings.rs, parse_rs(*request.rs));
-  }
-  const auto compression = parse_compression(request.compression.value_or("default"));
-  if (!compression)
-    co_return make_error(ErrorCode::InvalidArgument,
-                         "\"compression\" must be none, lz4, snappy, zstd or default");
-  change.settings.compression = *compression;
   if (request.pool == "none") {  // no class has a pool below that level
     PREDA_CO_TRY(change.sets_pool,
                  co_await call.meta.has_reached(feature::kPools, call.deadline()));
-  } else if (request.pool) {
-    change.sets_pool = true;
-    PREDA_CO_TRY(change.settings.pool, Pool::parse(*request.pool));
   }
   const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
   PREDA_CO_CHECK(co_await cluster::check_class_choice(chooser, change));

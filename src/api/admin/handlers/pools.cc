@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/buckets/declared_storage.h"
 #include "admin/route.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/pool_choice.h"
@@ -60,12 +61,7 @@ Task<Result<api::PoolList>> list_pools(const Call& call) {
 Task<Result<api::PoolList>> change_pool(const Call& call, api::PoolRequest request) {
   if (!request.overflow && !request.new_buckets)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
-  meta::PoolChange change{.sets_overflow = request.overflow.has_value(),
-                          .takes_new_buckets = request.new_buckets};
-  PREDA_CO_TRY(change.pool, Pool::parse(call.parameters[0]));
-  if (request.overflow && *request.overflow != "none") {
-    PREDA_CO_TRY(change.overflow, Pool::parse(*request.overflow));
-  }
+  PREDA_CO_TRY(const meta::PoolChange change, parse_pool_change(call.parameters[0], request));
   const cluster::PoolChooser chooser{call.env, call.view, request.force};
   PREDA_CO_CHECK(co_await cluster::check_pool_choice(chooser, change));
   PREDA_CO_CHECK(co_await call.meta.set_pool(change, call.deadline()));

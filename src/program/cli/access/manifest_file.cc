@@ -12,6 +12,7 @@
 #include "access/policy/parse.h"
 #include "access/rules/validation.h"
 #include "admin/buckets/bucket_update.h"
+#include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/parse.h"
 #include "base/text.h"
@@ -367,10 +368,31 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
       table.flag("object_lock"),
       table.text("default_retention"),
       table.optional_section("lifecycle", read_lifecycle_rule),
-      table.optional_section("replication", read_replication_rule)};
+      table.optional_section("replication", read_replication_rule),
+      table.text("pool"),
+      table.text("rs"),
+      table.flag("force")};
+  table.accept("", admin::parse_bucket_storage(name, bucket));
   table.accept("", admin::BucketUpdate{BucketRecord{}}.declare(bucket));
   table.accept("", admin::declared_feed_settings(bucket));
   return bucket;
+}
+
+wire::SetStorageClass read_class(ManifestTable& table, const std::string& name) {
+  wire::SetStorageClass settings{table.text("rs"), table.text("compression"), table.text("pool"),
+                                 table.flag("force")};
+  table.accept("", admin::parse_class_change(name, settings));
+  return settings;
+}
+
+wire::PoolRequest read_pool(ManifestTable& table, const std::string& name) {
+  const std::optional<bool> takes_new_buckets = table.flag("new_buckets");
+  if (takes_new_buckets == false)
+    table.report("new_buckets", "set new_buckets = true for another pool instead");
+  wire::PoolRequest settings{table.text("overflow"), takes_new_buckets == true,
+                             table.flag("force") == true};
+  table.accept("", admin::parse_pool_change(name, settings));
+  return settings;
 }
 
 toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& check) {
@@ -416,6 +438,8 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
   // Older servers reject the field, even if it is empty.
   if (auto targets = root.section("targets", read_target); !targets.empty())
     manifest.targets = std::move(targets);
+  manifest.classes = root.optional_section("classes", read_class);
+  manifest.pools = root.optional_section("pools", read_pool);
   root.reject_unknown_keys(false);
   if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
     root.report("", "the file and its policies exceed 2 MiB. Split it");

@@ -54,6 +54,8 @@ TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
       {"[buckets.abc.lifecycle.a]\nexpire_days = 0", "lifecycle rule a: 'Days'"},
       {"[buckets.abc.replication.a]", "name of an s3 target"},
       {"[buckets.abc]\ndefault_retention = 'governance:1d'", "requires Object Lock"},
+      {"[classes.COLD]\npool = 'hdd'", "not a supported storage class"},
+      {"[pools.ssd]\nnew_buckets = false", "for another pool"},
       {"[[users]]\nname = 'a'", "[users.NAME]"},
       {"[users.a]\n[users.A]", "only in case"},
       {"[users.a]\nread = [1]", "list of"},

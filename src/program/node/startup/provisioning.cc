@@ -11,6 +11,7 @@
 #include "access/rules/keys.h"
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
+#include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/reason.h"
 #include "cluster/growth/automatic_growth.h"
@@ -195,8 +196,9 @@ class Provisioner {
   }
 
   Task<Result<void>> apply_manifest() {
-    const admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
-                                    node_.config().region};
+    admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
+                              node_.config().region};
+    target.view = &node_.view();
     admin::api::Manifest manifest = *wanted_.manifest;
     PREDA_CO_TRY(const bool has_feeds,
                  co_await node_.meta().has_reached(feature::kChangeFeed, deadline()));
@@ -226,6 +228,9 @@ class Provisioner {
       co_return error;
     PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(node_.meta(), deadline()));
     PREDA_CO_TRY(const auto buckets, co_await node_.meta().list_buckets(deadline()));
+    // A declared pool or scheme may need peers that have not joined yet.
+    if (wanted_.peer_hosts.size() > 1 && admin::declares_storage(*wanted_.manifest))
+      error.code = ErrorCode::Unavailable;
     if (buckets.empty() && !spec) co_return error;
     telemetry::log_error("failed to apply the declared buckets and users; serving without them",
                          {{"error", error.detail}});

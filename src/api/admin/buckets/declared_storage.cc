@@ -1,0 +1,310 @@
+#include "admin/buckets/declared_storage.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "cluster/growth/automatic_growth.h"
+#include "cluster/topology/pool_choice.h"
+#include "meta/administration.h"
+#include "meta/settings.h"
+#include "model/compression.h"
+#include "model/rs_scheme.h"
+
+namespace predastore::admin {
+namespace {
+
+Error invalid_storage(std::string reason) {
+  return make_error(ErrorCode::InvalidArgument, std::move(reason));
+}
+
+Result<std::optional<Pool>> parse_pool_or_none(const std::optional<std::string>& name) {
+  if (!name || *name == "none") return std::optional<Pool>{};
+  PREDA_TRY(const Pool pool, Pool::parse(*name));
+  return std::optional{pool};
+}
+
+Result<void> plan_entries(std::string_view kind, const auto& entries, const auto& plan) {
+  for (const auto& [name, settings] : entries) {
+    if (const Result<void> planned = plan(name, settings); !planned)
+      return invalid_storage(fmt::format("{} {}: {}", kind, name, planned.error().detail));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<meta::BucketOptions> parse_bucket_storage(const std::string& name,
+                                                 const api::BucketSettings& settings) {
+  meta::BucketOptions options;
+  options.bucket = name;
+  if (settings.rs) {
+    PREDA_TRY(options.rs, parse_rs(*settings.rs));
+  }
+  if (settings.pool) {
+    PREDA_TRY(options.pool, Pool::parse(*settings.pool));
+  }
+  return options;
+}
+
+Result<meta::StorageClassChange> parse_class_change(const std::string& name,
+                                                    const api::SetStorageClass& settings) {
+  if (name == kStandardClass)
+    return invalid_storage(
+        "STANDARD always uses the settings of the bucket; change them with `predastore bucket "
+        "set`");
+  if (!is_storage_class(name))
+    return invalid_storage(fmt::format("\"{}\" is not a supported storage class; use one of {}",
+                                       name,
+                                       fmt::join(std::span{kStorageClassNames}.subspan(1), ", ")));
+  meta::StorageClassChange change{.settings = {.name = name},
+                                  .sets_rs = settings.rs.has_value(),
+                                  .sets_compression = settings.compression.has_value(),
+                                  .sets_pool = settings.pool.has_value()};
+  if (settings.rs && *settings.rs != "default") {
+    PREDA_TRY(change.settings.rs, parse_rs(*settings.rs));
+  }
+  const auto compression = parse_compression(settings.compression.value_or("default"));
+  if (!compression)
+    return invalid_storage("\"compression\" must be none, lz4, snappy, zstd or default");
+  change.settings.compression = *compression;
+  PREDA_TRY(change.settings.pool, parse_pool_or_none(settings.pool));
+  return change;
+}
+
+Result<meta::PoolChange> parse_pool_change(const std::string& name,
+                                           const api::PoolRequest& settings) {
+  meta::PoolChange change{.sets_overflow = settings.overflow.has_value(),
+                          .takes_new_buckets = settings.new_buckets};
+  PREDA_TRY(change.pool, Pool::parse(name));
+  PREDA_TRY(change.overflow, parse_pool_or_none(settings.overflow));
+  return change;
+}
+
+bool declares_storage(const api::Manifest& manifest) {
+  const auto is_placed = [](const auto& bucket) { return bucket.second.pool || bucket.second.rs; };
+  return manifest.classes || manifest.pools || std::ranges::any_of(manifest.buckets, is_placed);
+}
+
+Task<Result<void>> DeclaredStorage::plan(const api::Manifest& manifest) {
+  if (!declares_storage(manifest)) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await load(manifest));
+  co_return plan_all(manifest);
+}
+
+Task<Result<void>> DeclaredStorage::load(const api::Manifest& manifest) {
+  meta::MetaService& meta = target_.buckets;
+  PREDA_CO_CHECK(co_await meta.require_level(feature::kStorageClasses, "a declared scheme or class",
+                                             target_.deadline()));
+  if (target_.view != nullptr) {
+    // A drive that was just added counts. The leader would make the same changes within seconds.
+    cluster::PoolFollower follower{target_.env, meta, target_.view->sources().peers};
+    const auto facts = co_await follower.follow(false);
+    if (facts) drives_ = cluster::count_drives(facts->statuses);
+  }
+  PREDA_CO_TRY(topology_, co_await meta.topology(target_.deadline()));
+  PREDA_CO_TRY(buckets_, co_await meta.list_buckets(target_.deadline()));
+  for (const auto& entry : manifest.buckets) {
+    if (!entry.second.rs) continue;
+    const auto mark =
+        co_await meta.get_bucket_document(entry.first, meta::kChosenRs, target_.deadline());
+    if (!mark && mark.error().code != ErrorCode::NotFound) co_return mark.error();
+    if (mark && mark->value) pinned_.insert(entry.first);
+  }
+  co_return Result<void>{};
+}
+
+Result<void> DeclaredStorage::plan_all(const api::Manifest& manifest) {
+  const auto pools = manifest.pools.value_or(JsonMap<api::PoolRequest>{});
+  const auto classes = manifest.classes.value_or(JsonMap<api::SetStorageClass>{});
+  if (std::ranges::count_if(pools, [](const auto& pool) { return pool.second.new_buckets; }) > 1)
+    return invalid_storage("only one pool can have new_buckets = true");
+  const auto plan_buckets = [&](bool is_new) {
+    return plan_entries("bucket", manifest.buckets, [&](const auto& name, const auto& settings) {
+      return plan_bucket(name, settings, is_new);
+    });
+  };
+  PREDA_CHECK(plan_entries("pool", pools, std::bind_front(&DeclaredStorage::plan_unlink, this)));
+  PREDA_CHECK(plan_buckets(false));
+  PREDA_CHECK(plan_entries("class", classes, std::bind_front(&DeclaredStorage::plan_class, this)));
+  PREDA_CHECK(plan_entries("pool", pools, std::bind_front(&DeclaredStorage::plan_pool, this)));
+  return plan_buckets(true);
+}
+
+Result<void> DeclaredStorage::plan_bucket(const std::string& name,
+                                          const api::BucketSettings& settings, bool is_new) {
+  const auto bucket = std::ranges::find(buckets_, name, &BucketRecord::name);
+  if (is_new != (bucket == buckets_.end())) return {};
+  PREDA_TRY(meta::BucketOptions options, parse_bucket_storage(name, settings));
+  meta::Selection before{topology_.pools.of_new_buckets, usual_rs_};
+  if (!is_new) before = {bucket->pool, bucket->rs};
+  if (options.pool == before.pool) options.pool.reset();
+  if (options.rs == before.rs && pinned_.contains(name)) options.rs.reset();
+  if (!options.pool && !options.rs) return {};
+  const meta::Selection after{options.pool.value_or(before.pool), options.rs.value_or(before.rs)};
+  const std::string user = "the bucket " + name;
+  PREDA_CHECK(
+      choose(meta::added_selections(selections_in(before, user), selections_in(after, user)),
+             settings.force == true));
+  if (!is_new) std::tie(bucket->pool, bucket->rs) = std::tie(after.pool, after.rs);
+  if (options.pool) note("bucket", name, "store new objects in the pool " + after.pool.name());
+  if (options.rs)
+    note("bucket", name,
+         fmt::format("set the scheme to {}{}", to_text(after.rs),
+                     after.rs.parity_shards == 0 ? ", without redundancy" : ""));
+  (is_new ? new_buckets_ : old_buckets_).push_back(std::move(options));
+  return {};
+}
+
+Result<void> DeclaredStorage::plan_class(const std::string& name,
+                                         const api::SetStorageClass& settings) {
+  PREDA_TRY(meta::StorageClassChange change, parse_class_change(name, settings));
+  auto stored = std::ranges::find(topology_.classes, name, &StorageClass::name);
+  if (stored == topology_.classes.end())
+    stored = topology_.classes.insert(stored, StorageClass{name});
+  const auto adopt = [&](bool& is_set, auto member, const char* title, const auto& text) {
+    is_set = is_set && (*stored).*member != change.settings.*member;
+    if (!is_set) return;
+    (*stored).*member = change.settings.*member;
+    note("class", name, fmt::format("set the {} to {}", title, text.value_or("")));
+  };
+  adopt(change.sets_pool, &StorageClass::pool, "pool", settings.pool);
+  adopt(change.sets_rs, &StorageClass::rs, "scheme", settings.rs);
+  adopt(change.sets_compression, &StorageClass::compression, "compression", settings.compression);
+  if (!change.sets_pool) change.settings.pool.reset();
+  if (change.sets_pool || change.sets_rs || change.sets_compression) classes_.push_back(change);
+  if (!(change.sets_pool || change.sets_rs) || !(stored->pool || stored->rs)) return {};
+  meta::Selections chosen;
+  const auto add = [&](Pool pool, RsConfig rs) {
+    chosen.try_emplace({stored->pool.value_or(pool), stored->rs.value_or(rs)}, "the class");
+  };
+  add(topology_.pools.of_new_buckets, usual_rs_);
+  for (const BucketRecord& bucket : buckets_) add(bucket.pool, bucket.rs);
+  return choose(chosen, settings.force == true);
+}
+
+// Outdated overflows end first, so that reversing one forms no cycle.
+Result<void> DeclaredStorage::plan_unlink(const std::string& name,
+                                          const api::PoolRequest& settings) {
+  PREDA_TRY(const meta::PoolChange change, parse_pool_change(name, settings));
+  auto& links = topology_.pools.overflow;
+  const auto link = links.find(change.pool);
+  if (!change.sets_overflow || link == links.end() || link->second == change.overflow) return {};
+  note("pool", name, "end the overflow to " + link->second.name());
+  links.erase(link);
+  unlinks_.push_back({.pool = change.pool, .sets_overflow = true});
+  return {};
+}
+
+Result<void> DeclaredStorage::plan_pool(const std::string& name, const api::PoolRequest& settings) {
+  PREDA_TRY(const meta::PoolChange change, parse_pool_change(name, settings));
+  meta::Pools& pools = topology_.pools;
+  PREDA_CHECK(meta::check_pool_exists(topology_.ring, pools, change.pool));
+  if (change.overflow && !pools.overflow.contains(change.pool)) {
+    PREDA_CHECK(meta::check_pool_exists(topology_.ring, pools, *change.overflow));
+    PREDA_CHECK(meta::check_no_cycle(pools, change.pool, *change.overflow));
+    auto written = meta::selections_of(topology_.ring, pools, buckets_, topology_.classes);
+    written.try_emplace({pools.of_new_buckets, usual_rs_}, "new buckets");
+    const meta::Selections before = meta::overflow_selections(pools, written);
+    pools.overflow[change.pool] = *change.overflow;
+    PREDA_CHECK(choose(meta::added_selections(before, meta::overflow_selections(pools, written)),
+                       settings.force));
+    pools_.push_back({.pool = change.pool, .sets_overflow = true, .overflow = change.overflow});
+    note("pool", name, "overflow to " + change.overflow->name());
+  }
+  if (!change.takes_new_buckets || pools.of_new_buckets == change.pool) return {};
+  RsConfig rs = usual_rs_;
+  if (target_.view != nullptr && target_.view->sources().growth.is_automatic())
+    rs = automatic_rs(meta::place_count(*topology_.ring_of(change.pool)));
+  PREDA_CHECK(choose(selections_in({change.pool, rs}, "new buckets"), settings.force));
+  pools.of_new_buckets = change.pool;
+  usual_rs_ = rs;
+  pools_.push_back({.pool = change.pool, .takes_new_buckets = true});
+  note("pool", name, "take new buckets");
+  return {};
+}
+
+meta::Selections DeclaredStorage::selections_in(meta::Selection bucket,
+                                                const std::string& user) const {
+  meta::Selections found{{bucket, user}};
+  for (const StorageClass& each : topology_.classes)
+    found.try_emplace({each.pool.value_or(bucket.pool), each.rs.value_or(bucket.rs)},
+                      "the storage class " + each.name);
+  return found;
+}
+
+Result<void> DeclaredStorage::choose(const meta::Selections& selections, bool is_forced) {
+  const auto plan_rings = [&](bool accepts_risk) {
+    return cluster::plan_choice(topology_, drives_, selections, usual_rs_, accepts_risk);
+  };
+  PREDA_TRY(const std::vector<RingRecord> widened, plan_rings(true));
+  if (const auto safe = plan_rings(is_forced || !topology_.has_pools()); !safe)
+    return invalid_storage(safe.error().detail + " (in an apply file: force = true)");
+  for (const RingRecord& ring : widened) {
+    *std::ranges::find(topology_.pools.rings, ring.pool, &RingRecord::pool) = ring;
+    rings_.push_back(ring);
+  }
+  return {};
+}
+
+void DeclaredStorage::note(const char* kind, const std::string& name, std::string detail) {
+  details_[{kind, name}].push_back(std::move(detail));
+}
+
+void DeclaredStorage::add_changes(api::AppliedChanges& applied) const {
+  for (const auto& [subject, lines] : details_) {
+    auto change = std::ranges::find(applied.changes, subject, [](const api::AppliedChange& each) {
+      return std::pair{each.kind, each.name};
+    });
+    if (change == applied.changes.end())
+      change = applied.changes.insert(change,
+                                      api::AppliedChange{"update", subject.first, subject.second});
+    auto& details = change->details ? *change->details : change->details.emplace();
+    details.insert(details.end(), lines.begin(), lines.end());
+  }
+}
+
+void DeclaredStorage::place(BucketRecord& bucket) const {
+  bucket.rs = usual_rs_;
+  const auto options = std::ranges::find(new_buckets_, bucket.name, &meta::BucketOptions::bucket);
+  if (options == new_buckets_.end()) return;
+  bucket.pool = options->pool.value_or(Pool{});
+  bucket.rs = options->rs.value_or(usual_rs_);
+}
+
+Task<Result<void>> DeclaredStorage::store() {
+  meta::MetaService& meta = target_.buckets;
+  for (const RingRecord& ring : rings_) {
+    // Another node may have been faster. The writes below fail if the ring is still too small.
+    Result<void> replaced = co_await meta.new_ring(ring.epoch, ring, target_.deadline());
+    if (!replaced && replaced.error().code != ErrorCode::Conflict) co_return replaced;
+  }
+  for (const meta::PoolChange& change : unlinks_) {
+    PREDA_CO_CHECK(co_await meta.set_pool(change, target_.deadline()));
+  }
+  PREDA_CO_CHECK(co_await store_buckets(old_buckets_));
+  for (const meta::StorageClassChange& change : classes_) {
+    PREDA_CO_CHECK(co_await meta.set_storage_class(change, target_.deadline()));
+  }
+  for (const meta::PoolChange& change : pools_) {
+    PREDA_CO_CHECK(co_await meta.set_pool(change, target_.deadline()));
+  }
+  co_return Result<void>{};
+}
+
+// A new bucket needs this for the mark of its scheme, and because CreateBucket replaces the pool
+// `default` with that of new buckets.
+Task<Result<void>> DeclaredStorage::store_buckets(std::vector<meta::BucketOptions> changes) {
+  for (const meta::BucketOptions& options : changes) {
+    if (options.rs) {
+      const meta::BucketDocumentChange mark{
+          options.bucket, meta::kChosenRs, to_text(*options.rs), {}};
+      PREDA_CO_CHECK(co_await target_.buckets.set_bucket_document(mark, target_.deadline()));
+    }
+    PREDA_CO_CHECK(co_await target_.buckets.set_bucket_options(options, target_.deadline()));
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace predastore::admin
