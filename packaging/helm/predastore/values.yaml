@@ -26,7 +26,14 @@ auth:
 buckets: []  # created if they are missing
 region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
-# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
+# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY). For example:
+#   apply: |
+#     [buckets.logs]
+#     versioning = true
+#     lifecycle.old = {noncurrent_expire_days = 30, transitions = ["STANDARD_IA:7"]}
+#     replication.all = {target = "offsite"}
+#     [classes.STANDARD_IA]
+#     pool = "hdd"
 apply: ""
 # Notification targets, by name. See docs/reference/targets.md. For example:
 #   app:
