@@ -213,6 +213,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
                                            "ReportJob",
                                            "SetJobState",
                                            "SetStorageClass",
+                                           "SetPool",
                                            "SetLifecycleRules",
                                            "SetLifecycleOptions",
                                            "PurgeLifecycle",

@@ -1,0 +1,149 @@
+#include "repair/shape/pool_rings.h"
+
+#include <gtest/gtest.h>
+
+#include "cluster/topology/pool_choice.h"
+#include "repair/shape/shape_plan.h"
+#include "ring/ring.h"
+
+namespace predastore::cluster {
+namespace {
+
+// Five members and a spare node, each with a drive in `default`.
+class PoolRings : public ::testing::Test {
+ protected:
+  PoolRings() {
+    for (std::uint32_t id = 1; id <= 6; ++id) {
+      repair::ShapeNode& node = facts_.nodes.emplace_back();
+      node.id = NodeId{id};
+      node.is_up = node.is_voter = true;
+      facts_.drives[node.id][Pool{}] = 1;
+      if (id <= 5) topology_.ring.slots.push_back({SlotId{id}, node.id, 100, ""});
+    }
+    facts_.buckets.emplace_back().name = "b";
+  }
+  // Sets the HDDs of the first nodes, and returns the number of changed rings.
+  std::size_t follow(const std::vector<std::uint32_t>& hdds) {
+    for (std::size_t i = 0; i < hdds.size(); ++i) facts_.drives[NodeId{i + 1}][hdd_] = hdds[i];
+    const auto selections =
+        meta::selections_of(topology_.ring, topology_.pools, facts_.buckets, {});
+    const auto rings = repair::derive_rings({topology_, selections, facts_.drives}, topology_.ring);
+    for (const RingRecord& each : rings) {
+      if (each.pool.is_default()) topology_.ring = each;
+      if (each.pool == hdd_) topology_.pools.rings.assign(each.slots.empty() ? 0 : 1, each);
+    }
+    return rings.size();
+  }
+  const RingRecord& hdd() const { return topology_.pools.rings.at(0); }
+  void use_hdd(RsConfig rs) {
+    facts_.buckets[0].pool = hdd_;
+    facts_.buckets[0].rs = rs;
+  }
+  Result<repair::ShapePlan> plan(repair::ShapeVerb verb, std::uint64_t node,
+                                 RingRecord staged = {}) {
+    repair::ShapeWish wish;
+    wish.verb = verb;
+    wish.node = NodeId{node};
+    wish.with = NodeId{6};
+    wish.ring = std::move(staged);
+    return repair::plan_shape(facts_, wish);
+  }
+  Result<std::vector<RingRecord>> choose(RsConfig rs, bool is_forced = false) {
+    meta::Selections chosen;
+    chosen[{hdd_, rs}] = "the bucket b";
+    return plan_choice(topology_, facts_.drives, chosen, {2, 1}, is_forced);
+  }
+
+  const Pool hdd_ = Pool::parse("hdd").value();
+  repair::ShapeFacts facts_;
+  meta::Topology& topology_ = facts_.topology;
+};
+
+TEST_F(PoolRings, a_pool_grows_from_drives_to_nodes_and_ends_with_its_last_drive) {
+  EXPECT_FALSE(repair::involves_pools(topology_, facts_.drives));
+  EXPECT_EQ(follow({0, 0, 0, 0, 0, 3}), 0U);
+  EXPECT_EQ(follow({3, 2}), 1U);
+  EXPECT_EQ(meta::place_count(hdd()), 5U);
+  EXPECT_EQ(follow({3, 2, 2}), 1U);
+  EXPECT_EQ(meta::place_count(hdd()), 3U);
+  EXPECT_EQ(follow({4, 2, 1}), 0U);
+  follow({0, 0, 0});
+  EXPECT_FALSE(topology_.has_pools());
+}
+
+TEST_F(PoolRings, a_node_keeps_its_place_while_it_is_down_or_needed) {
+  follow({2, 2, 2});
+  facts_.drives.erase(NodeId{3});
+  EXPECT_EQ(follow({}), 0U);
+  use_hdd({2, 1});
+  EXPECT_EQ(follow({0}), 0U);
+}
+
+TEST_F(PoolRings, a_node_without_a_drive_in_default_stays_a_member) {
+  facts_.drives[NodeId{1}].clear();
+  EXPECT_EQ(follow({1}), 2U);
+  EXPECT_TRUE(topology_.ring.slots.at(0).is_vacant);
+  EXPECT_EQ(meta::holder_count(topology_.ring), 4U);
+  EXPECT_EQ(follow({}), 0U);
+  facts_.drives[NodeId{1}][Pool{}] = 1;
+  EXPECT_EQ(follow({}), 1U);
+  EXPECT_EQ(meta::holder_count(topology_.ring), 5U);
+}
+
+TEST_F(PoolRings, a_drain_changes_the_rings_of_the_node_unless_one_needs_it) {
+  follow({2, 2, 2});
+  use_hdd({2, 1});
+  EXPECT_TRUE(plan(repair::ShapeVerb::drain, 5).value().change.pool_rings.empty());
+  EXPECT_TRUE(
+      plan(repair::ShapeVerb::drain, 3)
+          .error()
+          .detail.starts_with(
+              "the bucket b uses 2+1, which needs 3 nodes, but the pool hdd would have 2."));
+  follow({2, 2, 2, 2});
+  const meta::ShapeChange change = plan(repair::ShapeVerb::drain, 3).value().change;
+  EXPECT_EQ(change.ring->slots.size(), 4U);
+  EXPECT_EQ(change.pool_rings.at(0).slots.size(), 3U);
+}
+
+TEST_F(PoolRings, a_drain_that_concentrates_shards_needs_force) {
+  use_hdd({4, 2});
+  follow({3, 3, 3});
+  const repair::ShapePlan drain = plan(repair::ShapeVerb::drain, 3).value();
+  EXPECT_EQ(drain.objections.size(), 1U);
+  EXPECT_EQ(drain.failures_after, 0U);
+}
+
+TEST_F(PoolRings, a_replacement_needs_the_drives_and_inherits_the_slots) {
+  follow({1, 1, 1});
+  use_hdd({2, 1});
+  EXPECT_FALSE(plan(repair::ShapeVerb::replace, 3));
+  facts_.drives[NodeId{6}][hdd_] = 1;
+  topology_.pools.rings[0].slots[2].weight = 250;
+  RingRecord expected = hdd();
+  expected.slots[2].node = NodeId{6};
+  EXPECT_EQ(plan(repair::ShapeVerb::replace, 3).value().change.pool_rings.at(0), expected);
+}
+
+TEST_F(PoolRings, a_zone_applies_to_all_pools) {
+  follow({1, 1, 1});
+  RingRecord staged = topology_.ring;
+  staged.slots[1].zone = "east";
+  const meta::ShapeChange change = plan(repair::ShapeVerb::apply, 0, staged).value().change;
+  EXPECT_EQ(change.ring, staged);
+  EXPECT_EQ(change.pool_rings.at(0).slots.at(1).zone, "east");
+}
+
+TEST_F(PoolRings, a_choice_needs_force_only_if_it_tolerates_fewer_node_failures) {
+  EXPECT_EQ(choose({2, 1}, true).error().code, ErrorCode::InvalidArgument);
+  follow({3});
+  EXPECT_TRUE(choose({2, 1}).error().detail.ends_with("--force"));
+  EXPECT_TRUE(choose({2, 1}, true));
+  EXPECT_FALSE(choose({4, 2}, true));
+  follow({2, 2, 2});
+  EXPECT_TRUE(choose({2, 1}).value().empty());
+  EXPECT_EQ(choose({4, 2}).value().at(0).algorithm_version, ring::kByDriveVersion);
+  EXPECT_FALSE(choose({5, 1}));
+}
+
+}  // namespace
+}  // namespace predastore::cluster
