@@ -96,7 +96,7 @@ predastore_folder(s3 READS_TIMES USES standby replication events kms access life
                   digest base
                   LINKS Boost::json library::pugixml PkgConfig::ZLIB)
 predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs shard meta s3wire http model crypto
+predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs shard meta s3wire http ring model crypto
                   telemetry env base
                   LINKS Boost::json library::prometheus-cpp)
 predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access s3wire model crypto env base

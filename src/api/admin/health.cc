@@ -11,6 +11,7 @@ std::vector<FeatureHealth> collect_results(cluster::ClusterReport& report,
     if (health) {
       if (!health->unknown.empty())
         report.unknown[check.subject] = fmt::to_string(fmt::join(health->unknown, "; "));
+      for (Finding& finding : health->findings) cluster::remove_error_codes(finding.text);
       features.push_back(*std::move(health));
     } else if (health.error().code != ErrorCode::Unsupported) {  // below its feature level
       report.unknown[check.subject] = cluster::failure_text(health.error());

@@ -6,6 +6,8 @@
 #include <map>
 #include <vector>
 
+#include "cluster/health/pool_report.h"
+
 namespace predastore::admin {
 
 namespace {
@@ -29,6 +31,17 @@ void add_cluster_drives(Page& page, const cluster::ClusterReport& report) {
   }
 }
 
+double bytes_without_parity(const cluster::ClusterReport& report) {
+  double bytes = 0;
+  for (const cluster::ClusterReport& part : pool_reports(report)) {
+    for (const cluster::NodeReport& node : part.nodes) {
+      if (node.is_up && part.is_used)
+        bytes += static_cast<double>(node.capacity_bytes) * part.rs.data_shards / part.rs.width();
+    }
+  }
+  return bytes;
+}
+
 void add_cluster(Page& page, const cluster::ClusterReport& report,
                  const cluster::Verdict& verdict) {
   std::uint64_t raw = 0;
@@ -50,8 +63,7 @@ void add_cluster(Page& page, const cluster::ClusterReport& report,
              "Additional node failures that leave all data readable.", verdict.failures_left);
   const std::string capacity = "predastore_capacity_bytes";
   page.gauge(capacity, "Capacity of the nodes that are up, by kind.", raw, {{"kind", "raw"}});
-  page.gauge(capacity, "", static_cast<double>(raw) * report.rs.data_shards / report.rs.width(),
-             {{"kind", "usable"}});
+  page.gauge(capacity, "", bytes_without_parity(report), {{"kind", "usable"}});
   page.gauge(capacity, "", used, {{"kind", "used"}});
   if (!report.state) return;  // unknown is left out, never zero
   page.gauge("predastore_objects", "Objects in all buckets.", report.state->object_count);

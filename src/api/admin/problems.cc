@@ -155,6 +155,15 @@ std::string resource_of(const cluster::ProblemCause& cause) {
   return cause.drive.empty() ? cause.node : cause.node + ":" + cause.drive;
 }
 
+// A new drive relieves only the drives of its pool.
+std::string pool_option(const cluster::ClusterReport& report, const cluster::ProblemCause& cause) {
+  const auto node = std::ranges::find(report.nodes, cause.node, &cluster::NodeReport::name);
+  if (node == report.nodes.end()) return {};
+  const auto drive = std::ranges::find(node->drives, cause.drive, &shard::DriveInfo::place);
+  if (drive == node->drives.end() || drive->pool.is_default()) return {};
+  return " --pool " + drive->pool.name();
+}
+
 api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
                         const std::string& text, bool is_warning) {
   const auto known = verdict.causes.find(text);
@@ -179,6 +188,8 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
     problem.command =
         "predastore " + fmt::format(fmt::runtime(advice.command), shell_word(cause.node), drive);
   }
+  if (problem.command && problem.command->starts_with("predastore drive add"))
+    *problem.command += pool_option(report, cause);
   if (cause.kind == ProblemKind::node_down) {
     problem.command = "systemctl status predastore";
     // A replacement needs a quorum, and would discard the only shards of unreadable data.

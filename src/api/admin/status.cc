@@ -4,14 +4,17 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
+#include "admin/capacity.h"
 #include "admin/problems.h"
 #include "base/text.h"
-#include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/self_report_checks.h"
 #include "model/bulk_transport.h"
+#include "model/rs_scheme.h"
 
 namespace predastore::admin {
 namespace {
@@ -20,7 +23,7 @@ std::optional<std::string> unless_empty(const std::string& text) {
   return text.empty() ? std::nullopt : std::optional{text};
 }
 
-api::DriveStatus drive_status(const shard::DriveInfo& drive) {
+api::DriveStatus drive_status(const shard::DriveInfo& drive, bool has_pools) {
   api::DriveStatus body{
       .id = to_hex(drive.id.span()),
       .place = drive.place,
@@ -37,6 +40,7 @@ api::DriveStatus drive_status(const shard::DriveInfo& drive) {
       .problem = unless_empty(drive.problem)};
   if (drive.state == shard::DriveState::rebuilding)
     body.rebuilt_per_cent = shard::per_cent(drive.rebuild);
+  if (has_pools || !drive.pool.is_default()) body.pool = drive.pool.name();
   return body;
 }
 
@@ -58,22 +62,6 @@ std::string_view bulk_transport(const cluster::LaneStatus& lane) {
   return lane.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
 }
 
-// A drive's capacity includes the free space of its file system, which other drives may share.
-std::uint64_t distinct_capacity_bytes(const cluster::NodeReport& node) {
-  std::map<std::uint64_t, std::uint64_t> largest_free;  // by file system
-  std::uint64_t repeated_bytes = 0;
-  for (const shard::DriveInfo& drive : node.drives) {
-    const shard::DriveStatus& status = drive.status;
-    if (status.file_system == 0 || drive.state == shard::DriveState::failed) continue;
-    const std::uint64_t free =
-        status.capacity_bytes - std::min(status.capacity_bytes, status.used_bytes);
-    std::uint64_t& largest = largest_free[status.file_system];
-    repeated_bytes += std::min(largest, free);
-    largest = std::max(largest, free);
-  }
-  return node.capacity_bytes - std::min(node.capacity_bytes, repeated_bytes);
-}
-
 std::uint32_t most_drives_on_one_file_system(const cluster::NodeReport& node) {
   std::map<std::uint64_t, std::uint32_t> counts;
   std::uint32_t most = 1;
@@ -85,27 +73,31 @@ std::uint32_t most_drives_on_one_file_system(const cluster::NodeReport& node) {
 }
 
 // The verdict counts directories, but the directories of one file system fail together.
-void limit_by_file_systems(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
-                           api::Status& body) {
-  std::uint32_t shards_on_one_node = report.shards_on_one_node;
-  for (const meta::SharedNodes& shared : report.state->shared_nodes)
-    shards_on_one_node = std::max(shards_on_one_node, shared.shards);
+// Returns how many file systems may fail if that is fewer, and then rewrites `may_fail`.
+std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::ClusterReport> parts,
+                                                   const cluster::Verdict& verdict,
+                                                   std::string& may_fail) {
   std::uint32_t shards_lost = 1;
   std::string name;
-  for (const cluster::NodeReport& node : report.nodes) {
-    const std::uint32_t shards = std::min(shards_on_one_node, most_drives_on_one_file_system(node));
-    if (!node.may_hold_data || shards <= shards_lost) continue;
-    shards_lost = shards;
-    name = node.name;
+  for (const cluster::ClusterReport& part : parts) {
+    if (!part.state || (!part.is_used && parts.size() > 1)) continue;
+    std::uint32_t on_one_node = part.shards_on_one_node;
+    for (const meta::SharedNodes& shared : part.state->shared_nodes)
+      on_one_node = std::max(on_one_node, shared.shards);
+    for (const cluster::NodeReport& node : part.nodes) {
+      const std::uint32_t shards = std::min(on_one_node, most_drives_on_one_file_system(node));
+      if (!node.may_hold_data || shards <= shards_lost) continue;
+      shards_lost = shards;
+      name = node.name;
+    }
   }
   const std::uint32_t left =
       std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
-  if (left >= verdict.drive_failures_left) return;
-  body.file_system_failures_left = left;
+  if (left >= verdict.drive_failures_left) return std::nullopt;
   const std::string count = fmt::format("any {} file system{}", left, left == 1 ? "" : "s");
-  body.may_fail =
-      fmt::format("{}: the drives of node {} share a file system (on separate disks: {})",
-                  left == 0 ? std::string{"nothing"} : count, name, verdict.may_fail);
+  may_fail = fmt::format("{}: the drives of node {} share a file system (on separate disks: {})",
+                         left == 0 ? std::string{"nothing"} : count, name, verdict.may_fail);
+  return left;
 }
 
 api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
@@ -126,12 +118,14 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
                        .voter_failure = unless_empty(node.voter_failure)};
   if (!cluster::is_missed(node)) body.unused = true;
   if (node.clock_ahead) body.clock_ahead_ms = *node.clock_ahead / 1ms;
-  for (const shard::DriveInfo& drive : node.drives) body.drives.push_back(drive_status(drive));
+  for (const shard::DriveInfo& drive : node.drives)
+    body.drives.push_back(drive_status(drive, has_pools(report)));
   if (node.is_up) body.upkeep = upkeep_status(node.upkeep);
   if (node.is_up) body.bulk_transport = bulk_transport(node.lane);
   if (node.lane.is_unencrypted) body.bulk_unencrypted = true;
   if (node.lane.quic_loss_permille > 0) body.quic_loss_permille = node.lane.quic_loss_permille;
   if (!node.is_up) body.problem = node.problem;
+  if (!node.is_up && is_behind_broken_link(report, node)) body.running = true;
   if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
   if (const repair::Outage* outage = cluster::outage_of(report, node))
     body.rebuild_state = std::string{name_of(cluster::rebuild_state_of(report, *outage))};
@@ -145,25 +139,26 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   return body;
 }
 
-api::Capacity capacity_of(const cluster::ClusterReport& report) {
-  api::Capacity capacity;
-  const double data_share = static_cast<double>(report.rs.data_shards) / report.rs.width();
-  for (const cluster::NodeReport& node : report.nodes) {
-    if (!node.is_up || !node.may_hold_data) continue;
-    const std::uint64_t raw_bytes = distinct_capacity_bytes(node);
-    capacity.raw_bytes += raw_bytes;
-    capacity.raw_used_bytes += node.used_bytes;
-    const auto free = static_cast<double>(cluster::writable_bytes(node, report.full_share));
-    auto stored = static_cast<double>(node.used_bytes);
-    for (const shard::DriveInfo& drive : node.drives)
-      stored -= static_cast<double>(drive.status.reclaimable_bytes);
-    // The reserve of a small drive is neither used nor free.
-    const double writable =
-        std::min(static_cast<double>(raw_bytes) * report.full_share, free + std::max(0.0, stored));
-    capacity.usable_bytes += static_cast<std::uint64_t>(writable * data_share);
-    capacity.usable_free_bytes += static_cast<std::uint64_t>(free * data_share);
+void describe_pools(const cluster::ClusterReport& report,
+                    const std::vector<cluster::ClusterReport>& parts,
+                    const cluster::Verdict& verdict, api::Status& body) {
+  std::vector<api::PoolStatus>& pools = body.pools.emplace();
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const cluster::ClusterReport& part = parts[i];
+    const cluster::Verdict& own = verdict.pools.at(i);
+    pools.push_back({.name = part.pool.value_or(Pool{}).name(),
+                     .state = std::string{name_of(own.state)},
+                     .in_use = part.is_used,
+                     .full = own.is_full,
+                     .rs = to_text(part.rs),
+                     .failures_left = own.failures_left,
+                     .drive_failures_left = own.drive_failures_left,
+                     .may_fail = own.may_fail,
+                     .capacity = pool_capacity(part)});
+    if (own.overflows_to) pools.back().overflows_to = own.overflows_to->name();
+    limit_by_file_systems({&part, 1}, own, pools.back().may_fail);
   }
-  return capacity;
+  body.capacity = total_capacity(report, pools);
 }
 
 api::LifecycleOverview lifecycle_overview(const meta::LifecycleStatus& status) {
@@ -205,7 +200,7 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
                    .term = report.term,
                    .nodes_up = verdict.nodes_up,
                    .problems = problems_of(report, verdict),
-                   .capacity = capacity_of(report)};
+                   .capacity = pool_capacity(report)};
   for (const cluster::NodeReport& node : report.nodes) {
     body.nodes.push_back(node_status(node, report));
     if (report.leader == node.id) body.leader = node.name;
@@ -217,15 +212,20 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
-  limit_by_file_systems(report, verdict, body);
-  if (const auto seconds = cluster::drive_rebuild_seconds(report))
-    body.drive_rebuild_seconds = static_cast<std::uint64_t>(*seconds) + 1;
+  const std::vector<cluster::ClusterReport> parts = pool_reports(report);
+  if (has_pools(report)) describe_pools(report, parts, verdict, body);
+  body.file_system_failures_left = limit_by_file_systems(parts, verdict, body.may_fail);
+  for (const cluster::ClusterReport& part : parts) {
+    if (const auto seconds = cluster::drive_rebuild_seconds(part))
+      body.drive_rebuild_seconds = std::max(body.drive_rebuild_seconds.value_or(0),
+                                            static_cast<std::uint64_t>(*seconds) + 1);
+  }
   body.zone_failures_left = verdict.zone_failures_left;
   body.conversion_pending = report.state->conversion_pending;
   body.misplaced_chunks = report.state->misplaced_count;
   body.garbage_pending = report.state->garbage_pending;
   body.objects = report.state->object_count;
-  body.ring_epoch = report.state->ring.epoch.value();
+  body.ring_epoch = report.state->last_epoch().value();
   body.write_epoch = report.state->write_epoch.value();
   body.feature_level = static_cast<std::uint32_t>(report.state->feature_level);
   body.upgrade = api::Upgrade{.waits_for = report.upgrade.lacking, .held = report.upgrade.is_held};

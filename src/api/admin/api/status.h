@@ -20,11 +20,12 @@ struct DriveStatus {
   bool leaving = false;           // Its shards are moving to the other drives.
   std::optional<std::uint64_t> rebuilt_per_cent{};  // The progress of an index rebuild.
   std::optional<std::string> problem{};
+  std::optional<std::string> pool{};  // Absent in a cluster without pools.
 };
 BOOST_DESCRIBE_STRUCT(DriveStatus, (),
                       (id, place, state, reconciled, capacity_bytes, used_bytes, live_bytes,
                        reclaimable_bytes, damage_count, error_count, given_up, leaving,
-                       rebuilt_per_cent, problem))
+                       rebuilt_per_cent, problem, pool))
 
 // Drive maintenance since the process started.
 struct Upkeep {
@@ -80,13 +81,16 @@ struct NodeStatus {
   std::optional<bool> bulk_unencrypted{};
   // The share of recent QUIC packets that the node retransmitted. Absent below 5.
   std::optional<std::uint32_t> quic_loss_permille{};
+  // Present if the node is `down` for the responding node, but other nodes reach it.
+  std::optional<bool> running{};
 };
 BOOST_DESCRIBE_STRUCT(NodeStatus, (),
                       (id, name, state, unused, drive_ok, clock_ahead_ms, voter, leader,
                        cluster_address, s3_address, admin_address, version, capacity_bytes,
                        used_bytes, damage_count, applied_index, drives, upkeep, problem,
                        voter_failure, clone, maintenance, rebuild_state, rebuild_in_seconds,
-                       bulk_transport, zone, membership, bulk_unencrypted, quic_loss_permille))
+                       bulk_transport, zone, membership, bulk_unencrypted, quic_loss_permille,
+                       running))
 
 struct Upgrade {
   std::optional<std::uint32_t> next_level{};   // A higher level that all nodes support.
@@ -136,7 +140,7 @@ struct Problem {
   std::optional<std::string> command{};  // For a shell. Words in upper case are placeholders.
   std::optional<std::string> node{};     // The name of the affected node.
   std::optional<std::string> drive{};    // The path of the affected drive.
-  // What is affected: NODE, NODE:DRIVE, the name of a bucket, target or check, or `cluster`.
+  // What is affected: NODE, NODE:DRIVE, the name of a bucket, pool, target or check, or `cluster`.
   std::string resource{};
   std::optional<std::int64_t> muted_until_ms{};  // Since 1970. Only in `muted`.
 };
@@ -166,9 +170,42 @@ struct Capacity {
   std::uint64_t raw_used_bytes = 0;
   // An estimate of `raw_bytes` without parity and reserved space, with the default scheme.
   std::uint64_t usable_bytes = 0;
-  std::uint64_t usable_free_bytes = 0;
+  std::uint64_t usable_free_bytes = 0;  // With ideal placement on equal nodes.
+  // The size of the objects that can still be written, given the ring, the zones and the free space
+  // of each node. For a cluster with pools, the sum of those in use. Absent without a quorum.
+  std::optional<std::uint64_t> writable_bytes{};
+  // The size of the objects that would fit into the space that then remains free.
+  std::optional<std::uint64_t> stranded_bytes{};
+  // Raw space that compaction frees when writes need it. It counts as writable.
+  std::optional<std::uint64_t> reclaimable_bytes{};
+  // The node that fills first. A cluster with pools has one for each pool instead.
+  std::optional<std::string> limiting_node{};
+  // How much more the nodes would store with balancing. Absent if it is enabled or gains nothing.
+  std::optional<std::uint64_t> balancing_gain_bytes{};
+  // The nodes whose weights balancing does not change. Absent if there are none.
+  std::optional<std::vector<std::string>> pinned_nodes{};
 };
-BOOST_DESCRIBE_STRUCT(Capacity, (), (raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes))
+BOOST_DESCRIBE_STRUCT(Capacity, (),
+                      (raw_bytes, raw_used_bytes, usable_bytes, usable_free_bytes, writable_bytes,
+                       stranded_bytes, reclaimable_bytes, limiting_node, balancing_gain_bytes,
+                       pinned_nodes))
+
+struct PoolStatus {
+  std::string name{};
+  std::string state{};  // One of: healthy, degraded, unavailable.
+  // False if the pool is empty and nothing writes to it. It then does not limit what may fail.
+  bool in_use = false;
+  bool full = false;
+  std::optional<std::string> overflows_to{};  // The pool that takes new data while this is full.
+  std::string rs{};                           // The scheme that `capacity` assumes.
+  std::uint32_t failures_left = 0;
+  std::uint32_t drive_failures_left = 0;
+  std::string may_fail{};
+  Capacity capacity{};
+};
+BOOST_DESCRIBE_STRUCT(PoolStatus, (),
+                      (name, state, in_use, full, overflows_to, rs, failures_left,
+                       drive_failures_left, may_fail, capacity))
 
 // A cluster that follows this one, by its last report.
 struct StandbyContact {
@@ -251,6 +288,8 @@ struct Status {
   std::optional<StandbyRole> standby{};               // Present while this cluster is a standby.
   std::vector<StandbyContact> standbys{};             // The clusters that follow this one.
   std::optional<MinioFiles> minio_files{};            // Only those of the responding node.
+  // Absent in a cluster without pools, and without a quorum.
+  std::optional<std::vector<PoolStatus>> pools{};
 };
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (cluster_id, state, reasons, warnings, readable, failures_left,
@@ -260,7 +299,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        drive_rebuild_seconds, problems, muted, failing_paths, failing_tasks,
                        complete, capacity, node, zone_failures_left, conversion_pending,
                        misplaced_chunks, file_system_failures_left, journal, notifications, standby,
-                       standbys, minio_files))
+                       standbys, minio_files, pools))
 
 struct MuteRequest {
   std::string code{};

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "admin/capacity.h"
 #include "admin/checks/core_checks.h"
 #include "admin/checks/mutes.h"
 #include "admin/status.h"
@@ -95,7 +96,9 @@ Task<Assessment> assess_health(const Services* services, PolicySurvey* policies,
   health.verdict = judge_with_features(health.report, features);
   health.status = describe_health(*services, health, features);
   mutes.apply(health.verdict, health.status, now);
-  health.metrics = problem_metrics(health.status).families();
+  MetricsPage page = problem_metrics(health.status);
+  add_capacity_metrics(page, health.status);
+  health.metrics = page.families();
   for (const FeatureHealth& each : features)
     std::ranges::copy(each.metrics.families(), std::back_inserter(health.metrics));
   co_return health;

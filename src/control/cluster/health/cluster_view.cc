@@ -10,7 +10,9 @@
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/health/cluster_time.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/health/time_agreement.h"
+#include "cluster/identity/join_record.h"
 #include "cluster/members/member_replica.h"
 #include "cluster/members/registry.h"
 #include "cluster/upgrades/upgrades.h"
@@ -18,7 +20,6 @@
 #include "meta/ring_settlement.h"
 #include "model/rs_scheme.h"
 #include "raft/copies/copies.h"
-#include "ring/ring.h"
 #include "telemetry/node_names.h"
 
 namespace predastore::cluster {
@@ -29,6 +30,7 @@ constexpr std::uint32_t kWaitingMax = 1000;  // layouts of the repair queue that
 constexpr Duration kVerifyTimeMin = 1s;
 constexpr Duration kUploadsInterval = 1min;
 constexpr Duration kBucketsInterval = 5s;
+constexpr Duration kSelectionsLifetimePerBucket = 1ms;
 constexpr std::uint32_t kLargestBuckets = 100;
 constexpr auto kUploadIsOld = std::chrono::hours{24};
 
@@ -104,6 +106,11 @@ void note_uploads(const std::map<NodeId, NodeStatus>& statuses, ClusterReport& r
   }
 }
 
+const RingRecord& ring_of_new_buckets(const meta::ClusterState& state) {
+  const RingRecord* const ring = state.ring_of(state.pools.of_new_buckets);
+  return ring != nullptr ? *ring : state.ring;
+}
+
 // The node list comes from the registry, which can lag behind the ring.
 void note_ring(const meta::ClusterState& state, ClusterReport& report) {
   for (const NodeRecord& node : state.nodes) {
@@ -116,10 +123,7 @@ void note_ring(const meta::ClusterState& state, ClusterReport& report) {
       entry->may_hold_data = true;
     }
   }
-  const auto ring = ring::Ring::make(state.ring);
-  if (!ring) return;
-  const std::size_t shards = ring->shards_on_one_node(report.rs.width());
-  report.shards_on_one_node = static_cast<std::uint32_t>(std::max<std::size_t>(1, shards));
+  report.shards_on_one_node = shards_on_one_node(ring_of_new_buckets(state), report.rs);
 }
 
 // The log and this node must both find no agreement: each alone lags briefly after a start.
@@ -177,8 +181,11 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   report.copies = metadata_copies();
   for (const NodeRecord& entry : registry.nodes())
     report.nodes.push_back(report_of(entry, node_.local.node_id));
-  for (NodeReport& entry : report.nodes) entry.may_hold_data = registry.may_hold_data(entry.id);
-  for (NodeReport& entry : report.nodes) entry.clock_ahead = node_.time.ahead(entry.id);
+  for (NodeReport& entry : report.nodes) {
+    entry.may_hold_data = registry.may_hold_data(entry.id);
+    entry.pools = registry.pools_of(entry.id);
+    entry.clock_ahead = node_.time.ahead(entry.id);
+  }
   std::ranges::sort(report.nodes, comes_before, &NodeReport::name);
   const raft::ReplicaStatus own = node_.peers.self().status().replica;
   report.leader = own.leader;
@@ -224,7 +231,7 @@ MetadataCopies ClusterView::metadata_copies() const {
 std::optional<std::string> ClusterView::outdated_scheme(const meta::ClusterState& state) const {
   const RsConfig rs = node_.growth.rs();
   if (!node_.growth.is_automatic() ||
-      rs.parity_shards >= automatic_rs(place_count(state.ring)).parity_shards)
+      rs.parity_shards >= automatic_rs(meta::place_count(ring_of_new_buckets(state))).parity_shards)
     return std::nullopt;
   return to_text(rs);
 }
@@ -288,12 +295,44 @@ Task<void> ClusterView::read_schemes(ClusterReport* report, Instant deadline) {
     report->unverified.emplace_back("failed to read the erasure coding schemes in use");
     co_return;
   }
+  if (topology->has_pools()) co_await read_selections(report, &*topology, deadline);
+  co_await find_awaited(report, &*topology, deadline);
   if (topology->draining.empty()) co_return;
   // Old rings still name a drained node. Without the settlement, it counts as a holder of data.
   const auto settlement = co_await meta::fetch_ring_settlement(&node_.meta, deadline);
   if (!settlement) co_return;
   for (NodeReport& entry : report->nodes) {
     if (settlement->empty_nodes.contains(entry.id)) entry.may_hold_data = false;
+  }
+}
+
+// A stale result hides no stored chunk, because those are counted in every report.
+Task<void> ClusterView::read_selections(ClusterReport* report, const meta::Topology* topology,
+                                        Instant deadline) {
+  if (env_.clock.now() >= selections_again_at_) {
+    const auto buckets = co_await node_.meta.list_buckets(deadline);
+    if (buckets) {
+      selections_.clear();
+      for (const auto& each :
+           meta::selections_of(topology->ring, topology->pools, *buckets, topology->classes))
+        selections_.insert(each.first);
+      selections_again_at_ = env_.clock.now() + kSelectionsLifetimePerBucket * std::ssize(*buckets);
+    } else {
+      report->unverified.emplace_back("failed to read the pools of the buckets");
+    }
+  }
+  report->selections = selections_;
+}
+
+// A join token that has not been used does not stand for a machine yet.
+Task<void> ClusterView::find_awaited(ClusterReport* report, const meta::Topology* topology,
+                                     Instant deadline) {
+  if (!node_.growth.is_automatic() || report->rs.parity_shards > 0) co_return;
+  for (NodeReport& entry : report->nodes) {
+    if (entry.is_up || entry.may_hold_data || topology->draining.contains(entry.id)) continue;
+    const std::string id = meta::settings::id_of(entry.id);
+    const auto token = co_await kJoinRecord.get(node_.meta, deadline, id);
+    entry.is_awaited = !token || !*token || !(*token)->machine.empty();
   }
 }
 

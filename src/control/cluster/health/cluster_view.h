@@ -64,6 +64,9 @@ class ClusterView {
                  Instant deadline);
   Task<void> read_metadata(ClusterReport* report, Instant deadline);
   Task<void> read_schemes(ClusterReport* report, Instant deadline);
+  Task<void> read_selections(ClusterReport* report, const meta::Topology* topology,
+                             Instant deadline);
+  Task<void> find_awaited(ClusterReport* report, const meta::Topology* topology, Instant deadline);
   Task<void> read_early_state(MetadataAnswers* answers, Instant deadline);
   void complete(ClusterReport& report, MetadataAnswers& answers) const;
   Task<void> read_members(MetadataAnswers* answers, Instant deadline);
@@ -81,6 +84,8 @@ class ClusterView {
   Instant uploads_again_at_;  // counting them reads much
   std::vector<meta::BucketUse> largest_buckets_;
   Instant buckets_again_at_;  // the leader looks at all of them
+  std::set<meta::Selection> selections_;
+  Instant selections_again_at_;
 };
 
 }  // namespace predastore::cluster

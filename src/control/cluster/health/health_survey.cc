@@ -32,6 +32,7 @@ Task<ClusterReport> HealthSurvey::fetch(SelfReportRequest request) {
     if (node.node != view_.sources().local.node_id)
       requests.spawn(collect(node.node, request, &responses));
   }
+  requests.spawn(space_.read_settings(env_.clock.now() + kNodeTimeout));
   ClusterReport report = co_await view_.look(env_.clock.now() + kNodeTimeout);
   (void)co_await requests.join();
 
@@ -43,6 +44,7 @@ Task<ClusterReport> HealthSurvey::fetch(SelfReportRequest request) {
   }
   responses.emplace(report.self, std::move(own));
   add_self_reports(report, responses);
+  co_await space_.measure(&report);
   co_return report;
 }
 
@@ -107,7 +109,8 @@ SelfReport HealthSurvey::describe_self() const {
     report.distrusted_clock_step_ms = *step / 1ms;
   for (const PeriodicTask* task : self.tasks.periodic()) {
     if (const std::optional<Error>& error = task->last_error(); error && task->is_enabled())
-      report.failed_tasks.push_back({std::string{task->task_schedule().name}, error->to_string()});
+      report.failed_tasks.push_back(
+          {std::string{task->task_schedule().name}, failure_text(*error)});
   }
   return report;
 }

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "cluster/health/cluster_view.h"
+#include "cluster/health/space_survey.h"
 
 namespace predastore::cluster {
 
@@ -12,7 +13,7 @@ namespace predastore::cluster {
 class HealthSurvey {
  public:
   HealthSurvey(Environment env, ClusterView& view, rpc::Client& client)
-      : env_(env), view_(view), client_(client) {}
+      : env_(env), view_(view), client_(client), space_(env, view.sources().meta) {}
 
   Task<ClusterReport> fetch(SelfReportRequest request);
   Task<void> answer(rpc::Call call);
@@ -33,6 +34,7 @@ class HealthSurvey {
   Environment env_;
   ClusterView& view_;
   rpc::Client& client_;
+  SpaceSurvey space_;
   std::map<NodeId, std::optional<Instant>> link_passed_at_;
   std::optional<Instant> metadata_passed_at_;
   bool is_stopping_ = false;

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/codec.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/self_report_checks.h"
 #include "model/degraded_writes.h"
@@ -137,14 +138,6 @@ bool may_be_there(const ShardPlace& place, const std::map<NodeId, const NodeRepo
          !std::ranges::all_of(found->second->drives, is_out);
 }
 
-// Chunks that were not examined may have lost any number of shards.
-bool is_redundancy_unknown(const ClusterReport& report) {
-  return !report.unverified.empty() || are_paths_doubtful(report) ||
-         (report.state && report.state->repair_pending > report.waiting.size()) ||
-         std::ranges::any_of(report.nodes,
-                             [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
-}
-
 Tolerance waiting_chunk(const meta::RepairItem& item,
                         const std::map<NodeId, const NodeReport*>& nodes) {
   const ChunkLayout& layout = item.layout;
@@ -190,10 +183,11 @@ std::string count_of(int count, const char* what) {
 
 // A node without standby copies stops when the drive with its data directory fails. That drive is
 // excluded if the metadata needs the node's vote, or a chunk the shards on its other drives.
-std::string excluded_drives(const ClusterReport& report, int drive_failures) {
+std::string excluded_drives(const ClusterReport& report, const Verdict& verdict) {
   const bool has_copies = copied_drives_to_spare(report) > 0;
   const bool are_voters_needed = voters_to_spare(report) <= 0 && !has_copies;
-  const bool are_nodes_needed = data_tolerance(report).nodes < drive_failures;
+  const bool are_nodes_needed =
+      verdict.data_nodes_to_spare < static_cast<int>(verdict.drive_failures_left);
   std::vector<std::string> names;
   bool is_own = false;
   for (const NodeReport& node : report.nodes) {
@@ -235,6 +229,14 @@ std::string unprotected_text(const ClusterReport& report) {
 }
 
 }  // namespace
+
+// Chunks that were not examined may have lost any number of shards.
+bool is_redundancy_unknown(const ClusterReport& report) {
+  return !report.unverified.empty() || are_paths_doubtful(report) ||
+         (report.state && report.state->repair_pending > report.waiting.size()) ||
+         std::ranges::any_of(report.nodes,
+                             [](const NodeReport& node) { return node.heal.reports_waiting > 0; });
+}
 
 bool has_unprotected_chunks(const ClusterReport& report) {
   return std::ranges::any_of(report.stored_schemes,
@@ -284,14 +286,17 @@ Tolerance data_tolerance(const ClusterReport& report) {
 bool may_stop(const ClusterReport& report, const Verdict& verdict, NodeId id) {
   if (!verdict.is_readable || verdict.failures_left == 0) return false;
   // A second outage can leave all data readable, but too few nodes for a write.
-  std::size_t others = 0;
-  std::size_t working = 0;
-  for (const NodeReport& each : report.nodes) {
-    if (each.id == id || !each.may_hold_data) continue;
-    ++others;
-    if (each.is_up && each.is_drive_good) ++working;
-  }
-  return working == others || working * report.shards_on_one_node >= report.write_quorum;
+  return std::ranges::all_of(pool_reports(report), [id](const ClusterReport& part) {
+    std::size_t others = 0;
+    std::size_t working = 0;
+    for (const NodeReport& each : part.nodes) {
+      if (each.id == id || !each.may_hold_data) continue;
+      ++others;
+      if (each.is_up && each.is_drive_good) ++working;
+    }
+    return !part.is_used || working == others ||
+           working * part.shards_on_one_node >= part.write_quorum;
+  });
 }
 
 std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
@@ -309,7 +314,7 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
   const auto zones = static_cast<int>(verdict.zone_failures_left.value_or(0));
   const std::string or_zones = zones > 0 ? ", or " + count_of(zones, "zone") : "";
   if (nodes > 0 && !is_shared) return count_of(nodes, "node") + or_zones;
-  std::string text = count_of(drives, "drive") + excluded_drives(report, drives);
+  std::string text = count_of(drives, "drive") + excluded_drives(report, verdict);
   if (nodes > 0) return text + ", or " + count_of(nodes, "node") + or_zones;
   return text + "; " + (is_shared ? shared_text(report) : "no node");
 }

@@ -13,8 +13,9 @@ struct Tolerance {
   int nodes = 0;   // as many may fail, whichever they are; not below 0
 };
 
-// Of all data, without the metadata.
+// Of the data of one of pool_reports(), without the metadata.
 Tolerance data_tolerance(const ClusterReport& report);
+bool is_redundancy_unknown(const ClusterReport& report);
 bool has_unprotected_chunks(const ClusterReport& report);
 // Whether chunks that were narrowed in an earlier outage can be unreadable now.
 bool may_lack_narrowed_chunks(const ClusterReport& report);
@@ -25,7 +26,7 @@ int copied_drives_to_spare(const ClusterReport& report);
 // A node that has no part in anything is not missed while it is down: it has not joined yet, or is
 // a spare one.
 inline bool is_missed(const NodeReport& node) {
-  return node.is_up || node.may_hold_data || node.is_voter;
+  return node.is_up || node.may_hold_data || node.is_voter || node.is_awaited;
 }
 
 // Whether the cluster continues to serve all data without this node.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/health/node_status.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/members/large_cluster.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
@@ -83,18 +84,25 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
   return bytes / shard_bytes * shard_seconds / streams;
 }
 
+bool has_too_few_nodes(const ClusterReport& part) {
+  repair::RingNodes nodes;
+  for (const NodeReport& node : part.nodes) {
+    if (!node.may_hold_data) continue;
+    ++nodes.total;
+    if (node.is_up && outage_of(part, node) == nullptr) ++nodes.up;
+  }
+  if (part.pool && (!part.is_used || nodes.up == nodes.total)) return false;
+  return part.shards_on_one_node == 1 && !can_rebuild_any(part.rs, nodes);
+}
+
 }  // namespace
 
 // Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
 repair::OutageState rebuild_state_of(const ClusterReport& report, const repair::Outage& outage) {
-  repair::RingNodes nodes;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.may_hold_data) continue;
-    ++nodes.total;
-    if (node.is_up && outage_of(report, node) == nullptr) ++nodes.up;
-  }
-  const bool is_short = outage.state == repair::OutageState::waiting &&
-                        report.shards_on_one_node == 1 && !can_rebuild_any(report.rs, nodes);
+  const bool is_short =
+      outage.state == repair::OutageState::waiting &&
+      (has_pools(report) ? std::ranges::any_of(pool_reports(report), has_too_few_nodes)
+                         : has_too_few_nodes(report));
   return is_short ? repair::OutageState::too_few_nodes : outage.state;
 }
 

@@ -9,9 +9,10 @@
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
+#include "cluster/health/pool_report.h"
+#include "cluster/health/pool_verdict.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/self_report_checks.h"
-#include "cluster/health/zones.h"
 #include "lifecycle/warnings.h"
 
 namespace predastore::cluster {
@@ -77,66 +78,6 @@ void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
         fmt::format("the drives {} of node {} share one file system and would fail together",
                     fmt::join(names, ", "), node.name));
   }
-}
-
-// Where new shards of one chunk can go: nodes that are up and have a drive with room left, or such
-// drives, where a node may have several of its shards.
-std::size_t places_with_room(const ClusterReport& report) {
-  const auto has_room = [](const shard::DriveInfo& drive) {
-    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
-  };
-  std::size_t places = 0;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.is_up || !node.may_hold_data) continue;
-    const auto drives = static_cast<std::size_t>(std::ranges::count_if(node.drives, has_room));
-    places += node.drives.empty() ? 1 : std::min<std::size_t>(drives, report.shards_on_one_node);
-  }
-  return places;
-}
-
-std::size_t ring_node_count(const ClusterReport& report) {
-  return static_cast<std::size_t>(std::ranges::count_if(report.nodes, &NodeReport::may_hold_data));
-}
-
-// Existing buckets may have a wider scheme than new ones.
-std::size_t widest_write(const ClusterReport& report) {
-  std::size_t width = report.rs.width();
-  for (const RsConfig rs : report.stored_schemes) {
-    if (report.shards_on_one_node == 1 && rs.width() <= ring_node_count(report))
-      width = std::max<std::size_t>(width, rs.width());
-  }
-  return width;
-}
-
-// A write may omit the shards of nodes and drives that are down, but not those of full ones.
-std::size_t places_required(const ClusterReport& report) {
-  std::size_t down = 0;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.may_hold_data) continue;
-    const std::size_t places = report.shards_on_one_node;
-    const std::size_t working = std::min(places, working_drives(node));
-    if (!node.is_up) {
-      down += places;
-    } else if (!node.drives.empty()) {
-      down += std::min(places, node.drives.size()) - working;
-    }
-  }
-  const std::size_t width = widest_write(report);
-  return std::max(report.write_quorum, width - std::min(width, down));
-}
-
-std::size_t drive_count(const ClusterReport& report) {
-  std::size_t count = 0;
-  for (const NodeReport& node : report.nodes) count += node.drives.size();
-  return count;
-}
-
-bool is_any_full(const ClusterReport& report) {
-  return std::ranges::any_of(report.nodes, [](const NodeReport& node) {
-    return std::ranges::any_of(node.drives, [](const shard::DriveInfo& drive) {
-      return drive.state == shard::DriveState::full;
-    });
-  });
 }
 
 void warn_of_tcp_fallbacks(const ClusterReport& report, Verdict& verdict) {
@@ -243,28 +184,25 @@ void explain_missing_state(const ClusterReport& report, Verdict& verdict) {
     verdict.add_reason({.advice = &kRollbackAdvice}, report.rollback);
 }
 
-void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
+std::string conversion_text(const meta::ClusterState& state) {
+  return fmt::format("{}: {} left",
+                     state.has_pools()
+                         ? "objects that overflowed to another pool, or got a narrower scheme "
+                           "during an outage, wait for their conversion"
+                         : "objects that were written during an outage have a narrower scheme and "
+                           "use more space until they are converted",
+                     state.conversion_pending);
+}
+
+void explain(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+             Verdict& verdict) {
   explain_nodes(report, verdict);
   explain_self_reports(report, verdict);
   check_drives(report, verdict);
   explain_clocks(report, verdict);
-  if (!verdict.is_writable)
-    verdict.add_reason(
-        {ProblemKind::no_space},
-        fmt::format(
-            "new objects are rejected: {} of {} {} have free space, and {} are required. "
-            "{}, or add drives or nodes{}",
-            places_with_room(report),
-            report.shards_on_one_node > 1 ? drive_count(report) : ring_node_count(report),
-            report.shards_on_one_node > 1 ? "drives" : "nodes", places_required(report),
-            does_deleting_help(report) ? "Delete objects" : "Free space on their file systems",
-            ring_node_count(report) < report.nodes.size()
-                ? ". Nodes outside the ring need `ring assign`"
-                : ""));
   if (!report.state) explain_missing_state(report, verdict);
-  if (data_spare < 0)
-    verdict.add_reason({ProblemKind::data_unavailable},
-                       "some data has too few shards on nodes that are up");
+  check_pool_rings(report, verdict);
+  judge_pools(parts, verdict);
   warn_of_few_voters(report, verdict);
   if (auto shortage = shortage_of(report.copies)) {
     const auto self = std::ranges::find(report.nodes, report.self, &NodeReport::id);
@@ -272,8 +210,6 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
                        *std::move(shortage));
   }
   if (!report.state) return;
-  if (report.rs.parity_shards == 0 || has_unprotected_chunks(report))
-    verdict.add_warning({ProblemKind::no_redundancy}, "nothing may fail: 1+0 has no redundancy");
   for (const NodeRecord& node : report.state->nodes) {
     if (!report.state->unsettled_nodes.contains(node.node)) continue;
     verdict.add_reason(
@@ -282,8 +218,6 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
             "the shards of removed node {} are being rebuilt: see `job ls` for the rebalance",
             node.name));
   }
-  if (auto advice = migration_advice(report))
-    verdict.add_warning({ProblemKind::weak_scheme}, *std::move(advice));
   if (report.lifecycle) {
     for (std::string& text : lifecycle::warnings_of(*report.lifecycle))
       verdict.add_warning({ProblemKind::lifecycle}, std::move(text));
@@ -302,10 +236,7 @@ void explain(const ClusterReport& report, int data_spare, Verdict& verdict) {
                                      node.name, node.heal.reports_waiting));
   }
   if (report.state->conversion_pending > 0)
-    verdict.add_warning({ProblemKind::conversion_pending},
-                        fmt::format("objects that were written during an outage have a narrower "
-                                    "scheme and use more space until they are converted: {} left",
-                                    report.state->conversion_pending));
+    verdict.add_warning({ProblemKind::conversion_pending}, conversion_text(*report.state));
   if (verdict.repair_pending > 0) {
     verdict.add_reason({ProblemKind::repair_pending},
                        fmt::format("{} chunks are waiting for repair", verdict.repair_pending));
@@ -322,8 +253,8 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   const std::uint64_t short_of_shards =
       std::min(leader->heal.progress.chunks_by_redundancy.front(), verdict.repair_pending);
   // The leader does not update this figure while repair is paused.
-  if (short_of_shards > lost && verdict.is_readable && !report.state->is_heal_paused &&
-      verdict.nodes_up < report.nodes.size()) {
+  if (short_of_shards > lost && verdict.state != State::unavailable &&
+      !report.state->is_heal_paused && verdict.nodes_up < report.nodes.size()) {
     verdict.is_readable = false;
     verdict.add_reason({ProblemKind::data_unavailable},
                        fmt::format("{} chunks have too few intact shards on the running nodes. "
@@ -333,6 +264,7 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   if (lost == 0) return;
   verdict.is_readable = false;
   verdict.failures_left = verdict.drive_failures_left = 0;
+  if (verdict.zone_failures_left) verdict.zone_failures_left = 0;
   verdict.add_reason(
       {ProblemKind::data_damaged},
       fmt::format(
@@ -340,14 +272,31 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
           lost));
 }
 
+ClusterReport with_weakest_layout(ClusterReport report, const std::vector<ClusterReport>& parts) {
+  for (const ClusterReport& part : parts) {
+    if (!part.is_used) continue;
+    report.rs = std::ranges::min(report.rs, part.rs, {}, &RsConfig::parity_shards);
+    report.shards_on_one_node = std::max(report.shards_on_one_node, part.shards_on_one_node);
+  }
+  return report;
+}
+
 }  // namespace
 
+void remove_error_codes(std::string& text) {
+  constexpr std::string_view kCode = " Unavailable:";
+  for (auto at = text.find(kCode); at != std::string::npos; at = text.find(kCode, at))
+    text.erase(at, kCode.size());
+}
+
 void Verdict::add_reason(ProblemCause cause, std::string text) {
+  remove_error_codes(text);
   causes[text] = std::move(cause);
   reasons.push_back(std::move(text));
 }
 
 void Verdict::add_warning(ProblemCause cause, std::string text) {
+  remove_error_codes(text);
   causes[text] = std::move(cause);
   warnings.push_back(std::move(text));
 }
@@ -395,34 +344,18 @@ Verdict judge(const ClusterReport& report) {
     if (node.is_up) ++verdict.nodes_up;
   }
   if (report.state) verdict.repair_pending = report.state->repair_pending;
-  const Tolerance data = data_tolerance(report);
-  const int voters = voters_to_spare(report);
-  verdict.is_readable = report.state.has_value() && data.shards >= 0;
-  if (verdict.is_readable) {
-    verdict.failures_left = static_cast<std::uint32_t>(std::max(0, std::min(data.nodes, voters)));
-    // A drive with metadata takes a voter along, or a copy. Where none can be spared, may_fail
-    // names it.
-    const int spare = voters > 0 ? voters : copied_drives_to_spare(report);
-    verdict.drive_failures_left =
-        static_cast<std::uint32_t>(spare > 0 ? std::min(data.shards, spare) : data.shards);
-  }
-  verdict.is_writable = !is_any_full(report) || places_with_room(report) >= places_required(report);
-  verdict.state = verdict.is_readable ? State::healthy : State::unavailable;
+  const std::vector<ClusterReport> parts = pool_reports(report);
   warn_of_tcp_fallbacks(report, verdict);
-  explain(report, data.shards, verdict);
+  explain(report, parts, verdict);
   explain_lost_chunks(report, verdict);
   explain_outages(report, verdict);
   for (const std::string& check : report.unverified)
     verdict.add_reason({ProblemKind::redundancy_unverified},
                        "redundancy is not verified: " + check);
-  if (verdict.is_readable && may_lack_narrowed_chunks(report)) {
-    verdict.is_readable = false;
-    verdict.add_reason(
-        {ProblemKind::redundancy_unverified},
-        "objects with one parity shard may be unreadable if they were written before this outage");
-  }
-  judge_zones(report, verdict);
-  verdict.may_fail = may_fail(report, verdict);
+  // A node without a zone counts as one.
+  if (verdict.zone_failures_left > verdict.failures_left)
+    verdict.zone_failures_left = verdict.failures_left;
+  verdict.may_fail = may_fail(with_weakest_layout(report, parts), verdict);
   verdict.is_impaired = verdict.state != State::healthy || !verdict.reasons.empty();
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());

@@ -19,6 +19,7 @@
 #include "repair/healing/heal_status.h"
 #include "repair/healing/repair_settings.h"
 #include "repair/maintenance/upkeep_status.h"
+#include "ring/capacity.h"
 #include "shard/drives/drive_set.h"
 
 namespace predastore::cluster {
@@ -34,7 +35,10 @@ struct NodeReport {
   bool is_up = false;          // answered a ping
   bool is_drive_good = false;  // and all its drives are accounted for
   bool is_voter = true;
-  bool may_hold_data = true;  // some ring names it
+  std::string zone;                     // only in a pool_report(), whose ring may omit the node
+  bool may_hold_data = true;            // some ring names it
+  std::optional<std::set<Pool>> pools;  // whose rings name it, also older ones; none: unknown
+  bool is_awaited = false;  // it has joined, and the cluster has no parity until it enters the ring
   bool is_metadata_near_full = false;
   bool is_metadata_full = false;
   std::string problem;        // why it is not up, for people
@@ -94,6 +98,11 @@ struct TaskReport {
   std::string last_error;  // empty if the last run succeeded or was skipped
 };
 
+struct PoolSpace {
+  ring::Capacity capacity;
+  std::uint64_t balancing_gain_bytes = 0;  // 0 while balancing is enabled
+};
+
 // What is needed to judge the state of the cluster; gathered by ClusterView::look().
 struct ClusterReport {
   ClusterId cluster_id;
@@ -135,7 +144,15 @@ struct ClusterReport {
   // Other checks that could not run: the failure of each, by its subject.
   std::map<std::string, std::string> unknown;
   std::vector<BrokenLink> broken_links;
-  std::vector<TaskReport> tasks;  // the periodic tasks of this node
+  std::vector<TaskReport> tasks;         // the periodic tasks of this node
+  std::set<meta::Selection> selections;  // of buckets and storage classes; empty without pools
+  // Set by HealthSurvey.
+  std::map<Pool, PoolSpace> space;
+  bool is_balancing_undecided = false;
+  // Set by pool_report().
+  std::optional<Pool> pool;
+  bool is_selected = true;  // by a bucket, by a storage class or for new buckets
+  bool is_used = true;      // it is selected, stores chunks or may receive overflow
 };
 
 enum class State : std::uint8_t { healthy, degraded, unavailable };
@@ -158,6 +175,11 @@ struct Verdict {
   // What will be a reason if nobody does anything about it.
   std::vector<std::string> warnings;
   std::map<std::string, ProblemCause> causes;  // of reasons and warnings, by their text
+  int data_nodes_to_spare = 0;                 // `failures_left` without the limit of the metadata
+  std::vector<Verdict> pools;                  // in the order of pool_reports()
+  // Only in `pools`.
+  bool is_full = false;
+  std::optional<Pool> overflows_to;
 
   void add_reason(ProblemCause cause, std::string text);
   void add_warning(ProblemCause cause, std::string text);
@@ -166,6 +188,8 @@ struct Verdict {
 // Rounded down to one unit, such as "59 min".
 std::string duration_text(Duration duration);
 std::string failure_text(const Error& error);  // without the name of its code
+// Nodes of all releases report errors as text. Their code would read like the cluster's state.
+void remove_error_codes(std::string& text);
 std::string unknown_text(std::string_view subject, std::string_view failure);
 
 Verdict judge(const ClusterReport& report);

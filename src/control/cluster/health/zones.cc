@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/health/may_fail.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
@@ -29,8 +30,8 @@ std::map<std::string, ZoneVoters> voters_by_zone(const ClusterReport& report) {
   for (const NodeReport& node : report.nodes) {
     if (!node.is_voter) continue;
     const auto slot = std::ranges::find(slots, node.id, &RingSlot::node);
-    const bool is_named = slot != slots.end() && !slot->zone.empty();
-    ZoneVoters& voters = zones[is_named ? "zone " + slot->zone : "node " + node.name];
+    const std::string& zone = slot != slots.end() ? slot->zone : node.zone;
+    ZoneVoters& voters = zones[zone.empty() ? "node " + node.name : "zone " + zone];
     ++voters.all;
     if (node.is_up && node.voter_failure.empty()) ++voters.working;
   }
@@ -59,8 +60,8 @@ std::optional<std::string> scheme_obstacle(const ClusterReport& report, const ri
   for (const RsConfig rs : schemes) {
     const std::size_t shards = ring::zone_limit(ring.drives(), rs);
     if (shards > rs.parity_shards)
-      return fmt::format("with {}, one zone holds {} shard{} of a chunk", to_text(rs), shards,
-                         shards == 1 ? "" : "s");
+      return fmt::format("with {}{}, one zone holds {} shard{} of a chunk", to_text(rs),
+                         in_pool(report), shards, shards == 1 ? "" : "s");
   }
   return std::nullopt;
 }
@@ -126,7 +127,13 @@ void judge_zones(const ClusterReport& report, Verdict& verdict) {
     return is_named(slot) && !names.insert(slot.zone).second;
   });
   if (!is_any_shared) {
-    verdict.zone_failures_left = verdict.failures_left;
+    // Voters outside this pool may still share a zone.
+    const bool do_voters_share =
+        std::ranges::any_of(voters, [](const auto& zone) { return zone.second.all > 1; });
+    if (!do_voters_share)
+      verdict.zone_failures_left = verdict.failures_left;
+    else if (!needed_zone(voters, &ZoneVoters::working))
+      verdict.zone_failures_left = std::min(verdict.failures_left, 1U);
     return;
   }
   // Apply does not check the zones of a ring by drive.

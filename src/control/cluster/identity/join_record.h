@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/result.h"
+#include "meta/settings.h"
 
 namespace predastore::cluster {
 
@@ -22,6 +23,7 @@ struct JoinRecord {
   static std::optional<JoinRecord> decode(std::string_view text);
   friend bool operator==(const JoinRecord&, const JoinRecord&) = default;
 };
+inline constexpr meta::Setting<JoinRecord> kJoinRecord{meta::settings::kJoinRecordName};
 
 struct JoinClaim {
   std::string token;

@@ -15,6 +15,13 @@ constexpr Duration kLookInterval = 1s;
 constexpr Duration kLookTimeout = 5s;
 constexpr Duration kUnreachedPatience = 5s;  // others look for a node that is back every second
 
+void add_named_nodes(const RingRecord& ring, std::map<NodeId, std::set<Pool>>& named) {
+  for (const RingSlot& slot : ring.slots) {
+    std::set<Pool>& pools = named[slot.node];
+    if (!slot.is_vacant) pools.insert(ring.pool);
+  }
+}
+
 }  // namespace
 
 Registry::Registry(Environment env, const LocalNode& local, AddressBook& addresses,
@@ -43,6 +50,11 @@ std::vector<NodeId> Registry::voters() const {
     if (node.is_voter) voters.push_back(node.node);
   }
   return voters;
+}
+
+std::optional<std::set<Pool>> Registry::pools_of(NodeId node) const {
+  if (!named_) return std::nullopt;
+  return named_->contains(node) ? named_->at(node) : std::set<Pool>{};
 }
 
 Task<Result<void>> Registry::run_once() {
@@ -110,8 +122,9 @@ Task<void> Registry::look_at_rings(const meta::Topology* topology) {
   std::erase_if(rings_, [topology](const auto& ring) {
     return !topology->layouts_by_epoch.contains(ring.first);
   });
-  std::set<NodeId> named;
-  for (const RingSlot& slot : topology->ring.slots) named.insert(slot.node);
+  std::map<NodeId, std::set<Pool>> named;
+  add_named_nodes(topology->ring, named);
+  for (const RingRecord& ring : topology->pools.rings) add_named_nodes(ring, named);
   for (const auto& [epoch, count] : topology->layouts_by_epoch) {
     if (!rings_.contains(epoch)) {
       const auto ring = co_await topology_.ring(epoch, env_.clock.now() + kLookTimeout);
@@ -119,10 +132,9 @@ Task<void> Registry::look_at_rings(const meta::Topology* topology) {
         named_.reset();
         co_return;
       }
-      std::set<NodeId>& nodes = rings_[epoch];
-      for (const RingSlot& slot : ring->slots) nodes.insert(slot.node);
+      rings_[epoch] = *ring;
     }
-    named.insert(rings_[epoch].begin(), rings_[epoch].end());
+    add_named_nodes(rings_[epoch], named);
   }
   named_ = std::move(named);
 }

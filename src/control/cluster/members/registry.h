@@ -38,6 +38,8 @@ class Registry final : public PeriodicTask {
   // False for a node that no ring names, of those that are kept: it has not joined yet, or is a
   // spare one.
   bool may_hold_data(NodeId node) const { return !named_ || named_->contains(node); }
+  // The pools in which those rings give the node a place. None while a ring is unknown.
+  std::optional<std::set<Pool>> pools_of(NodeId node) const;
 
   const NodeRecord& own() const { return own_; }  // as configured
   // The stored record of this node, if the configuration has other addresses.
@@ -65,8 +67,9 @@ class Registry final : public PeriodicTask {
   std::string confirmed_from_;
   std::vector<NodeRecord> nodes_;
   std::set<NodeId> draining_;
-  std::map<RingEpoch, std::set<NodeId>> rings_;  // that are kept; a ring of an epoch never changes
-  std::optional<std::set<NodeId>> named_;        // by any of them; none as long as one is not known
+  std::map<RingEpoch, RingRecord> rings_;  // that are kept; a ring of an epoch never changes
+  // By any of them; none as long as one is not known.
+  std::optional<std::map<NodeId, std::set<Pool>>> named_;
 };
 
 }  // namespace predastore::cluster

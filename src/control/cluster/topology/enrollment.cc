@@ -13,7 +13,6 @@ namespace {
 using meta::settings::id_of;
 
 constexpr Duration kStepTimeout = 10s;
-constexpr meta::Setting<JoinRecord> kJoinRecord{meta::settings::kJoinRecordName};
 
 // Recorded before the node has the drives, so that it adopts their shards instead of sweeping them.
 Task<Result<void>> take_drives(meta::MetaService& meta, NodeId node, std::string removed,

@@ -36,7 +36,8 @@ std::string upper(std::string text) {
 
 void add_node_row(Table& table, const api::NodeStatus& node) {
   const bool is_up = node.state == "up";
-  const std::string state = !is_up           ? node.unused.value_or(false) ? "unused" : "DOWN"
+  const char* absence = node.running == true ? "NO LINK" : node.unused == true ? "unused" : "DOWN";
+  const std::string state = !is_up           ? absence
                             : !node.drive_ok ? "DRIVE"
                             : node.leader    ? "up, leader"
                                              : "up";
@@ -56,12 +57,12 @@ void add_drive_rows(Table& table, const api::NodeStatus& node,
     });
     const std::string state = is_suspect && drive.state == "ok" ? "suspect" : drive.state;
     const bool is_new = !drive.reconciled;
-    if (node.drives.size() == 1 && state == "ok" && !is_new) continue;
+    if (node.drives.size() == 1 && state == "ok" && !is_new && !drive.pool) continue;
     std::string shown = is_new && state == "ok" ? "new" : state;
     if (state == "rebuilding") shown += fmt::format(" {} %", drive.rebuilt_per_cent.value_or(0));
     if (drive.leaving && (state == "ok" || state == "near_full")) shown = "draining";
     if (drive.given_up) shown = "lost";
-    table.add("", drive.place, "", shown,
+    table.add("", drive.place, drive.pool ? "pool " + *drive.pool : "", shown,
               size_text(drive.used_bytes) + " of " + size_text(drive.capacity_bytes));
   }
 }
@@ -183,6 +184,53 @@ std::string drain_line(const api::Status& all) {
                      fmt::join(names, ", "));
 }
 
+// Equal nodes also strand a little space, which needs no action.
+bool is_much_stranded(const api::Capacity& capacity) {
+  return capacity.stranded_bytes.value_or(0) > capacity.usable_bytes / 20;
+}
+
+std::string space_lines(const api::Capacity& capacity, const std::string& rs,
+                        const api::Status& all) {
+  if (!capacity.writable_bytes) return "unknown\n";
+  std::string out = fmt::format("{} writable with {}", size_text(*capacity.writable_bytes), rs);
+  if (capacity.limiting_node && all.nodes.size() > 1)
+    out += ", limited by node " + *capacity.limiting_node;
+  if (is_much_stranded(capacity))
+    out += fmt::format("; {} stranded", size_text(capacity.stranded_bytes.value_or(0)));
+  if (const std::uint64_t bytes = capacity.reclaimable_bytes.value_or(0); bytes > 0)
+    out += fmt::format("; counts {} of reclaimable drive space", size_text(bytes));
+  out += "\n";
+  const bool has_warning =
+      std::ranges::count(all.problems, "balancing_available", &api::Problem::code) > 0;
+  if (capacity.balancing_gain_bytes && !has_warning)
+    out += fmt::format("  hint   to gain about {}, run: predastore cluster set --balancing on\n",
+                       size_text(*capacity.balancing_gain_bytes));
+  if (capacity.pinned_nodes && is_much_stranded(capacity))
+    out += fmt::format(
+        "  hint   balancing keeps the weight of {}; see `predastore ring assign NODE "
+        "--auto-weight`\n",
+        fmt::join(*capacity.pinned_nodes, ", "));
+  return out;
+}
+
+std::string capacity_lines(const api::Status& all) {
+  if (!all.pools)
+    return all.capacity.writable_bytes ? "space    " + space_lines(all.capacity, all.rs, all) : "";
+  std::string out;
+  for (const api::PoolStatus& pool : *all.pools) {
+    out += fmt::format("pool     {}: {}", pool.name,
+                       pool.state == "healthy" ? pool.state : upper(pool.state));
+    if (pool.full)
+      out += pool.overflows_to ? ", full, overflows to " + *pool.overflows_to : ", FULL";
+    // A cause after "nothing more" would repeat one of the reasons.
+    const std::string may_fail =
+        pool.may_fail.starts_with("nothing more") ? "nothing more" : pool.may_fail;
+    out += pool.in_use ? "; may fail " + may_fail : "; unused: no bucket or class selects it";
+    out += "\n  space  " + space_lines(pool.capacity, pool.rs, all);
+  }
+  return out;
+}
+
 int exit_code_of(const std::string& state) {
   if (state == "healthy") return kExitOk;
   return state == "degraded" ? kExitDegraded : kExitUnavailable;
@@ -300,6 +348,7 @@ std::string status_text(const std::string& text) {
   else if (!is_silent)
     out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
                        all.repair_pending);
+  out += capacity_lines(all);
   if (all.lifecycle)
     out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",
                        all.lifecycle->state, all.lifecycle->buckets_due, all.lifecycle->buckets);

@@ -4,6 +4,7 @@
 
 #include "admin/http_messages.h"
 #include "cluster/health/drive_space.h"
+#include "cluster/health/pool_report.h"
 #include "features/import/routes.h"
 #include "importer/control/import_control.h"
 #include "importer/control/import_start.h"
@@ -101,7 +102,8 @@ Task<Result<Response>> scan_bucket_import(const ImportCall& call, api::ImportSca
 }
 
 Task<Result<api::ImportSpace>> get_import_space(const ImportCall& call) {
-  const cluster::ClusterReport report = co_await call.poll_nodes();
+  cluster::ClusterReport report = co_await call.poll_nodes();
+  if (report.state) report = pool_report(report, report.state->pools.of_new_buckets);
   api::ImportSpace body;
   std::vector<std::uint64_t> free_by_node;
   for (const cluster::NodeReport& node : report.nodes) {

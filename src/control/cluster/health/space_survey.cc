@@ -1,0 +1,90 @@
+#include "cluster/health/space_survey.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "chunk/chunk_service.h"
+#include "cluster/health/pool_report.h"
+#include "cluster/topology/node_rooms.h"
+#include "meta/settings.h"
+#include "ring/fit.h"
+
+namespace predastore::cluster {
+namespace {
+
+// A small model takes milliseconds, and must not wait for threads that a hung disk may occupy.
+constexpr std::size_t kInlineModelNodesMax = 8;
+constexpr Duration kGainLifetime = 1min;
+
+// The shards that a write stores if only `places` nodes or drives work; see chunk::WritePlan.
+std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, DegradedWrites policy) {
+  if (places >= rs.width()) return rs;
+  if (places > rs.data_shards)
+    return RsConfig{rs.data_shards, static_cast<std::uint8_t>(places - rs.data_shards)};
+  if (places < rs.data_shards || policy == DegradedWrites::reject) return std::nullopt;
+  if (policy == DegradedWrites::protect && narrowed(rs)) return narrowed(rs);
+  if (places < chunk::write_quorum(rs)) return std::nullopt;
+  return RsConfig{rs.data_shards, 0};
+}
+
+}  // namespace
+
+ring::Capacity writable_space(const ClusterReport& part, DegradedWrites policy) {
+  const auto takes_uploads = [](const auto& node) { return node.is_up && !node.is_metadata_full; };
+  if (!part.state || std::ranges::none_of(part.nodes, takes_uploads)) return {};
+  const auto ring = ring::Ring::make(part.state->ring);
+  if (!ring) return {};
+  const ring::Rooms rooms = free_rooms(part);
+  std::size_t places = 0;
+  for (const auto& [node, drives] : rooms) {
+    const auto in_ring = std::ranges::count(ring->drives(), node, &ring::Candidate::node);
+    places += std::min(drives.size(), static_cast<std::size_t>(in_ring));
+  }
+  const std::optional<RsConfig> rs = written_scheme(part.rs, places, policy);
+  return rs ? ring::capacity_of(*ring, rooms, *rs) : ring::Capacity{};
+}
+
+Task<void> SpaceSurvey::read_settings(Instant deadline) {
+  const auto balancing = co_await meta::settings::kBalancing.get(meta_, deadline);
+  if (balancing) balancing_ = *balancing;
+  const auto policy = co_await meta::settings::kDegradedWrites.get(meta_, deadline);
+  if (policy)
+    degraded_writes_ =
+        parse_degraded_writes(policy->value_or("")).value_or(DegradedWrites::protect);
+}
+
+Task<void> SpaceSurvey::measure(ClusterReport* report) {
+  report->is_balancing_undecided = !balancing_;
+  const std::vector<ClusterReport> parts = pool_reports(*report);
+  for (const ClusterReport& part : parts) {
+    if (!part.state) continue;
+    const RingRecord& record = part.state->ring;
+    PoolSpace& space = report->space[record.pool];
+    const auto model = std::bind_front(writable_space, std::cref(part), degraded_writes_);
+    if (record.slots.size() <= kInlineModelNodesMax)
+      space.capacity = model();
+    else
+      space.capacity = co_await run_blocking(env_.blocking, model);
+    if (balancing_ != 1) space.balancing_gain_bytes = co_await balancing_gain(&part, record);
+  }
+}
+
+// A fit is slow, and depends only on the ring and on the sizes of the drives.
+Task<std::uint64_t> SpaceSurvey::balancing_gain(const ClusterReport* part, RingRecord record) {
+  const ring::Rooms sizes = empty_rooms(*part);
+  const auto is_unknown = [&sizes](const RingSlot& slot) {
+    return slot.weight > 0 && !sizes.contains(slot.node);
+  };
+  // Weights have no effect while every node holds a shard of every chunk.
+  if (meta::holder_count(record) <= part->rs.width() ||
+      std::ranges::any_of(record.slots, is_unknown))
+    co_return 0;
+  Gain& gain = gains_[record.pool];
+  if (gain.epoch == record.epoch && env_.clock.now() < gain.expires_at) co_return gain.bytes;
+  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, part->rs);
+  const std::uint64_t bytes = co_await run_blocking(env_.blocking, fit);
+  gain = {record.epoch, env_.clock.now() + kGainLifetime, bytes};
+  co_return bytes;
+}
+
+}  // namespace predastore::cluster
