@@ -82,6 +82,8 @@ class SimDisk {
 
   DiskOptions options;
   DiskFaults faults;
+  // Directories that report the space of a separate file system, whatever is written there.
+  std::map<std::string, SpaceInfo> separate_spaces;
   std::optional<HardDisks> hard_disks;  // replaces the latencies of `options` for its files
   // Called at the beginning of every operation; an error is what the operation then returns.
   std::function<Result<void>(DiskOperation operation, const std::string& path)> hook;

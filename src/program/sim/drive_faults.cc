@@ -15,7 +15,7 @@ DriveFaults::DriveFaults(Scheduler& scheduler, Cluster& cluster, std::uint64_t s
       options_(options) {}
 
 std::string DriveFaults::directory_of(std::size_t drive) {
-  return std::string{NodeProgram::kDataDirectory} + "/drives/" + std::to_string(drive) + "/";
+  return NodeProgram::drive_directory(drive) + "/";
 }
 
 void DriveFaults::start() {

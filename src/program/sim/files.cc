@@ -316,8 +316,11 @@ Task<Result<void>> SimFileSystem::sync_directory(std::string path) {
   co_return Result<void>{};
 }
 
-Task<Result<SpaceInfo>> SimFileSystem::space(std::string) {
+Task<Result<SpaceInfo>> SimFileSystem::space(std::string path) {
   PREDA_CO_CHECK(mount_->disk.alive(mount_->incarnation));
+  for (const auto& [directory, separate] : mount_->disk.separate_spaces) {
+    if ((path + "/").starts_with(directory + "/")) co_return separate;
+  }
   const std::uint64_t capacity = mount_->disk.options.capacity_bytes;
   co_return SpaceInfo{capacity, capacity - std::min(capacity, mount_->disk.used_bytes())};
 }

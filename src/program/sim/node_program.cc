@@ -6,6 +6,20 @@
 #include "sim/key_value.h"
 
 namespace predastore::sim {
+namespace {
+
+void configure_drives(node::Config& config, const Tunables& tunables, std::size_t machine) {
+  const std::vector<Pool> pools = tunables.pools_of(machine);
+  config.drive_count = static_cast<std::uint32_t>(pools.size());
+  if (tunables.leaving_drives.empty() && tunables.drive_pools.empty()) return;
+  config.drives = node::drives_of(config);
+  for (std::size_t drive = 0; drive < pools.size(); ++drive) {
+    config.drives[drive].is_leaving = tunables.leaving_drives.contains(drive);
+    if (!pools[drive].is_default()) config.drives[drive].pool = pools[drive];
+  }
+}
+
+}  // namespace
 
 Tunables Tunables::draw(SimRandom& random) {
   Tunables tunables;
@@ -31,6 +45,11 @@ Tunables Tunables::draw(SimRandom& random) {
   return tunables;
 }
 
+std::vector<Pool> Tunables::pools_of(std::size_t machine) const {
+  if (drive_pools.empty()) return std::vector<Pool>(drive_count);
+  return drive_pools[machine % drive_pools.size()];
+}
+
 std::string Tunables::to_string() const {
   return "rs " + std::to_string(rs.data_shards) + "+" + std::to_string(rs.parity_shards) +
          ", chunk " + std::to_string(chunk_size_bytes / 1024) + " KiB, shard file " +
@@ -53,7 +72,9 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
     entry.name = "n" + std::to_string(i + 1);
     entry.cluster_address = entry.name + ":7700";
     entry.has_meta = i < machine_count && i < voter_count;
-    if (machine_count < tunables.rs.width()) entry.drives = tunables.drive_count;
+    const auto drives =
+        static_cast<std::uint32_t>(std::ranges::count(tunables.pools_of(i), Pool{}));
+    if (machine_count < tunables.rs.width()) entry.drives = std::max(drives, 1U);
     config.nodes.push_back(std::move(entry));
   };
   for (std::size_t i = 0; i < machine_count; ++i) add(i);
@@ -62,11 +83,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   config.node_id = self.id;
   config.node_name = self.name;
   config.data_dir = kDataDirectory;
-  config.drive_count = tunables.drive_count;
-  if (!tunables.leaving_drives.empty()) {
-    config.drives = node::drives_of(config);
-    for (const std::size_t drive : tunables.leaving_drives) config.drives[drive].is_leaving = true;
-  }
+  configure_drives(config, tunables, machine);
   config.rs = tunables.rs;
   config.is_rs_automatic = tunables.is_rs_automatic;
   config.region = "us-east-1";
@@ -98,6 +115,10 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   options_.care.reconcile.again_after = {5s, 40s};
   options_.balance.interval = 1s;
   options_.balance.rest = 20s;
+}
+
+std::string NodeProgram::drive_directory(std::size_t drive) {
+  return std::string{kDataDirectory} + "/drives/" + std::to_string(drive);
 }
 
 ClusterId NodeProgram::cluster_id() {

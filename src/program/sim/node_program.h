@@ -14,6 +14,8 @@
 
 namespace predastore::sim {
 
+inline Pool hdd_pool() { return Pool::parse("hdd").value(); }
+
 // Sizes and times that shape a node, small ones, so that boundaries are hit all the time.
 struct Tunables {
   RsConfig rs;
@@ -42,6 +44,10 @@ struct Tunables {
   Duration upgrade_wait = 24h;
   Duration checkpoint_interval = 24h;
   std::byte site{};  // distinguishes the ids of two clusters
+  // The pool of each drive, by machine; the list repeats. If not empty, it replaces `drive_count`.
+  std::vector<std::vector<Pool>> drive_pools;
+
+  std::vector<Pool> pools_of(std::size_t machine) const;  // by drive
 
   static Tunables draw(SimRandom& random);
   std::string to_string() const;
@@ -67,6 +73,7 @@ class NodeProgram final : public Program {
 
   static constexpr const char* kDataDirectory = "/data";
   static ClusterId cluster_id();
+  static std::string drive_directory(std::size_t drive);
 
  private:
   Life& life_;

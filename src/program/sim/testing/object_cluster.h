@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,9 @@ class ObjectCluster : public ::testing::Test {
         std::make_unique<Cluster>(scheduler_, 52, count, NetworkOptions{}, DiskOptions{}, make);
     for (std::size_t i = 0; i < count; ++i) cluster_->start(i);
     pass(4s);
+    if (tunables_.drive_pools.empty()) return;
+    ASSERT_TRUE(holds_within(60s, [this] { return do_rings_match_drives(); }));
+    ASSERT_TRUE(holds_within(60s, [this] { return are_jobs_over(); }));
   }
   void pass(Duration time) {
     scheduler_.run([] { return false; }, scheduler_.now() + time);
@@ -81,10 +85,16 @@ class ObjectCluster : public ::testing::Test {
     return cluster::judge(run(node(gateway_).view().look(scheduler_.now() + 2s)));
   }
 
-  void create_bucket(const std::string& name, RsConfig rs) {
+  bool are_jobs_over() {
+    return std::ranges::none_of(run(meta().jobs(soon())).value(),
+                                [](const JobRecord& job) { return is_active(job.state); });
+  }
+
+  void create_bucket(const std::string& name, RsConfig rs, Pool pool = {}) {
     BucketRecord bucket;
     bucket.name = name;
     bucket.rs = rs;
+    bucket.pool = pool;
     ASSERT_TRUE(run(meta().create_bucket(bucket, soon())));
     ASSERT_TRUE(run(meta().set_versioning(name, Versioning::enabled, soon())));
   }
@@ -95,11 +105,35 @@ class ObjectCluster : public ::testing::Test {
   }
   void make_room(std::size_t machine) {
     cluster_->disk(machine).options.capacity_bytes = DiskOptions{}.capacity_bytes;
+    cluster_->disk(machine).separate_spaces.clear();
   }
-  void replace_drive(std::size_t machine) {
+  void replace_drive(std::size_t machine, std::size_t drive = 0) {
     cluster_->kill(machine, Cluster::Death::process);
-    cluster_->disk(machine).wipe(std::string{NodeProgram::kDataDirectory} + "/drives/0/shards");
-    cluster_->disk(machine).wipe(std::string{NodeProgram::kDataDirectory} + "/drives/0/kv");
+    cluster_->disk(machine).wipe(NodeProgram::drive_directory(drive) + "/shards");
+    cluster_->disk(machine).wipe(NodeProgram::drive_directory(drive) + "/kv");
+  }
+  std::vector<std::string> directories_of(std::size_t machine, Pool pool) const {
+    const std::vector<Pool> pools = tunables_.pools_of(machine);
+    std::vector<std::string> directories;
+    for (std::size_t drive = 0; drive < pools.size(); ++drive) {
+      if (pools[drive] == pool) directories.push_back(NodeProgram::drive_directory(drive));
+    }
+    return directories;
+  }
+  // Until make_room().
+  void fill_pool(std::size_t machine, Pool pool) {
+    for (const std::string& directory : directories_of(machine, pool))
+      cluster_->disk(machine).separate_spaces[directory] = {1U << 30, 40U << 20};
+  }
+  // Until the hook of the disk is cleared.
+  void fail_pool(std::size_t machine, Pool pool) {
+    cluster_->disk(machine).hook = [failed = directories_of(machine, pool)](
+                                       DiskOperation, const std::string& path) -> Result<void> {
+      for (const std::string& directory : failed) {
+        if (path.starts_with(directory + "/")) return make_error(ErrorCode::Io, "injected");
+      }
+      return {};
+    };
   }
 
   // A version of three chunks.
@@ -148,6 +182,42 @@ class ObjectCluster : public ::testing::Test {
       return layout.rs == rs && spare_shards(layout) == rs.parity_shards;
     });
   }
+  std::vector<shard::ShardInfo> shards_on(std::size_t machine) {
+    return run_on(machine, node(machine).drives().inventory(std::nullopt, 10'000)).value();
+  }
+  // Shards of objects that are not on a working drive in the pool of their chunk (rule 47).
+  std::size_t count_absent_from_pool() {
+    std::set<std::tuple<NodeId, Pool, ShardKey, WriteId>> present;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      if (!cluster_->is_up(i)) continue;
+      for (const shard::ShardInfo& shard : shards_on(i))
+        present.emplace(cluster_->node_of(i), shard.pool, shard.key, shard.stamp.write_id);
+    }
+    std::size_t count = 0;
+    for (const ChunkLayout& layout : layouts()) {
+      for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
+        const ShardPlace& place = layout.places[role];
+        const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+        if (place.is_stored && !present.contains({place.node, layout.pool, key, place.write_id}))
+          ++count;
+      }
+    }
+    return count;
+  }
+  meta::ObjectAndLayouts find(const Stored& version) {
+    const object::ObjectName& name = version.name;
+    return run(meta().get_object(name.bucket, name.key, 0, 1U << 30, soon(), name.version_id))
+        .value();
+  }
+  // Where the chunks of the acknowledged versions are.
+  std::set<Pool> pools_of(const std::string& bucket) {
+    std::set<Pool> pools;
+    for (const Stored& version : stored_) {
+      if (version.name.bucket != bucket) continue;
+      for (const ChunkLayout& layout : find(version).layouts) pools.insert(layout.pool);
+    }
+    return pools;
+  }
   // Shards on the drives that no object refers to.
   std::size_t count_unreferenced() {
     std::set<std::pair<ShardKey, NodeId>> named;
@@ -158,8 +228,7 @@ class ObjectCluster : public ::testing::Test {
     }
     std::size_t count = 0;
     for (std::size_t i = 0; i < cluster_->size(); ++i) {
-      const auto shards = run_on(i, node(i).drives().inventory(std::nullopt, 10'000)).value();
-      for (const shard::ShardInfo& shard : shards)
+      for (const shard::ShardInfo& shard : shards_on(i))
         count += named.contains({shard.key, cluster_->node_of(i)}) ? 0U : 1U;
     }
     return count;
@@ -173,6 +242,20 @@ class ObjectCluster : public ::testing::Test {
   std::vector<Stored> stored_;
 
  private:
+  bool do_rings_match_drives() {
+    std::set<std::pair<NodeId, Pool>> in_rings;
+    for (const RingRecord& ring : state().rings()) {
+      for (const RingSlot& slot : ring.slots) {
+        if (slot.weight > 0) in_rings.emplace(slot.node, ring.pool);
+      }
+    }
+    std::set<std::pair<NodeId, Pool>> on_drives;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) {
+      for (const Pool pool : tunables_.pools_of(i)) on_drives.emplace(cluster_->node_of(i), pool);
+    }
+    return in_rings == on_drives;
+  }
+
   Result<ObjectRecord> put_in_parts(const Stored& version) {
     object::ObjectStore& objects = node(gateway_).objects();
     meta::UploadRecord upload;
