@@ -90,6 +90,11 @@ Task<Result<void>> finish(ProxyState state) {
   co_return co_await state->inner->finish();
 }
 
+Task<void> isolate(ProxyState state) {
+  state->inner->isolate();
+  co_return;
+}
+
 Task<void> reset(ProxyState state) {
   state->inner->reset();
   co_return;
@@ -154,6 +159,7 @@ class StreamProxy final : public Stream {
   }
   MutableBuffer memory(std::size_t size_bytes) override { return port_->memory->take(size_bytes); }
 
+  void isolate() override { port_->start(on_strand::isolate(state_)); }
   void reset() override {
     state_->is_reset = awaits_writes_ = true;
     state_->ahead = {};

@@ -62,6 +62,7 @@ struct QuicCallbacks {
     // What goes straight to the reader's memory counts as read.
     const std::size_t lent = stream->in.append({reinterpret_cast<const std::byte*>(data), size});
     if (lent > 0) self(user_data).consumed(*stream, lent);
+    if (stream->is_isolated) self(user_data).credit_unread(*stream);
     if ((flags & NGTCP2_STREAM_DATA_FLAG_FIN) != 0) stream->is_end_received = true;
     if (!stream->in.is_filling() || stream->is_end_received) stream->readable.notify_all();
     return 0;
@@ -78,7 +79,7 @@ struct QuicCallbacks {
                           void* stream_user_data) {
     auto* stream = static_cast<QuicStreamState*>(stream_user_data);
     if (stream == nullptr) return 0;
-    self(user_data).give_credit(stream->in.clear());
+    self(user_data).credit_removed(*stream, stream->in.clear());
     stream->fail_read(make_error(ErrorCode::Unavailable, "the peer reset the stream"));
     return 0;
   }

@@ -107,6 +107,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   std::size_t unsent_max_bytes() const { return unsent_max_bytes_; }
   void want_write(const std::shared_ptr<QuicStreamState>& stream);
   void consumed(QuicStreamState& stream, std::size_t size_bytes);
+  void credit_unread(QuicStreamState& stream);
   void reset(const std::shared_ptr<QuicStreamState>& stream);
   void release(const std::shared_ptr<QuicStreamState>& stream);
 
@@ -156,6 +157,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   void drop_ready(QuicStreamState& stream);
   void sent(QuicStreamState& stream, std::size_t size_bytes, bool with_end);
   void give_credit(std::size_t size_bytes);
+  void credit_removed(QuicStreamState& stream, std::size_t size_bytes);
   void return_slot(const QuicStreamState& stream);
   ngtcp2_path path_to(const SocketAddress& remote) const;
 
@@ -186,6 +188,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   std::size_t probed_bytes_ = 0;  // at the last flush
   bool is_probe_due_ = false;
   int probe_turns_left_ = 500;                   // ngtcp2 does not report the end of its discovery
+  std::size_t credited_bytes_ = 0;               // of all isolated streams
   std::uint64_t extra_window_bytes_ = 0;         // above what the connection began with
   std::uint64_t extra_stream_window_bytes_ = 0;  // and each stream, when it is first read
   Instant watched_at_{};

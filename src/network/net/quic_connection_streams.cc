@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::uint64_t kResetCode = 1;  // the only reason there is; nobody acts on it
 constexpr std::uint64_t kStreamsPerReservedStream = 8;
+constexpr std::size_t kIsolatedMaxBytes = std::size_t{32} << 20;  // unread, per connection
 constexpr Duration kWatchInterval = 20ms;
 constexpr Duration kStuckMin = 100ms;
 constexpr std::uint64_t kWideRoundTripsMs = 32;
@@ -50,7 +51,7 @@ void QuicConnection::want_write(const std::shared_ptr<QuicStreamState>& stream) 
 
 void QuicConnection::consumed(QuicStreamState& stream, std::size_t size_bytes) {
   if (!is_open()) return;
-  give_credit(size_bytes);
+  credit_removed(stream, size_bytes);
   if (stream.is_closed || stream.is_end_received) return;
   if (size_bytes > 0 && stream.extra_window_bytes < extra_stream_window_bytes_) {
     size_bytes += extra_stream_window_bytes_ - stream.extra_window_bytes;
@@ -62,6 +63,23 @@ void QuicConnection::consumed(QuicStreamState& stream, std::size_t size_bytes) {
   if (stream.credit_unsent_bytes < host_->options().stream_window_bytes / 4) return;
   stream.credit_unsent_bytes = 0;
   host_->want_flush(shared_from_this());
+}
+
+void QuicConnection::credit_unread(QuicStreamState& stream) {
+  if (!is_open()) return;
+  const std::size_t size_bytes =
+      std::min(stream.in.size_bytes() - stream.credited_bytes, kIsolatedMaxBytes - credited_bytes_);
+  stream.credited_bytes += size_bytes;
+  credited_bytes_ += size_bytes;
+  give_credit(size_bytes);
+}
+
+// For bytes that were read or dropped. Each byte is credited once.
+void QuicConnection::credit_removed(QuicStreamState& stream, std::size_t size_bytes) {
+  const std::size_t credited = std::min(size_bytes, stream.credited_bytes);
+  stream.credited_bytes -= credited;
+  credited_bytes_ -= credited;
+  give_credit(size_bytes - credited);
 }
 
 void QuicConnection::give_credit(std::size_t size_bytes) {
@@ -79,7 +97,7 @@ void QuicConnection::reset(const std::shared_ptr<QuicStreamState>& stream) {
   stream->fail_read(why);
   stream->fail_write(why);
   if (!is_open()) return;
-  give_credit(unread_bytes);
+  credit_removed(*stream, unread_bytes);
   if (stream->is_closed) return;
   (void)ngtcp2_conn_shutdown_stream(connection_, 0, stream->id, kResetCode);
   host_->want_flush(shared_from_this());
@@ -90,7 +108,7 @@ void QuicConnection::release(const std::shared_ptr<QuicStreamState>& stream) {
   stream->released_at = clock_.now();
   const std::size_t unread_bytes = stream->in.clear();
   if (!is_open()) return;
-  give_credit(unread_bytes);
+  credit_removed(*stream, unread_bytes);
   if (stream->is_closed) {
     return_slot(*stream);
     return;

@@ -235,6 +235,11 @@ MutableBuffer QuicStream::memory(std::size_t size_bytes) {
   return state_->in.pool().take(size_bytes);
 }
 
+void QuicStream::isolate() {
+  state_->is_isolated = true;
+  connection_->credit_unread(*state_);
+}
+
 void QuicStream::reset() { connection_->reset(state_); }
 
 }  // namespace predastore::net

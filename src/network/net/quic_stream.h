@@ -80,6 +80,8 @@ struct QuicStreamState {
   bool is_end_received = false;
   std::uint64_t credit_unsent_bytes = 0;  // read, and not told to the peer for certain
   std::uint64_t extra_window_bytes = 0;   // given beyond the window that it began with
+  bool is_isolated = false;
+  std::size_t credited_bytes = 0;  // unread, but already returned to the connection's window
   std::optional<Error> read_error;
   Signal readable;
 
@@ -115,6 +117,7 @@ class QuicStream final : public Stream {
   Task<Result<void>> read_exactly(MutableByteSpan into, Instant deadline) override;
   std::optional<Buffer> take_if_here(std::size_t size_bytes) override;
   MutableBuffer memory(std::size_t size_bytes) override;
+  void isolate() override;
   void reset() override;
 
  private:
