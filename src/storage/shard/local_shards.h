@@ -10,6 +10,7 @@
 
 namespace predastore::shard {
 
+class PoolReads;
 struct ReadLease;
 
 // The shards of this node: one drive (ShardStore) or all of them (DriveSet). On the loop of its
@@ -47,8 +48,10 @@ class LocalShards {
   virtual Task<Result<Lease>> lease(PooledKey, WriteId, SegmentIndex, std::uint16_t, Instant) {
     co_return Lease{};
   }
-  // False while no lease may be used. Any thread.
+  // False while a lease may be used only once. Any thread.
   virtual bool is_readable() const { return true; }
+  // Null unless the drives are in several pools. Any thread.
+  virtual PoolReads* pool_reads() { return nullptr; }
   // For another node, which checks the payloads against the headers. Here the headers are checked,
   // and the payload only of a segment that is asked for alone: as the other node does when it finds
   // damage, so that this one knows and counts what is damaged here.

@@ -27,13 +27,19 @@ LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport>
 
 template <class T, class Call>
 Task<Result<T>> LoopShards::ask(NodeId node, Call call) {
-  if (is_direct(node)) {
-    Result<T> done = co_await call(direct_->shards);
-    if (done || done.error().code != ErrorCode::Unavailable || is_overload(done.error()))
-      co_return std::move(done);
+  if (!is_direct(node)) co_return co_await call(at_home_);
+  Result<T> done = co_await call(direct_->shards);
+  if (done || done.error().code != ErrorCode::Unavailable || is_overload(done.error()))
+    co_return std::move(done);
+  // The failed drives of one pool must not send the requests of the others through the home loop.
+  if (direct_->shards.has_pools(node)) {
+    probe_if_due(node);
+  } else {
     peers_[node].is_reachable = false;
   }
-  co_return co_await call(at_home_);
+  Result<T> retried = co_await call(at_home_);
+  if (retried && direct_->shards.has_pools(node)) peers_[node].is_reachable = false;
+  co_return std::move(retried);
 }
 
 Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(
@@ -97,13 +103,17 @@ void LoopShards::set_address(NodeId node, const std::string& address) {
 bool LoopShards::is_direct(NodeId node) {
   const auto found = peers_.find(node);
   if (found == peers_.end() || !is_open_()) return false;
-  Peer& peer = found->second;
-  if (peer.is_reachable) return true;
+  if (found->second.is_reachable) return true;
+  probe_if_due(node);
+  return false;
+}
+
+void LoopShards::probe_if_due(NodeId node) {
+  Peer& peer = peers_[node];
   if (!is_stopping_ && env_.clock.now() >= peer.probe_at) {
     peer.probe_at = kNever;
     tasks_.spawn(probe(node));
   }
-  return false;
 }
 
 Task<void> LoopShards::probe(NodeId node) {

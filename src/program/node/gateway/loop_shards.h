@@ -78,6 +78,7 @@ class LoopShards final : public shard::ShardService {
   };
   // Starts a probe if one is due.
   bool is_direct(NodeId node);
+  void probe_if_due(NodeId node);
   Task<void> probe(NodeId node);
   // Asks the node itself, or through the home loop where this one does not get through.
   template <class T, class Call>

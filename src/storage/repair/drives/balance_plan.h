@@ -4,7 +4,7 @@
 
 #include "shard/drives/drive_set.h"
 
-// Between which drives of a node shards should move. Pure.
+// Between which drives of a node shards should move. Each pool is balanced by itself. Pure.
 namespace predastore::repair {
 
 // Where new shards end and moves as well, as shares of a drive.
@@ -15,7 +15,8 @@ struct Watermarks {
 
 // The drives that should give shards away: first those that leave, then those that hold more than
 // their share, the fullest first. None of the latter while the fullest and the emptiest drive
-// differ by less than a tenth of a drive.
+// differ by less than a tenth of a drive. A rebalance of the cluster empties the last drives of a
+// pool.
 std::vector<DriveId> crowded_drives(const std::vector<shard::DriveInfo>& drives);
 
 // The drives that may take a shard of `from`, the emptiest first. None when `from` stays and has no

@@ -35,7 +35,7 @@ class DriveCare::Shards final : public OwnShards {
   Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
     if (may_sweep_ && !may_sweep_())
       co_return make_error(ErrorCode::Unavailable, "the drives must be scanned first");
-    co_return co_await drives_.remove(std::move(removals), deadline);
+    co_return co_await drives_.remove_everywhere(std::move(removals), deadline);
   }
   bool is_whole() const override { return drives_.is_whole(); }
   Task<ShortDriveId> drive_of(ShardKey key, WriteId write_id, Instant deadline) override {
@@ -148,9 +148,9 @@ Task<Result<void>> DriveCare::compare_with_marks() {
                           {"sequence", drive.opened_sequence},
                           {"was", mark->sequence}});
     rolled_back_.push_back(drive.id);
+    gate_.close(drive.pool);
     is_behind = true;
   }
-  if (is_behind) gate_.close();
   request_reconcile(is_behind, was_rebuilt);
   co_return Result<void>{};
 }

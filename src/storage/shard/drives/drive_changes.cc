@@ -87,6 +87,9 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
     replaced->lock.reset();
   }
   std::unique_ptr<Drive> drive = make_drive(part);
+  if (replaced == nullptr) {
+    PREDA_CO_CHECK(co_await relabel(drive.get()));
+  }
   (void)co_await list_lock_.acquire(1, kNever);
   SemaphoreHold lock{list_lock_, 1};
   std::vector<KnownDrive> in_use = list_.drives;
@@ -111,6 +114,7 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
   } else {
     drives_.push_back(std::move(drive));
   }
+  pool_reads_.set_pool_count(pools().size());
   telemetry::log_info("added a drive",
                       {{"drive", to_hex(added->id.span())}, {"place", added->part.at.place}});
   tasks_.spawn(open_drive(added));
@@ -126,6 +130,44 @@ Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
     co_return *added->open_error;
   }
   co_return Result<void>{};
+}
+
+// Gives the configured pool to an empty drive that the node has released. A listed drive keeps its
+// pool: it may only have changed paths with another one, and its pool may need it. Runs before the
+// claim, which reports the problems of the identity.
+Task<Result<void>> DriveSet::relabel(Drive* drive) {
+  constexpr std::size_t kTextMaxBytes = 1 << 20;
+  const DrivePlace& at = drive->part.at;
+  if (!at.pool) co_return Result<void>{};
+  const Pool wanted = *at.pool;
+  const Environment env = env_of(*drive);
+  const std::string path = at.directory + "/drive.id";
+  const auto text = co_await read_file(env.files, path, kTextMaxBytes);
+  if (!text) co_return Result<void>{};
+  auto identity = decode_drive_identity(text->text());
+  if (!identity || identity->pool == wanted || identity->cluster != options_.store.cluster ||
+      identity->node != options_.store.node)
+    co_return Result<void>{};
+  PREDA_CO_TRY(const Buffer listed,
+               co_await read_file(env_.files, options_.list_path, kTextMaxBytes));
+  PREDA_CO_TRY(const DriveList list, decode_drive_list(listed.text()));
+  if (std::ranges::count(list.drives, identity->drive, &KnownDrive::id) > 0)
+    co_return Result<void>{};
+
+  drive->id = identity->drive;
+  PREDA_CO_TRY(const auto store, co_await ShardStore::open(env, store_options(*drive)));
+  const auto shards = co_await store->inventory(std::nullopt, 1);
+  PREDA_CO_CHECK(co_await store->close());
+  drive->rebuild = {};
+  if (!shards) co_return shards.error();
+  if (!shards->empty())
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("cannot add {} to pool {}: it has shards of pool {}. Add it "
+                                     "without a pool, and remove it to empty it",
+                                     at.place, wanted.name(), identity->pool.name()));
+  identity->pool = wanted;
+  Buffer bytes = Buffer::take(encode_drive_identity(*identity));
+  co_return co_await write_file_durably(env.files, path, std::move(bytes));
 }
 
 // Order of writes: the list says that the others are to be reconciled, if the drive may have had
@@ -157,6 +199,7 @@ Task<Result<void>> DriveSet::let_go(Drive* drive) {
   drive->is_former = true;
   former_.push_back(std::move(*at));
   drives_.erase(at);
+  pool_reads_.set_pool_count(pools().size());
   if (drive->store != nullptr) (void)co_await drive->store->close();
   drive->lock.reset();
   co_return Result<void>{};

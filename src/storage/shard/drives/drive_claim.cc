@@ -107,7 +107,7 @@ class Claim {
     }
     for (const auto& [directory, id] : newest.drives) {
       if (id != DriveId{} && find_known(id) == nullptr)
-        known_.drives.push_back({id, place_at(directory), false});
+        known_.drives.push_back({id, place_at(directory), false, newest.pool_of(id)});
     }
   }
 
@@ -196,6 +196,25 @@ class Claim {
     return nullptr;
   }
 
+  // A drive without an identity inherits the pool of the drive that it replaces. If the drive of
+  // its
+  // path is now at another path, it replaces the drive of that one.
+  Pool pool_of(const Seen& seen) const {
+    if (seen.identity) return seen.identity->pool;
+    std::string place = seen.at.place;
+    for (std::size_t step = 0; step < seen_.size(); ++step) {
+      if (const KnownDrive* const missing = find_known_at(place)) return missing->pool;
+      const auto moved = std::ranges::find_if(seen_, [&](const Seen& other) {
+        const KnownDrive* const known =
+            other.identity ? find_known(other.identity->drive) : nullptr;
+        return known != nullptr && known->place == place;
+      });
+      if (moved == seen_.end()) break;
+      place = moved->at.place;
+    }
+    return seen.at.pool.value_or(Pool{});
+  }
+
   Result<void> check_identities() const {
     std::vector<DriveIdentity> found;
     for (const KnownDrive& drive : in_use_)
@@ -216,6 +235,13 @@ class Claim {
     ClaimedDrive drive;
     drive.at = seen.at;
     drive.lock = seen.lock;
+    drive.pool = pool_of(seen);
+    if (const Pool configured = seen.at.pool.value_or(drive.pool); configured != drive.pool)
+      telemetry::log_warn(
+          "kept a drive in its pool. To change the pool, remove the drive and add it again",
+          {{"place", seen.at.place},
+           {"pool", drive.pool.name()},
+           {"configured", configured.name()}});
     if (seen.identity) co_return co_await claim_existing(seen, std::move(drive));
     const KnownDrive* const known = find_known_at(seen.at.place);
     if (!seen.problem.empty()) {
@@ -275,7 +301,8 @@ class Claim {
     const std::string directory = drive.at.directory;
     FileSystem& files = files_of(drive.at);
     PREDA_CO_CHECK(co_await files.create_directories(directory));
-    std::string text = encode_drive_identity({cluster_, node_, drive.id, drive.at.place});
+    std::string text =
+        encode_drive_identity({cluster_, node_, drive.id, drive.at.place, drive.pool});
     co_return co_await write_file_durably(files, directory + "/drive.id",
                                           Buffer::take(std::move(text)));
   }
@@ -304,7 +331,7 @@ class Claim {
     list.drives = in_use_;
     for (const ClaimedDrive& drive : claim_.drives) {
       if (drive.id != DriveId{})
-        list.drives.push_back({drive.id, drive.at.place, drive.is_unreconciled});
+        list.drives.push_back({drive.id, drive.at.place, drive.is_unreconciled, drive.pool});
     }
     for (const KnownDrive& drive : known_.lost) {
       if (!is_claimed(drive.id)) list.lost.push_back(drive);

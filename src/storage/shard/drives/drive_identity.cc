@@ -18,6 +18,10 @@ constexpr std::string_view kIdentityTitle = "predastore drive 1";
 constexpr std::string_view kListTitle = "predastore drives 1";
 constexpr std::string_view kCopiedListTitle = "predastore drives 2";
 constexpr std::string_view kMapTitle = "predastore drive map 1";
+// Only for files that name a pool. Older releases would mix the pools, and reject these versions.
+constexpr std::string_view kPooledIdentityTitle = "predastore drive 2";
+constexpr std::string_view kPooledListTitle = "predastore drives 3";
+constexpr std::string_view kPooledMapTitle = "predastore drive map 2";
 constexpr std::string_view kCrcWord = "crc32";
 constexpr std::size_t kPlaceMaxBytes = 4096;
 
@@ -94,6 +98,27 @@ std::optional<KnownDrive> parse_known(std::string_view value) {
   return KnownDrive{*id, std::string{line.value}};
 }
 
+std::optional<Pool> parse_label(std::string_view name) {
+  const Result<Pool> pool = Pool::parse(name);
+  if (!pool || pool->is_default()) return std::nullopt;
+  return *pool;
+}
+
+// "<id> <pool>"
+bool add_label(std::map<DriveId, Pool>& pools, std::string_view value) {
+  const Line line = split(value);
+  const auto id = parse_id<DriveId>(line.word);
+  const auto pool = parse_label(line.value);
+  return id && pool && pools.emplace(*id, *pool).second;
+}
+
+std::string label_lines(const std::map<DriveId, Pool>& pools) {
+  std::string text;
+  for (const auto& [id, pool] : pools)
+    text += fmt::format("pool {} {}\n", to_hex(id.span()), pool.name());
+  return text;
+}
+
 template <class Target, class Source>
 bool take(Target& target, const std::optional<Source>& source) {
   if (source) target = *source;
@@ -112,9 +137,12 @@ ShortDriveId short_id(const DriveId& drive) {
 }
 
 std::string encode_drive_identity(const DriveIdentity& identity) {
-  return with_crc(fmt::format("{}\ncluster {}\nnode {:016x}\ndrive {}\nplace {}\n", kIdentityTitle,
+  const bool is_pooled = !identity.pool.is_default();
+  return with_crc(fmt::format("{}\ncluster {}\nnode {:016x}\ndrive {}\nplace {}\n{}",
+                              is_pooled ? kPooledIdentityTitle : kIdentityTitle,
                               to_hex(identity.cluster.span()), identity.node.value(),
-                              to_hex(identity.drive.span()), identity.place));
+                              to_hex(identity.drive.span()), identity.place,
+                              is_pooled ? "pool " + identity.pool.name() + "\n" : ""));
 }
 
 Result<DriveIdentity> decode_drive_identity(std::string_view text) {
@@ -123,7 +151,8 @@ Result<DriveIdentity> decode_drive_identity(std::string_view text) {
     if (!take(identity.drive, parse_id<DriveId>(text.substr(0, 32)))) return not_understood(text);
     return identity;
   }
-  PREDA_TRY(const auto lines, lines_of(text, kIdentityTitle));
+  const bool is_pooled = text.starts_with(kPooledIdentityTitle);
+  PREDA_TRY(const auto lines, lines_of(text, is_pooled ? kPooledIdentityTitle : kIdentityTitle));
   std::set<std::string_view> seen;
   for (const std::string_view line : lines) {
     const auto [word, value] = split(line);
@@ -137,31 +166,43 @@ Result<DriveIdentity> decode_drive_identity(std::string_view text) {
     } else if (word == "place") {
       is_good = is_good && is_place(value);
       identity.place = value;
+    } else if (word == "pool" && is_pooled) {
+      is_good = is_good && take(identity.pool, parse_label(value));
     } else {
       is_good = false;
     }
     if (!is_good) return not_understood(line);
   }
-  if (seen.size() != 4) return make_error(ErrorCode::Corruption, "a line is missing");
+  if (seen.size() != (is_pooled ? 5U : 4U))
+    return make_error(ErrorCode::Corruption, "a line is missing");
   return identity;
 }
 
 std::string encode_drive_list(const DriveList& list) {
-  std::string text =
-      fmt::format("{}\ncluster {}\nnode {:016x}\n", list.has_copies ? kCopiedListTitle : kListTitle,
-                  to_hex(list.cluster.span()), list.node.value());
+  std::map<DriveId, Pool> pools;
+  for (const KnownDrive& drive : list.drives) {
+    if (!drive.pool.is_default()) pools[drive.id] = drive.pool;
+  }
+  std::string_view title = list.has_copies ? kCopiedListTitle : kListTitle;
+  if (!pools.empty()) title = kPooledListTitle;
+  std::string text = fmt::format("{}\ncluster {}\nnode {:016x}\n", title,
+                                 to_hex(list.cluster.span()), list.node.value());
   for (const KnownDrive& drive : list.drives)
     text += fmt::format("{} {} {}\n", drive.is_unreconciled ? "new" : "drive",
                         to_hex(drive.id.span()), drive.place);
   for (const KnownDrive& drive : list.lost)
     text += fmt::format("lost {} {}\n", to_hex(drive.id.span()), drive.place);
-  return with_crc(std::move(text));
+  if (!pools.empty() && list.has_copies) text += "copies\n";
+  return with_crc(text + label_lines(pools));
 }
 
 Result<DriveList> decode_drive_list(std::string_view text) {
   DriveList list;
   list.has_copies = text.starts_with(kCopiedListTitle);
-  PREDA_TRY(const auto lines, lines_of(text, list.has_copies ? kCopiedListTitle : kListTitle));
+  const bool is_pooled = text.starts_with(kPooledListTitle);
+  const std::string_view title = list.has_copies ? kCopiedListTitle : kListTitle;
+  PREDA_TRY(const auto lines, lines_of(text, is_pooled ? kPooledListTitle : title));
+  std::map<DriveId, Pool> pools;
   bool has_cluster = false;
   bool has_node = false;
   for (const std::string_view line : lines) {
@@ -173,6 +214,11 @@ Result<DriveList> decode_drive_list(std::string_view text) {
     } else if (word == "node") {
       is_good = !has_node && take(list.node, parse_node(value));
       has_node = true;
+    } else if (word == "pool") {
+      is_good = is_pooled && add_label(pools, value);
+    } else if (line == "copies") {
+      is_good = is_pooled && !list.has_copies;
+      list.has_copies = true;
     } else if (auto known = parse_known(value);
                known && (word == "drive" || word == "new" || word == "lost")) {
       is_good = true;
@@ -182,21 +228,24 @@ Result<DriveList> decode_drive_list(std::string_view text) {
     if (!is_good) return not_understood(line);
   }
   if (!has_cluster || !has_node) return make_error(ErrorCode::Corruption, "a line is missing");
+  for (KnownDrive& drive : list.drives) drive.pool = pools[drive.id];
   return list;
 }
 
 std::string encode_drive_map(const DriveMap& map) {
   std::string text =
-      fmt::format("{}\ncluster {}\nnode {:016x}\ngeneration {:016x}\nfiles {:016x}\n", kMapTitle,
-                  to_hex(map.cluster.span()), map.node.value(), map.generation, map.files_checksum);
+      fmt::format("{}\ncluster {}\nnode {:016x}\ngeneration {:016x}\nfiles {:016x}\n",
+                  map.pools.empty() ? kMapTitle : kPooledMapTitle, to_hex(map.cluster.span()),
+                  map.node.value(), map.generation, map.files_checksum);
   for (const auto& [directory, id] : map.drives)
     text += fmt::format("drive {} {}\n", to_hex(id.span()), directory);
   for (const std::string& point : map.mount_points) text += fmt::format("mount {}\n", point);
-  return with_crc(std::move(text));
+  return with_crc(text + label_lines(map.pools));
 }
 
 Result<DriveMap> decode_drive_map(std::string_view text) {
-  PREDA_TRY(const auto lines, lines_of(text, kMapTitle));
+  const bool is_pooled = text.starts_with(kPooledMapTitle);
+  PREDA_TRY(const auto lines, lines_of(text, is_pooled ? kPooledMapTitle : kMapTitle));
   DriveMap map;
   std::set<std::string_view> seen;
   for (const std::string_view line : lines) {
@@ -205,6 +254,8 @@ Result<DriveMap> decode_drive_map(std::string_view text) {
     if (word == "drive") {
       const auto known = parse_known(value);
       is_good = known && map.drives.emplace(known->place, known->id).second;
+    } else if (word == "pool") {
+      is_good = is_pooled && add_label(map.pools, value);
     } else if (word == "mount") {
       is_good = is_place(value) && map.mount_points.emplace(value).second;
     } else if (seen.insert(word).second) {

@@ -24,6 +24,7 @@ struct DriveIdentity {
   NodeId node;
   DriveId drive;
   std::string place;  // where it was when it was made; for people
+  Pool pool{};
 };
 // How layouts and messages name a drive.
 ShortDriveId short_id(const DriveId& drive);
@@ -39,6 +40,7 @@ struct KnownDrive {
   // Made new in the place of another, or come back after it was given up: what the metadata says
   // is on it need not be there.
   bool is_unreconciled = false;
+  Pool pool{};
 };
 struct DriveList {
   ClusterId cluster;
@@ -61,6 +63,11 @@ struct DriveMap {
   std::uint64_t files_checksum = 0;  // of the saved configuration and keys
   std::map<std::string, DriveId> drives;  // by absolute directory; a zero id is unknown
   std::set<std::string> mount_points;     // of the drives and the data directory
+  std::map<DriveId, Pool> pools{};        // without the drives of the default pool
+
+  Pool pool_of(const DriveId& drive) const {
+    return pools.contains(drive) ? pools.at(drive) : Pool{};
+  }
   friend bool operator==(const DriveMap&, const DriveMap&) = default;
 };
 inline constexpr const char* kDriveMapFile = "drives.map";
@@ -77,7 +84,7 @@ struct DrivePlace {
   // How the list calls it: the path as it is configured.
   std::string place;
   FileSystem* files = nullptr;  // with which it is looked at; none: those of the environment
-  // Labels a new or empty drive. None: a new drive inherits the pool of the one that it replaces.
+  // Labels a drive when it is added. A drive in use keeps its pool, and so does its replacement.
   std::optional<Pool> pool{};
 };
 
@@ -85,6 +92,7 @@ struct DrivePlace {
 struct ClaimedDrive {
   DriveId id;
   DrivePlace at;
+  Pool pool;
   bool is_unreconciled = false;
   // Why it does not take part (its directory cannot be read or made); empty when it does.
   std::string problem;

@@ -76,11 +76,11 @@ TEST(DriveIdentity, every_change_of_a_byte_and_every_shorter_file_is_refused) {
 
 TEST(DriveIdentity, another_version_is_refused_by_name) {
   std::string text = encode_drive_identity(sample_identity());
-  text.replace(text.find(" 1\n"), 3, " 2\n");
+  text.replace(text.find(" 1\n"), 3, " 9\n");
   const auto back = decode_drive_identity(text);
   ASSERT_FALSE(back.has_value());
   EXPECT_EQ(back.error().code, ErrorCode::Unsupported);
-  EXPECT_THAT(back.error().detail, HasSubstr("predastore drive 2"));
+  EXPECT_THAT(back.error().detail, HasSubstr("predastore drive 9"));
 }
 
 // Builds that know of no copies must not go on without them.

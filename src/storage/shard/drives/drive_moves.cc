@@ -24,6 +24,18 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory_of(DriveId id,
 Task<std::vector<DriveId>> DriveSet::holders_of(ShardKey key, WriteId write_id, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   std::vector<DriveId> holders;
+  const std::set<Pool> all = pools();
+  for (auto pool = all.begin(); pool != all.end() && holders.empty(); ++pool) {
+    const PooledKey pooled{key, *pool};
+    holders = co_await holders_in_pool(pooled, write_id, deadline);
+  }
+  co_return holders;
+}
+
+Task<std::vector<DriveId>> DriveSet::holders_in_pool(PooledKey key, WriteId write_id,
+                                                     Instant deadline) {
+  SetInFlight in_flight{in_flight_, idle_};
+  std::vector<DriveId> holders;
   if (closed_) co_return holders;
   for (Drive* const drive : order_of(key)) {
     if (!takes_part(*drive)) continue;
@@ -45,6 +57,8 @@ Task<Result<void>> DriveSet::copy(ShardKey key, WriteId write_id, DriveId from, 
   Drive* const target = find(to);
   if (source == nullptr || target == nullptr || !takes_part(*source) || !takes_part(*target))
     co_return make_error(ErrorCode::Unavailable, "a drive is offline");
+  if (source->pool != target->pool)
+    co_return make_error(ErrorCode::InvalidArgument, "the drives are in different pools");
   PREDA_CO_TRY(const ShardInfo info, co_await source->store->stat(key, deadline));
   if (info.stamp.write_id != write_id)
     co_return make_error(ErrorCode::NotFound, "the stored shard has a different write id");
@@ -75,11 +89,13 @@ Task<Result<void>> DriveSet::copy(ShardKey key, WriteId write_id, DriveId from, 
 Task<Result<void>> DriveSet::drop(ShardKey key, WriteId write_id, DriveId from, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   PREDA_CO_TRY(const KeyHold hold_of_key, co_await hold(key, deadline));
-  const std::vector<DriveId> holders = co_await holders_of(key, write_id, deadline);
+  Drive* const drive = find(from);
+  if (drive == nullptr) co_return Result<void>{};
+  const PooledKey pooled{key, drive->pool};
+  const std::vector<DriveId> holders = co_await holders_in_pool(pooled, write_id, deadline);
   if (std::ranges::find(holders, from) == holders.end()) co_return Result<void>{};
   if (holders.size() < 2) co_return make_error(ErrorCode::Conflict, "no other drive has the shard");
-  Drive* const drive = find(from);
-  if (drive == nullptr || !takes_part(*drive))
+  if (drive->is_former || !takes_part(*drive))
     co_return make_error(ErrorCode::Unavailable, "the drive is offline");
   PREDA_CO_TRY(const ShardInfo info, co_await drive->store->stat(key, deadline));
   if (!takes_part(*drive)) co_return make_error(ErrorCode::Unavailable, "the drive is offline");

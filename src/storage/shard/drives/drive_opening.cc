@@ -49,6 +49,7 @@ Task<Result<void>> DriveSet::open_all() {
   // On a full file system nothing can be opened before it has given some room back.
   for (const auto& drive : drives_) {
     if (drive->access) co_await drive->access->tend();
+    (void)co_await relabel(drive.get());  // the claim logs a label that stays
   }
   std::vector<KnownDrive> none_in_use;
   PREDA_CO_TRY(DriveClaim claim,
@@ -58,6 +59,7 @@ Task<Result<void>> DriveSet::open_all() {
   list_ = std::move(claim.list);
   for (std::size_t i = 0; i < claim.drives.size(); ++i)
     take_claim(*drives_[i], std::move(claim.drives[i]));
+  pool_reads_.set_pool_count(pools().size());
   for (const auto& drive : drives_) {
     if (drive->open_error) continue;
     drive->is_opening = true;
@@ -87,6 +89,7 @@ std::unique_ptr<DriveSet::Drive> DriveSet::make_drive(const DrivePart& part) {
 
 void DriveSet::take_claim(Drive& drive, ClaimedDrive claimed) {
   drive.id = claimed.id;
+  drive.pool = claimed.pool;
   drive.lock = std::move(claimed.lock);
   drive.is_unreconciled = claimed.is_unreconciled;
   if (claimed.problem.empty()) return;

@@ -62,12 +62,14 @@ class MoveWatch {
 
 // ---- where a shard is
 
-std::vector<DriveSet::Drive*> DriveSet::order_of(const ShardKey& key) const {
+std::vector<DriveSet::Drive*> DriveSet::order_of(const PooledKey& key) const {
   std::vector<Drive*> order;
-  if (drives_.size() == 1) return {drives_.front().get()};
+  if (drives_.size() == 1 && drives_.front()->pool == key.pool) return {drives_.front().get()};
   std::vector<std::pair<double, Drive*>> scored;
-  for (const auto& drive : drives_)
-    scored.emplace_back(score(key, drive->id, drive->weight), drive.get());
+  for (const auto& drive : drives_) {
+    if (drive->pool == key.pool)
+      scored.emplace_back(score(key, drive->id, drive->weight), drive.get());
+  }
   std::stable_sort(scored.begin(), scored.end(),
                    [](const auto& left, const auto& right) { return left.first > right.first; });
   for (const auto& [points, drive] : scored) order.push_back(drive);
@@ -92,10 +94,14 @@ Task<bool> DriveSet::may_hold(Drive* drive, ShardKey key) {
   co_return !is_indexed || *is_indexed;
 }
 
-// The answer when no drive that takes part has what was asked for.
-Task<Error> DriveSet::not_found(ShardKey key, std::string detail) {
-  for (Drive* const drive : order_of(key)) {
-    if (takes_part(*drive) || drive->is_given_up) continue;
+// The answer when no drive that takes part has what was asked for. Without any working drive, a
+// pool is like a node that is down, even after its drives are given up.
+Task<Error> DriveSet::not_found(PooledKey key, std::string detail) {
+  const std::vector<Drive*> order = order_of(key);
+  const bool is_up =
+      std::ranges::any_of(order, [this](Drive* drive) { return takes_part(*drive); });
+  for (Drive* const drive : order) {
+    if (takes_part(*drive) || (drive->is_given_up && is_up)) continue;
     const bool is_possible = co_await may_hold(drive, key);
     if (is_possible)
       co_return make_error(ErrorCode::Unavailable,
@@ -118,6 +124,7 @@ Task<Result<ShardInfo>> DriveSet::stat(PooledKey key, Instant deadline) {
         if (info.error().code != ErrorCode::NotFound) problem = info.error();
         continue;
       }
+      info->pool = drive->pool;
       if (!newest || info->stamp.generation > newest->stamp.generation) newest = *info;
     }
   }
@@ -127,14 +134,14 @@ Task<Result<ShardInfo>> DriveSet::stat(PooledKey key, Instant deadline) {
 }
 
 // The try of the highest generation; zero when there is but one drive, which knows it best.
-Task<Result<WriteId>> DriveSet::newest_of(ShardKey key, Instant deadline) {
+Task<Result<WriteId>> DriveSet::newest_of(PooledKey key, Instant deadline) {
   if (drives_.size() == 1) co_return WriteId{};
   PREDA_CO_TRY(const ShardInfo info, co_await stat(key, deadline));
   co_return info.stamp.write_id;
 }
 
 template <class T>
-Task<Result<T>> DriveSet::read_from_holder(StoreRead<T> read, ShardKey key, WriteId write_id,
+Task<Result<T>> DriveSet::read_from_holder(StoreRead<T> read, PooledKey key, WriteId write_id,
                                            SegmentIndex first, std::uint16_t count,
                                            Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
@@ -176,7 +183,7 @@ Task<Result<LocalShards::Lease>> DriveSet::lease(PooledKey key, WriteId write_id
   return read_from_holder<Lease>(&ShardStore::lease, key, write_id, first, count, deadline);
 }
 
-Task<Result<void>> DriveSet::verify(ShardKey key, Instant deadline) {
+Task<Result<void>> DriveSet::verify(PooledKey key, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   PREDA_CO_TRY(const ShardInfo newest, co_await stat(key, deadline));
   for (Drive* const drive : order_of(key)) {
@@ -205,6 +212,7 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory(std::optional<ShardKey>
       continue;
     }
     is_any = true;
+    for (ShardInfo& info : *infos) info.pool = drive->pool;
     all.insert(all.end(), infos->begin(), infos->end());
   }
   if (!is_any) {
@@ -273,14 +281,15 @@ Task<bool> DriveSet::is_free_of(Drive* drive, ShardKey key, RoleSet apart, Insta
     const auto held = co_await drive->store->stat(key, deadline);
     if (!held && held.error().code == ErrorCode::NotFound) continue;
     if (!held) co_return false;
-    const auto newest = co_await stat(key, deadline);
+    const PooledKey pooled{key, drive->pool};
+    const auto newest = co_await stat(pooled, deadline);
     if (!newest || newest->stamp.generation <= held->stamp.generation) co_return false;
   }
   co_return true;
 }
 
 // The drive with the newest copy, or one that does not answer and may have it. Null: none.
-Task<DriveSet::Drive*> DriveSet::holder_of(ShardKey key, Instant deadline) {
+Task<DriveSet::Drive*> DriveSet::holder_of(PooledKey key, Instant deadline) {
   Drive* holder = nullptr;
   Generation newest;
   for (Drive* const drive : order_of(key)) {
@@ -300,7 +309,7 @@ Task<DriveSet::Drive*> DriveSet::holder_of(ShardKey key, Instant deadline) {
   co_return nullptr;
 }
 
-Task<std::vector<ShardDrive>> DriveSet::drives_of(ShardKey key, RoleSet roles, Instant deadline) {
+Task<std::vector<ShardDrive>> DriveSet::drives_of(PooledKey key, RoleSet roles, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   std::vector<ShardDrive> drives;
   for (key.role = ShardRole{0}; key.role.value() < kWidthMax; key.role = next(key.role)) {
@@ -331,7 +340,7 @@ Task<Result<DriveSet::KeyHold>> DriveSet::hold(ShardKey key, Instant deadline) {
 // `writer` is of the caller, who waits for this. Answers with the try that is stored: another one
 // only if this one yields to it.
 Task<Result<WriteId>> DriveSet::commit(PlacedWriter& writer, bool yields, Instant deadline) {
-  const ShardKey key = writer.key();
+  const PooledKey key = writer.key();
   const ShardStamp stamp = writer.stamp();
   SetInFlight in_flight{in_flight_, idle_};
   PREDA_CO_TRY(const KeyHold hold_of_key, co_await hold(key, deadline));
@@ -366,6 +375,8 @@ Task<Result<WriteId>> DriveSet::commit(PlacedWriter& writer, bool yields, Instan
 // `outcome` is of remove(), which waits for this.
 Task<void> DriveSet::remove_from(Drive* drive, std::vector<ShardRemoval> removals, Instant deadline,
                                  Result<void>* outcome) {
+  std::erase_if(removals, [drive](const ShardRemoval& each) { return each.pool != drive->pool; });
+  if (removals.empty()) co_return;
   if (takes_part(*drive)) {
     *outcome = co_await drive->store->remove(std::move(removals), deadline);
     co_return;
@@ -378,6 +389,15 @@ Task<void> DriveSet::remove_from(Drive* drive, std::vector<ShardRemoval> removal
                           fmt::format("the drive at {} is offline", drive->part.at.place));
     co_return;
   }
+}
+
+Task<Result<void>> DriveSet::remove_everywhere(std::vector<ShardRemoval> removals,
+                                               Instant deadline) {
+  std::vector<ShardRemoval> all;
+  for (const Pool pool : pools()) {
+    for (const ShardRemoval& removal : removals) all.emplace_back(removal).pool = pool;
+  }
+  return remove(std::move(all), deadline);
 }
 
 Task<Result<void>> DriveSet::remove(std::vector<ShardRemoval> removals, Instant deadline) {

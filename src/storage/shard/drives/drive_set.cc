@@ -61,6 +61,12 @@ DriveState DriveSet::state_of(const Drive& drive) const {
   return status.is_near_full ? DriveState::near_full : DriveState::ok;
 }
 
+std::set<Pool> DriveSet::pools() const {
+  std::set<Pool> all;
+  for (const auto& drive : drives_) all.insert(drive->pool);
+  return all;
+}
+
 ShardStore* DriveSet::store(std::size_t index) { return drives_.at(index)->store.get(); }
 
 std::shared_ptr<DriveAccess> DriveSet::access_of(const DriveId& id) const {
@@ -89,6 +95,7 @@ std::vector<DriveInfo> DriveSet::drives() const {
   for (const auto& drive : drives_) {
     DriveInfo info;
     info.id = drive->id;
+    info.pool = drive->pool;
     info.place = drive->part.at.place;
     info.directory = drive->part.at.directory;
     info.state = state_of(*drive);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,6 +16,7 @@
 #include "shard/drives/drive_identity.h"
 #include "shard/drives/sent_shards.h"
 #include "shard/local_shards.h"
+#include "shard/service/pool_reads.h"
 #include "shard/store/shard_store.h"
 
 namespace predastore::shard {
@@ -109,6 +111,8 @@ struct DriveSetOptions {
 // after a crash between the two the higher generation counts. A shard whose drive owes an answer or
 // fails while it is written goes to another one as well.
 //
+// Pools. A request uses only the drives of its pool, and a shard never moves to another pool.
+//
 // Apart. In a small cluster a node holds several shards of a chunk (docs/internals/drives.md). Such
 // a shard goes to the first drive that has none of the others and is not being sent one; without
 // such a drive it is refused.
@@ -141,13 +145,16 @@ class DriveSet final : public LocalShards {
                                       std::uint16_t count, Instant deadline) override;
   // Of the highest generation that can be seen.
   Task<Result<ShardInfo>> stat(PooledKey key, Instant deadline) override;
-  // From every drive. Unavailable when one that is out of order may hold one of them; those on
-  // the others are removed all the same.
+  // From every drive of the pool. Unavailable when one that is out of order may hold one of them;
+  // those on the others are removed all the same.
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
+  // The same, from the drives of all pools.
+  Task<Result<void>> remove_everywhere(std::vector<ShardRemoval> removals, Instant deadline);
+  PoolReads* pool_reads() override { return pool_reads_.is_divided() ? &pool_reads_ : nullptr; }
   Task<Result<std::vector<ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                  std::size_t count_max) override;
   // Reads and checks every segment of a shard.
-  Task<Result<void>> verify(ShardKey key, Instant deadline);
+  Task<Result<void>> verify(PooledKey key, Instant deadline);
 
   // Starts a priority scrub of the drive with this place or directory, or of all online drives if
   // `path` is empty. NotFound; Conflict if no such drive is online.
@@ -209,6 +216,8 @@ class DriveSet final : public LocalShards {
   Result<void> check_leavers(const std::vector<Drive*>& leavers) const;
   Task<Result<void>> take_in(DrivePart part, Drive* replaced);
   Task<Result<void>> let_go(Drive* drive);
+  Task<Result<void>> relabel(Drive* drive);
+  std::set<Pool> pools() const;
   Drive* find(const DriveId& id) const;
   Drive* find_in(const std::string& directory) const;
   Task<void> reopen(Drive* drive);
@@ -227,18 +236,18 @@ class DriveSet final : public LocalShards {
   void fall_silent(Drive& drive, const std::string& what);
   Task<void> watch_space(Drive* drive);
 
-  std::vector<Drive*> order_of(const ShardKey& key) const;
+  std::vector<Drive*> order_of(const PooledKey& key) const;
   static bool has_refused(const Drive& drive);
   DriveState state_of(const Drive& drive) const;
   bool takes_part(const Drive& drive) const;
   Task<bool> may_hold(Drive* drive, ShardKey key);
-  Task<Error> not_found(ShardKey key, std::string detail);
-  Task<Result<WriteId>> newest_of(ShardKey key, Instant deadline);
+  Task<Error> not_found(PooledKey key, std::string detail);
+  Task<Result<WriteId>> newest_of(PooledKey key, Instant deadline);
   template <class T>
   using StoreRead = Task<Result<T>> (ShardStore::*)(PooledKey, WriteId, SegmentIndex, std::uint16_t,
                                                     Instant);
   template <class T>
-  Task<Result<T>> read_from_holder(StoreRead<T> read, ShardKey key, WriteId write_id,
+  Task<Result<T>> read_from_holder(StoreRead<T> read, PooledKey key, WriteId write_id,
                                    SegmentIndex first, std::uint16_t count, Instant deadline);
   // A shard on its way to a drive, which counts as one that has it.
   struct Begun {
@@ -248,8 +257,9 @@ class DriveSet final : public LocalShards {
   Task<Result<Begun>> begin_on(Drive* drive, ShardKey key, ShardStamp stamp, RoleSet apart,
                                Instant deadline);
   Task<bool> is_free_of(Drive* drive, ShardKey key, RoleSet apart, Instant deadline);
-  Task<Drive*> holder_of(ShardKey key, Instant deadline);
-  Task<std::vector<ShardDrive>> drives_of(ShardKey key, RoleSet roles, Instant deadline);
+  Task<std::vector<DriveId>> holders_in_pool(PooledKey key, WriteId write_id, Instant deadline);
+  Task<Drive*> holder_of(PooledKey key, Instant deadline);
+  Task<std::vector<ShardDrive>> drives_of(PooledKey key, RoleSet roles, Instant deadline);
   using KeyHold = std::shared_ptr<void>;
   Task<Result<KeyHold>> hold(ShardKey key, Instant deadline);
   Task<Result<WriteId>> commit(PlacedWriter& writer, bool yields, Instant deadline);
@@ -273,7 +283,8 @@ class DriveSet final : public LocalShards {
   Signal changed_;  // a drive failed, was opened, or is further; or all of it ends
   Signal idle_;
   std::size_t in_flight_ = 0;
-  std::uint64_t kept_bytes_ = 0;  // by all writers
+  std::map<Pool, std::uint64_t> kept_bytes_;  // by all writers
+  PoolReads pool_reads_;
   bool closed_ = false;
   Instant closed_at_{};
   bool is_done_ = false;  // all drives are closed

@@ -20,6 +20,7 @@ struct DriveSet::Drive {
   std::shared_ptr<void> lock;           // that no other process uses it
   bool is_silent = false;               // it does not answer, and nobody waits for it
   DriveId id;
+  Pool pool;
   DrivePart part;
   bool is_unreconciled = false;
   std::string problem;  // why it was not opened, or taken out

@@ -5,7 +5,7 @@
 namespace predastore::shard {
 namespace {
 
-// Of one shard, and of all shards of a node, that are kept to be written again. A node receives
+// Of one shard, and of all shards of a pool, that are kept to be written again. A node receives
 // them in blocks of which they keep a part more.
 constexpr std::uint64_t kKeptOfOneMaxBytes = 4 * 1024 * 1024;
 constexpr std::uint64_t kKeptMaxBytes = 24 * 1024 * 1024;
@@ -20,9 +20,10 @@ bool is_of_drive(const Error& error) {
 
 }  // namespace
 
-DriveSet::PlacedWriter::PlacedWriter(std::shared_ptr<DriveSet*> set, Drive* drive, ShardKey key,
+DriveSet::PlacedWriter::PlacedWriter(std::shared_ptr<DriveSet*> set, Drive* drive, PooledKey key,
                                      ShardStamp stamp, RoleSet apart, Begun begun)
     : shard_(std::make_shared<Shard>((*set)->env_.clock)) {
+  shard_->kept_in_pool_bytes = &(*set)->kept_bytes_[key.pool];
   shard_->set = std::move(set);
   shard_->key = key;
   shard_->stamp = stamp;
@@ -36,7 +37,7 @@ DriveSet::PlacedWriter::PlacedWriter(std::shared_ptr<DriveSet*> set, Drive* driv
 
 DriveSet::PlacedWriter::~PlacedWriter() { shard_->finish(); }
 
-ShardKey DriveSet::PlacedWriter::key() const { return shard_->key; }
+PooledKey DriveSet::PlacedWriter::key() const { return shard_->key; }
 ShardStamp DriveSet::PlacedWriter::stamp() const { return shard_->stamp; }
 
 bool DriveSet::PlacedWriter::is_on(const Drive* drive) const {
@@ -48,20 +49,20 @@ bool DriveSet::PlacedWriter::is_on(const Drive* drive) const {
 
 bool DriveSet::PlacedWriter::Shard::can_keep(const Segment& segment) const {
   return kept_bytes + segment.stored.size() <= kKeptOfOneMaxBytes &&
-         (*set)->kept_bytes_ + segment.stored.size() <= kKeptMaxBytes;
+         *kept_in_pool_bytes + segment.stored.size() <= kKeptMaxBytes;
 }
 
 void DriveSet::PlacedWriter::Shard::add(Segment segment) {
   is_whole = is_whole && can_keep(segment);
   kept_bytes += segment.stored.size();
-  (*set)->kept_bytes_ += segment.stored.size();
+  *kept_in_pool_bytes += segment.stored.size();
   segments.push_back(std::move(segment));
 }
 
 void DriveSet::PlacedWriter::Shard::let_go(std::size_t end) {
   for (; first < end && !segments.empty(); ++first) {
     kept_bytes -= segments.front().stored.size();
-    if (*set != nullptr) (*set)->kept_bytes_ -= segments.front().stored.size();
+    if (*set != nullptr) *kept_in_pool_bytes -= segments.front().stored.size();
     segments.pop_front();
   }
 }

@@ -16,7 +16,7 @@ namespace predastore::shard {
 // then.
 class DriveSet::PlacedWriter final : public ShardWriter {
  public:
-  PlacedWriter(std::shared_ptr<DriveSet*> set, Drive* drive, ShardKey key, ShardStamp stamp,
+  PlacedWriter(std::shared_ptr<DriveSet*> set, Drive* drive, PooledKey key, ShardStamp stamp,
                RoleSet apart, Begun begun);
   ~PlacedWriter() override;
   PlacedWriter(const PlacedWriter&) = delete;
@@ -30,7 +30,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
   // For DriveSet::commit(), which has compared the shard with those of the other drives. Returns
   // when a drive has it, with the try that is stored there.
   Task<Result<WriteId>> store(bool yields, Instant deadline);
-  ShardKey key() const;
+  PooledKey key() const;
   ShardStamp stamp() const;
   bool is_on(const Drive* drive) const;
   void note_stored_on(const Drive* drive) { shard_->stored_on = drive; }
@@ -49,7 +49,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
   struct Shard {
     explicit Shard(Clock& clock) : progress(clock) {}
     std::shared_ptr<DriveSet*> set;
-    ShardKey key;
+    PooledKey key;
     ShardStamp stamp;
     RoleSet apart;
     const Drive* stored_on = nullptr;  // after the commit, as `drives`
@@ -58,6 +58,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
     std::deque<Segment> segments;  // from `first` on
     std::size_t first = 0;
     std::uint64_t kept_bytes = 0;
+    std::uint64_t* kept_in_pool_bytes = nullptr;  // valid while the set exists
     bool is_whole = true;      // nothing was let go yet, so that it can be written again
     bool is_complete = false;  // no more segments come
     bool yields = false;

@@ -19,10 +19,12 @@ constexpr Duration kBatchDelayMax = 500ms;
 }  // namespace
 
 struct BatchingWriter::State {
-  explicit State(std::shared_ptr<WriteBatches> of_loop)
-      : batches(std::move(of_loop)), flushed(batches->clock) {}
+  State(std::shared_ptr<WriteBatches> of_loop, Pool pool)
+      : batches(std::move(of_loop)),
+        held_bytes(batches->held_bytes[pool]),
+        flushed(batches->clock) {}
   ~State() {
-    batches->held_bytes -= pending_bytes;
+    held_bytes -= pending_bytes;
     if (writer)
       boost::asio::post(batches->home,
                         [aborted = std::move(writer)]() mutable { aborted.reset(); });
@@ -35,6 +37,7 @@ struct BatchingWriter::State {
   }
 
   std::shared_ptr<WriteBatches> batches;
+  std::uint64_t& held_bytes;  // by all writers of the pool
   PooledKey key;
   ShardStamp stamp;
   RoleSet apart;
@@ -53,7 +56,7 @@ struct BatchingWriter::State {
 
 BatchingWriter::BatchingWriter(std::shared_ptr<WriteBatches> batches, PooledKey key,
                                ShardStamp stamp, RoleSet apart)
-    : state_(std::make_shared<State>(std::move(batches))) {
+    : state_(std::make_shared<State>(std::move(batches), key.pool)) {
   state_->key = key;
   state_->stamp = stamp;
   state_->apart = apart;
@@ -70,9 +73,9 @@ Task<Result<void>> BatchingWriter::append(std::vector<Segment> segments, Instant
   WriteBatches& batches = *state.batches;
   if (state.error) co_return *state.error;
   state.pending_bytes += segments.size() * kSegmentSizeBytes;
-  batches.held_bytes += segments.size() * kSegmentSizeBytes;
+  state.held_bytes += segments.size() * kSegmentSizeBytes;
   for (Segment& segment : segments) state.pending.push_back(std::move(segment));
-  if (state.is_flushing || state.pending_bytes >= kBatchBytes || batches.held_bytes > kHeldMaxBytes)
+  if (state.is_flushing || state.pending_bytes >= kBatchBytes || state.held_bytes > kHeldMaxBytes)
     co_return co_await flush(state_, Step::append, deadline);
   if (state.timer == 0) {
     state.timer = batches.clock.call_at(batches.clock.now() + kBatchDelayMax, [this, deadline] {
@@ -108,7 +111,7 @@ Task<Result<void>> BatchingWriter::flush(std::shared_ptr<State> state, Step step
   const std::uint64_t size_bytes = std::exchange(state->pending_bytes, 0);
   auto call = [&] { return run_at_home(state.get(), std::move(segments), step, deadline); };
   Result<void> result = co_await call_on(state->batches->home, std::move(call));
-  state->batches->held_bytes -= size_bytes;
+  state->held_bytes -= size_bytes;
   if (!result) {
     state->error = result.error();
   } else if (step != Step::append) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -20,9 +21,9 @@ struct WriteBatches {
 
   Clock& clock;
   Executor home;
-  LocalShards& shards;  // used on the home loop
-  TaskGroup flushes;    // started by timers
-  std::uint64_t held_bytes = 0;
+  LocalShards& shards;                       // used on the home loop
+  TaskGroup flushes;                         // started by timers
+  std::map<Pool, std::uint64_t> held_bytes;  // a slow pool must not end the batching of others
 };
 
 // Writes a local shard from another loop. It passes segments to the home loop 2 MiB at a time and

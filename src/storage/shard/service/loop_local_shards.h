@@ -36,6 +36,7 @@ class LoopLocalShards final : public LocalShards {
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
   Task<Result<std::vector<ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                  std::size_t count_max) override;
+  PoolReads* pool_reads() override { return shards_.pool_reads(); }
 
  private:
   // None: the lease did not suffice, and the home loop must serve the request.

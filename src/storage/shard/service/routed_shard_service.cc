@@ -127,7 +127,18 @@ class RemoteShardWriter final : public ShardWriter {
   std::optional<Error> failed_;
 };
 
+Task<Result<SemaphoreHold>> take_read_slot(Semaphore* slots, Instant deadline) {
+  const Result<void> acquired = co_await slots->acquire(1, deadline);
+  if (!acquired)
+    co_return make_error(ErrorCode::TimedOut, "timed out behind other requests to the pool");
+  co_return SemaphoreHold{*slots, 1};
+}
+
 }  // namespace
+
+PeerStreams& RoutedShardService::streams_to(NodeId node) {
+  return streams_.try_emplace(node, env_.clock, peer_streams_max_).first->second;
+}
 
 Result<LocalShards*> RoutedShardService::local() const {
   if (local_ == nullptr) return make_error(ErrorCode::Unavailable, "this node stores no shards");
@@ -148,8 +159,7 @@ Task<Result<std::unique_ptr<ShardWriter>>> RoutedShardService::create(NodeId nod
                                          : encode_store_request(request))};
   const MessageType type = is_apart ? MessageType::store_shard_apart : MessageType::store_shard;
   auto remote = std::make_unique<RemoteShardWriter>(env_.clock, is_apart);
-  std::shared_ptr<WriteSlots>& slots = write_slots_[node];
-  if (!slots) slots = std::make_shared<WriteSlots>(env_.clock, peer_writes_max_);
+  const std::shared_ptr<WriteSlots> slots = streams_to(node).share_of(key.pool).writes;
   if (!slots->try_acquire(remote->slot())) {
     // Leave time to open the stream: a timeout there would count as a failure of the node.
     const Instant until = deadline - (deadline - env_.clock.now()) / 6;
@@ -186,6 +196,11 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
     PREDA_CO_TRY(LocalShards* const store, local());
     co_return co_await store->fetch(key, write_id, first, count, deadline);
   }
+  const std::shared_ptr<Semaphore> slots = streams_to(node).share_of(key.pool).reads;
+  SemaphoreHold slot;
+  if (slots && path == Path::automatic) {
+    PREDA_CO_TRY(slot, co_await take_read_slot(slots.get(), deadline));
+  }
   count = std::min(count, kFetchSegmentsMax);
   std::vector<Segment> segments;
   bool is_one_at_a_time = false;
@@ -196,7 +211,7 @@ Task<Result<std::vector<Segment>>> RoutedShardService::fetch_by(Path path, NodeI
     FetchRequest request{key, SegmentIndex{first.value() + next}, static_cast<std::uint16_t>(left),
                          write_id};
     Result<Buffer> response = ErrorCode::Unavailable;
-    if (path == Path::relayed || relay_.has_route(node))
+    if (path == Path::relayed || relay_.has_route(node, key.pool))
       response = co_await relay_.fetch(node, request, deadline);
     if (path == Path::automatic && !response && response.error().code == ErrorCode::Unavailable) {
       BufferChain message{Buffer::take(encode_fetch_request(request))};
@@ -229,12 +244,18 @@ Task<Result<ShardInfo>> RoutedShardService::stat(NodeId node, PooledKey key, Ins
     PREDA_CO_TRY(LocalShards* const store, local());
     co_return co_await store->stat(key, deadline);
   }
+  const std::shared_ptr<Semaphore> slots = streams_to(node).share_of(key.pool).reads;
+  SemaphoreHold slot;
+  if (slots) {
+    PREDA_CO_TRY(slot, co_await take_read_slot(slots.get(), deadline));
+  }
   const std::vector<ShardKey> keys{key};
-  BufferChain message{Buffer::take(encode_stat_request(keys))};
+  BufferChain message{Buffer::take(encode_stat_request({key}))};
   PREDA_CO_TRY(const Buffer body,
                co_await client_.call(node, MessageType::stat_shards, std::move(message), deadline,
                                      net::Lane::bulk));
-  PREDA_CO_TRY(const auto infos, decode_stat_answer(keys, body));
+  PREDA_CO_TRY(auto infos, decode_stat_answer(keys, body));
+  if (infos.front()) infos.front()->pool = key.pool;
   co_return infos.front();
 }
 
@@ -249,6 +270,11 @@ Task<Result<void>> RoutedShardService::remove(NodeId node, std::vector<ShardRemo
     const auto to = removals.begin() + static_cast<std::ptrdiff_t>(std::min<std::size_t>(
                                            begin + kItemsMax, removals.size()));
     const std::vector<ShardRemoval> some(from, to);
+    const std::shared_ptr<Semaphore> slots = streams_to(node).share_of(some.front().pool).reads;
+    SemaphoreHold slot;
+    if (slots) {
+      PREDA_CO_TRY(slot, co_await take_read_slot(slots.get(), deadline));
+    }
     BufferChain message{Buffer::take(encode_delete_request(some))};
     PREDA_CO_CHECK(co_await client_.call(node, MessageType::delete_shards, std::move(message),
                                          deadline, net::Lane::bulk));

@@ -8,12 +8,11 @@
 #include "env/environment.h"
 #include "rpc/rpc.h"
 #include "shard/local_shards.h"
+#include "shard/service/peer_streams.h"
 #include "shard/service/shard_relay.h"
 #include "shard/shard_service.h"
 
 namespace predastore::shard {
-
-class WriteSlots;
 
 inline constexpr std::size_t kPeerStreamsDefault = 256;
 
@@ -30,9 +29,11 @@ class RoutedShardService final : public ShardService {
         local_(local),
         client_(client),
         relay_(env, client),
-        peer_writes_max_(peer_streams_max - peer_streams_max / 4) {}
+        peer_streams_max_(peer_streams_max) {}
 
   ShardRelay& relay() { return relay_; }
+  // Whether a request to this node has named a pool.
+  bool has_pools(NodeId node) { return streams_to(node).is_divided(); }
 
   Task<Result<std::unique_ptr<ShardWriter>>> create(NodeId node, PooledKey key, ShardStamp stamp,
                                                     RoleSet apart, Instant deadline) override;
@@ -50,6 +51,7 @@ class RoutedShardService final : public ShardService {
  private:
   enum class Path { automatic, relayed };
   Result<LocalShards*> local() const;
+  PeerStreams& streams_to(NodeId node);
   Task<Result<std::vector<Segment>>> fetch_by(Path path, NodeId node, PooledKey key,
                                               WriteId write_id, SegmentIndex first,
                                               std::uint16_t count, Instant deadline);
@@ -59,8 +61,8 @@ class RoutedShardService final : public ShardService {
   LocalShards* local_;
   rpc::Client& client_;
   ShardRelay relay_;
-  std::size_t peer_writes_max_;
-  std::map<NodeId, std::shared_ptr<WriteSlots>> write_slots_;
+  std::size_t peer_streams_max_;
+  std::map<NodeId, PeerStreams> streams_;
 };
 
 }  // namespace predastore::shard

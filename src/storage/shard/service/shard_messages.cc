@@ -1,5 +1,7 @@
 #include "shard/service/shard_messages.h"
 
+#include <algorithm>
+#include <span>
 #include <tuple>
 
 #include "model/wire.h"
@@ -17,6 +19,23 @@ void stamp_fields(auto& io, auto& stamp) {
   io(stamp.write_id, stamp.generation, stamp.write_epoch, stamp.incarnation);
 }
 
+// Ends a request. `items` have a member `pool`.
+void pool_fields(auto& io, auto items) {
+  const auto has_pools = [&items] {
+    return std::ranges::any_of(items, [](const auto& item) { return !item.pool.is_default(); });
+  };
+  if (!io.has_more(has_pools())) return;
+  for (auto& item : items) {
+    std::string name = item.pool.stored();
+    io.text(name, kPoolNameMaxBytes);
+    const Result<Pool> pool = Pool::from_stored(name);
+    if (!io.check(pool && pool->stored() == name, "invalid pool")) return;
+    io.set(item.pool, *pool);
+  }
+  io.check(has_pools(), "invalid pool");
+  io.end();
+}
+
 void stat_fields(auto& io, auto& status, auto& info) {
   io(status);
   stamp_fields(io, info.stamp);
@@ -27,7 +46,7 @@ void stat_fields(auto& io, auto& status, auto& info) {
 
 constexpr auto kFetchRequestFields = [](auto& io, auto& request) {
   io(request.key, request.first, request.count, request.write_id);
-  io.end();
+  pool_fields(io, std::span{&request.key, 1});
 };
 
 std::string encode_fetch_request(const FetchRequest& request) {
@@ -95,7 +114,7 @@ Result<FetchAnswer> decode_fetch_answer(const FetchRequest& request, Buffer body
 constexpr auto kStoreRequestFields = [](auto& io, auto& request) {
   io(request.key);
   stamp_fields(io, request.stamp);
-  io.end();
+  pool_fields(io, std::span{&request.key, 1});
 };
 
 std::string encode_store_request(const StoreRequest& request) {
@@ -116,7 +135,7 @@ constexpr auto kStoreApartRequestFields = [](auto& io, auto& request) {
   io.check(apart != 0 && apart >> kWidthMax == 0);
   const ShardRole role = request.store.key.role;
   io.check(role.value() < kWidthMax && !request.apart.contains(role));
-  io.end();
+  pool_fields(io, std::span{&request.store.key, 1});
 };
 
 std::string encode_store_apart_request(const StoreApartRequest& request) {
@@ -196,7 +215,7 @@ Result<WriteId> decode_stored_try(ByteSpan body) {
 constexpr auto kDeleteRequestFields = [](auto& io, auto& removals) {
   io.list(removals, wire::Count32{kItemsMax},
           [&](auto& removal) { io(removal.key, removal.generation, removal.write_id); });
-  io.end();
+  pool_fields(io, std::span{removals});
 };
 
 std::string encode_delete_request(const std::vector<ShardRemoval>& removals) {
@@ -210,16 +229,16 @@ Result<std::vector<ShardRemoval>> decode_delete_request(ByteSpan body) {
 
 constexpr auto kStatRequestFields = [](auto& io, auto& keys) {
   io.list(keys, wire::Count32{kItemsMax}, io);
-  io.end();
+  pool_fields(io, std::span{keys});
 };
 
-std::string encode_stat_request(const std::vector<ShardKey>& keys) {
+std::string encode_stat_request(const std::vector<PooledKey>& keys) {
   return wire::encode(kStatRequestFields, keys);
 }
 
-Result<std::vector<ShardKey>> decode_stat_request(ByteSpan body) {
-  return wire::decode<std::vector<ShardKey>>(kStatRequestFields, body, "malformed list of shards",
-                                             ErrorCode::InvalidArgument);
+Result<std::vector<PooledKey>> decode_stat_request(ByteSpan body) {
+  return wire::decode<std::vector<PooledKey>>(kStatRequestFields, body, "malformed list of shards",
+                                              ErrorCode::InvalidArgument);
 }
 
 void encode_stat_answer(Encoder& encoder, const Result<ShardInfo>& info) {

@@ -43,6 +43,8 @@ namespace predastore::shard {
 //   key            := objectId:32 chunkIndex:u32 role:u8
 //   stamp          := writeId:u64 generation:u32 writeEpoch:u64 incarnation:u64
 //   status         := 0 or an error code + 1, all else then being zero
+//
+// A request ends with the pool of each key (length:u32 name), unless all are in the default pool.
 inline constexpr std::size_t kFetchHeadSizeBytes = 9;
 inline constexpr std::size_t kSegmentFrameSizeBytes = 17;  // behind its first byte
 inline constexpr std::size_t kCommitFrameSizeBytes = 12;
@@ -52,7 +54,7 @@ inline constexpr std::uint8_t kCommitFrame = 2;
 inline constexpr std::uint8_t kYieldingCommitFrame = 3;
 
 struct FetchRequest {
-  ShardKey key;
+  PooledKey key;
   SegmentIndex first;
   std::uint16_t count = 0;
   WriteId write_id;
@@ -78,7 +80,7 @@ struct FetchAnswer {
 Result<FetchAnswer> decode_fetch_answer(const FetchRequest& request, Buffer body);
 
 struct StoreRequest {
-  ShardKey key;
+  PooledKey key;
   ShardStamp stamp;
 };
 std::string encode_store_request(const StoreRequest& request);
@@ -119,8 +121,8 @@ Result<WriteId> decode_stored_try(ByteSpan body);
 std::string encode_delete_request(const std::vector<ShardRemoval>& removals);
 Result<std::vector<ShardRemoval>> decode_delete_request(ByteSpan body);
 
-std::string encode_stat_request(const std::vector<ShardKey>& keys);
-Result<std::vector<ShardKey>> decode_stat_request(ByteSpan body);
+std::string encode_stat_request(const std::vector<PooledKey>& keys);
+Result<std::vector<PooledKey>> decode_stat_request(ByteSpan body);
 void encode_stat_answer(Encoder& encoder, const Result<ShardInfo>& info);
 Result<std::vector<Result<ShardInfo>>> decode_stat_answer(const std::vector<ShardKey>& keys,
                                                           ByteSpan body);

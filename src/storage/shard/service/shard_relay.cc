@@ -28,17 +28,17 @@ void ShardRelay::attach(rpc::Server& server, Peers peers) {
                 [this](rpc::Call call) { return serve(std::move(call)); });
 }
 
-bool ShardRelay::has_route(NodeId target) const {
-  const auto route = routes_.find(target);
+bool ShardRelay::has_route(NodeId target, Pool pool) const {
+  const auto route = routes_.find({target, pool});
   return route != routes_.end() && env_.clock.now() < route->second.expires_at;
 }
 
 // Starts with the relay that worked last, or else with a random node.
-std::vector<NodeId> ShardRelay::candidates(NodeId target) {
+std::vector<NodeId> ShardRelay::candidates(NodeId target, Pool pool) {
   std::vector<NodeId> nodes = peers_ ? peers_() : std::vector<NodeId>{};
   std::erase(nodes, target);
   if (nodes.size() < 2) return nodes;
-  const auto route = routes_.find(target);
+  const auto route = routes_.find({target, pool});
   const auto first =
       route != routes_.end()
           ? std::ranges::find(nodes, route->second.relay)
@@ -50,7 +50,8 @@ std::vector<NodeId> ShardRelay::candidates(NodeId target) {
 
 Task<Result<Buffer>> ShardRelay::fetch(NodeId target, FetchRequest request, Instant deadline) {
   const Buffer body = Buffer::take(encode_relay_request({target, request}));
-  const std::vector<NodeId> relays = candidates(target);
+  const Pool pool = request.key.pool;
+  const std::vector<NodeId> relays = candidates(target, pool);
   for (const NodeId relay : relays) {
     const Instant now = env_.clock.now();
     if (now >= deadline) break;
@@ -60,12 +61,13 @@ Task<Result<Buffer>> ShardRelay::fetch(NodeId target, FetchRequest request, Inst
     auto response = co_await client_.call(relay, rpc::MessageType::relay_fetch_shard,
                                           std::move(message), until, net::Lane::bulk);
     if (is_from_target(response)) {
-      if (!has_route(target)) routes_[target] = {relay, env_.clock.now() + kRouteLifetime};
+      if (!has_route(target, pool))
+        routes_[{target, pool}] = {relay, env_.clock.now() + kRouteLifetime};
       co_return response;
     }
-    routes_.erase(target);
+    routes_.erase({target, pool});
   }
-  routes_.erase(target);
+  routes_.erase({target, pool});
   co_return make_error(ErrorCode::Unavailable, "no other node can relay the shard");
 }
 

@@ -2,9 +2,11 @@
 
 #include <functional>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "env/environment.h"
+#include "model/pool.h"
 #include "rpc/rpc.h"
 
 namespace predastore::shard {
@@ -26,21 +28,21 @@ class ShardRelay {
   // The target's response to fetch_shard. Unavailable: no relay reached the target.
   Task<Result<Buffer>> fetch(NodeId target, FetchRequest request, Instant deadline);
   // True for a few seconds after a relay was found, so that not every read waits for the broken
-  // link first.
-  bool has_route(NodeId target) const;
+  // link first. Per pool, because a slow drive looks like a broken link.
+  bool has_route(NodeId target, Pool pool) const;
 
  private:
   struct Route {
     NodeId relay;
     Instant expires_at;
   };
-  std::vector<NodeId> candidates(NodeId target);
+  std::vector<NodeId> candidates(NodeId target, Pool pool);
   Task<void> serve(rpc::Call call);
 
   Environment env_;
   rpc::Client& client_;
   Peers peers_;
-  std::map<NodeId, Route> routes_;
+  std::map<std::pair<NodeId, Pool>, Route> routes_;
 };
 
 }  // namespace predastore::shard

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "segment/record.h"
+#include "shard/service/pool_reads.h"
 
 namespace predastore::shard {
 namespace {
@@ -36,6 +37,12 @@ Task<Result<Buffer>> read_frame_header(net::Stream& stream, Instant deadline) {
   co_return header.flatten();
 }
 
+Result<PoolReads::Slot> admit_read(LocalShards& store, Pool pool) {
+  PoolReads* const reads = store.pool_reads();
+  if (reads == nullptr) return PoolReads::Slot{};
+  return reads->admit(pool);
+}
+
 }  // namespace
 
 void ShardServer::attach_transfers(rpc::Server& server) {
@@ -59,6 +66,11 @@ Task<void> ShardServer::serve_fetch(rpc::Call call) {
   const auto request = decode_fetch_request(call.body());
   if (!request) {
     co_await call.answer(request.error());
+    co_return;
+  }
+  const auto slot = admit_read(store_, request->key.pool);
+  if (!slot) {
+    co_await call.answer(slot.error());
     co_return;
   }
   auto records = co_await store_.fetch_records(request->key, request->write_id, request->first,
@@ -113,6 +125,8 @@ Task<void> ShardServer::refuse(rpc::Call call, Error error) {
 // The body of the answer.
 Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreRequest request,
                                                      RoleSet apart) {
+  // A slow drive leaves bytes unread, which must not block the writes to other pools.
+  if (store_.pool_reads() != nullptr) call.stream().isolate();
   const Instant begin_by = env_.clock.now() + idle_timeout_;
   PREDA_CO_TRY(auto writer,
                co_await store_.begin_lazily(request.key, request.stamp, apart, begin_by));
@@ -179,7 +193,12 @@ Task<void> ShardServer::serve_stat(rpc::Call call) {
     co_return;
   }
   Encoder body;
-  for (const ShardKey& key : *keys) {
+  for (const PooledKey& key : *keys) {
+    const auto slot = admit_read(store_, key.pool);
+    if (!slot) {
+      co_await call.answer(slot.error());
+      co_return;
+    }
     const auto info = co_await store_.stat(key, call.deadline());
     encode_stat_answer(body, info);
   }
