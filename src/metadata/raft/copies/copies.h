@@ -24,6 +24,8 @@ struct PlannedDrive {
   bool is_working = true;
   bool is_leaving = false;
   bool holds_active_copy = false;  // or fails together with the drive that does
+  // Every write waits for all copies, so the other drives get one only if these do not suffice.
+  bool is_preferred = true;
 };
 
 // The drives that the node has now, and the redundancy that it needs.
@@ -153,6 +155,9 @@ class Copies {
   Task<Result<bool>> scrub(std::shared_ptr<LogCopy> copy);
   Task<Result<void>> scrub_log(std::shared_ptr<LogCopy> copy);
   Task<Result<void>> throttle(std::size_t bytes);
+  bool can_hold_copy(const CopyDrive& drive) const;
+  bool has_copy(const CopyDrive& drive) const;
+  bool is_free(const CopyRecords::Slot& slot) const;
   bool is_eligible(const CopyDrive& drive) const;
   bool may_retry(const CopyDrive& drive) const;
   std::shared_ptr<CopyDrive> free_drive() const;

@@ -145,10 +145,25 @@ Task<Result<void>> Copies::throttle(std::size_t bytes) {
   co_return Result<void>{};
 }
 
-bool Copies::is_eligible(const CopyDrive& drive) const {
+bool Copies::can_hold_copy(const CopyDrive& drive) const {
   const PlannedDrive* const plan = planned(drive);
   return plan != nullptr && plan->is_working && !plan->is_leaving && !plan->holds_active_copy &&
          drive.copy_directory() != options_.data_dir;
+}
+
+bool Copies::is_eligible(const CopyDrive& drive) const {
+  if (!can_hold_copy(drive)) return false;
+  if (planned(drive)->is_preferred) return true;
+  const auto preferred = std::ranges::count_if(records_->slots(), [this](const auto& slot) {
+    return can_hold_copy(*slot.drive) && planned(*slot.drive)->is_preferred &&
+           (has_copy(*slot.drive) || is_free(slot));
+  });
+  return static_cast<std::size_t>(preferred) + 1 < plan_.wanted;
+}
+
+bool Copies::has_copy(const CopyDrive& drive) const {
+  return std::ranges::any_of(
+      others_, [&drive](const auto& copy) { return copy->drive->place() == drive.place(); });
 }
 
 bool Copies::may_retry(const CopyDrive& drive) const {
@@ -157,14 +172,16 @@ bool Copies::may_retry(const CopyDrive& drive) const {
 }
 
 // Only an admitted drive is known to hold nothing newer than the active copy.
+bool Copies::is_free(const CopyRecords::Slot& slot) const {
+  const CopyDrive& drive = *slot.drive;
+  return slot.has_stored && !has_copy(drive) && !drive.is_given_up() && may_retry(drive);
+}
+
 std::shared_ptr<CopyDrive> Copies::free_drive() const {
   std::shared_ptr<CopyDrive> last;
   for (const CopyRecords::Slot& slot : records_->slots()) {
-    const CopyDrive& drive = *slot.drive;
-    const bool is_used = std::ranges::any_of(
-        others_, [&drive](const auto& copy) { return copy->drive->place() == drive.place(); });
-    if (slot.has_stored && !is_used && !drive.is_given_up() && is_eligible(drive) &&
-        may_retry(drive))
+    if (!is_free(slot) || !is_eligible(*slot.drive)) continue;
+    if (!last || planned(*slot.drive)->is_preferred || !planned(*last)->is_preferred)
       last = slot.drive;
   }
   return last;

@@ -14,9 +14,15 @@ constexpr Duration kWatchInterval = 1s;
 constexpr Duration kMarkInterval = 10s;
 constexpr Duration kMarkTimeout = 300ms;  // also delays a shutdown
 
-// With too few drives for standby copies, only the drive of the active copy is a witness.
+// With too few drives for standby copies, only the drive of the active copy is a witness. If the
+// preferred drives tolerate as many failures as the copies, the node does not depend on the others.
 std::vector<std::string> witness_places(const CopyPlan& plan) {
   std::vector<std::string> places;
+  for (const PlannedDrive& drive : plan.drives) {
+    if (drive.is_preferred) places.push_back(drive.place);
+  }
+  if (places.size() >= std::max(kCopyDrivesMin, 2 * plan.wanted - 1)) return places;
+  places.clear();
   for (const PlannedDrive& drive : plan.drives) places.push_back(drive.place);
   if (places.size() >= kCopyDrivesMin) return places;
   const auto rank = [](const PlannedDrive& drive) {

@@ -31,11 +31,22 @@ bool fails_with_active_copy(const CopyFacts& facts, const shard::DriveInfo& driv
   return first_below != facts.drives.end() && first_below->directory == drive.directory;
 }
 
+// The pool of the data directory's drive. The first drive stands in for a data directory that is on
+// no drive, and after a failover, which may have selected a slow drive.
+Pool metadata_pool(const CopyFacts& facts) {
+  for (const shard::DriveInfo& drive : facts.drives) {
+    if (facts.data_dir.starts_with(drive.directory + "/metadata/")) break;
+    if (fails_with_active_copy(facts, drive)) return drive.pool;
+  }
+  return facts.drives.empty() ? Pool{} : facts.drives.front().pool;
+}
+
 }  // namespace
 
 raft::CopyPlan plan_copies(const CopyFacts& facts) {
   raft::CopyPlan plan;
   plan.wanted = wanted_copies(facts);
+  const Pool preferred = metadata_pool(facts);
   for (const shard::DriveInfo& drive : facts.drives) {
     raft::PlannedDrive& planned = plan.drives.emplace_back();
     planned.place = drive.directory;
@@ -44,6 +55,7 @@ raft::CopyPlan plan_copies(const CopyFacts& facts) {
     planned.is_working =
         drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding;
     planned.is_leaving = drive.is_leaving;
+    planned.is_preferred = drive.pool == preferred;
     planned.holds_active_copy = fails_with_active_copy(facts, drive);
   }
   return plan;
