@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "admin/api/drives.h"
@@ -23,6 +24,7 @@ struct DriveCall {
   DriveVerb verb = DriveVerb::list;
   std::string path{};
   std::uint64_t capacity_bytes = 0;
+  std::optional<std::string> pool{};
 };
 
 // Null if the list has no such drive.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <optional>
@@ -142,18 +143,37 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
   return found;
 }
 
+// Not an error: disks may have exchanged their paths, and the node must start anyway.
+void warn_of_kept_pools(DriveSurvey& survey, const DirectoryPools& pools, const StartPlan& plan) {
+  for (const auto& [directory, pool] : pools) {
+    if (!pool || std::ranges::count(plan.new_drives, directory) > 0) continue;
+    const std::string drive =
+        directory == plan.files.home ? directory + "/data/drives/0" : directory;
+    const std::optional<shard::DriveIdentity>& identity = survey.at(drive).identity;
+    if (identity && identity->pool != *pool)
+      fmt::print(
+          stderr,
+          "warning: {} stays in pool {}. To move it to {}, remove the drive and add it again\n",
+          drive, identity->pool.name(), pool->name());
+  }
+}
+
 Result<node::Config> prepare_node(ServerSettings settings) {
   DriveSurvey survey;
   PREDA_TRY(const std::vector<std::string> named, find_directories(settings, survey));
   const std::vector<std::string> directories = select_node_directories(settings, survey, named);
   if (directories != named) settings.startup.minio.supplies_root_key = true;  // for the profile
-  PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories));
+  DirectoryPools pools;
+  for (std::size_t i = 0; i < directories.size(); ++i)
+    pools[directories[i]] = settings.pools.pool_of(settings.directories[i]);
+  PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories, pools));
   if (!plan) {
     if (directories != named) {
       PREDA_CHECK(plan_first_start(settings, named));
     }
-    return create_node(settings, survey, directories);
+    return create_node(settings, survey, directories, pools);
   }
+  warn_of_kept_pools(survey, pools, *plan);
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = find_read_only_reason(survey, config);

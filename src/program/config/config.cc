@@ -234,13 +234,20 @@ class Checker : private ConfigReader {
   }
 
   void read_drive(const toml::table& table, std::map<std::string, std::size_t>& lines) {
-    known_keys(table, "drive", {"path", "capacity", "drain"});
+    known_keys(table, "drive", {"path", "capacity", "drain", "pool"});
     DriveEntry entry;
     path(table, "drive", "path", entry.directory);
     entry.capacity_bytes = number(table, "drive", "capacity", 0, 0, INT64_MAX);
     if (const toml::node* const drain = table.get("drain")) {
       if (!drain->is_boolean()) problem(drain->source(), "drive.drain must be true or false");
       entry.is_leaving = drain->value_or(false);
+    }
+    if (const auto name = text(table, "drive", "pool", false)) {
+      const Result<Pool> pool = Pool::parse(*name);
+      if (pool)
+        entry.pool = *pool;
+      else
+        problem(table.get("pool")->source(), "drive.pool: " + pool.error().detail);
     }
     if (entry.directory.empty()) return;
     if (entry.directory.size() > 1 && entry.directory.back() == '/') entry.directory.pop_back();

@@ -40,7 +40,7 @@ struct DriveEntry {
   std::string place;                 // the path as it is written there
   std::uint64_t capacity_bytes = 0;  // 0: what the file system has
   bool is_leaving = false;           // its shards go to the other drives
-  std::optional<Pool> pool{};        // none: that of its label, or of the drive that it replaces
+  std::optional<Pool> pool{};        // see shard::DrivePlace
 };
 
 // Bounds of what this node holds in memory; see "Memory" in docs/internals/object.md.

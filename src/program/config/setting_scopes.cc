@@ -103,8 +103,10 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
     // Drives, files and credentials.
     {Scope::local,
      "storage.data_dir storage.drives storage.drive_capacity_bytes drive.path drive.capacity "
-     "drive.drain kms.keyring vault.token_file vault.ca_file console.oidc_client_secret_file",
-     "PREDASTORE_CONFIG PREDASTORE_DIR PREDASTORE_KEYRING PREDASTORE_VAULT_TOKEN_FILE "
+     "drive.pool drive.drain kms.keyring vault.token_file vault.ca_file "
+     "console.oidc_client_secret_file",
+     "PREDASTORE_CONFIG PREDASTORE_DIR PREDASTORE_POOLS PREDASTORE_KEYRING "
+     "PREDASTORE_VAULT_TOKEN_FILE "
      "PREDASTORE_VAULT_CA_FILE PREDASTORE_CONSOLE_OIDC_CLIENT_SECRET MINIO_VOLUMES "
      "MINIO_CONFIG_ENV_FILE MINIO_CONFIG MINIO_ARGS MINIO_ENDPOINTS MINIO_DATA_DIR "
      "MINIO_DISTRIBUTED_MODE_ENABLED PREDASTORE_MINIO_ACCEPT_LOSSES "

@@ -40,10 +40,22 @@ Result<void> check_usable(const node::Config& config, const std::string& path) {
 
 Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& call,
                                 const admin::api::DriveList& running) {
+  std::optional<Pool> pool;
+  if (call.pool) {
+    PREDA_TRY(pool, Pool::parse(*call.pool));
+  }
   if (const auto drive = file.find_drive(call.path)) {
+    const admin::api::Drive* const in_use = admin::drive_at(running, drive->place);
+    const std::string current = in_use != nullptr ? in_use->pool.value_or(Pool{}.name())
+                                                  : drive->pool.value_or(Pool{}).name();
+    if (pool && pool->name() != current)
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("{0} is in pool {1}. To change its pool, empty it with "
+                                    "`predastore drive remove {0}`, and add it again",
+                                    call.path, current));
     if (drive->is_leaving)
       return edit_to(file, with_drain(file.text, file.config, drive->directory, false), *drive);
-    if (admin::drive_at(running, drive->place) == nullptr) return edit_to(file, file.text, *drive);
+    if (in_use == nullptr) return edit_to(file, file.text, *drive);
     return make_error(ErrorCode::AlreadyExists, call.path + " is a drive of this node already");
   }
   if (!call.path.starts_with('/'))
@@ -51,7 +63,8 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
                       fmt::format("cannot add {}: specify an absolute path", call.path));
   const std::string path = absolute_path(call.path);
   PREDA_CHECK(check_usable(file.config, path));
-  return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes), {path, path});
+  return edit_to(file, with_drive(file.text, file.config, path, call.capacity_bytes, pool),
+                 {path, path});
 }
 
 Result<DriveEdit> plan_removal(const ConfigFile& file, const node::DriveEntry& drive,

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "drives/drive_sections.h"
 #include "drives/drive_upkeep.h"
+#include "meta/drive_removal.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
 #include "telemetry/log.h"
@@ -101,9 +102,12 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
 
 admin::api::DriveList DriveManager::list() const {
   admin::api::DriveList all;
-  for (const shard::DriveInfo& drive : parts_.drives.drives()) {
+  const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
+  const bool has_pools = !std::ranges::all_of(drives, &Pool::is_default, &shard::DriveInfo::pool);
+  for (const shard::DriveInfo& drive : drives) {
     admin::api::Drive& one = all.drives.emplace_back();
     one.place = drive.place;
+    if (has_pools) one.pool = drive.pool.name();
     one.id = to_hex(drive.id.span());
     one.state = shard::name_of(drive.state);
     one.problem = drive.problem;
@@ -221,40 +225,42 @@ Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::str
   co_return changed;
 }
 
-// Chunks with several shards on this node need as many drives. Otherwise new chunks would lack a
-// shard as soon as the drain starts.
+// Without enough drives in its pool, new chunks would lack a shard as soon as a drain starts.
 Task<Result<void>> DriveManager::check_enough_drives(node::Config wanted) {
   const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
-  std::size_t staying = 0;
-  bool is_any_new = false;
+  std::map<Pool, std::size_t> staying;
+  std::set<Pool> shrinking;
   for (const shard::DrivePart& part : drive_parts_of(wanted)) {
     const auto now = std::ranges::find(drives, part.at.directory, &shard::DriveInfo::directory);
-    const bool works = now == drives.end() || now->state != shard::DriveState::failed;
-    if (!part.is_leaving && works) ++staying;
-    is_any_new =
-        is_any_new || (part.is_leaving && works && now != drives.end() && !now->is_leaving);
+    const bool is_new = now == drives.end();
+    if (!is_new && now->state == shard::DriveState::failed) continue;
+    const Pool pool = is_new ? part.at.pool.value_or(Pool{}) : now->pool;
+    if (!part.is_leaving) ++staying[pool];
+    if (part.is_leaving && !is_new && !now->is_leaving) shrinking.insert(pool);
   }
-  if (!is_any_new) co_return Result<void>{};
   const Instant deadline = env_.clock.now() + kDriveStepTimeout;
-  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
-  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
-               co_await parts_.meta.list_buckets(deadline));
-  PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(topology.ring));
-  std::set<RsConfig> schemes = topology.schemes;
-  for (const BucketRecord& bucket : buckets) schemes.insert(bucket.rs);
-  for (const StorageClass& each : topology.classes) {
-    if (each.rs) schemes.insert(*each.rs);
-  }
-  schemes.insert(parts_.bucket_rs());
-  for (const RsConfig scheme : schemes) {
-    const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
-    if (staying >= needed) continue;
-    co_return make_error(
-        ErrorCode::Conflict,
-        fmt::format("chunks of {} need {} drives here, and {} would be left. Add a drive first",
-                    to_text(scheme), needed, staying));
+  for (const Pool pool : shrinking) {
+    PREDA_CO_CHECK(co_await meta::check_drive_removal(&parts_.meta, parts_.config.node_id, pool,
+                                                      staying[pool], deadline));
+    PREDA_CO_CHECK(co_await check_new_buckets(pool, staying[pool], deadline));
   }
   co_return Result<void>{};
+}
+
+// The metadata does not know the scheme of buckets that do not exist yet.
+Task<Result<void>> DriveManager::check_new_buckets(Pool pool, std::size_t staying,
+                                                   Instant deadline) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
+  const RingRecord* const record = topology.ring_of(pool);
+  if (pool != topology.pools.of_new_buckets || record == nullptr) co_return Result<void>{};
+  PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(*record));
+  const RsConfig scheme = parts_.bucket_rs();
+  const std::size_t needed = ring.shards_on_one_node(scheme.width());
+  if (needed <= std::max<std::size_t>(staying, 1)) co_return Result<void>{};
+  co_return make_error(
+      ErrorCode::Conflict,
+      fmt::format("chunks of {} need {} drives here, and {} would be left. Add a drive first",
+                  to_text(scheme), needed, staying));
 }
 
 Task<Result<ConfigFile>> DriveManager::load_file() {

@@ -15,8 +15,9 @@ struct DriveCallMessage {
   std::uint32_t verb = 0;
   std::string path{};
   std::uint64_t capacity_bytes = 0;
+  std::optional<std::string> pool{};
 };
-BOOST_DESCRIBE_STRUCT(DriveCallMessage, (), (verb, path, capacity_bytes))
+BOOST_DESCRIBE_STRUCT(DriveCallMessage, (), (verb, path, capacity_bytes, pool))
 
 namespace {
 
@@ -28,6 +29,9 @@ constexpr Duration kForwardTimeout = 20s;
 
 Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
                                                          admin::DriveCall call) {
+  if (call.pool && parts_.state.feature_level() < feature::kPools)
+    co_return make_error(ErrorCode::Conflict,
+                         "cannot add a drive to a pool until the cluster upgrade is finalized");
   if (node_name == parts_.node_name) co_return co_await parts_.local.execute(std::move(call));
   const bool is_scrub = call.verb == admin::DriveVerb::scrub;
   if (parts_.state.feature_level() <
@@ -45,7 +49,7 @@ Task<Result<admin::api::DriveList>> DriveRouter::execute(std::string node_name,
     co_return make_error(ErrorCode::Unavailable, fmt::format("node {} is unreachable", node_name));
 
   const DriveCallMessage message{static_cast<std::uint32_t>(call.verb), call.path,
-                                 call.capacity_bytes};
+                                 call.capacity_bytes, call.pool};
   BufferChain body{Buffer::take(encode_json(message))};
   PREDA_CO_TRY(const Buffer response,
                co_await parts_.client.call(owner->node, rpc::MessageType::drive_call,
@@ -62,7 +66,7 @@ Task<void> DriveRouter::answer(rpc::Call call) {
   if (decode_json(call.body().text(), message, {.is_strict = true}) &&
       message.verb <= static_cast<std::uint32_t>(admin::DriveVerb::scrub)) {
     const admin::DriveCall command{static_cast<admin::DriveVerb>(message.verb), message.path,
-                                   message.capacity_bytes};
+                                   message.capacity_bytes, message.pool};
     drives = co_await parts_.local.execute(command);
   }
   co_await rpc::respond(call, drives, encode_json<admin::api::DriveList>);

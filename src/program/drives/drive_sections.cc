@@ -90,9 +90,11 @@ std::string quoted(const std::string& text) {
   return result + "\"";
 }
 
-std::string section_of(const std::string& path, std::uint64_t capacity_bytes) {
+std::string section_of(const std::string& path, std::uint64_t capacity_bytes,
+                       std::optional<Pool> pool) {
   std::string section = "\n[[drive]]\npath = " + quoted(path) + "\n";
   if (capacity_bytes > 0) section += fmt::format("capacity = {}\n", capacity_bytes);
+  if (pool) section += fmt::format("pool = \"{}\"\n", pool->name());
   return section;
 }
 
@@ -130,14 +132,15 @@ Result<std::string> with_sections(std::string text, const node::Config& config) 
   drop_counts(lines);
   std::string sections;
   for (const node::DriveEntry& drive : node::drives_of(config))
-    sections += section_of(beside(config.path, drive.directory), drive.capacity_bytes);
+    sections += section_of(beside(config.path, drive.directory), drive.capacity_bytes, drive.pool);
   return checked(text_of(lines) + sections, config);
 }
 
 Result<std::string> with_drive(std::string text, const node::Config& config,
-                               const std::string& path, std::uint64_t capacity_bytes) {
+                               const std::string& path, std::uint64_t capacity_bytes,
+                               std::optional<Pool> pool) {
   PREDA_TRY(text, with_sections(std::move(text), config));
-  return checked(text_of(lines_of(text)) + section_of(path, capacity_bytes), config);
+  return checked(text_of(lines_of(text)) + section_of(path, capacity_bytes, pool), config);
 }
 
 Result<std::string> with_drain(std::string text, const node::Config& config,
@@ -209,7 +212,7 @@ Result<std::string> with_only_drives(std::string text, const node::Config& confi
     if (section != "[[drive]]" || is_comment(line)) text += line + "\n";
   }
   for (const node::DriveEntry& drive : drives) {
-    text += section_of(drive.place, drive.capacity_bytes);
+    text += section_of(drive.place, drive.capacity_bytes, drive.pool);
     if (drive.is_leaving) text += "drain = true\n";
   }
   return checked(std::move(text), config);

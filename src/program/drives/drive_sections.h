@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,8 @@ namespace predastore::drives {
 Result<std::string> with_sections(std::string text, const node::Config& config);
 
 Result<std::string> with_drive(std::string text, const node::Config& config,
-                               const std::string& path, std::uint64_t capacity_bytes);
+                               const std::string& path, std::uint64_t capacity_bytes,
+                               std::optional<Pool> pool = std::nullopt);
 // Drives are named by their directories as `config` has them. NotFound.
 // The first sets or removes `drain = true`, which it marks as a removal.
 Result<std::string> with_drain(std::string text, const node::Config& config,

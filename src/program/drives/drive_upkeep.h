@@ -10,7 +10,9 @@ namespace predastore::drives {
 inline std::vector<shard::DrivePart> drive_parts_of(const node::Config& config) {
   std::vector<shard::DrivePart> parts;
   for (const node::DriveEntry& entry : node::drives_of(config))
-    parts.push_back({{entry.directory, entry.place}, entry.capacity_bytes, entry.is_leaving});
+    parts.push_back({{entry.directory, entry.place, nullptr, entry.pool},
+                     entry.capacity_bytes,
+                     entry.is_leaving});
   return parts;
 }
 

@@ -53,6 +53,8 @@ shard::DriveMap next_drive_map(const node::Config& config,
     const auto known = last.drives.find(directory);
     const bool is_remembered = drive.id == DriveId{} && known != last.drives.end();
     next.drives[directory] = is_remembered ? known->second : drive.id;
+    const Pool pool = is_remembered ? last.pool_of(known->second) : drive.pool;
+    if (!pool.is_default()) next.pools[next.drives[directory]] = pool;
     if (!locations.contains(directory))
       next.mount_points.insert(last.mount_points.begin(), last.mount_points.end());
   }

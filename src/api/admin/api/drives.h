@@ -20,11 +20,12 @@ struct Drive {
   std::optional<std::string> removal_error{};  // Why its removal has not finished.
   std::optional<Scrub> scrub{};                // Absent while the drive is offline.
   std::optional<std::string> journal_wait{};   // Why the metadata journal still needs it.
+  std::optional<std::string> pool{};  // Absent if all drives of the node are in the default pool.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
                        used_bytes, reclaimable_bytes, capacity_bytes, removal_error, scrub,
-                       journal_wait))
+                       journal_wait, pool))
 
 struct DriveList {
   std::vector<Drive> drives{};
@@ -38,10 +39,11 @@ struct ReloadDrives {
 BOOST_DESCRIBE_STRUCT(ReloadDrives, (), (replaced))
 
 struct AddDrive {
-  std::string path{};                // Required. The absolute path of an empty directory.
-  std::uint64_t capacity_bytes = 0;  // 0 uses the entire file system.
+  std::string path{};                 // Required. The absolute path of an empty directory.
+  std::uint64_t capacity_bytes = 0;   // 0 uses the entire file system.
+  std::optional<std::string> pool{};  // Labels the drive. Requires feature level 22.
 };
-BOOST_DESCRIBE_STRUCT(AddDrive, (), (path, capacity_bytes))
+BOOST_DESCRIBE_STRUCT(AddDrive, (), (path, capacity_bytes, pool))
 
 struct DrivePath {
   std::string path{};  // Required. The place or the absolute path of a drive.

@@ -15,7 +15,8 @@ Task<Result<api::DriveList>> reload_drives(const Call& call, api::ReloadDrives r
 }
 
 Task<Result<api::DriveList>> add_drive(const Call& call, api::AddDrive request) {
-  return call.drives(call.parameters[0], {DriveVerb::add, request.path, request.capacity_bytes});
+  return call.drives(call.parameters[0],
+                     {DriveVerb::add, request.path, request.capacity_bytes, request.pool});
 }
 
 Task<Result<api::DriveList>> replace_drive(const Call& call, api::DrivePath request) {

@@ -51,7 +51,7 @@ Result<api::DriveList> DriveClient::send(const admin::DriveCall& call) {
         return call_admin(host_, config_, api::kReloadDrives, {node_}, {call.path});
       case DriveVerb::add:
         return call_admin(host_, config_, api::kAddDrive, {node_},
-                          {call.path, call.capacity_bytes});
+                          {call.path, call.capacity_bytes, call.pool});
       case DriveVerb::replace:
         return call_admin(host_, config_, api::kReplaceDrive, {node_}, {call.path});
       case DriveVerb::remove:

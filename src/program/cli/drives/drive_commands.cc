@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <memory>
@@ -35,7 +36,8 @@ std::string note_on(const admin::api::Drive& drive) {
   if (drive.removal_error) return *drive.removal_error;
   if (!drive.obstacle.empty()) return drive.obstacle;
   if (drive.journal_wait && drive.live_bytes == 0) return *drive.journal_wait;
-  if (drive.leaving) return "draining to the other drives";
+  if (drive.leaving)
+    return drive.pool ? "draining to the other drives of its pool" : "draining to the other drives";
   return drive.problem.empty() && drive.scrub ? scrub_note(*drive.scrub) : drive.problem;
 }
 
@@ -45,13 +47,29 @@ void print_drives(admin::api::DriveList all, const ClusterChoice& cluster) {
     fmt::print("{}\n", printable_json(encode_json(all)));
     return;
   }
-  Table table{"STATE", numeric("SHARDS"), numeric("RECLAIMABLE"), numeric("CAPACITY"), "SCRUBBED",
-              "DRIVE"};
+  const bool has_pools =
+      std::ranges::any_of(all.drives, [](const auto& drive) { return drive.pool.has_value(); });
+  const auto with_columns = [](auto... pool) {
+    return Table{"STATE",
+                 numeric("SHARDS"),
+                 numeric("RECLAIMABLE"),
+                 numeric("CAPACITY"),
+                 "SCRUBBED",
+                 pool...,
+                 "DRIVE"};
+  };
+  Table table = has_pools ? with_columns("POOL") : with_columns();
   for (const admin::api::Drive& drive : all.drives) {
     const std::string note = note_on(drive);
-    table.add(drive.state, size_text(drive.live_bytes), size_text(drive.reclaimable_bytes),
-              size_text(drive.capacity_bytes), drive.scrub ? last_scrub_text(*drive.scrub) : "-",
-              note.empty() ? drive.place : drive.place + ": " + note);
+    const auto add_row = [&](const auto&... pool) {
+      table.add(drive.state, size_text(drive.live_bytes), size_text(drive.reclaimable_bytes),
+                size_text(drive.capacity_bytes), drive.scrub ? last_scrub_text(*drive.scrub) : "-",
+                pool..., note.empty() ? drive.place : drive.place + ": " + note);
+    };
+    if (drive.pool)
+      add_row(*drive.pool);
+    else
+      add_row();
   }
   table.print();
 }
@@ -118,6 +136,9 @@ Result<drives::ConfigFile> load_node_config(const ClusterChoice& cluster, const 
 
 Result<admin::api::DriveList> run_drive_command(const ClusterChoice& cluster,
                                                 const std::string& node, admin::DriveCall call) {
+  if (call.pool) {
+    PREDA_CHECK(Pool::parse(*call.pool));  // before the directory is created
+  }
   PREDA_TRY(const auto file, load_node_config(cluster, node));
   if (node.empty() && call.verb != DriveVerb::list) {
     PREDA_TRY(call.path, prepare_local_path(file, call));
@@ -155,6 +176,7 @@ void add_drive_commands(Command& root) {
              "Limit the drive to this size, such as 1.5TiB; 0 uses the file system's size. "
              "In this option, GB and TB are powers of 1024 too")
       .binary_size();
+  add.option("--pool", call.pool, "Put the drive into this pool, such as hdd");
   send_drive_call({drive, "replace", "Use the disk that is mounted in place of a failed drive"},
                   DriveVerb::replace, "Path of the failed drive");
   send_drive_call({drive, "remove", "Move all shards to the other drives and release a drive"},
@@ -166,6 +188,7 @@ void add_drive_commands(Command& root) {
       "    predastore drive ls\n"
       "    predastore drive ls --node n2\n"
       "    predastore drive add /mnt/d4\n"
+      "    predastore drive add /mnt/hdd1 --pool hdd\n"
       "    predastore drive replace /mnt/d2\n"
       "    predastore drive remove /mnt/d3");
 }

@@ -126,6 +126,15 @@ const DirectoryContents* DriveSurvey::newest_saved_files(NodeId node) const {
   return newest;
 }
 
+Pool DriveSurvey::pool_of(const node::DriveEntry& drive, NodeId node) {
+  if (const auto& identity = at(drive.directory).identity) return identity->pool;
+  const shard::DriveMap* const map = newest_map(node);
+  const std::string directory = drives::absolute_path(drive.directory);
+  if (map != nullptr && map->drives.contains(directory))
+    return map->pool_of(map->drives.at(directory));
+  return drive.pool.value_or(Pool{});
+}
+
 // A directory that has the node's own data is used wherever it is mounted.
 std::vector<std::string> DriveSurvey::absent_mounts(const node::Config& config) {
   read_all(config);

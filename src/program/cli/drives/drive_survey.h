@@ -41,6 +41,9 @@ class DriveSurvey {
   const shard::DriveMap* newest_map(NodeId node) const;
   const DirectoryContents* newest_saved_files(NodeId node) const;
 
+  // From its label, or else from the drive map or the configuration.
+  Pool pool_of(const node::DriveEntry& drive, NodeId node);
+
   // The mount points of the node's directories that /etc/fstab or the drive map expects, and where
   // nothing is mounted.
   std::vector<std::string> absent_mounts(const node::Config& config);

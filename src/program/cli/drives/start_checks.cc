@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <string>
 #include <utility>
@@ -62,7 +63,15 @@ Result<void> check_has_metadata(DriveSurvey& survey, node::Config config) {
 }
 
 std::string find_read_only_reason(DriveSurvey& survey, const node::Config& config) {
-  const std::vector<node::DriveEntry> all = node::drives_of(config);
+  std::vector<node::DriveEntry> all = node::drives_of(config);
+  // The drives of another pool fail alone, if the first pool can hold the metadata's quorum.
+  const auto is_in_other_pool =
+      [&, first = survey.pool_of(all.front(), config.node_id)](const node::DriveEntry& drive) {
+        return survey.pool_of(drive, config.node_id) != first;
+      };
+  if (std::cmp_greater_equal(std::ssize(all) - std::ranges::count_if(all, is_in_other_pool),
+                             raft::kCopyDrivesMin))
+    std::erase_if(all, is_in_other_pool);
   std::vector<std::string> read_only;
   std::size_t writable = 0;
   for (const node::DriveEntry& drive : all) {

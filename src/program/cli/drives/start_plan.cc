@@ -17,8 +17,8 @@ namespace {
 
 class StartPlanner {
  public:
-  StartPlanner(DriveSurvey& survey, const std::vector<std::string>& named)
-      : survey_(survey), named_(named) {}
+  StartPlanner(DriveSurvey& survey, const std::vector<std::string>& named, DirectoryPools pools)
+      : survey_(survey), named_(named), pools_(std::move(pools)) {}
 
   Result<std::optional<StartPlan>> run() {
     PREDA_CHECK(identify_node());
@@ -169,6 +169,19 @@ class StartPlanner {
     return all;
   }
 
+  // A directory that is meant for one pool must not replace a missing drive of another.
+  Result<void> check_replacement(const std::string& missing, const std::string& path) {
+    const std::optional<Pool> wanted = pools_[path];
+    const std::vector<node::DriveEntry> all = node::drives_of(config_);
+    const auto found = std::ranges::find(all, missing, &node::DriveEntry::directory);
+    const Pool pool = (found == all.end() ? all.front() : *found).pool.value_or(Pool{});
+    if (!wanted || *wanted == pool) return {};
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("cannot add {} to pool {} while {} of pool {} is missing. "
+                                  "Replace or remove that drive first",
+                                  path, wanted->name(), missing, pool.name()));
+  }
+
   Result<void> locate_drives() {
     survey_.read_all(config_);
     std::vector<ExpectedDirectory> expected{{survey_.at(plan_.files.home).path, {}, true}};
@@ -188,6 +201,7 @@ class StartPlanner {
           std::ranges::find(expected, path, &ExpectedDirectory::path) == expected.end();
       if (is_new_path && !is_own_drive(path) && survey_.at(path).problem.empty()) {
         PREDA_CHECK(drives::check_new_drive(config_, path));
+        PREDA_CHECK(check_replacement(configured[i], path));
       }
     }
     if (!moves.empty()) {
@@ -197,7 +211,7 @@ class StartPlanner {
     PREDA_CHECK(parse());
     for (const std::string& directory : match.added) {
       PREDA_CHECK(drives::check_new_drive(config_, directory));
-      PREDA_TRY(text(), drives::with_drive(text(), config_, directory, 0));
+      PREDA_TRY(text(), drives::with_drive(text(), config_, directory, 0, pools_[directory]));
       PREDA_CHECK(parse());
     }
     plan_.new_drives = match.added;
@@ -230,6 +244,7 @@ class StartPlanner {
 
   DriveSurvey& survey_;
   const std::vector<std::string>& named_;
+  DirectoryPools pools_;
   NodeId node_;
   StartPlan plan_;
   node::Config config_;  // of plan_.files
@@ -238,8 +253,9 @@ class StartPlanner {
 }  // namespace
 
 Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
-                                            const std::vector<std::string>& directories) {
-  return StartPlanner{survey, directories}.run();
+                                            const std::vector<std::string>& directories,
+                                            const DirectoryPools& pools) {
+  return StartPlanner{survey, directories, pools}.run();
 }
 
 }  // namespace predastore::cli

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "cli/drives/drive_survey.h"
+#include "cli/drives/pool_options.h"
 
 // Decides how an existing node starts. Nothing here writes to a drive.
 namespace predastore::cli {
@@ -20,6 +21,7 @@ struct StartPlan {
 
 // For `server DIR...`. None if the directories contain no node.
 Result<std::optional<StartPlan>> plan_start(DriveSurvey& survey,
-                                            const std::vector<std::string>& directories);
+                                            const std::vector<std::string>& directories,
+                                            const DirectoryPools& pools = {});
 
 }  // namespace predastore::cli

@@ -88,11 +88,14 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   files.needs_root_key = wanted.generates_key;
   files.data_dir = wanted.data_dir;
   files.is_rs_automatic = !wanted.rs;
-  files.node.drives = static_cast<std::uint32_t>(1 + wanted.more_drives.size());
+  files.drives = wanted.pools.sections(wanted.data_dir);
+  // The first ring is that of the default pool.
+  const auto unlabelled = std::ranges::count_if(files.drives, [](const node::DriveEntry& drive) {
+    return !drive.pool || drive.pool->is_default();
+  });
+  files.node.drives = std::max(1U, static_cast<std::uint32_t>(unlabelled));
   files.rs = wanted.rs.value_or(automatic_rs(files.node.drives));
   files.metadata_copies = node::copies_for(files.rs, files.node.drives);
-  if (!wanted.more_drives.empty()) files.drives.push_back({wanted.data_dir + "/drives/0", {}});
-  for (const std::string& drive : wanted.more_drives) files.drives.push_back({drive, {}});
   files.region = wanted.region;
   files.initial_bulk_transport = wanted.bulk_transport.value_or("");
   PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
@@ -113,7 +116,8 @@ std::string client_environment(const node::Config& config, const node::RootKey& 
 
 namespace {
 
-int cluster_init(FirstNode wanted, bool is_started) {
+int cluster_init(FirstNode wanted, bool is_started, const std::vector<std::string>& pools) {
+  PREDA_TRY_EXIT(kExitUsage, wanted.pools, PoolOptions::parse(pools));
   const std::string& host = wanted.address.host;
   if (!is_bare_host(host))
     return fail(
@@ -136,12 +140,14 @@ int cluster_init(FirstNode wanted, bool is_started) {
       entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
   PREDA_CHECK_EXIT(kExitFailed, check_no_orphaned_drive(wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, check_pool_drives(wanted.pools, wanted.directory));
   const auto key = make_first_node(wanted);
   if (!key) {
     const bool is_usage = key.error().code == ErrorCode::InvalidArgument;
     return fail(is_usage ? kExitUsage : kExitFailed, key.error().detail);
   }
   PREDA_CHECK_EXIT(kExitFailed, give_to_service(wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, prepare_pool_drives(wanted.pools, wanted.directory));
   PREDA_TRY_EXIT(kExitFailed, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) return fail(kExitConfig, check.report(config_file));
@@ -199,7 +205,8 @@ void add_cluster_init_command(Command& cluster) {
   Command init = cluster.command("init", "Create a cluster with this machine as its first node");
   auto& node = init.state<FirstNode>();
   auto& is_started = init.state(true);
-  init.runs(cluster_init, node, is_started);
+  auto& pools = init.state<std::vector<std::string>>();
+  init.runs(cluster_init, node, is_started, pools);
   init.option("--name", node.name, "Set the node name").shows_default();
   add_address_options(init, node.address);
   init.parsed(
@@ -212,6 +219,7 @@ void add_cluster_init_command(Command& cluster) {
               "Store the node's files here. With the default, data is stored in "
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
+  add_pool_option(init, pools);
   add_start_option(init, is_started);
   init.footer(
       "EXAMPLES\n"

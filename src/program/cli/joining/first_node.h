@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/commands.h"
+#include "cli/drives/pool_options.h"
 #include "cli/joining/new_cluster.h"
 #include "cli/joining/node_files.h"
 #include "config/config.h"
@@ -17,7 +18,7 @@ struct FirstNode {
   std::string directory;  // gets all files
   std::string data_dir = "data";
   std::string name = "n1";
-  std::vector<std::string> more_drives;  // directories beside the drive in the data directory
+  PoolOptions pools;  // with all drives beside the one in the data directory
   NodeAddress address;
   std::optional<RsConfig> rs;  // none: nobody chose it, and it follows the cluster
   std::string region = "us-east-1";

@@ -76,6 +76,7 @@ std::string config_text(const NodeFiles& files) {
   for (const node::DriveEntry& drive : files.drives) {
     text += fmt::format("\n[[drive]]\npath = \"{}\"\n", escaped(drive.directory));
     if (drive.capacity_bytes > 0) text += fmt::format("capacity = {}\n", drive.capacity_bytes);
+    if (drive.pool) text += fmt::format("pool = \"{}\"\n", drive.pool->name());
   }
   if (!files.settings.empty()) text += "\n" + files.settings + "\n";
   for (const node::NodeEntry& other : files.others) text += entry_text(other);

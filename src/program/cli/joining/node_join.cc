@@ -48,6 +48,7 @@ struct NodeJoinOptions {
   std::string directory = kInstalledDirectory;  // to make; of this machine's node
   bool is_started = true;
   std::string drives_of;  // configuration of a removed node whose drives it takes, or empty
+  std::vector<std::string> pools;
 };
 
 namespace fs = std::filesystem;
@@ -263,7 +264,8 @@ void remove_attempt(const std::string& directory, bool is_ours) {
 // the cluster has let it in. The machine's number first: it is what may not be lost once the
 // cluster has heard of it.
 Result<void> write_attempt(const std::string& directory, const JoinToken& token,
-                           const std::string& machine, const std::optional<OldDrives>& old) {
+                           const std::string& machine, const std::optional<OldDrives>& old,
+                           const PoolOptions& pools) {
   std::error_code error;
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
@@ -291,9 +293,10 @@ Result<void> write_attempt(const std::string& directory, const JoinToken& token,
     files.root_key = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n",
                                  token.root_key.access_key_id, token.root_key.secret_access_key);
   files.config_name = kConfigLater;
-  if (old) files.drives = old->drives;
+  files.drives = old ? old->drives : pools.sections(files.data_dir);
   PREDA_CHECK(write_node_files(directory, files));
   PREDA_CHECK(give_to_service(directory));
+  PREDA_CHECK(prepare_pool_drives(pools, directory));
   return sync_directory(directory);
 }
 
@@ -331,16 +334,17 @@ Result<void> take_identity(const std::string& directory, const JoinToken& token,
 // The configuration is there when the cluster has written down that this machine is the node. That
 // comes last, when everything else is on the disk: only a change of a name is left to fail.
 Result<void> join(const JoinToken& token, const std::string& directory,
-                  const std::optional<OldDrives>& old) {
+                  const std::optional<OldDrives>& old, const PoolOptions& pools) {
   if (!old) {
     PREDA_CHECK(check_no_orphaned_drive(directory));
   }
   PREDA_CHECK(check_directory(directory));
+  PREDA_CHECK(check_pool_drives(pools, directory));
   PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
   std::error_code error;
   const bool is_ours = !fs::exists(directory, error);
   const std::string machine = machine_of(directory, token);
-  const Result<void> written = write_attempt(directory, token, machine, old);
+  const Result<void> written = write_attempt(directory, token, machine, old, pools);
   if (!written) {
     remove_attempt(directory, is_ours);
     return written;
@@ -459,6 +463,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
 // Makes the node's directory from the token, once the cluster has written down that this machine
 // (and no other one) has joined with it. Can be repeated when an answer was lost.
 int node_join(const NodeJoinOptions& options) {
+  PREDA_TRY_EXIT(kExitUsage, const auto pools, PoolOptions::parse(options.pools));
   const auto text = read_token(options.token_file);
   if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
   PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
@@ -472,7 +477,7 @@ int node_join(const NodeJoinOptions& options) {
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
   const auto old = old_drives(options.drives_of, token);
   if (!old) return fail(exit_code_for(old.error().code), old.error().detail);
-  const auto joined = join(token, directory, *old);
+  const auto joined = join(token, directory, *old, pools);
   if (!joined) return fail(exit_code_for(joined.error().code), joined.error().detail);
   // It is of no use any more. Not what only looks like a file, such as /dev/stdin.
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
@@ -508,8 +513,11 @@ void add_joining_commands(Command& node) {
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
   add_start_option(joining, options.is_started);
-  joining.option("--drives-of", options.drives_of,
-                 "Reuse the drives of the removed node with this configuration file");
+  add_pool_option(joining, options.pools);
+  joining
+      .option("--drives-of", options.drives_of,
+              "Reuse the drives of the removed node with this configuration file")
+      .excludes("--pool");
   add_adopt_command(node);
 }
 

@@ -232,6 +232,10 @@ class AdoptionPlanner {
     if (paths != std::vector{data_dir + "/drives/0"}) {
       for (const std::string& path : paths) files.drives.push_back({path, {}});
     }
+    for (node::DriveEntry& drive : files.drives) {
+      if (const Pool pool = survey_.pool_of(drive, found_.node); !pool.is_default())
+        drive.pool = pool;
+    }
     text_ = config_text(files);
     plan_.lines.push_back(
         path_ + " is missing, and no drive has a copy: the node gets the default settings");
@@ -330,17 +334,25 @@ class AdoptionPlanner {
   Result<void> check_drives() {
     const std::vector<node::DriveEntry> all = node::drives_of(config_);
     std::vector<std::string> missing;
+    std::map<Pool, std::size_t> totals;
+    std::map<Pool, std::size_t> absent;
     for (const node::DriveEntry& drive : all) {
-      if (!survey_.at(drive.directory).identity) missing.push_back(drive.directory);
+      const Pool pool = survey_.pool_of(drive, config_.node_id);
+      ++totals[pool];
+      if (survey_.at(drive.directory).identity) continue;
+      ++absent[pool];
+      missing.push_back(drive.directory);
     }
     if (!is_lost_ || missing.empty()) return {};
     const std::string problem =
         fmt::format("found {} of {} drives; missing: {}", all.size() - missing.size(), all.size(),
                     fmt::join(missing, ", "));
     plan_.lines.push_back(problem);
-    const RsConfig rs = config_.is_rs_automatic ? automatic_rs(all.size()) : config_.rs;
-    const std::size_t tolerated = is_alone() ? rs.parity_shards : all.size() / 2;
-    if (missing.size() <= tolerated || options_.allows_missing_drives) return {};
+    const auto is_tolerated = [&](const auto& pool) {
+      const RsConfig rs = config_.is_rs_automatic ? automatic_rs(totals[pool.first]) : config_.rs;
+      return is_alone() ? pool.second <= rs.parity_shards : missing.size() <= all.size() / 2;
+    };
+    if (std::ranges::all_of(absent, is_tolerated) || options_.allows_missing_drives) return {};
     return make_error(
         ErrorCode::Conflict,
         "too few drives: " + problem +

@@ -107,7 +107,7 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
     return;
   }
   config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
-  const std::size_t drives = created.more_drives.size() + 1;
+  const std::size_t drives = created.pools.drives.size() + 1;
   fmt::print("created a new cluster of one node in {}{}\n", created.directory,
              drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)));
   if (created.generates_key)
@@ -118,7 +118,8 @@ void print_new_node(const FirstNode& created, node::Config config, const node::R
 }  // namespace
 
 Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
-                                 const std::vector<std::string>& directories) {
+                                 const std::vector<std::string>& directories,
+                                 const DirectoryPools& pools) {
   for (const std::string& directory : directories) {
     PREDA_CHECK(check_usable(survey, directory));
   }
@@ -135,7 +136,9 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
         {{"directory", directories.front() + "/" + wanted.data_dir}});
   wanted.expected_entries = expected_entries(settings, directories.front(), buckets);
   wanted.directory = directories.front();
-  wanted.more_drives.assign(directories.begin() + 1, directories.end());
+  wanted.pools.of_others = pools.at(wanted.directory);
+  for (auto path = directories.begin() + 1; path != directories.end(); ++path)
+    wanted.pools.drives.push_back({.directory = *path, .place = *path, .pool = pools.at(*path)});
   wanted.address = first_address(settings);
   wanted.generates_key = !settings.startup.root_key;
   if (!settings.peers.empty()) {

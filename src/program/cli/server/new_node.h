@@ -11,7 +11,8 @@ namespace predastore::cli {
 // Creates a node in the first directory, with the others as further drives. Checks all directories
 // before it writes or contacts a peer.
 Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
-                                 const std::vector<std::string>& directories);
+                                 const std::vector<std::string>& directories,
+                                 const DirectoryPools& pools);
 
 // Whether this user can create or change the directory.
 Result<void> check_writable(const std::string& directory);

@@ -45,6 +45,7 @@ void add_server_flags(Command& server, ServerFlags& flags) {
   server.option("DIR", flags.directories,
                 "Store the node here, and initialize it on first start. Further directories are "
                 "further drives; disk{1...4} is expanded");
+  add_pool_option(server, flags.pools);
   server.option("--config", flags.config_file, "Use this TOML file instead of DIR");
   server.option("--listen", flags.listen,
                 "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
@@ -91,6 +92,7 @@ void add_server_command(Command& root) {
       "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_POOLS                                         --pool: NAME[=DIR],...\n"
       "    PREDASTORE_TLS_CERTIFICATE_FILE, PREDASTORE_TLS_KEY_FILE serve HTTPS\n"
       "    PREDASTORE_TRUSTED_PROXIES                               s3.trusted_proxies\n"
       "    PREDASTORE_ENCRYPTION                                    on or off, for all buckets\n"
@@ -103,6 +105,7 @@ void add_server_command(Command& root) {
       "EXAMPLES\n"
       "    predastore server ./s3                    # prints credentials on first start\n"
       "    predastore server /mnt/a /mnt/b /mnt/c    # tolerates one drive failure\n"
+      "    predastore server /mnt/ssd{1...3} --pool hdd=/mnt/hdd{1...6}\n"
       "    predastore server --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
 }

@@ -268,6 +268,23 @@ Result<void> load_keyring_path(const ServerFlags& flags, Variables& variables,
   return {};
 }
 
+Result<void> load_pools(const ServerFlags& flags, Variables& variables, ServerSettings& settings) {
+  PREDA_TRY(NamedValue source, variables.load({"PREDASTORE_POOLS"}));
+  if (!flags.pools.empty()) source.name = "--pool";
+  const std::vector<std::string> items = flags.pools.empty() ? source.items() : flags.pools;
+  if (items.empty()) return {};
+  if (settings.directories.empty())
+    return source.invalid("requires DIR. With --config, set drive.pool in the file");
+  const auto pools = PoolOptions::parse(items);
+  if (!pools) return source.invalid(pools.error().detail);
+  settings.pools = *pools;
+  for (const node::DriveEntry& drive : pools->drives) {
+    if (std::ranges::count(settings.directories, drive.directory, drives::absolute_path) == 0)
+      settings.directories.push_back(drive.directory);
+  }
+  return {};
+}
+
 Result<void> check_config_flags(const ServerFlags& flags) {
   if (!flags.directories.empty())
     return make_error(
@@ -300,6 +317,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
   PREDA_TRY(settings.startup, load_startup_options(flags, variables));
   settings.startup.minio.location_warning = location.warning;
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
+  PREDA_CHECK(load_pools(flags, variables, settings));
   PREDA_CHECK(load_keyring_path(flags, variables, settings));
   PREDA_CHECK(load_peers(variables, hostname, settings));
   PREDA_CHECK(load_minio_settings(flags, variables, settings));

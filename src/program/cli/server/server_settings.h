@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "cli/drives/pool_options.h"
 #include "cli/server/variables.h"
 #include "config/config.h"
 #include "crypto/secret.h"
@@ -28,12 +29,14 @@ struct ServerFlags {
   std::string console_address{};  // MinIO's flag, which is not saved
   std::string certs_directory{};
   std::string minio_directory{};  // MinIO's --config-dir
+  std::vector<std::string> pools{};
 };
 
 // Flags and environment variables, combined and validated: docs/reference/environment.md. An empty
 // member leaves the node's configuration unchanged.
 struct ServerSettings {
   std::vector<std::string> directories;  // empty with --config
+  PoolOptions pools;                     // its drives are among `directories`
   std::string host;                      // advertised, as in a URL; also bound without `listen`
   std::optional<HostPort> listen;
   std::uint16_t s3_port = 0;  // equals the port of `listen`, if that is set

@@ -17,9 +17,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   cli::Variables merged = cli::Variables::of_entries({});
   (void)merged.merge(text, "MINIO_");
   PREDA_ASSERT(merged.suffixes_of("").size() == merged.suffixes_of("MINIO_").size());
-  for (const char* name : {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION",
-                           "PREDASTORE_DOMAINS", "PREDASTORE_BUCKETS", "MINIO_KMS_SECRET_KEY",
-                           "MINIO_API_CORS_ALLOW_ORIGIN", "MINIO_NOTIFY_WEBHOOK_ENDPOINT"}) {
+  for (const char* name :
+       {"PREDASTORE_PEERS", "PREDASTORE_LISTEN", "PREDASTORE_REGION", "PREDASTORE_DOMAINS",
+        "PREDASTORE_BUCKETS", "PREDASTORE_POOLS", "MINIO_KMS_SECRET_KEY",
+        "MINIO_API_CORS_ALLOW_ORIGIN", "MINIO_NOTIFY_WEBHOOK_ENDPOINT"}) {
     std::map<std::string, std::string> values{{"PREDASTORE_PEERS", "n1"},
                                               {"PREDASTORE_CLUSTER_SECRET", std::string(32, 'x')},
                                               {"MINIO_NOTIFY_WEBHOOK_ENABLE", "on"},
