@@ -1,4 +1,5 @@
 // The drives of a node, and who is told of what they meet.
+#include <map>
 #include <optional>
 
 #include "base/text.h"
@@ -18,11 +19,11 @@ constexpr Duration kRoomInterval = 5s;
 constexpr Duration kRoomTimeout = 2s;
 constexpr Duration kQueueRepairsTimeout = 5s;
 
-chunk::NodeHealth::Drives drives_for_writes(const cluster::NodeStatus& status) {
+chunk::NodeHealth::Drives drives_for_writes(const std::vector<shard::DriveInfo>& reported) {
   chunk::NodeHealth::Drives drives;
   std::optional<ring::Space> best;
   std::uint32_t working = 0;
-  for (const shard::DriveInfo& drive : status.drives) {
+  for (const shard::DriveInfo& drive : reported) {
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
       continue;
     ++working;
@@ -32,21 +33,34 @@ chunk::NodeHealth::Drives drives_for_writes(const cluster::NodeStatus& status) {
     best = std::min(space, best.value_or(space));
   }
   drives.space = best.value_or(ring::Space::ample);
-  if (working < status.drives.size()) drives.working = working;
+  if (working < reported.size()) drives.working = working;
   return drives;
 }
 
 // None where nothing is known of drives that work.
-std::optional<std::uint64_t> room_for_moves(const cluster::NodeStatus& status,
+std::optional<std::uint64_t> room_for_moves(const std::vector<shard::DriveInfo>& reported,
                                             const Config& config) {
   std::optional<std::uint64_t> room;
-  for (const shard::DriveInfo& drive : status.drives) {
+  for (const shard::DriveInfo& drive : reported) {
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
       continue;
     room = room.value_or(0) + shard::room_for_moves(drive, config.near_full_percent / 100.0,
                                                     config.full_percent / 100.0);
   }
   return room;
+}
+
+void note_drives(chunk::PoolHealth& health, NodeId node, const cluster::NodeStatus& status,
+                 const Config& config) {
+  std::map<Pool, std::vector<shard::DriveInfo>> by_pool;
+  for (const shard::DriveInfo& drive : status.drives) by_pool[drive.pool].push_back(drive);
+  std::map<Pool, chunk::NodeHealth::Drives> for_writes;
+  for (const auto& [pool, reported] : by_pool) {
+    for_writes[pool] = drives_for_writes(reported);
+    if (const auto room = room_for_moves(reported, config))
+      health.of(pool).set_room_for_moves(node, *room);
+  }
+  health.set_drives(node, std::move(for_writes));
 }
 
 }  // namespace
@@ -188,13 +202,11 @@ Task<void> Node::watch_room() {
       const NodeId id = node.node;
       const auto status = co_await ping(id, env_.clock.now() + kRoomTimeout);
       // Writes find out that a node is down, and what it reports when it returns may differ.
-      if (!status) parts_->chunks->health().set_drives(id, {});
+      if (!status) parts_->chunks->pool_health().set_drives(id, {});
       if (!status) continue;
-      parts_->chunks->health().set_drives(id, drives_for_writes(*status));
+      note_drives(parts_->chunks->pool_health(), id, *status, config());
       if (id != config().node_id && status->is_metadata_near_full) is_voter_near_full = true;
       tell_loops(node);
-      const auto room = room_for_moves(*status, config());
-      if (room) parts_->chunks->health().set_room_for_moves(id, *room);
     }
     parts_->metadata_space.set_other_voters(is_voter_near_full);
     (void)co_await parts_->stopping.sleep_for(kRoomInterval);

@@ -1,6 +1,6 @@
 #include "chunk/chunk_service.h"
 
-#include "chunk/hedge_policy.h"
+#include "chunk/pool_state.h"
 #include "chunk/read_run.h"
 #include "chunk/rebuild_run.h"
 #include "chunk/write_attempt.h"
@@ -29,9 +29,7 @@ ChunkService::ChunkService(Environment env, shard::ShardService& shards, ChunkOp
       own_health_(env.clock, options_.backoff_min, options_.backoff_max),
       health_(options_.health != nullptr ? *options_.health : own_health_),
       pool_(options_.pool ? options_.pool : std::make_shared<BufferPool>(options_.pool_bytes)),
-      hedge_(std::make_unique<HedgePolicy>(env.clock, options_.hedge_delay_min,
-                                           options_.hedge_delay_max)),
-      rewrite_slots_(env.clock, options_.rewrites_max),
+
       tasks_(env.executor, env.clock) {
   PREDA_ASSERT(options_.write_window_stripes > 0);
   PREDA_ASSERT(options_.rebuild_window_stripes > 0);
@@ -40,6 +38,12 @@ ChunkService::ChunkService(Environment env, shard::ShardService& shards, ChunkOp
 ChunkService::~ChunkService() = default;
 
 Task<void> ChunkService::stop() { (void)co_await tasks_.join(); }
+
+PoolState& ChunkService::state_of(Pool pool) {
+  auto& state = states_[pool];
+  if (state == nullptr) state = std::make_unique<PoolState>(env_.clock, health_.of(pool), options_);
+  return *state;
+}
 
 WriteId ChunkService::new_write_id() {
   for (;;) {
@@ -64,19 +68,21 @@ MutableBuffer ChunkService::stripe_memory(std::size_t size_bytes) {
 
 Result<ChunkTarget> ChunkService::placed(ChunkTarget target, const RingRecord& ring,
                                          std::string_view bucket, std::string_view key) {
-  if (ring_.epoch() != ring.epoch || ring_.node_count() == 0) {
-    PREDA_TRY(ring_, ring::Ring::make(ring));
+  ring::Ring& cached = state_of(ring.pool).ring;
+  if (cached.epoch() != ring.epoch || cached.node_count() == 0) {
+    PREDA_TRY(cached, ring::Ring::make(ring));
   }
+  target.pool = ring.pool;
   target.ring_epoch = ring.epoch;
   std::string name{key};
   if (target.is_versioned) name += as_text(target.object_id.span());
   target.placement_hash = ring::placement_hash(bucket, name, target.chunk_index);
   target.candidates.clear();
-  target.candidates.reserve(ring_.place_count());
+  target.candidates.reserve(cached.place_count());
   target.zones.clear();
-  for (const ring::Candidate& candidate : ring_.candidate_drives(target.placement_hash)) {
+  for (const ring::Candidate& candidate : cached.candidate_drives(target.placement_hash)) {
     target.candidates.push_back(candidate.node);
-    if (ring_.has_shared_zones()) target.zones.push_back(candidate.zone);
+    if (cached.has_shared_zones()) target.zones.push_back(candidate.zone);
   }
   return target;
 }
@@ -99,7 +105,7 @@ void ChunkService::discard(const ChunkLayout& layout) {
     const ShardPlace& place = layout.places[role];
     if (!place.is_stored || place.is_missing || place.write_id == WriteId{}) continue;
     const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
-    removals[place.node].push_back({key, layout.generation, place.write_id});
+    removals[place.node].push_back({key, layout.generation, place.write_id, layout.pool});
   }
   for (auto& [node, share] : removals) tasks_.spawn(remove(*this, node, std::move(share)));
 }

@@ -25,7 +25,7 @@ class BufferPool;
 
 namespace predastore::chunk {
 
-class HedgePolicy;
+struct PoolState;
 struct WriteAttempt;
 
 // What a chunk is to become, decided before its first byte.
@@ -46,7 +46,12 @@ struct ChunkTarget {
   bool needs_all_shards = false;
   // Called when the write continues without the shard of this node. May be empty.
   std::function<void(NodeId)> on_shard_skipped{};
+  Pool pool{};  // of the ring
 };
+
+inline shard::PooledKey key_of(const ChunkLayout& layout, ShardRole role) {
+  return {ShardKey{layout.object_id, layout.chunk_index, role}, layout.pool};
+}
 
 // One role of a chunk that a rebuild writes, and to whom.
 struct RebuildTarget {
@@ -114,7 +119,7 @@ class ChunkService {
   ChunkService(const ChunkService&) = delete;
   ChunkService& operator=(const ChunkService&) = delete;
 
-  // Fills in where the ring wants the chunk of this name: epoch, hash and candidates.
+  // Fills in where the ring wants the chunk of this name: pool, epoch, hash and candidates.
   Result<ChunkTarget> placed(ChunkTarget target, const RingRecord& ring, std::string_view bucket,
                              std::string_view key);
   // Unsupported scheme or fewer candidates than K+M: an error (InvalidArgument, Unavailable).
@@ -148,7 +153,8 @@ class ChunkService {
   // Memory of a stripe (or `size_bytes`, if that is less), from a pool.
   MutableBuffer stripe_memory(std::size_t size_bytes);
 
-  NodeHealth& health() { return health_; }
+  NodeHealth& health(Pool pool = {}) { return health_.of(pool); }
+  PoolHealth& pool_health() { return health_; }
   const ChunkOptions& options() const { return options_; }
 
   // Waits for what is still under way (fetches that lost a race, writers that were abandoned).
@@ -160,6 +166,7 @@ class ChunkService {
   friend class RebuildRun;
   friend struct WriteAttempt;
 
+  PoolState& state_of(Pool pool);
   WriteId new_write_id();
   erasure::Codec& codec(RsConfig rs);
   void report(const ShardKey& key);
@@ -170,13 +177,11 @@ class ChunkService {
   shard::ShardService& shards_;
   ChunkOptions options_;
   OnDamage on_damage_;
-  NodeHealth own_health_;  // unused if the options name a shared one
-  NodeHealth& health_;
+  PoolHealth own_health_;  // unused if the options name a shared one
+  PoolHealth& health_;
   std::shared_ptr<BufferPool> pool_;
-  std::unique_ptr<HedgePolicy> hedge_;
+  std::map<Pool, std::unique_ptr<PoolState>> states_;
   std::map<RsConfig, std::unique_ptr<erasure::Codec>> codecs_;
-  ring::Ring ring_;          // the last one; an epoch never changes
-  Semaphore rewrite_slots_;  // a rewrite has no share of the upload memory budget
   TaskGroup tasks_;
 };
 

@@ -289,7 +289,7 @@ TEST_F(ChunkWrite, overload_rejects_the_chunk_instead_of_reducing_its_redundancy
 TEST_F(ChunkWrite, services_that_share_node_health_wait_for_a_dead_node_once) {
   make(3);
   ChunkOptions options;
-  options.health = &service_->health();
+  options.health = &service_->pool_health();
   ChunkService other{cluster_->env(), *cluster_, options};
   cluster_->node(2).faults.hangs = true;
   const std::string bytes = bytes_of(300'000, 1);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "chunk/chunk_service.h"
+#include "chunk/pool_state.h"
 #include "chunk/write_attempt.h"
 
 namespace predastore::chunk {
@@ -58,10 +59,11 @@ Task<Result<ChunkLayout>> ChunkWriter::rewrite(ChunkLayout source) {
   PREDA_CO_CHECK(attempt_->still_possible());
   ChunkService& service = attempt_->service;
   Clock& clock = service.env_.clock;
-  const auto admitted = co_await service.rewrite_slots_.acquire(1, clock.now() + kRewriteTimeout);
+  Semaphore& slots = service.state_of(source.pool).rewrite_slots;
+  const auto admitted = co_await slots.acquire(1, clock.now() + kRewriteTimeout);
   if (!admitted)
     co_return make_error(ErrorCode::Unavailable, "too many chunks are being rewritten");
-  const SemaphoreHold slot{service.rewrite_slots_, 1};
+  const SemaphoreHold slot{slots, 1};
   const std::uint64_t window = kRewriteWindowStripes * stripe_size_bytes(source.rs);
   for (std::uint64_t offset = 0; offset < source.size_bytes; offset += window) {
     const std::uint64_t size = std::min(window, source.size_bytes - offset);

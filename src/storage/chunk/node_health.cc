@@ -110,4 +110,19 @@ void NodeHealth::note(Failures& failures, Place place) {
   failure.not_before = now + failure.backoff;
 }
 
+NodeHealth& PoolHealth::of(Pool pool) {
+  if (pool.is_default()) return default_;
+  const std::lock_guard lock(mutex_);
+  return others_.try_emplace(pool, clock_, backoff_min_, backoff_max_).first->second;
+}
+
+void PoolHealth::set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives) {
+  drives.try_emplace(Pool{});
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [pool, health] : others_) drives.try_emplace(pool);
+  }
+  for (const auto& [pool, reported] : drives) of(pool).set_drives(node, reported);
+}
+
 }  // namespace predastore::chunk

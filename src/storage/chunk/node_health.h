@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "model/ids.h"
+#include "model/pool.h"
 #include "ring/placement.h"
 
 namespace predastore::chunk {
@@ -51,6 +52,10 @@ class NodeHealth {
   std::uint32_t working_drives(NodeId node) const;
   // No node has failed, lost a drive or run short of space.
   bool is_calm() const { return !has_failures_ && !has_drive_news_; }
+  // A chunk has found no space. Reports show that late, and not for single drives of a node.
+  void note_overflow() { overflows_until_ = clock_.now() + 1min; }
+  bool has_overflowed_recently() const { return clock_.now() < overflows_until_.load(); }
+
   // What a rebalance may still put there, as the node has said last.
   void set_room_for_moves(NodeId node, std::uint64_t size_bytes);
   // False: there is too little. A node that has said nothing has room.
@@ -75,12 +80,36 @@ class NodeHealth {
   Duration backoff_max_;
   std::atomic<bool> has_failures_ = false;
   std::atomic<bool> has_drive_news_ = false;
+  std::atomic<Instant> overflows_until_{Instant::min()};
   mutable std::mutex mutex_;  // guards the members below, and writes to the flags above
   Failures read_;
   Failures write_;
   std::map<NodeId, Drives> drives_;  // without those that have the defaults
   std::map<NodeId, Instant> full_until_;
   std::unordered_map<NodeId, std::uint64_t> room_for_moves_;  // looked up, never walked
+};
+
+// One NodeHealth for each pool, so that slow, full or failed drives affect only their own pool.
+// Thread-safe.
+class PoolHealth {
+ public:
+  PoolHealth(Clock& clock, Duration backoff_min, Duration backoff_max)
+      : clock_(clock),
+        backoff_min_(backoff_min),
+        backoff_max_(backoff_max),
+        default_(clock, backoff_min, backoff_max) {}
+
+  NodeHealth& of(Pool pool);  // lives as long as this
+  // Pools that are not listed get the defaults.
+  void set_drives(NodeId node, std::map<Pool, NodeHealth::Drives> drives);
+
+ private:
+  Clock& clock_;
+  Duration backoff_min_;
+  Duration backoff_max_;
+  NodeHealth default_;
+  std::mutex mutex_;
+  std::map<Pool, NodeHealth> others_;
 };
 
 }  // namespace predastore::chunk

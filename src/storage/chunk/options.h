@@ -12,7 +12,7 @@ class BufferPool;
 
 namespace predastore::chunk {
 
-class NodeHealth;
+class PoolHealth;
 
 // Times and windows of the chunk pipeline. A stripe of a scheme K+M is K+M segments of 64 KiB.
 struct ChunkOptions {
@@ -40,7 +40,7 @@ struct ChunkOptions {
   // A node that failed is not asked for so long, twice as long after each further failure.
   Duration backoff_min = 500ms;
   Duration backoff_max = 2s;
-  NodeHealth* health = nullptr;  // shared by several loops, which it outlives; null: not shared
+  PoolHealth* health = nullptr;  // shared by several loops, which it outlives; null: not shared
 
   std::size_t pool_bytes = 16 * 1024 * 1024;  // free stripe memory that is kept for the next ones
   std::shared_ptr<BufferPool> pool;           // of several loops; null: one of its own

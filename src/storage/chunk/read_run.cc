@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "chunk/hedge_policy.h"
+#include "chunk/pool_state.h"
 #include "env/buffer_pool.h"
 #include "segment/checksum.h"
 #include "segment/codec.h"
@@ -14,6 +14,7 @@ namespace predastore::chunk {
 ReadRun::ReadRun(ChunkService& service, Request request)
     : service_(service),
       layout_(std::move(request.layout)),
+      pool_(service.state_of(layout_.pool)),
       begin_bytes_(request.offset_bytes),
       end_bytes_(request.offset_bytes + request.size_bytes),
       deadline_(request.deadline),
@@ -43,8 +44,7 @@ void ReadRun::set_up(const std::vector<ShardRole>& last_resort) {
   cells_.resize(row_count_ * width);
   for (std::size_t role = 0; role < width; ++role) {
     Source& source = sources_[role];
-    source.key = {layout_.object_id, layout_.chunk_index,
-                  ShardRole{static_cast<std::uint8_t>(role)}};
+    source.key = key_of(layout_, ShardRole{static_cast<std::uint8_t>(role)});
     source.place = layout_.places[role];
     const bool is_left =
         std::find(last_resort.begin(), last_resort.end(), source.key.role) != last_resort.end();
@@ -64,8 +64,8 @@ void ReadRun::set_up(const std::vector<ShardRole>& last_resort) {
     if (is_left) {
       source.rank = Rank::last;
     } else if (!source.place.is_missing &&
-               !(is_used ? service_.health_.may_try(node, NodeUse::read, drive)
-                         : service_.health_.is_good(node, NodeUse::read, drive))) {
+               !(is_used ? pool_.health.may_try(node, NodeUse::read, drive)
+                         : pool_.health.is_good(node, NodeUse::read, drive))) {
       source.rank = Rank::failed;
     }
   }
@@ -214,7 +214,7 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
     self->launch();
     const bool has_pending = self->launched_count_ != self->ended_count_;
     if (self->launched_count_ != launched_before && has_pending)
-      hedge_at = clock.now() + self->service_.hedge_->delay();
+      hedge_at = clock.now() + self->pool_.hedge.delay();
     // What lies in this node's memory is there before launch() returns, and nobody will wake us.
     if (self->ended_count_ != ended_before) continue;
     const bool was_notified =
@@ -222,11 +222,11 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
     if (clock.now() >= self->deadline_ && !self->is_satisfied())
       co_return make_error(ErrorCode::TimedOut, "timed out reading a chunk");
     if (was_notified || clock.now() < hedge_at) continue;
-    if (self->service_.hedge_->try_take()) {
+    if (self->pool_.hedge.try_take()) {
       hedge_at = kNever;
       self->hedge();
     } else {
-      hedge_at = clock.now() + self->service_.hedge_->delay();
+      hedge_at = clock.now() + self->pool_.hedge.delay();
     }
   }
   for (std::size_t row = 0; row < self->row_count_; ++row) {
@@ -248,7 +248,7 @@ void ReadRun::hedge() {
       if (cell(row, role).state != State::pending) continue;
       Source& source = sources_[role];
       if (has_substitute && !source.is_avoided())
-        service_.health_.failed(source.place.node, NodeUse::read, source.place.drive);
+        pool_.health.failed(source.place.node, NodeUse::read, source.place.drive);
       source.rank = Rank::last;
     }
   }
@@ -296,11 +296,12 @@ Task<void> ReadRun::fetch(std::shared_ptr<ReadRun> self, std::size_t role, std::
                                            first, static_cast<std::uint16_t>(count), deadline);
   auto segments = co_await std::move(request);
   const Duration took = service.env_.clock.now() - started;
-  const bool is_late = took > service.hedge_->delay();
-  if (!source.is_relayed) service.hedge_->observed(source.place.node, took);
+  const bool is_late = took > self->pool_.hedge.delay();
+  if (!source.is_relayed) self->pool_.hedge.observed(source.place.node, took);
   if (segments) {
     // A node that answers too late to be of use is not well again.
-    if (!is_late) service.health_.succeeded(source.place.node, NodeUse::read, source.place.drive);
+    if (!is_late)
+      self->pool_.health.succeeded(source.place.node, NodeUse::read, source.place.drive);
     self->take(role, row, count, std::move(*segments));
   } else {
     self->take_error(role, row, count, segments.error());
@@ -346,10 +347,10 @@ void ReadRun::take_error(std::size_t role, std::size_t row, std::size_t count, c
   const bool is_damage = error.code == ErrorCode::Corruption || error.code == ErrorCode::Io;
   const bool is_lost = error.code == ErrorCode::NotFound;
   if (is_damage || is_lost) {
-    service_.health_.succeeded(source.place.node, NodeUse::read, source.place.drive);
+    pool_.health.succeeded(source.place.node, NodeUse::read, source.place.drive);
     service_.report(source.key);
   } else {
-    service_.health_.failed(source.place.node, NodeUse::read, source.place.drive);
+    pool_.health.failed(source.place.node, NodeUse::read, source.place.drive);
     source.rank = std::max(source.rank, Rank::failed);
   }
   // One bad segment of sixteen: the others may be needed.

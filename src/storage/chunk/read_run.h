@@ -45,7 +45,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
   struct Source {
     bool is_avoided() const { return rank != Rank::healthy; }
 
-    ShardKey key;
+    shard::PooledKey key;
     ShardPlace place;
     Rank rank = Rank::healthy;
     bool is_one_at_a_time = false;  // some segment of a batch was damaged: which one?
@@ -86,6 +86,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
 
   ChunkService& service_;
   ChunkLayout layout_;
+  PoolState& pool_;
   std::uint64_t begin_bytes_;
   std::uint64_t end_bytes_;
   Instant deadline_;

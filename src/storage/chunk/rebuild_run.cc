@@ -43,7 +43,8 @@ Result<void> RebuildRun::some_left() const {
 
 void RebuildRun::give_up(Output& output, Error error) {
   // Of a node with several shards of the chunk one drive may be the reason.
-  if (!output.is_apart && !is_overload(error)) service_.health_.rejected(output.node, error);
+  if (!output.is_apart && !is_overload(error))
+    service_.health(layout().pool).rejected(output.node, error);
   output.writer.reset();
   if (!first_error_) first_error_ = std::move(error);
 }
@@ -116,7 +117,7 @@ Task<Result<void>> RebuildRun::open() {
     output.role = target.role;
     output.node = target.node;
     output.write_id = service_.new_write_id();
-    const ShardKey key{layout().object_id, layout().chunk_index, target.role};
+    const shard::PooledKey key = key_of(layout(), target.role);
     const shard::ShardStamp stamp = stamp_of(output);
     const Instant deadline =
         std::min(deadline_, service_.env_.clock.now() + service_.options_.open_timeout);
@@ -215,7 +216,7 @@ Task<Result<StoredTry>> RebuildRun::commit(Output& output, Instant deadline) {
   }
   WrittenShard shard;
   shard.node = output.node;
-  shard.key = {layout().object_id, layout().chunk_index, output.role};
+  shard.key = key_of(layout(), output.role);
   shard.stamp = stamp_of(output);
   shard.nameable_since = *request_.nameable_since;
   shard.segment_count = segment::segment_count(layout().size_bytes, layout().rs, output.role);

@@ -5,7 +5,7 @@
 
 namespace predastore::chunk {
 
-Task<Result<void>> read_whole(shard::ShardService* shards, NodeId node, ShardKey key,
+Task<Result<void>> read_whole(shard::ShardService* shards, NodeId node, shard::PooledKey key,
                               WriteId write_id, std::uint32_t segment_count, Instant deadline) {
   for (std::uint32_t next_segment = 0; next_segment < segment_count;) {
     PREDA_CO_TRY(const auto segments,
@@ -30,7 +30,8 @@ Task<Result<StoredTry>> commit_or_adopt(shard::ShardService* shards, shard::Shar
     if (read) co_return StoredTry{stored, info.stamp.write_epoch};
     if (read.error().code != ErrorCode::Corruption) co_return read.error();
   }
-  std::vector<shard::ShardRemoval> removals{{shard.key, shard.stamp.generation, stored}};
+  std::vector<shard::ShardRemoval> removals{
+      {shard.key, shard.stamp.generation, stored, shard.key.pool}};
   PREDA_CO_CHECK(co_await shards->remove(shard.node, std::move(removals), deadline));
   co_return make_error(ErrorCode::Conflict, "the shard from a concurrent rebuild is unusable");
 }

@@ -8,13 +8,13 @@ namespace predastore::chunk {
 
 // Reads all of a shard; the fetch checks every record. Corruption: it is damaged, or has fewer
 // segments. NotFound: the store has no shard of this key, or that of another try.
-Task<Result<void>> read_whole(shard::ShardService* shards, NodeId node, ShardKey key,
+Task<Result<void>> read_whole(shard::ShardService* shards, NodeId node, shard::PooledKey key,
                               WriteId write_id, std::uint32_t segment_count, Instant deadline);
 
 // A shard whose segments have all been handed to its writer.
 struct WrittenShard {
   NodeId node;
-  ShardKey key;
+  shard::PooledKey key;
   shard::ShardStamp stamp;
   std::uint32_t segment_count = 0;
   // No layout names shards that are older, or ever will: taken before the layout was read.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/overload.h"
+#include "chunk/pool_state.h"
 #include "chunk/segment_coding.h"
 #include "chunk/shard_drives.h"
 #include "digest/crc.h"
@@ -30,7 +31,8 @@ WriteAttempt::WriteAttempt(ChunkService& chunk_service, ChunkTarget chunk_target
     : service(chunk_service),
       target(std::move(chunk_target)),
       earlier_failures(std::move(earlier)),
-      plan(service.health_, target, earlier_failures),
+      health(service.state_of(target.pool).health),
+      plan(health, target, earlier_failures),
       write_id(chunk_service.new_write_id()),
       progress(chunk_service.env_.clock) {
   for (const WritePlan::Place& place : plan.places()) {
@@ -213,6 +215,7 @@ void WriteAttempt::discard_durable() {
   ChunkLayout durable;
   durable.object_id = target.object_id;
   durable.chunk_index = target.chunk_index;
+  durable.pool = target.pool;
   durable.generation = Generation{1};
   for (const auto& role : roles) {
     const bool is_left = role->phase == Phase::durable && !role->is_discarded;
@@ -232,8 +235,9 @@ void WriteAttempt::abandon() {
   progress.notify_all();
 }
 
-ShardKey WriteAttempt::key_of(std::size_t role) const {
-  return {target.object_id, target.chunk_index, ShardRole{static_cast<std::uint8_t>(role)}};
+shard::PooledKey WriteAttempt::key_of(std::size_t role) const {
+  const ShardRole shard_role{static_cast<std::uint8_t>(role)};
+  return {ShardKey{target.object_id, target.chunk_index, shard_role}, target.pool};
 }
 
 // Shards that node may have, or get when another one fails.
@@ -249,16 +253,15 @@ RoleSet WriteAttempt::apart_from(std::size_t role) const {
 // owe its answer, while the others are good.
 void WriteAttempt::judge(std::size_t index, const Error* error) {
   const NodeId node = roles[index]->node;
-  if (error == nullptr) return service.health_.succeeded(node, NodeUse::write);
+  if (error == nullptr) return health.succeeded(node, NodeUse::write);
   if (is_overload(*error)) return;
-  if (!plan.is_by_drive()) return service.health_.rejected(node, *error);
+  if (!plan.is_by_drive()) return health.rejected(node, *error);
   if (is_no_space(*error)) return;
   const auto used_by_others = std::ranges::count_if(roles, [&](const auto& other) {
     return other != roles[index] && other->node == node &&
            (other->phase == Phase::writing || other->phase == Phase::durable);
   });
-  if (node != service.options_.self && used_by_others == 0)
-    service.health_.failed(node, NodeUse::write);
+  if (node != service.options_.self && used_by_others == 0) health.failed(node, NodeUse::write);
 }
 
 // Lets the next write narrow its scheme before the node reports its drives again.
@@ -272,7 +275,7 @@ void WriteAttempt::note_lost_drives() {
     const auto assigned = std::ranges::count(plan.places(), node, &WritePlan::Place::node);
     const auto drives = std::ranges::count(target.candidates, node);
     const auto working = static_cast<std::uint32_t>(assigned) - count;
-    if (drives > 1) service.health_.set_drives(node, {service.health_.space_of(node), working});
+    if (drives > 1) health.set_drives(node, {health.space_of(node), working});
   }
 }
 
@@ -300,7 +303,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> WriteAttempt::open(std::size_t
     if (opened || is_abandoned || is_overload(opened.error())) co_return opened;
     // Only other nodes can be away; on this one a drive is the reason.
     if (!plan.is_by_drive() || (node != service.options_.self && !is_no_space(opened.error())))
-      service.health_.rejected(node, opened.error());
+      health.rejected(node, opened.error());
     // Nothing was sent yet, so the whole shard can go elsewhere.
     if (!plan.substitute(index, opened.error())) co_return opened;
     role.node = plan.places()[index].node;
@@ -364,6 +367,7 @@ ChunkLayout WriteAttempt::layout() const {
   layout.chunk_index = target.chunk_index;
   layout.size_bytes = size_bytes;
   layout.rs = rs();
+  layout.pool = target.pool;
   layout.ring_epoch = target.ring_epoch;
   layout.placement_hash = target.placement_hash;
   layout.generation = Generation{1};

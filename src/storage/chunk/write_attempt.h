@@ -57,7 +57,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
   void abandon();
   void discard_durable();
 
-  ShardKey key_of(std::size_t role) const;
+  shard::PooledKey key_of(std::size_t role) const;
   RoleSet apart_from(std::size_t role) const;
   void judge(std::size_t role, const Error* error);
   void give_up_misplaced();
@@ -72,6 +72,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
   ChunkService& service;
   const ChunkTarget target;
   const NodeFailures earlier_failures;
+  NodeHealth& health;  // of the target's pool
   WritePlan plan;
   std::vector<std::unique_ptr<Role>> roles;
   // Of all roles (another one where a substitute takes over), so that a layout keeps it once.

@@ -35,11 +35,12 @@ std::size_t BatchReader::reserve_batch(std::size_t stripe_bytes) {
   const std::uint64_t remaining = announced - std::min(announced, received_bytes_);
   const std::size_t size_bytes =
       std::min<std::uint64_t>(kBatchBytes / stripe_bytes * stripe_bytes, remaining);
-  if (size_bytes <= stripe_bytes || !quota_.try_acquire(size_bytes)) return stripe_bytes;
-  SemaphoreHold quota{quota_, size_bytes};
+  if (size_bytes <= stripe_bytes) return stripe_bytes;
+  auto quota = quota_.try_acquire(size_bytes);
+  if (!quota) return stripe_bytes;
   auto memory = budget_.try_acquire(size_bytes);
   if (!memory) return stripe_bytes;
-  quota_hold_ = std::move(quota);
+  quota_hold_ = std::move(*quota);
   budget_hold_ = std::move(*memory);
   return size_bytes;
 }

@@ -16,7 +16,7 @@ class BatchReader {
 
   // All outlive this. A batch is charged to `budget` before it is read. A client can stall during
   // that read, so `quota` limits the bytes of all batches.
-  BatchReader(Clock& clock, BodySource& body, MemoryBudget& budget, Semaphore& quota)
+  BatchReader(Clock& clock, BodySource& body, MemoryBudget& budget, MemoryBudget& quota)
       : clock_(clock), body_(body), budget_(budget), quota_(quota) {}
 
   enum class Position : std::uint8_t { stripe_start, inside_stripe };
@@ -31,7 +31,7 @@ class BatchReader {
   Clock& clock_;
   BodySource& body_;
   MemoryBudget& budget_;
-  Semaphore& quota_;
+  MemoryBudget& quota_;
   Buffer buffered_;
   SemaphoreHold budget_hold_;
   SemaphoreHold quota_hold_;

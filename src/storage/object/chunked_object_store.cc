@@ -18,10 +18,6 @@ namespace {
 // A body that took longer may have been started for the deleted bucket, and is not repeated.
 constexpr Duration kRepeatableBodyTime = 500ms;
 
-MemoryBudget::Patience patience_of(const ObjectOptions& options) {
-  return {options.budget_timeout, options.admission_timeout, options.admission_waiting_max};
-}
-
 // Nothing happened, and nothing will. Of all other errors nobody knows what the shards are now.
 bool is_refusal(const Error& error) {
   const ErrorCode code = error.code;
@@ -42,10 +38,7 @@ Result<void> check_quota(const BucketRecord& bucket, const BodySource& body) {
 }  // namespace
 
 ChunkedObjectStore::Shared::Shared(const ObjectOptions& options)
-    : put_budget(std::make_shared<MemoryBudget::Shared>(options.put_budget_bytes)),
-      put_batches(std::make_shared<SharedCount>(options.put_budget_bytes / 4)),
-      get_reserve(std::make_shared<MemoryBudget::Shared>(options.get_reserve_bytes)),
-      get_ahead(std::make_shared<SharedCount>(options.get_ahead_bytes)),
+    : memory(std::make_shared<TransferMemory::Shared>(options)),
       hashes(std::make_shared<HashPool::Queue>(options.hash_batches_max)) {}
 
 ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& meta,
@@ -57,12 +50,9 @@ ChunkedObjectStore::ChunkedObjectStore(Environment env, meta::ObjectService& met
       options_(options),
       uploads_(shared.uploads),
       flights_(env, chunks),
-      put_budget_(env, shared.put_budget, patience_of(options)),
-      put_batches_(env.executor, env.clock, shared.put_batches),
-      get_reserve_(env, shared.get_reserve, patience_of(options)),
-      get_ahead_(env.executor, env.clock, shared.get_ahead),
+      memory_(env, options, shared.memory),
       staged_(env.executor, env.clock, shared.staged),
-      hashes_(env, tasks_, put_budget_, shared.hashes),
+      hashes_(env, tasks_, memory_, shared.hashes),
       tasks_(env.executor, env.clock),
       long_reads_(env, meta, tasks_, options.read_watch_interval) {
   PREDA_ASSERT(check(options).has_value());

@@ -10,9 +10,9 @@
 #include "object/chunk_flights.h"
 #include "object/hash_lane.h"
 #include "object/long_reads.h"
-#include "object/memory_budget.h"
 #include "object/object_store.h"
 #include "object/options.h"
+#include "object/transfer_memory.h"
 #include "object/upload_tracker.h"
 
 namespace predastore::object {
@@ -35,10 +35,7 @@ class ChunkedObjectStore final : public ObjectStore {
   // Any thread.
   struct Shared {
     explicit Shared(const ObjectOptions& options);
-    std::shared_ptr<MemoryBudget::Shared> put_budget;
-    std::shared_ptr<SharedCount> put_batches;  // the part of put_budget that BatchReader may use
-    std::shared_ptr<MemoryBudget::Shared> get_reserve;
-    std::shared_ptr<SharedCount> get_ahead;
+    std::shared_ptr<TransferMemory::Shared> memory;
     std::shared_ptr<HashPool::Queue> hashes;
     std::shared_ptr<UploadTracker> uploads = std::make_shared<UploadTracker>();
     std::shared_ptr<SharedCount> staged = std::make_shared<SharedCount>(kStagedMemoryBytes);
@@ -62,14 +59,10 @@ class ChunkedObjectStore final : public ObjectStore {
   meta::ObjectService& metadata() override { return meta_; }
 
   // Bytes of the budgets that are in use: for status and metrics.
-  std::uint64_t put_bytes_in_use() const { return put_budget_.in_use_bytes(); }
-  std::uint64_t get_bytes_in_use() const {
-    return get_reserve_.in_use_bytes() + options_.get_ahead_bytes - get_ahead_.available();
-  }
+  std::uint64_t put_bytes_in_use() const { return memory_.put_bytes_in_use(); }
+  std::uint64_t get_bytes_in_use() const { return memory_.get_bytes_in_use(); }
   // How many uploads and downloads were refused for want of memory.
-  std::uint64_t refused_count() const {
-    return put_budget_.refused_count() + get_reserve_.refused_count();
-  }
+  std::uint64_t refused_count() const { return memory_.refused_count(); }
 
   // How many fetches found the same one under way and took what that brought.
   std::uint64_t shared_fetch_count() const { return flights_.shared_count(); }
@@ -105,10 +98,7 @@ class ChunkedObjectStore final : public ObjectStore {
   ObjectOptions options_;
   std::shared_ptr<UploadTracker> uploads_;
   ChunkFlights flights_;
-  MemoryBudget put_budget_;
-  Semaphore put_batches_;
-  MemoryBudget get_reserve_;
-  Semaphore get_ahead_;
+  TransferMemory memory_;
   Semaphore staged_;
   HashPool hashes_;
   TaskGroup tasks_;

@@ -83,7 +83,7 @@ Task<Result<void>> Download::wait_for(Window& window) {
 
 // Who has room for a whole window gives others the room for a stripe each when they wait.
 void Download::share_reserve() {
-  if (!store_.get_reserve_.is_short()) return;
+  if (!memory_->get_reserve.is_short()) return;
   reserve_bytes_ -= std::exchange(surplus_bytes_, 0);
   surplus_.release();
 }
@@ -99,12 +99,12 @@ std::uint64_t Download::memory_of(const ChunkedObjectReader::Piece& piece, RsCon
 }
 
 bool Download::try_acquire_reserve(std::uint64_t bytes, RsConfig rs) {
-  const std::uint64_t whole = std::min(bytes, store_.options_.get_reserve_bytes);
+  const std::uint64_t whole = std::min(bytes, memory_->get_reserve.size_bytes());
   const std::uint64_t stripe =
       std::min<std::uint64_t>(whole, std::uint64_t{rs.width()} * kSegmentSizeBytes);
-  auto memory = store_.get_reserve_.try_acquire(stripe);
+  auto memory = memory_->get_reserve.try_acquire(stripe);
   if (!memory) return false;
-  auto surplus = store_.get_reserve_.try_acquire(whole - stripe);
+  auto surplus = memory_->get_reserve.try_acquire(whole - stripe);
   if (!surplus) return false;
   reserve_ = std::move(*memory);
   surplus_ = std::move(*surplus);
@@ -119,10 +119,10 @@ Task<Result<void>> Download::acquire_reserve(std::uint64_t bytes) {
   reserve_.release();
   surplus_.release();
   reserve_bytes_ = surplus_bytes_ = 0;
-  const std::uint64_t share = std::min(bytes, store_.options_.get_reserve_bytes);
+  const std::uint64_t share = std::min(bytes, memory_->get_reserve.size_bytes());
   using Caller = MemoryBudget::Caller;
   const Caller caller = is_admitted_ ? Caller::under_way : Caller::newcomer;
-  PREDA_CO_TRY(reserve_, co_await store_.get_reserve_.acquire(share, caller));
+  PREDA_CO_TRY(reserve_, co_await memory_->get_reserve.acquire(share, caller));
   is_admitted_ = true;
   reserve_bytes_ = bytes;
   co_return Result<void>{};
@@ -130,12 +130,10 @@ Task<Result<void>> Download::acquire_reserve(std::uint64_t bytes) {
 
 // A client that stalls keeps this memory, so a quarter of the budget is left for normal windows.
 std::optional<SemaphoreHold> Download::try_acquire_large_step(std::uint64_t bytes) {
-  if (is_slow_ || !keeps_up_ || store_.get_reserve_.is_short()) return std::nullopt;
-  Semaphore& budget = store_.get_ahead_;
-  if (budget.available() < bytes + store_.options_.get_ahead_bytes / 4 ||
-      !budget.try_acquire(bytes))
-    return std::nullopt;
-  return SemaphoreHold{budget, bytes};
+  if (is_slow_ || !keeps_up_ || memory_->get_reserve.is_short()) return std::nullopt;
+  MemoryBudget& budget = memory_->get_ahead;
+  if (budget.available_bytes() < bytes + budget.size_bytes() / 4) return std::nullopt;
+  return budget.try_acquire(bytes);
 }
 
 // Reading ahead then hides no latency, and only evicts the data from the CPU cache. A download
@@ -170,8 +168,9 @@ bool Download::try_charge(Window& window) {
     is_reserve_used_ = window.has_reserve = true;
     return true;
   }
-  if (!store_.get_ahead_.try_acquire(memory)) return false;
-  window.ahead = SemaphoreHold{store_.get_ahead_, memory};
+  auto ahead = memory_->get_ahead.try_acquire(memory);
+  if (!ahead) return false;
+  window.ahead = std::move(*ahead);
   return true;
 }
 
@@ -183,10 +182,11 @@ Task<Result<void>> Download::fill() {
     ChunkedObjectReader::Piece& piece = window->piece;
     PREDA_CO_TRY(piece, reader_.piece_at(next_byte_, end_byte_));
     PREDA_CO_TRY(window->layout, co_await reader_.layout_of(piece));
+    if (memory_ == nullptr) memory_ = &store_.memory_.of(window->layout.pool);
     const RsConfig rs = window->layout.rs;
     const WindowSizes sizes{store_.options_.read_window_bytes / chunk::stripe_size_bytes(rs)};
     const std::uint64_t full = sizes.normal * rs.width() * kSegmentSizeBytes;
-    const std::uint64_t ahead = store_.options_.get_ahead_bytes - store_.get_ahead_.available();
+    const std::uint64_t ahead = memory_->get_ahead.in_use_bytes();
     if (!read_ahead_.allows(windows_.size(), ahead / full)) break;
     if (!try_enlarge(*window, sizes)) {
       piece = first_stripes(piece, rs, wants_small_window() ? sizes.small : sizes.normal);
@@ -360,7 +360,7 @@ Download::Segments Download::take_slice(Window& window, std::size_t max_bytes) {
 
 void Download::look_at_client(Window* window) {
   timer_ = 0;
-  if (store_.get_reserve_.is_short()) return give_back(*window);
+  if (memory_->get_reserve.is_short()) return give_back(*window);
   timer_ = store_.env_.clock.call_at(store_.env_.clock.now() + kSlowAfter,
                                      [this, window] { look_at_client(window); });
 }

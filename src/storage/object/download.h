@@ -131,6 +131,7 @@ class Download {
   ChunkedObjectStore& store_;
   ChunkedObjectReader& reader_;
   BodySink& sink_;
+  TransferMemory::OfPool* memory_ = nullptr;  // of the pool of the first chunk
   std::uint64_t next_byte_;
   std::uint64_t end_byte_;
   ReadAhead read_ahead_;

@@ -29,7 +29,7 @@ HashPool::~HashPool() {
 bool HashPool::is_time() const {
   const auto& waiting = queue_->waiting_;
   if (waiting.empty()) return false;
-  if (queue_->is_hurried_ || memory_.is_short()) return true;
+  if (queue_->is_hurried_ || memory_.is_any_upload_waiting()) return true;
   if (waiting.size() >= std::min(queue_->body_count_, digest::kMd5LanesMax)) return true;
   return std::ranges::any_of(waiting, [](const auto& lane) { return lane->is_urgent(); });
 }
@@ -52,7 +52,7 @@ void HashPool::hurry() {
 // one lane would be hashed alone. It waits for the next batch unless it is urgent.
 std::size_t HashPool::batch_pieces(const std::vector<std::shared_ptr<HashLane>>& lanes) const {
   std::size_t common = std::numeric_limits<std::size_t>::max();
-  if (queue_->is_hurried_ || memory_.is_short()) return common;
+  if (queue_->is_hurried_ || memory_.is_any_upload_waiting()) return common;
   std::size_t urgent = 0;
   for (const auto& lane : lanes) {
     const std::size_t queued = lane->queue_.size();
@@ -131,7 +131,7 @@ Task<void> HashLane::add(Buffer bytes, std::shared_ptr<void> hold, bool has_more
     is_busy_ = true;
     pool_.queue_->waiting_.push_back(shared_from_this());
   }
-  if (!has_more || is_urgent() || pool_.memory_.is_short()) {
+  if (!has_more || is_urgent() || pool_.memory_.is_any_upload_waiting()) {
     pool_.consider(std::move(held));
   } else {
     held.unlock();

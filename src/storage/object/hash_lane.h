@@ -10,7 +10,7 @@
 #include "digest/md5_lanes.h"
 #include "env/environment.h"
 #include "env/sync.h"
-#include "object/memory_budget.h"
+#include "object/transfer_memory.h"
 
 namespace predastore::object {
 
@@ -42,7 +42,7 @@ class HashPool {
   };
 
   // `tasks` and `memory` outlive what is added.
-  HashPool(Environment env, TaskGroup& tasks, const MemoryBudget& memory,
+  HashPool(Environment env, TaskGroup& tasks, const TransferMemory& memory,
            std::shared_ptr<Queue> queue)
       : env_(env), tasks_(tasks), memory_(memory), queue_(std::move(queue)) {}
   ~HashPool();
@@ -62,7 +62,7 @@ class HashPool {
 
   Environment env_;
   TaskGroup& tasks_;
-  const MemoryBudget& memory_;
+  const TransferMemory& memory_;
   std::shared_ptr<Queue> queue_;
   bool is_closed_ = false;
 };

@@ -1,35 +1,39 @@
 #include "object/memory_budget.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/overload.h"
 
 namespace predastore::object {
 
-MemoryBudget::MemoryBudget(Environment env, std::shared_ptr<Shared> shared, Patience patience)
+MemoryBudget::MemoryBudget(Environment env, Shared& shared, Patience patience)
     : clock_(env.clock),
-      shared_(std::move(shared)),
+      shared_(shared),
       patience_(patience),
-      memory_(env.executor, env.clock, shared_->memory) {}
+      memory_(env.executor, env.clock, shared_.memory) {}
 
 std::optional<SemaphoreHold> MemoryBudget::try_acquire(std::uint64_t bytes) {
-  if (!memory_.try_acquire(bytes)) return std::nullopt;
-  return SemaphoreHold{memory_, bytes};
+  const std::uint64_t charge = bytes * shared_.divisor;
+  if (!memory_.try_acquire(charge)) return std::nullopt;
+  return SemaphoreHold{memory_, charge};
 }
 
 Task<Result<SemaphoreHold>> MemoryBudget::acquire(std::uint64_t bytes, Caller caller) {
-  if (memory_.try_acquire(bytes)) co_return SemaphoreHold{memory_, bytes};
+  // One request at a time proceeds even if the fraction is too small for it.
+  const std::uint64_t charge = std::min(bytes * shared_.divisor, shared_.size_bytes);
+  if (memory_.try_acquire(charge)) co_return SemaphoreHold{memory_, charge};
   const bool is_new = caller == Caller::newcomer;
   if (is_new && is_crowded()) {
-    ++shared_->refused_count;
+    ++shared_.refused_count;
     co_return make_overload_error("too many requests are waiting for memory");
   }
-  shared_->newcomer_count += is_new ? 1 : 0;
+  shared_.newcomer_count += is_new ? 1 : 0;
   const Duration patience = is_new ? patience_.newcomer : patience_.under_way;
-  const Result<void> acquired = co_await memory_.acquire(bytes, clock_.now() + patience);
-  shared_->newcomer_count -= is_new ? 1 : 0;
-  if (acquired) co_return SemaphoreHold{memory_, bytes};
-  ++shared_->refused_count;
+  const Result<void> acquired = co_await memory_.acquire(charge, clock_.now() + patience);
+  shared_.newcomer_count -= is_new ? 1 : 0;
+  if (acquired) co_return SemaphoreHold{memory_, charge};
+  ++shared_.refused_count;
   co_return make_overload_error("timed out waiting for memory");
 }
 

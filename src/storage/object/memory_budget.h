@@ -26,33 +26,40 @@ class MemoryBudget {
 
   // What the budgets of several loops have in common. Any thread.
   struct Shared {
-    explicit Shared(std::uint64_t the_size_bytes)
-        : size_bytes(the_size_bytes), memory(std::make_shared<SharedCount>(the_size_bytes)) {}
+    Shared(std::uint64_t the_size_bytes, const std::atomic<std::size_t>& the_divisor)
+        : size_bytes(the_size_bytes),
+          divisor(the_divisor),
+          memory(std::make_shared<SharedCount>(the_size_bytes)) {}
     const std::uint64_t size_bytes;
+    const std::atomic<std::size_t>& divisor;  // only this fraction of the size is usable
     std::shared_ptr<SharedCount> memory;
     std::atomic<std::size_t> newcomer_count = 0;  // of those that wait
     std::atomic<std::uint64_t> refused_count = 0;
   };
 
-  MemoryBudget(Environment env, std::shared_ptr<Shared> shared, Patience patience);
+  // `shared` outlives this.
+  MemoryBudget(Environment env, Shared& shared, Patience patience);
 
   // Unavailable when it is not to be had in time, or, for a newcomer, at once when too many wait.
   Task<Result<SemaphoreHold>> acquire(std::uint64_t bytes, Caller caller);
   // None when it is not there at this moment, or others wait for it.
   std::optional<SemaphoreHold> try_acquire(std::uint64_t bytes);
   // Whether a newcomer would be refused at once.
-  bool is_crowded() const { return shared_->newcomer_count >= patience_.newcomers_max; }
+  bool is_crowded() const { return shared_.newcomer_count >= patience_.newcomers_max; }
 
   // Whether somebody waits.
   bool is_short() const { return memory_.has_waiters(); }
 
-  std::uint64_t in_use_bytes() const { return shared_->size_bytes - memory_.available(); }
-  std::uint64_t available_bytes() const { return memory_.available(); }
-  std::uint64_t refused_count() const { return shared_->refused_count; }
+  std::uint64_t size_bytes() const { return shared_.size_bytes / shared_.divisor; }
+  std::uint64_t in_use_bytes() const {
+    return (shared_.size_bytes - memory_.available()) / shared_.divisor;
+  }
+  std::uint64_t available_bytes() const { return memory_.available() / shared_.divisor; }
+  std::uint64_t refused_count() const { return shared_.refused_count; }
 
  private:
   Clock& clock_;
-  std::shared_ptr<Shared> shared_;
+  Shared& shared_;
   Patience patience_;
   Semaphore memory_;
 };

@@ -26,7 +26,8 @@ Upload::Upload(ChunkedObjectStore& store, std::string bucket, std::string key,
       part_number_(part_number),
       context_(std::move(context)),
       body_(body),
-      batches_(store.env_.clock, body, store.put_budget_, store.put_batches_),
+      memory_(store.memory_.of(context_.ring.pool)),
+      batches_(store.env_.clock, body, memory_.put, memory_.put_batches),
       encryption_(encryption),
       chunk_size_bytes_(store.options_.chunk_size_bytes),
       object_id_(chunk::new_object_id(store.env_, context_.feature_level, context_.bucket, key_)),
@@ -40,7 +41,7 @@ Task<Result<Uploaded>> Upload::run() {
     PREDA_CO_CHECK(begin_encryption());
   }
   // Before the client is told to send its body.
-  if (needs_budget() && store_.put_budget_.is_crowded())
+  if (needs_budget() && memory_.put.is_crowded())
     co_return make_overload_error("too many requests are waiting for memory");
   const BodySource::Md5Check check_md5 = body_.delegate_md5();
   const bool is_large = body_.size_bytes().value_or(0) >= store_.options_.inline_hash_bytes;
@@ -127,9 +128,8 @@ Task<Result<chunk::Hold>> Upload::acquire(std::size_t data_bytes) {
   if (encoder_) bytes += data_bytes;  // the plaintext stays until it is hashed
   using Caller = MemoryBudget::Caller;
   const Caller caller = size_bytes_ == 0 ? Caller::newcomer : Caller::under_way;
-  if (store_.put_budget_.available_bytes() < bytes || store_.put_budget_.is_short())
-    store_.hashes_.hurry();
-  PREDA_CO_TRY(SemaphoreHold memory, co_await store_.put_budget_.acquire(bytes, caller));
+  if (memory_.put.available_bytes() < bytes || memory_.put.is_short()) store_.hashes_.hurry();
+  PREDA_CO_TRY(SemaphoreHold memory, co_await memory_.put.acquire(bytes, caller));
   chunk::Hold hold = std::make_shared<SemaphoreHold>(std::move(memory));
   co_return hold;
 }
@@ -266,9 +266,29 @@ Result<void> Upload::begin_chunk() {
     tracker->mark_skipped(upload, node);
   };
   PREDA_TRY(auto placed, store_.chunks_.placed(std::move(target), context_.ring, bucket_, key_));
-  PREDA_TRY(writer_, store_.chunks_.create(std::move(placed)));
+  PREDA_TRY(auto overflow, overflow_of(placed));
+  auto writer = std::make_unique<chunk::OverflowWriter>(store_.chunks_, std::move(overflow));
+  PREDA_CHECK(writer->open(std::move(placed)));
+  writer_ = std::move(writer);
   in_chunk_bytes_ = 0;
   return {};
+}
+
+// Waiting for the memory of an entire chunk would let slow clients block the others.
+Result<chunk::OverflowWriter::Overflow> Upload::overflow_of(const chunk::ChunkTarget& target) {
+  chunk::OverflowWriter::Overflow overflow;
+  for (const RingRecord& ring : context_.overflow_rings()) {
+    PREDA_TRY(auto placed, store_.chunks_.placed(target, ring, bucket_, key_));
+    overflow.targets.push_back(std::move(placed));
+  }
+  if (overflow.targets.empty()) return overflow;
+  const std::uint64_t remaining = body_.size_bytes().value_or(kPutSizeMaxBytes) - size_bytes_;
+  const std::uint64_t bytes = std::min(chunk_size_bytes_, remaining);
+  auto quota = memory_.put_kept.try_acquire(bytes);
+  auto memory = quota ? memory_.put.try_acquire(bytes) : std::nullopt;
+  using Holds = std::pair<SemaphoreHold, SemaphoreHold>;
+  if (memory) overflow.memory = std::make_shared<Holds>(std::move(*quota), std::move(*memory));
+  return overflow;
 }
 
 Task<Result<void>> Upload::end_chunk() {
@@ -285,7 +305,7 @@ Task<Result<void>> Upload::end_chunk() {
 }
 
 Task<void> Upload::finish_chunk(chunk::ChunkService& chunks,
-                                std::unique_ptr<chunk::ChunkWriter> writer,
+                                std::unique_ptr<chunk::OverflowWriter> writer,
                                 std::shared_ptr<Finishing> finishing, std::size_t number) {
   auto layout = co_await writer->finish();
   if (layout && finishing->is_given_up) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "chunk/overflow_writer.h"
 #include "object/batch_reader.h"
 #include "object/chunked_object_store.h"
 #include "object/copied_body.h"
@@ -56,6 +57,7 @@ class Upload {
   Task<Result<void>> write_stripe(Stripe stripe);
   Task<Result<void>> copy_stripe();
   Result<void> begin_chunk();
+  Result<chunk::OverflowWriter::Overflow> overflow_of(const chunk::ChunkTarget& target);
   Task<Result<void>> end_chunk();
   Task<Result<Uploaded>> finish();
   void give_up();
@@ -66,7 +68,7 @@ class Upload {
   ObjectChecksum default_checksum(const std::vector<ChunkLayout>& layouts) const;
   Result<ObjectChecksum> checksum(const ObjectChecksum& own) const;
   static Task<void> finish_chunk(chunk::ChunkService& chunks,
-                                 std::unique_ptr<chunk::ChunkWriter> writer,
+                                 std::unique_ptr<chunk::OverflowWriter> writer,
                                  std::shared_ptr<Finishing> finishing, std::size_t number);
 
   ChunkedObjectStore& store_;
@@ -75,6 +77,7 @@ class Upload {
   PartNumber part_number_;
   meta::WriteContext context_;
   BodySource& body_;
+  TransferMemory::OfPool& memory_;
   BatchReader batches_;
   const NewEncryption& encryption_;
   std::uint64_t chunk_size_bytes_;
@@ -82,7 +85,7 @@ class Upload {
   RsConfig rs_;
   std::shared_ptr<HashLane> hash_;
   std::shared_ptr<Finishing> finishing_;
-  std::unique_ptr<chunk::ChunkWriter> writer_;
+  std::unique_ptr<chunk::OverflowWriter> writer_;
   UploadTracker::Handle in_flight_;
   Buffer inline_bytes_;
   Buffer inline_plaintext_;

@@ -40,7 +40,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(
     NodeId node, shard::PooledKey key, shard::ShardStamp stamp, RoleSet apart, Instant deadline) {
   if (node == self_) return own_.begin(key, stamp, apart, deadline);
   // Retrying a failed node on both paths would wait for two timeouts.
-  if (health_ != nullptr && !health_->is_good(node, chunk::NodeUse::write))
+  if (health_ != nullptr && !health_->of(key.pool).is_good(node, chunk::NodeUse::write))
     return at_home_.create(node, key, stamp, apart, deadline);
   const auto call = [=](shard::ShardService& shards) {
     return shards.create(node, key, stamp, apart, deadline);

@@ -32,8 +32,8 @@ class LoopShards final : public shard::ShardService {
     shard::LocalShards& own;        // of this node
     std::function<bool()> is_open;  // whether other nodes may be called from here; any thread
     std::size_t peer_streams_max = shard::kPeerStreamsDefault;
-    const chunk::NodeHealth* health = nullptr;  // shared by all loops; may be null
-    std::shared_ptr<BufferPool> pool{};         // of this loop; may be null
+    chunk::PoolHealth* health = nullptr;  // shared by all loops; may be null
+    std::shared_ptr<BufferPool> pool{};   // of this loop; may be null
   };
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
@@ -88,7 +88,7 @@ class LoopShards final : public shard::ShardService {
   shard::LoopLocalShards own_;
   shard::ShardServer shard_server_;
   std::function<bool()> is_open_;
-  const chunk::NodeHealth* health_;
+  chunk::PoolHealth* health_;
   shard::ShardProxy at_home_;
   std::unique_ptr<Direct> direct_;
   std::map<NodeId, Peer> peers_;

@@ -131,7 +131,7 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   peer.handle(rpc::MessageType::ping, respond_empty);
   HomeShards home;
   OwnShards own;
-  chunk::NodeHealth health{env.clock, 1s, 1s};
+  chunk::PoolHealth health{env.clock, 1s, 1s};
   LoopShards::Way way{kSelf, env.executor, home, own, [] { return true; }};
   way.health = &health;
   LoopShards shards{env, way, network.endpoint(kSelf)};
@@ -153,7 +153,7 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   EXPECT_TRUE(uses_home());
   world.settle();
   EXPECT_FALSE(uses_home());
-  health.failed(kOther, chunk::NodeUse::write);
+  health.of(Pool{}).failed(kOther, chunk::NodeUse::write);
   EXPECT_TRUE(uses_home());
   health.succeeded(kOther, chunk::NodeUse::write);
   EXPECT_FALSE(uses_home());

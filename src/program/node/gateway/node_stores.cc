@@ -63,7 +63,7 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
                        parts_->meter,
                        options_.has_room,
                        [this](const ShardKey& key) { note_damage(key); }};
-  node.chunk_options.health = &parts_->chunks->health();
+  node.chunk_options.health = &parts_->chunks->pool_health();
   node.chunk_options.pool = make_loop_pool(config().threads);
   node.shards.pool = node.chunk_options.pool;
   node.shards.health = node.chunk_options.health;
