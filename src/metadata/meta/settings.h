@@ -43,7 +43,8 @@ inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
 inline constexpr Setting<std::string> kSealingProblem{"kms/sealing_problem/"};  // by node
 inline constexpr Setting<int> kMigrationRequest{"migrate/"};                    // by bucket
 inline constexpr Setting<std::uint64_t> kDriveSpeed{"repair/drive_bytes_per_second"};
-inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};  // by node
+inline constexpr Setting<std::uint64_t> kPoolDriveSpeed{"repair/pool_drive_speed/"};  // by pool
+inline constexpr Setting<int> kMaintenance{"repair/maintenance/"};                    // by node
 inline constexpr Setting<std::uint32_t> kRebuildAfter{"repair/rebuild_after_seconds"};
 inline constexpr Setting<int> kPromotion{"meta/promote/"};  // by node
 inline constexpr Setting<std::uint32_t> kVoterCount{"meta/voters"};

@@ -3,18 +3,20 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "env/clock.h"
 #include "jobs/throttle.h"
 #include "model/ids.h"
+#include "model/pool.h"
 
 namespace predastore::repair {
 
-// Of the working drives of a node.
+// Of the working drives of a node in one pool.
 struct NodeCapacity {
-  std::uint32_t drives = 1;
+  std::uint32_t drives = 1;  // 0: the node cannot serve its shards of the pool
   std::uint64_t live_bytes = 0;
   std::uint64_t room_bytes = 0;  // what moves may fill; see shard::room_for_moves()
   std::uint32_t open_drives = std::numeric_limits<std::uint32_t>::max();  // that accept new shards
@@ -22,6 +24,10 @@ struct NodeCapacity {
   std::uint64_t swept_bytes = 0;  // that its sweep has freed since it started
 };
 using NodeCapacities = std::map<NodeId, NodeCapacity>;
+using PoolCapacities = std::map<Pool, NodeCapacities>;
+
+// Those of `up` that have a working drive in the pool of `capacities`.
+std::set<NodeId> serving_nodes(std::set<NodeId> up, const NodeCapacities& capacities);
 
 // The sequential speed of a hard disk, unless `cluster set --drive-speed` specifies another.
 inline constexpr std::uint64_t kDefaultDriveBytesPerSecond = 200'000'000;
@@ -30,26 +36,29 @@ struct DriveUse {
   NodeId node;
   double read_bytes = 0;
   double written_bytes = 0;
+  Pool pool{};
 };
 
 // Schedules background transfers by the drives that they use, so that throughput grows with the
 // number of drives. While clients are active, transfers get a fifth of the time of each node's
 // drives, however slow the clients' requests are. Otherwise only their concurrency is limited. A
-// node spreads shards evenly over its drives, so the drives of a node share one account. On one
+// node spreads shards evenly over its drives, so its drives of one pool share one account. On one
 // loop.
 class DriveBudget {
  public:
   // `load` may be empty.
   DriveBudget(Clock& clock, jobs::Throttle::Load load) : clock_(clock), load_(std::move(load)) {}
 
-  void configure(NodeCapacities capacities, std::uint64_t drive_bytes_per_second);
+  // `pool_speeds` replace `drive_bytes_per_second` in their pools.
+  void configure(PoolCapacities capacities, std::uint64_t drive_bytes_per_second,
+                 std::map<Pool, std::uint64_t> pool_speeds = {});
   // Charges the nodes and returns zero if all have budget. Otherwise returns how long to wait
   // before the next attempt. Urgent transfers get twice the share while no client request is late.
   Duration try_charge(const std::vector<DriveUse>& uses, bool is_urgent);
 
   // How many chunks a node rebuilds concurrently, and how many shards go to or from it.
   std::size_t rebuilds_max(NodeId node, std::size_t at_least) const;
-  std::size_t transfers_max(NodeId node, std::size_t at_least) const;
+  std::size_t transfers_max(NodeId node, Pool pool, std::size_t at_least) const;
 
   // How long the budget of so many drives takes for `use` while clients are active.
   static double seconds_for(const DriveUse& use, std::size_t drives,
@@ -57,13 +66,14 @@ class DriveBudget {
 
  private:
   jobs::ClientLoad load() const { return load_ ? load_() : jobs::ClientLoad{}; }
-  std::size_t drives_of(NodeId node) const;
+  std::size_t drives_of(NodeId node, Pool pool) const;
 
   Clock& clock_;
   jobs::Throttle::Load load_;
-  NodeCapacities capacities_;
+  PoolCapacities capacities_;
   std::uint64_t drive_bytes_per_second_ = kDefaultDriveBytesPerSecond;
-  std::map<NodeId, Instant> paid_at_;  // when the charges of each node are paid off
+  std::map<Pool, std::uint64_t> pool_speeds_;
+  std::map<std::pair<NodeId, Pool>, Instant> paid_at_;  // when the charges are paid off
 };
 
 }  // namespace predastore::repair

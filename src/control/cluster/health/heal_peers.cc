@@ -14,14 +14,17 @@ constexpr Duration kLookInterval = 1s;
 constexpr Duration kLookTimeout = 1500ms;
 constexpr Duration kBelievedFor = 3s;
 
-repair::NodeCapacity capacity_of(const NodeStatus& status, const HealPeers::Access& access) {
+repair::NodeCapacity capacity_of(const NodeStatus& status, Pool pool,
+                                 const HealPeers::Access& access) {
   repair::NodeCapacity capacity;
   std::uint32_t working = 0;
   std::uint32_t open = 0;
   bool has_ample_space = false;
+  bool serves = status.drives.empty();
   for (const shard::DriveInfo& drive : status.drives) {
-    if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
-      continue;
+    if (drive.pool != pool || drive.state == shard::DriveState::failed) continue;
+    serves = true;
+    if (drive.state == shard::DriveState::rebuilding) continue;
     ++working;
     capacity.live_bytes += drive.status.live_bytes;
     if (drive.is_leaving) continue;
@@ -34,7 +37,7 @@ repair::NodeCapacity capacity_of(const NodeStatus& status, const HealPeers::Acce
     capacity.is_near_full = !has_ample_space;
   }
   capacity.swept_bytes = status.upkeep.sweep.removed_bytes;
-  capacity.drives = std::max(working, 1U);
+  capacity.drives = serves ? std::max(working, 1U) : 0;
   return capacity;
 }
 
@@ -58,12 +61,16 @@ Task<void> HealPeers::look(Instant deadline) {
   up_.clear();
   capacities_.clear();
   load_ = {};
+  std::set<Pool> pools{Pool{}};
+  for (const auto& [node, status] : statuses) {
+    for (const shard::DriveInfo& drive : status.drives) pools.insert(drive.pool);
+  }
   for (const auto& [node, status] : statuses) {
     load_.in_flight += status.heal.clients.in_flight;
     load_.late += status.heal.clients.late;
     if (has_only_failed_drives(status.drives)) continue;
     up_.insert(node);
-    capacities_[node] = capacity_of(status, access_);
+    for (const Pool pool : pools) capacities_[pool][node] = capacity_of(status, pool, access_);
   }
   looked_ = env_.clock.now();
 }

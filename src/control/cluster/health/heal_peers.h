@@ -32,7 +32,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   bool is_enabled() const override { return access_.peers.self().is_leader(); }
 
   Task<std::set<NodeId>> up(Instant deadline) override;
-  repair::NodeCapacities capacities() const override { return capacities_; }
+  repair::PoolCapacities capacities() const override { return capacities_; }
   Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
                                             Instant deadline) override;
   Task<Result<std::uint64_t>> move_chunk(NodeId worker, repair::MoveOrder order,
@@ -54,7 +54,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   rpc::Client& client_;
   Access access_;
   std::set<NodeId> up_;
-  repair::NodeCapacities capacities_;
+  repair::PoolCapacities capacities_;
   jobs::ClientLoad load_;
   Instant looked_{};
 };

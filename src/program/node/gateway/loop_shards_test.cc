@@ -155,7 +155,7 @@ TEST(LoopShards, requests_use_the_home_loop_until_a_probe_succeeds) {
   EXPECT_FALSE(uses_home());
   health.of(Pool{}).failed(kOther, chunk::NodeUse::write);
   EXPECT_TRUE(uses_home());
-  health.succeeded(kOther, chunk::NodeUse::write);
+  health.of(Pool{}).succeeded(kOther, chunk::NodeUse::write);
   EXPECT_FALSE(uses_home());
   network.down(kOther);
   EXPECT_TRUE(uses_home());

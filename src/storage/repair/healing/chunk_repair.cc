@@ -14,18 +14,17 @@ namespace {
 
 constexpr Duration kStatTimeout = 2s;
 
-ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
-  return {layout.object_id, layout.chunk_index, role};
-}
+using chunk::key_of;
 
 // The order was planned on an earlier layout and ring.
 bool is_still_valid(const Relocation& relocation, const ChunkLayout& layout,
                     const meta::ClusterState& cluster) {
-  if (relocation.role.value() >= layout.places.size()) return false;
+  const RingRecord* ring = cluster.ring_of(layout.pool);
+  if (ring == nullptr || relocation.role.value() >= layout.places.size()) return false;
   const ShardPlace& place = layout.places[relocation.role.value()];
-  const auto slot = std::ranges::find(cluster.ring.slots, relocation.to, &RingSlot::node);
-  return place.is_stored && place.node == relocation.from &&
-         layout.ring_epoch <= cluster.ring.epoch && slot != cluster.ring.slots.end() &&
+  const auto slot = std::ranges::find(ring->slots, relocation.to, &RingSlot::node);
+  return place.is_stored && place.node == relocation.from && layout.ring_epoch <= ring->epoch &&
+         slot != ring->slots.end() &&
          std::ranges::count(layout.places, relocation.to, &ShardPlace::node) < slot->drives;
 }
 
@@ -235,7 +234,7 @@ Task<void> ChunkRepair::examine(ChunkLayout layout, Examination* found, Instant 
 Task<Result<Incarnation>> ChunkRepair::verify_role(const ChunkLayout& layout, ShardRole role,
                                                    Instant deadline) {
   const ShardPlace place = layout.places[role.value()];
-  const ShardKey key = key_of(layout, role);
+  const shard::PooledKey key = key_of(layout, role);
   PREDA_CO_TRY(const shard::ShardInfo info, co_await shards_.stat(place.node, key, deadline));
   if (info.stamp.write_id != place.write_id)
     co_return make_error(ErrorCode::Corruption, "the stored shard has a different write id");

@@ -69,7 +69,7 @@ Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
 }
 
 void Evacuation::take(NodeId node, ChunkLayout layout, Scan& scan) const {
-  if (!has_shard_on(layout, node)) return;
+  if (layout.pool != planner_.ring().pool() || !has_shard_on(layout, node)) return;
   ++scan.pass->chunks_found;
   scan.pass->bytes_found += layout.size_bytes;
   // One order relocates all shards of a chunk, so only the scan of its first node takes it.
@@ -101,16 +101,22 @@ void Evacuation::end_pass(Scan& scan) const {
   if (pass.chunks_found == 0) scan.next_pass += kRestAfterCleanPass * (now - pass.started_at);
 }
 
-std::optional<PendingChunk> Evacuation::pop_below(int redundancy) {
-  std::deque<PendingChunk>* best = nullptr;
-  for (auto& [node, scan] : scans_) {
-    if (scan.ready.empty() || scan.ready.front().redundancy >= redundancy) continue;
-    best = &scan.ready;
-    redundancy = best->front().redundancy;
+std::optional<int> Evacuation::next_redundancy() const {
+  std::optional<int> least;
+  for (const auto& [node, scan] : scans_) {
+    if (!scan.ready.empty() && (!least || scan.ready.front().redundancy < *least))
+      least = scan.ready.front().redundancy;
   }
-  if (best == nullptr) return std::nullopt;
-  PendingChunk chunk = std::move(best->front());
-  best->pop_front();
+  return least;
+}
+
+PendingChunk Evacuation::pop() {
+  const auto best = std::ranges::find_if(scans_, [least = next_redundancy()](const auto& each) {
+    return !each.second.ready.empty() && each.second.ready.front().redundancy == least;
+  });
+  PREDA_ASSERT(best != scans_.end());
+  PendingChunk chunk = std::move(best->second.ready.front());
+  best->second.ready.pop_front();
   return chunk;
 }
 

@@ -12,9 +12,9 @@
 
 namespace predastore::repair {
 
-// Finds the chunks that have a shard on a node that is out (RepairPlanner::out), by scanning the
-// layouts until a pass finds none. These chunks do not enter the repair queue, and a layout keeps
-// its old shard until the new one is durable. If the node returns, its remaining shards are
+// Finds one pool's chunks that have a shard on a node that is out (RepairPlanner::out), by scanning
+// the layouts until a pass finds none. These chunks do not enter the repair queue, and a layout
+// keeps its old shard until the new one is durable. If the node returns, its remaining shards are
 // therefore valid and nothing has to be undone. On one loop.
 class Evacuation {
  public:
@@ -30,8 +30,9 @@ class Evacuation {
   void clear() { scans_.clear(); }
   bool is_busy() const;
 
-  // The next chunk, if it has less redundancy than `redundancy`.
-  std::optional<PendingChunk> pop_below(int redundancy);
+  // Of the chunk that pop() returns, which has the least. None if there is no chunk.
+  std::optional<int> next_redundancy() const;
+  PendingChunk pop();
   void note_repaired(const PendingChunk& chunk);
   // Sets the state and the remaining work, if they are known.
   void describe(NodeId node, Outage& outage) const;

@@ -35,10 +35,8 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       budget_(env.clock, load_),
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),
-      backlog_(env.clock, options_, meta, planner_, *this, progress_),
-      evacuation_(env.clock, options_, meta, planner_),
-      misplacements_(env.clock, options_, meta, planner_),
-      outages_(env.clock, options_, meta, planner_, evacuation_) {}
+      backlog_(env.clock, options_, meta, planners_, *this, progress_),
+      misplacements_(env.clock, options_, meta, planners_) {}
 
 Task<Result<void>> Healer::run_once() {
   if (is_active_()) {
@@ -49,9 +47,11 @@ Task<Result<void>> Healer::run_once() {
     progress_ = {};
     began_.reset();
     backlog_.clear();
-    evacuation_.clear();
     misplacements_.clear();
-    outages_.clear();
+    for (auto& [pool, each] : pools_) {
+      each.evacuation.clear();
+      each.outages.clear();
+    }
     lately_.clear();
   }
   co_return Result<void>{};
@@ -70,14 +70,18 @@ Task<Result<std::size_t>> Healer::round() {
   }
   if (std::exchange(have_nodes_changed_, false)) {
     backlog_.invalidate();  // what had to wait for a node may have it now
-    evacuation_.retry_now();
+    for (auto& [pool, each] : pools_) each.evacuation.retry_now();
     misplacements_.retry_now();
   }
   PREDA_CO_CHECK(co_await backlog_.update(cluster_.repair_pending, cluster_.feature_level));
-  PREDA_CO_CHECK(co_await evacuation_.update());
+  bool is_evacuating = false;
+  for (auto& pool : pools_) {
+    PREDA_CO_CHECK(co_await pool.second.evacuation.update());
+    is_evacuating = is_evacuating || pool.second.evacuation.is_busy();
+  }
   // This is the least urgent work, and its failure must not hold up the rest.
   (void)co_await misplacements_.update(cluster_);
-  if (progress_.chunks_left == 0 && !evacuation_.is_busy()) {
+  if (progress_.chunks_left == 0 && !is_evacuating) {
     began_.reset();
   } else if (!began_) {
     began_ = env_.clock.now();
@@ -95,19 +99,38 @@ Task<Result<void>> Healer::refresh() {
   throttle_.set_rate(
       settings.heal_bytes_per_second.value_or(is_distributed() ? 0 : options_.bytes_per_second));
   progress_.limit_bytes_per_second = throttle_.rate();
-  std::set<NodeId> up = co_await nodes_.up(call_deadline());
-  if (up != planner_.up) have_nodes_changed_ = true;
-  planner_.up = std::move(up);
-  NodeCapacities capacities = nodes_.capacities();
-  if (full_nodes(capacities) != full_nodes(planner_.capacities)) have_nodes_changed_ = true;
-  planner_.capacities = std::move(capacities);
-  if (cluster_.feature_level >= feature::kNodeMaintenance) {
-    PREDA_CO_CHECK(planner_.set_ring(cluster_.ring));
+  up_ = co_await nodes_.up(call_deadline());
+  PoolCapacities capacities = nodes_.capacities();
+  budget_.configure(capacities, settings.drive_bytes_per_second, settings.pool_drive_speeds);
+  // The outages of a removed pool are cleared.
+  for (const auto& [pool, list] : settings.pool_outages) planners_.by_pool.try_emplace(pool);
+  for (const RingRecord& ring : cluster_.rings()) planners_.by_pool.try_emplace(ring.pool);
+  for (const auto& each : planners_.by_pool) {
+    PREDA_CO_CHECK(co_await refresh_pool(each.first, capacities[each.first], settings));
   }
-  budget_.configure(planner_.capacities, settings.drive_bytes_per_second);
-  const std::set<NodeId> out = planner_.out;
-  const Result<void> updated = co_await outages_.update(cluster_, std::move(settings));
-  if (out != planner_.out) have_nodes_changed_ = true;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
+                                        RepairSettings settings) {
+  RepairPlanner& planner = planners_.by_pool.at(pool);
+  Outages& outages =
+      pools_.try_emplace(pool, env_.clock, options_, meta_, planner).first->second.outages;
+  std::set<NodeId> up = serving_nodes(up_, capacities);
+  if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities))
+    have_nodes_changed_ = true;
+  planner.up = std::move(up);
+  planner.capacities = std::move(capacities);
+  RingRecord ring;
+  ring.pool = pool;
+  if (const RingRecord* current = cluster_.ring_of(pool)) ring = *current;
+  if (cluster_.feature_level >= feature::kNodeMaintenance && !ring.slots.empty()) {
+    PREDA_CO_CHECK(planner.set_ring(ring));
+  }
+  const std::set<NodeId> out = planner.out;
+  const Result<void> updated =
+      co_await outages.update(std::move(ring), cluster_.feature_level, std::move(settings));
+  if (out != planner.out) have_nodes_changed_ = true;
   co_return updated;
 }
 
@@ -119,15 +142,28 @@ Task<bool> Healer::is_round_over(Instant began) {
   co_return !refreshed || progress_.is_paused || have_nodes_changed_;
 }
 
+// Null unless its next chunk has less redundancy than that of the backlog.
+Evacuation* Healer::most_urgent_evacuation() {
+  int least = backlog_.next_redundancy().value_or(std::numeric_limits<int>::max());
+  Evacuation* best = nullptr;
+  for (auto& [pool, each] : pools_) {
+    const int redundancy = each.evacuation.next_redundancy().value_or(least);
+    if (redundancy >= least) continue;
+    least = redundancy;
+    best = &each.evacuation;
+  }
+  return best;
+}
+
 std::optional<PendingChunk> Healer::next_chunk() {
-  const int queued = backlog_.next_redundancy().value_or(std::numeric_limits<int>::max());
-  while (std::optional<PendingChunk> chunk = evacuation_.pop_below(queued)) {
+  while (Evacuation* const evacuation = most_urgent_evacuation()) {
+    PendingChunk chunk = evacuation->pop();
     // The nodes may have changed since the scan.
-    if (!planner_.order_for(chunk->item).relocations.empty()) return chunk;
+    if (!planners_.of(chunk.item).order_for(chunk.item).relocations.empty()) return chunk;
   }
   if (std::optional<PendingChunk> chunk = backlog_.pop()) return chunk;
   while (std::optional<PendingChunk> chunk = misplacements_.pop()) {
-    if (!planner_.order_for(chunk->item).relocations.empty()) return chunk;
+    if (!planners_.of(chunk->item).order_for(chunk->item).relocations.empty()) return chunk;
   }
   return std::nullopt;
 }
@@ -138,7 +174,7 @@ std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
   std::size_t best_busy = std::numeric_limits<std::size_t>::max();
   const NodeId avoided = backlog_.failed_worker(layout);
   const auto consider = [&](NodeId node) {
-    if (!planner_.up.contains(node) || (node == avoided && planner_.up.size() > 1)) return;
+    if (!up_.contains(node) || (node == avoided && up_.size() > 1)) return;
     const auto found = busy_.find(node);
     const std::size_t busy = found == busy_.end() ? 0 : found->second;
     const std::size_t slots =
@@ -153,7 +189,7 @@ std::optional<NodeId> Healer::free_worker(const ChunkLayout& layout) const {
     if (place.is_stored) consider(place.node);
   }
   if (best) return best;
-  for (const NodeId node : planner_.up) consider(node);
+  for (const NodeId node : up_) consider(node);
   return best;
 }
 
@@ -161,16 +197,16 @@ std::vector<NodeId> Healer::destinations_of(const PendingChunk& chunk,
                                             const RepairOrder& order) const {
   std::vector<NodeId> nodes;
   if (!is_distributed()) return nodes;
-  for (const DriveUse& use : planner_.uses_of(chunk.item, order)) {
+  for (const DriveUse& use : planners_.of(chunk.item).uses_of(chunk.item, order)) {
     if (use.written_bytes > 0) nodes.push_back(use.node);
   }
   return nodes;
 }
 
 // After a drive failure, all nodes of the cluster write to one.
-bool Healer::is_any_saturated(const std::vector<NodeId>& destinations) const {
-  return std::ranges::any_of(destinations, [this](NodeId node) {
-    return receiving_.count(node) >= budget_.transfers_max(node, kReceivingMin);
+bool Healer::is_any_saturated(const std::vector<NodeId>& destinations, Pool pool) const {
+  return std::ranges::any_of(destinations, [this, pool](NodeId node) {
+    return receiving_.count(node) >= budget_.transfers_max(node, pool, kReceivingMin);
   });
 }
 
@@ -180,10 +216,10 @@ Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
   co_await throttle_.pass(chunk.item.layout.size_bytes);
   order->bytes_per_second = throttle_.rate();
   if (!is_distributed()) {
-    order->bytes_per_second /= std::max<std::size_t>(1, planner_.up.size() * options_.at_once);
+    order->bytes_per_second /= std::max<std::size_t>(1, up_.size() * options_.at_once);
     co_return;
   }
-  const std::vector<DriveUse> uses = planner_.uses_of(chunk.item, *order);
+  const std::vector<DriveUse> uses = planners_.of(chunk.item).uses_of(chunk.item, *order);
   while (!is_stopping()) {
     const Duration wait = budget_.try_charge(uses, chunk.redundancy <= 0);
     if (wait == Duration{}) break;
@@ -201,10 +237,10 @@ Task<std::size_t> Healer::work_off() {
     std::optional<PendingChunk> chunk = next_chunk();
     if (!chunk) break;
     const ChunkLayout& layout = chunk->item.layout;
-    RepairOrder order = planner_.order_for(chunk->item);
+    RepairOrder order = planners_.of(chunk->item).order_for(chunk->item);
     std::vector<NodeId> destinations = destinations_of(*chunk, order);
     std::optional<NodeId> worker = free_worker(layout);
-    while ((!worker || is_any_saturated(destinations)) && !busy_.empty()) {
+    while ((!worker || is_any_saturated(destinations, layout.pool)) && !busy_.empty()) {
       co_await worker_freed_.wait();
       worker = free_worker(layout);
     }
@@ -234,7 +270,8 @@ Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
     progress_.bytes_done += chunk.item.layout.size_bytes;
     lately_.emplace_back(now, chunk.item.layout.size_bytes);
     while (now - lately_.front().first > kLately) lately_.pop_front();
-    evacuation_.note_repaired(chunk);
+    if (const auto pool = pools_.find(chunk.item.layout.pool); pool != pools_.end())
+      pool->second.evacuation.note_repaired(chunk);
     if (!chunk.is_queued) misplacements_.retry_now();
   }
   if (chunk.is_queued) backlog_.note(std::move(chunk), worker, answer);

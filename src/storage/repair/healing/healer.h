@@ -30,7 +30,7 @@ class HealNodes {
   virtual ~HealNodes() = default;
   // Those that respond and have a working drive.
   virtual Task<std::set<NodeId>> up(Instant deadline) = 0;
-  virtual NodeCapacities capacities() const = 0;  // of the same nodes
+  virtual PoolCapacities capacities() const = 0;  // of the same nodes
   // Has a node repair a chunk. An error: it did not, or its answer was lost.
   virtual Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant deadline) = 0;
   // The same for a move. Returns the transferred bytes.
@@ -59,15 +59,27 @@ class Healer final : public PeriodicTask {
   std::uint64_t entries_read() const { return backlog_.entries_read(); }  // of the queue
 
  private:
+  // A node can be down for one pool only.
+  struct PoolOutages {
+    PoolOutages(Clock& clock, const HealOptions& options, meta::MetaService& meta,
+                RepairPlanner& planner)
+        : evacuation(clock, options, meta, planner),
+          outages(clock, options, meta, planner, evacuation) {}
+    Evacuation evacuation;
+    Outages outages;
+  };
+
   Task<Result<std::size_t>> round();
   Task<Result<void>> refresh();
+  Task<Result<void>> refresh_pool(Pool pool, NodeCapacities capacities, RepairSettings settings);
+  Evacuation* most_urgent_evacuation();
   std::optional<PendingChunk> next_chunk();
   Task<std::size_t> work_off();
   Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
                      std::vector<NodeId> destinations, std::size_t* repaired);
   Task<void> pace(const PendingChunk& chunk, RepairOrder* order);
   std::vector<NodeId> destinations_of(const PendingChunk& chunk, const RepairOrder& order) const;
-  bool is_any_saturated(const std::vector<NodeId>& destinations) const;
+  bool is_any_saturated(const std::vector<NodeId>& destinations, Pool pool) const;
   bool is_distributed() const { return cluster_.feature_level >= feature::kDistributedRepair; }
   Task<bool> is_round_over(Instant began);
   std::optional<NodeId> free_worker(const ChunkLayout& layout) const;
@@ -89,11 +101,11 @@ class Healer final : public PeriodicTask {
   Instant settings_read_;
   std::optional<Instant> began_;  // since when there is something to heal
   HealProgress progress_;
-  RepairPlanner planner_;
+  std::set<NodeId> up_;
+  PoolPlanners planners_;
   RepairBacklog backlog_;
-  Evacuation evacuation_;
   Misplacements misplacements_;
-  Outages outages_;
+  std::map<Pool, PoolOutages> pools_;
   bool have_nodes_changed_ = false;                       // since the round began
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair
 };

@@ -30,9 +30,10 @@ Task<Result<void>> Misplacements::update(meta::ClusterState cluster) {
     for (ChunkLayout& layout : page) {
       PendingChunk chunk;
       chunk.item.layout = std::move(layout);
-      chunk.redundancy = planner_.redundancy_of(chunk.item);
+      chunk.redundancy = planners_.of(chunk.item).redundancy_of(chunk.item);
       chunk.is_queued = false;
-      if (!planner_.order_for(chunk.item).relocations.empty()) ready_.push_back(std::move(chunk));
+      if (!planners_.of(chunk.item).order_for(chunk.item).relocations.empty())
+        ready_.push_back(std::move(chunk));
     }
     if (!is_last) continue;
     delay_ = std::clamp(2 * delay_, options_.retry_min, options_.retry_max);

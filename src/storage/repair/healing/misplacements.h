@@ -17,8 +17,8 @@ class Misplacements {
  public:
   // All outlive this.
   Misplacements(Clock& clock, const HealOptions& options, meta::MetaService& meta,
-                const RepairPlanner& planner)
-      : clock_(clock), options_(options), meta_(meta), planner_(planner) {}
+                const PoolPlanners& planners)
+      : clock_(clock), options_(options), meta_(meta), planners_(planners) {}
 
   // Collects the work for a round. No chunk may be in flight.
   Task<Result<void>> update(meta::ClusterState cluster);
@@ -33,7 +33,7 @@ class Misplacements {
   Clock& clock_;
   const HealOptions& options_;
   meta::MetaService& meta_;
-  const RepairPlanner& planner_;
+  const PoolPlanners& planners_;
   std::deque<PendingChunk> ready_;
   std::string after_;  // empty between passes
   Duration delay_{};

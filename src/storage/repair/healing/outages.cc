@@ -22,9 +22,17 @@ std::map<NodeId, double> weights_of(const RingRecord& ring) {
   return weights;
 }
 
+std::set<RsConfig> schemes_in(const meta::Topology& topology, Pool pool) {
+  if (!topology.has_pools()) return topology.schemes;
+  std::set<RsConfig> schemes;
+  if (!topology.pools.chunks.contains(pool)) return schemes;
+  for (const auto& [rs, count] : topology.pools.chunks.at(pool)) schemes.insert(rs);
+  return schemes;
+}
+
 // The node cannot report its usage, so that is estimated from the others and the weights.
 bool has_room_for(const OutageFacts& facts, NodeId node) {
-  auto weights = weights_of(facts.topology.ring);
+  auto weights = weights_of(facts.ring);
   double live_bytes = 0;
   double room_bytes = 0;
   double weight_sum = 0;
@@ -45,12 +53,12 @@ std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId 
   if (facts.settings.rebuild_after_seconds == 0) return OutageState::disabled;
   if (outage.state == OutageState::rebuilt) return std::nullopt;
   std::size_t up_count = 0;
-  const auto weights = weights_of(facts.topology.ring);
+  const auto weights = weights_of(facts.ring);
   for (const auto& [other, weight] : weights) up_count += facts.nodes.up.count(other);
   const auto fits = [&](RsConfig rs) {
     return can_rebuild_any(rs, {.total = weights.size(), .up = up_count});
   };
-  if (std::ranges::none_of(facts.topology.schemes, fits)) return OutageState::too_few_nodes;
+  if (std::ranges::none_of(facts.schemes, fits)) return OutageState::too_few_nodes;
   if (!outage.has_started && !has_room_for(facts, node)) return OutageState::no_space;
   return std::nullopt;
 }
@@ -62,25 +70,28 @@ void Outages::clear() {
   working_drives_.clear();
 }
 
-Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings settings) {
-  if (cluster.feature_level < feature::kNodeMaintenance) co_return Result<void>{};
+Task<Result<void>> Outages::update(RingRecord ring, FeatureLevel level, RepairSettings settings) {
+  if (level < feature::kNodeMaintenance) co_return Result<void>{};
   const Instant deadline = clock_.now() + options_.call_timeout;
-  OutageList list = observe(cluster.ring, settings.outages);
+  const OutageList stored = settings.pool_outages[ring.pool];
+  OutageList list = observe(ring, stored);
   planner_.out.clear();
   if (!list.nodes.empty()) {
     PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline));
-    if (topology.schemes.empty()) list.nodes.clear();  // there are no shards
-    decide(settings, topology, list);
+    const std::set<RsConfig> schemes = schemes_in(topology, ring.pool);
+    if (schemes.empty()) list.nodes.clear();  // there are no shards
+    decide({settings, ring, schemes, planner_}, list);
   }
-  if (needs_rebalance(cluster, settings.outages)) {
+  if (needs_rebalance(level, stored)) {
     PREDA_CO_CHECK(co_await start_rebalance(deadline));
   }
-  if (!must_store(settings.outages, list)) co_return Result<void>{};
-  PREDA_CO_CHECK(co_await kOutages.put(meta_, list, deadline));
+  if (!must_store(stored, list)) co_return Result<void>{};
+  const std::string id = outages_id(ring.pool);
+  PREDA_CO_CHECK(co_await kOutages.put(meta_, list, deadline, id));
   stored_at_ = clock_.now();
   for (const auto& [node, outage] : list.nodes) {
-    const auto before = settings.outages.nodes.find(node);
-    if (before != settings.outages.nodes.end() && before->second.state == outage.state) continue;
+    const auto before = stored.nodes.find(node);
+    if (before != stored.nodes.end() && before->second.state == outage.state) continue;
     telemetry::log_info("changed the rebuild state of a node that is down",
                         {{"name", telemetry::node_name(node)}, {"state", name_of(outage.state)}});
   }
@@ -90,12 +101,11 @@ Task<Result<void>> Outages::update(meta::ClusterState cluster, RepairSettings se
 // A node that was rebuilt elsewhere is refilled when it returns, and again when its sweep has freed
 // the space of the replaced shards. Below feature::kPlacementCheck, and on a ring by drive, only a
 // rebalance moves substitutes back to their failure domain, after a node or a drive has returned.
-bool Outages::needs_rebalance(const meta::ClusterState& cluster, const OutageList& stored) {
+bool Outages::needs_rebalance(FeatureLevel level, const OutageList& stored) {
   const ring::Ring& ring = planner_.ring();
   const bool has_unchecked_zones =
-      ring.is_by_drive()
-          ? ring.node_count() > 1
-          : cluster.feature_level < feature::kPlacementCheck && ring.has_shared_zones();
+      ring.is_by_drive() ? ring.node_count() > 1
+                         : level < feature::kPlacementCheck && ring.has_shared_zones();
   const auto swept_bytes = [this](NodeId node) {
     const auto capacity = planner_.capacities.find(node);
     return capacity == planner_.capacities.end() ? 0 : capacity->second.swept_bytes;
@@ -146,13 +156,11 @@ OutageList Outages::observe(const RingRecord& ring, const OutageList& stored) {
   return list;
 }
 
-void Outages::decide(const RepairSettings& settings, const meta::Topology& topology,
-                     OutageList& list) {
-  const OutageFacts facts{settings, topology, planner_};
+void Outages::decide(const OutageFacts& facts, OutageList& list) {
   for (auto& [node, outage] : list.nodes) {
     if (clock_.now() - down_.at(node).since < kOutageGrace) continue;
     const std::optional<OutageState> obstacle = obstacle_to_rebuild(facts, node, outage);
-    const bool is_due = outage.down_seconds >= settings.rebuild_after_seconds ||
+    const bool is_due = outage.down_seconds >= facts.settings.rebuild_after_seconds ||
                         outage.state == OutageState::rebuilt;
     if (obstacle || !is_due) {
       outage.state = obstacle.value_or(OutageState::waiting);

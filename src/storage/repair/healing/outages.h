@@ -13,7 +13,8 @@ namespace predastore::repair {
 
 struct OutageFacts {
   const RepairSettings& settings;
-  const meta::Topology& topology;
+  const RingRecord& ring;
+  const std::set<RsConfig>& schemes;  // of the chunks in its pool
   const RepairPlanner& nodes;
 };
 
@@ -30,7 +31,7 @@ inline bool can_rebuild_any(RsConfig rs, RingNodes nodes) {
 std::optional<OutageState> obstacle_to_rebuild(const OutageFacts& facts, NodeId node,
                                                const Outage& outage);
 
-// Tracks on the leader how long each node of the ring has been down or without drives, and decides
+// Tracks on the leader how long each node of one ring has been down or without drives, and decides
 // which of them are rebuilt elsewhere. It stores the result for `status` and for the next leader.
 // Neither the ring nor the membership changes, so a node can return at any time. On one loop.
 class Outages {
@@ -40,7 +41,8 @@ class Outages {
           const Evacuation& evacuation)
       : clock_(clock), options_(options), meta_(meta), planner_(planner), evacuation_(evacuation) {}
 
-  Task<Result<void>> update(meta::ClusterState cluster, RepairSettings settings);
+  // `ring` has no slots if its pool was removed.
+  Task<Result<void>> update(RingRecord ring, FeatureLevel level, RepairSettings settings);
   // When this node stops leading.
   void clear();
 
@@ -51,8 +53,8 @@ class Outages {
   };
 
   OutageList observe(const RingRecord& ring, const OutageList& stored);
-  void decide(const RepairSettings& settings, const meta::Topology& topology, OutageList& list);
-  bool needs_rebalance(const meta::ClusterState& cluster, const OutageList& stored);
+  void decide(const OutageFacts& facts, OutageList& list);
+  bool needs_rebalance(FeatureLevel level, const OutageList& stored);
   Task<Result<void>> start_rebalance(Instant deadline);
   bool must_store(const OutageList& stored, const OutageList& list) const;
 

@@ -113,7 +113,7 @@ Task<Result<void>> RepairBacklog::refill() {
 
 // `is_new`: the counts do not include the chunk yet.
 void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
-  const int redundancy = planner_.redundancy_of(item);
+  const int redundancy = planners_.of(item).redundancy_of(item);
   PendingChunk chunk{std::move(item), redundancy};
   const ChunkLayout& layout = chunk.item.layout;
   if (is_new) {
@@ -123,7 +123,7 @@ void RepairBacklog::admit(meta::RepairItem item, bool is_new) {
   }
   const auto found = trials_.find(backlog_key(layout));
   if (found == trials_.end()) {
-    if (planner_.is_workable(chunk.item)) return add_ready(std::move(chunk));
+    if (planners_.of(chunk.item).is_workable(chunk.item)) return add_ready(std::move(chunk));
     if (is_new) ++progress_.chunks_waiting;
     return;
   }

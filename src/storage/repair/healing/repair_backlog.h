@@ -32,17 +32,17 @@ class RepairBacklog {
  public:
   // All outlive this. The counts of remaining chunks are kept in `progress`.
   RepairBacklog(Clock& clock, const HealOptions& options, meta::RepairService& meta,
-                const RepairPlanner& planner, const StopSignal& stop, HealProgress& progress)
+                const PoolPlanners& planners, const StopSignal& stop, HealProgress& progress)
       : clock_(clock),
         options_(options),
         meta_(meta),
-        planner_(planner),
+        planners_(planners),
         stop_(stop),
         progress_(progress) {}
 
   // Collects the work for a round. No chunk may be in flight.
   Task<Result<void>> update(std::uint64_t queue_length, FeatureLevel level);
-  // After a change of the planner: the next update is a survey, and retries every chunk.
+  // After a change of the planners: the next update is a survey, and retries every chunk.
   void invalidate();
   // When this node stops leading.
   void clear();
@@ -88,7 +88,7 @@ class RepairBacklog {
   Clock& clock_;
   const HealOptions& options_;
   meta::RepairService& meta_;
-  const RepairPlanner& planner_;
+  const PoolPlanners& planners_;
   const StopSignal& stop_;
   HealProgress& progress_;
   // By level_of() the redundancy, and by chunk key.

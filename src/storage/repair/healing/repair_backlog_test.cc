@@ -41,10 +41,11 @@ class BacklogTest : public testing::StoredChunksTest {
 
   int key_count_ = 0;
   HealOptions options_;
-  RepairPlanner planner_;
+  PoolPlanners planners_;
+  RepairPlanner& planner_ = planners_.by_pool[Pool{}];
   StopSignal stop_{cluster_.clock()};
   HealProgress progress_;
-  RepairBacklog backlog_{cluster_.clock(), options_, meta(), planner_, stop_, progress_};
+  RepairBacklog backlog_{cluster_.clock(), options_, meta(), planners_, stop_, progress_};
 };
 
 TEST_F(BacklogTest, new_work_is_found_without_reading_the_chunks_that_wait) {

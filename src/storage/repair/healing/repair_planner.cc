@@ -159,6 +159,7 @@ std::vector<DriveUse> RepairPlanner::uses_of(const meta::RepairItem& item,
   }
   for (const NodeId node : sources)
     uses.push_back({node, chunk_bytes / static_cast<double>(sources.size()), 0});
+  for (DriveUse& use : uses) use.pool = layout.pool;
   return uses;
 }
 
@@ -170,6 +171,12 @@ bool RepairPlanner::is_workable(const meta::RepairItem& item) const {
          std::ranges::any_of(places, [this](const ShardPlace& place) {
            return place.is_stored && up.contains(place.node);
          });
+}
+
+const RepairPlanner& PoolPlanners::of(const meta::RepairItem& item) const {
+  static const RepairPlanner kUnknown{};
+  const auto found = by_pool.find(item.layout.pool);
+  return found == by_pool.end() ? kUnknown : found->second;
 }
 
 }  // namespace predastore::repair

@@ -12,7 +12,7 @@
 
 namespace predastore::repair {
 
-// Decides what can be done for a chunk with the nodes that are up. No I/O.
+// Decides what can be done for a chunk of one pool with the nodes that are up. No I/O.
 class RepairPlanner {
  public:
   std::set<NodeId> up;        // can serve their shards
@@ -39,6 +39,13 @@ class RepairPlanner {
   void improve_zones(const meta::RepairItem& item, RepairOrder& order) const;
 
   ring::Ring ring_;
+};
+
+struct PoolPlanners {
+  std::map<Pool, RepairPlanner> by_pool;
+
+  // In a pool that is not known yet, no node is up.
+  const RepairPlanner& of(const meta::RepairItem& item) const;
 };
 
 }  // namespace predastore::repair

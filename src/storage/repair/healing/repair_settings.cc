@@ -1,5 +1,6 @@
 #include "repair/healing/repair_settings.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -10,6 +11,20 @@ namespace {
 
 constexpr const char* kRepairSettingsPrefix = "repair/";
 constexpr std::uint32_t kRepairSettingsMax = 2000;  // a few, and one for each node
+
+void take_outages(Pool pool, std::string_view text, RepairSettings& out) {
+  out.pool_outages[pool] = OutageList::decode(text).value_or(OutageList{});
+  for (const auto& [node, outage] : out.pool_outages[pool].nodes) {
+    const auto [known, is_first] = out.outages.nodes.emplace(node, outage);
+    if (is_first) continue;
+    Outage& merged = known->second;
+    merged.state = std::min(merged.state, outage.state);
+    merged.down_seconds = std::min(merged.down_seconds, outage.down_seconds);
+    merged.has_started = merged.has_started || outage.has_started;
+    merged.chunks_left += outage.chunks_left;
+    merged.bytes_left += outage.bytes_left;
+  }
+}
 
 // A value that does not decode keeps its default: it must not stop repair.
 void take_setting(std::string_view name, std::string_view text, RepairSettings& out) {
@@ -22,7 +37,14 @@ void take_setting(std::string_view name, std::string_view text, RepairSettings& 
     out.drive_bytes_per_second =
         meta::SettingCodec<std::uint64_t>::decode(text).value_or(out.drive_bytes_per_second);
   } else if (name == kOutages.name) {
-    out.outages = OutageList::decode(text).value_or(OutageList{});
+    take_outages(Pool{}, text, out);
+  } else if (name.starts_with(kOutages.key("/"))) {
+    if (const auto pool = Pool::parse(name.substr(kOutages.name.size() + 1)))
+      take_outages(*pool, text, out);
+  } else if (name.starts_with(names::kPoolDriveSpeed.name)) {
+    const auto pool = Pool::parse(name.substr(names::kPoolDriveSpeed.name.size()));
+    const auto speed = meta::SettingCodec<std::uint64_t>::decode(text);
+    if (pool && speed) out.pool_drive_speeds[*pool] = *speed;
   } else if (name.starts_with(names::kMaintenance.name)) {
     name.remove_prefix(names::kMaintenance.name.size());
     std::uint64_t id = 0;

@@ -46,6 +46,8 @@ struct OutageList {
   static std::optional<OutageList> decode(std::string_view text);
 };
 inline constexpr meta::Setting<OutageList> kOutages{meta::settings::kOutagesName};
+// The id of a pool's list in kOutages.
+inline std::string outages_id(Pool pool) { return pool.is_default() ? "" : "/" + pool.name(); }
 
 // The replicated settings of repair.
 struct RepairSettings {
@@ -53,7 +55,14 @@ struct RepairSettings {
   std::uint64_t drive_bytes_per_second = kDefaultDriveBytesPerSecond;
   std::uint32_t rebuild_after_seconds = 3600;  // 0: never
   std::set<NodeId> maintenance;
-  OutageList outages;
+  OutageList outages;  // of all pools; a node has the state that is furthest from `rebuilt`
+  std::map<Pool, OutageList> pool_outages{};
+  std::map<Pool, std::uint64_t> pool_drive_speeds{};
+
+  std::uint64_t drive_speed(Pool pool) const {
+    const auto own = pool_drive_speeds.find(pool);
+    return own == pool_drive_speeds.end() ? drive_bytes_per_second : own->second;
+  }
 };
 Task<Result<RepairSettings>> fetch_repair_settings(meta::SettingsService* meta, Instant deadline);
 

@@ -10,9 +10,7 @@
 namespace predastore::repair {
 namespace {
 
-ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
-  return {layout.object_id, layout.chunk_index, role};
-}
+using chunk::key_of;
 
 constexpr std::uint32_t kGarbageItemsMax = 256;
 constexpr double kRestWithClients = 3;  // times what a round took
@@ -146,7 +144,7 @@ Task<Result<std::size_t>> Repairer::collect_once() {
   GarbageRound round = share_out(items);
   if (stop_.is_stopping()) co_return std::size_t{0};
   TaskGroup tasks{env_.executor, env_.clock};
-  for (auto& [node, share] : round.shares) tasks.spawn(remove_share(node, &share));
+  for (auto& [holder, share] : round.shares) tasks.spawn(remove_share(holder, &share));
   (void)co_await tasks.join();
   std::vector<std::uint64_t> done = settle(round);
   if (done.empty()) co_return std::size_t{0};
@@ -161,35 +159,39 @@ Task<Result<std::size_t>> Repairer::collect_once() {
 Repairer::GarbageRound Repairer::share_out(const std::vector<meta::GarbageItem>& items) {
   GarbageRound round;
   for (const meta::GarbageItem& item : items) {
-    std::set<NodeId>& waits = round.waits[item.id];
+    std::set<Holder>& waits = round.waits[item.id];
     round.layout_counts[item.id] = item.layouts.size();
-    const std::set<NodeId>& cleaned = cleaned_[item.id];
+    const std::set<Holder>& cleaned = cleaned_[item.id];
     for (const ChunkLayout& layout : item.layouts) {
       for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
         const ShardPlace& place = layout.places[role];
         // A role that is missing may have been stored all the same, its answer lost.
         if (!place.is_stored || departed_.contains(place.node)) continue;
-        if (cleaned.contains(place.node)) continue;
-        NodeShare& share = round.shares[place.node];
-        share.removals.push_back({key_of(layout, ShardRole{role}), layout.generation});
-        if (waits.insert(place.node).second) share.items.push_back(item.id);
+        const Holder holder{place.node, layout.pool};
+        if (cleaned.contains(holder)) continue;
+        NodeShare& share = round.shares[holder];
+        share.removals.push_back(
+            {key_of(layout, ShardRole{role}), layout.generation, WriteId{}, layout.pool});
+        if (waits.insert(holder).second) share.items.push_back(item.id);
       }
     }
   }
   return round;
 }
 
-Task<void> Repairer::remove_share(NodeId node, NodeShare* share) {
-  garbage_stuck_since_.emplace(node, env_.clock.now());  // until it is done
-  if (!chunks_.health().may_try(node, chunk::NodeUse::write)) co_return;
+Task<void> Repairer::remove_share(Holder holder, NodeShare* share) {
+  const NodeId node = holder.first;
+  chunk::NodeHealth& health = chunks_.health(holder.second);
+  garbage_stuck_since_.emplace(holder, env_.clock.now());  // until it is done
+  if (!health.may_try(node, chunk::NodeUse::write)) co_return;
   const auto removed = co_await shards_.remove(node, std::move(share->removals),
                                                env_.clock.now() + options_.call_timeout);
   if (removed) {
-    chunks_.health().succeeded(node, chunk::NodeUse::write);
+    health.succeeded(node, chunk::NodeUse::write);
     share->is_removed = true;
-    garbage_stuck_since_.erase(node);
+    garbage_stuck_since_.erase(holder);
   } else if (is_away(removed.error())) {
-    chunks_.health().failed(node, chunk::NodeUse::write);
+    health.failed(node, chunk::NodeUse::write);
   }
 }
 
@@ -199,8 +201,8 @@ Task<void> Repairer::remove_share(NodeId node, NodeShare* share) {
 // removes it.
 void Repairer::leave_to_sweeps(GarbageRound& round) {
   const Instant now = env_.clock.now();
-  const auto is_long_away = [this, now](NodeId node) {
-    const auto since = garbage_stuck_since_.find(node);
+  const auto is_long_away = [this, now](const Holder& holder) {
+    const auto since = garbage_stuck_since_.find(holder);
     return since != garbage_stuck_since_.end() && now - since->second >= options_.garbage_patience;
   };
   std::size_t waiting = 0;
@@ -215,11 +217,11 @@ void Repairer::leave_to_sweeps(GarbageRound& round) {
 // The items that are done: every node that has not departed has removed its shards, durably, or is
 // away for long.
 std::vector<std::uint64_t> Repairer::settle(GarbageRound& round) {
-  for (const auto& [node, share] : round.shares) {
+  for (const auto& [holder, share] : round.shares) {
     if (!share.is_removed) continue;
     for (const std::uint64_t id : share.items) {
-      cleaned_[id].insert(node);
-      round.waits[id].erase(node);
+      cleaned_[id].insert(holder);
+      round.waits[id].erase(holder);
     }
   }
   leave_to_sweeps(round);

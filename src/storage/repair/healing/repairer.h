@@ -79,19 +79,20 @@ class Repairer {
   // What it rests after a round that took so long, for clients come first.
   Duration rest_after(Duration took) const;
   Task<void> run_reports();
-  // What one node is to remove, of all items.
+  using Holder = std::pair<NodeId, Pool>;  // the drives of a node in one pool
+                                           // What one holder is to remove, of all items.
   struct NodeShare {
     std::vector<shard::ShardRemoval> removals;
     std::vector<std::uint64_t> items;
     bool is_removed = false;
   };
   struct GarbageRound {
-    std::map<NodeId, NodeShare> shares;
-    std::map<std::uint64_t, std::set<NodeId>> waits;     // of each item, for which nodes
+    std::map<Holder, NodeShare> shares;
+    std::map<std::uint64_t, std::set<Holder>> waits;     // of each item, for which nodes
     std::map<std::uint64_t, std::size_t> layout_counts;  // of each item
   };
   GarbageRound share_out(const std::vector<meta::GarbageItem>& items);
-  Task<void> remove_share(NodeId node, NodeShare* share);
+  Task<void> remove_share(Holder holder, NodeShare* share);
   std::vector<std::uint64_t> settle(GarbageRound& round);
   void leave_to_sweeps(GarbageRound& round);
 
@@ -110,10 +111,10 @@ class Repairer {
   std::set<ShardKey> reports_;
   std::set<ShardKey> reports_under_way_;  // told, and not yet answered
   // Of items that wait for a node: the nodes that have done their part, so that it is asked once.
-  std::map<std::uint64_t, std::set<NodeId>> cleaned_;
+  std::map<std::uint64_t, std::set<Holder>> cleaned_;
   std::set<NodeId> departed_;  // what they have is of no interest any more
   // Since when garbage cannot be removed from a node, for want of an answer.
-  std::map<NodeId, Instant> garbage_stuck_since_;
+  std::map<Holder, Instant> garbage_stuck_since_;
   std::uint64_t garbage_pending_ = 0;  // items, at the last round
 };
 

@@ -19,6 +19,12 @@ Task<Result<CopiedChunk>> execute_copy_order(Environment env, meta::MetaService*
                                              chunk::ChunkService* chunks, CopyOrder order) {
   PREDA_CO_TRY(ChunkLayout source, co_await meta->get_layout(order.source, order.target.chunk_index,
                                                              env.clock.now() + kCopyLookupTimeout));
+  order.target.pool = source.pool;
+  if (order.target.ring_epoch != source.ring_epoch) {
+    PREDA_CO_TRY(const RingRecord ring, co_await meta->ring(order.target.ring_epoch,
+                                                            env.clock.now() + kCopyLookupTimeout));
+    order.target.pool = ring.pool;
+  }
   ChunkCopy copy{env, *chunks, nullptr, std::move(order)};
   co_return co_await copy.run(std::move(source));
 }

@@ -8,9 +8,7 @@
 namespace predastore::repair {
 namespace {
 
-ShardKey key_of(const ChunkLayout& layout, ShardRole role) {
-  return {layout.object_id, layout.chunk_index, role};
-}
+using chunk::key_of;
 
 Task<Result<void>> step(ChunkMover::Context* context, std::uint64_t bytes) {
   if (context->control == nullptr) co_return Result<void>{};
@@ -28,7 +26,8 @@ Task<Result<std::uint64_t>> ChunkMover::execute(MoveOrder order) {
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(call_deadline()));
   PREDA_CO_TRY(ChunkLayout layout,
                co_await meta_.get_layout(order.object_id, order.chunk_index, call_deadline()));
-  if (cluster.ring.epoch != order.ring_epoch || layout.generation != order.generation)
+  const RingRecord* ring = cluster.ring_of(layout.pool);
+  if (ring == nullptr || ring->epoch != order.ring_epoch || layout.generation != order.generation)
     co_return make_error(ErrorCode::Conflict, "the ring or the layout has changed");
   if (order.wanted.size() != layout.places.size())
     co_return make_error(ErrorCode::InvalidArgument, "the move does not match the chunk's scheme");
@@ -189,7 +188,7 @@ Task<Result<ChunkMover::Copied>> ChunkMover::copy_shard(Context* context, ChunkL
                                                         ShardMove move, RoleSet apart,
                                                         std::vector<ShardKey>* lost,
                                                         Instant deadline) {
-  const ShardKey key = key_of(layout, move.role);
+  const shard::PooledKey key = key_of(layout, move.role);
   const WriteId held = layout.places[move.role.value()].write_id;
   auto info = co_await shards_.stat(move.from, key, std::min(deadline, call_deadline()));
   if (info && info->stamp.write_id != held)

@@ -30,7 +30,10 @@ Task<Result<std::uint64_t>> transition_version(Environment env, meta::MetaServic
   const std::optional change{meta::MoveParts::ClassChange{transition.storage_class, listed.etag,
                                                           listed.last_modified_ms,
                                                           transition.lifecycle_generation}};
-  co_return co_await mover.finish(change);
+  PREDA_CO_TRY(const std::uint64_t moved_bytes, co_await mover.finish(change));
+  // A part that had overflowed to the new pool was skipped, but a conversion may have returned it.
+  if (mover.has_pools() && moved_bytes < listed.size_bytes) (void)co_await mover.migrate_version();
+  co_return moved_bytes;
 }
 
 }  // namespace predastore::repair

@@ -21,8 +21,8 @@ struct Transition {
 };
 
 // Moves one version to a storage class, and returns the number of bytes that were rewritten. The
-// data is rewritten only if the class has another scheme or compression. The ETag, id, times, tags
-// and lock stay. The class changes last, so an interrupted transition can be repeated.
+// data is rewritten only if the class has another scheme, pool or compression. The ETag, id, times,
+// tags and lock stay. The class changes last, so an interrupted transition can be repeated.
 //
 // NotFound or Conflict: the version was deleted or replaced, or the rules have changed.
 // Cancelled: from `control`, which also paces the copy. The pointers outlive the call.

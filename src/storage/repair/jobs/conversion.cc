@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "meta/settings.h"
+#include "model/limits.h"
 #include "repair/jobs/copy_workers.h"
-#include "ring/ring.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -17,6 +17,8 @@ constexpr std::uint32_t kConversionPage = 256;
 constexpr std::size_t kConcurrentConversionsMin = 4;
 constexpr Duration kSchedulerTimeout = 10s;
 constexpr Duration kRestartAfterCancel = 10min;
+constexpr Duration kExamineAllInterval = 30s;
+constexpr Duration kExaminePausePerKey = 20ms;
 
 }  // namespace
 
@@ -36,6 +38,12 @@ Task<Result<void>> ConversionJob::run(jobs::JobControl* control) {
 Task<Result<jobs::JobPass>> ConversionJob::run_pass(jobs::JobControl* control) {
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(call_deadline()));
   if (state.conversion_pending > 0) control->progress().items_total = state.conversion_pending;
+  if (env_.clock.now() >= examine_all_at_) {
+    examined_below_ = 0;
+    examine_all_at_ = env_.clock.now() + kExamineAllInterval +
+                      kExaminePausePerKey * static_cast<std::int64_t>(state.conversion_pending);
+  }
+  next_examined_below_ = state.conversion_sequence + 1;
   jobs::JobPass pass;
   for (std::string after;;) {
     PREDA_CO_TRY(const auto page,
@@ -48,6 +56,13 @@ Task<Result<jobs::JobPass>> ConversionJob::run_pass(jobs::JobControl* control) {
     Semaphore slots{env_.clock, slot_count};
     TaskGroup tasks{env_.executor, env_.clock};
     for (const meta::Conversion& entry : page) {
+      if (entry.has_overflowed && entry.sequence < examined_below_ &&
+          is_full(state.ring_of(entry.pool), entry.width)) {
+        ++control->progress().items_seen;
+        pass.note(control->progress(), entry.bucket + "/" + entry.key,
+                  make_error(ErrorCode::NoSpace, "pool " + entry.pool.name() + " is too full"));
+        continue;
+      }
       (void)co_await slots.acquire(1, kNever);
       SemaphoreHold slot{slots, 1};
       const Result<void> is_running = co_await control->step(0);
@@ -56,9 +71,22 @@ Task<Result<jobs::JobPass>> ConversionJob::run_pass(jobs::JobControl* control) {
     }
     (void)co_await tasks.join();
     PREDA_CO_CHECK(co_await control->step(0));
-    if (page.size() < kConversionPage) co_return pass;
+    if (page.size() < kConversionPage) break;
     after = page.back().cursor;
   }
+  examined_below_ = next_examined_below_;
+  co_return pass;
+}
+
+bool ConversionJob::is_full(const RingRecord* ring, std::size_t width) const {
+  if (ring == nullptr) return false;
+  std::size_t places = 0;
+  for (const RingSlot& slot : ring->slots) {
+    if (slot.weight > 0 &&
+        chunks_.health(ring->pool).has_room_for_moves(slot.node, kChunkSizeBytes))
+      places += slot.drives;
+  }
+  return places < width;
 }
 
 // Uploads come first: one that completes meanwhile is then found among the versions.
@@ -70,13 +98,17 @@ Task<void> ConversionJob::run_entry(jobs::JobControl* control, jobs::JobPass* pa
   if (!context && context.error().code != ErrorCode::NotFound) moved = context.error();
   if (context && context->bucket.incarnation == entry.incarnation) {
     moved = co_await convert_uploads(control, entry);
-    if (moved) {
-      progress.bytes_done += *moved;
-      moved = co_await convert_versions(control, entry);
+    if (moved) progress.bytes_done += *moved;
+    if (moved || moved.error().code == ErrorCode::NoSpace) {
+      Result<std::uint64_t> of_versions = co_await convert_versions(control, entry);
+      if (moved || !of_versions) moved = std::move(of_versions);
     }
   }
   ++progress.items_seen;
   const std::string name = entry.bucket + "/" + entry.key;
+  const bool is_settled = moved || moved.error().code == ErrorCode::NoSpace ||
+                          moved.error().code == ErrorCode::Corruption;
+  if (!is_settled) next_examined_below_ = std::min(next_examined_below_, entry.sequence);
   if (!moved) co_return pass->note(progress, name, moved.error());
   progress.bytes_done += *moved;
   const auto finished = co_await meta::finish_conversion(&meta_, entry, call_deadline());
@@ -106,7 +138,7 @@ Task<Result<std::uint64_t>> ConversionJob::convert_uploads(jobs::JobControl* con
   }
 }
 
-// A damaged version does not keep the others of its key from being converted.
+// A version that is damaged or finds no space does not hold up the others of its key.
 Task<Result<std::uint64_t>> ConversionJob::convert_versions(jobs::JobControl* control,
                                                             meta::Conversion entry) {
   meta::VersionQuery query;
@@ -116,22 +148,28 @@ Task<Result<std::uint64_t>> ConversionJob::convert_versions(jobs::JobControl* co
   query.includes_retained = true;
   query.max_entries = kConversionPage;
   std::uint64_t bytes = 0;
-  std::optional<Error> damage;
+  std::optional<Error> setback;
   for (bool has_more = true; has_more;) {
     PREDA_CO_TRY(const auto page, co_await meta_.list_versions(query, call_deadline()));
     for (const meta::ListedVersion& version : page.versions) {
       if (version.record.is_delete_marker) continue;
       PartMover mover{env_, options_, meta_, chunks_, *control, owner_of(entry.bucket, version)};
-      const Result<std::uint64_t> moved = co_await mover.migrate_version();
-      if (!moved && jobs::setback_of(moved.error()) != jobs::Setback::damaged) co_return moved;
-      if (moved) bytes += *moved;
-      if (!moved) damage = moved.error();
+      Result<std::uint64_t> moved = co_await mover.migrate_version();
+      // A transition may have given the version another pool during the copy.
+      if (moved && *moved > 0 && entry.has_overflowed) moved = co_await mover.migrate_version();
+      if (moved) {
+        bytes += *moved;
+        continue;
+      }
+      const bool is_damaged = jobs::setback_of(moved.error()) == jobs::Setback::damaged;
+      if (!is_damaged && moved.error().code != ErrorCode::NoSpace) co_return moved;
+      if (!setback || !is_damaged) setback = moved.error();
     }
     has_more = page.is_truncated;
     query.key_marker = page.next_key_marker;
     query.version_id_marker = page.next_version_id_marker;
   }
-  if (damage) co_return *damage;
+  if (setback) co_return *setback;
   co_return bytes;
 }
 
@@ -153,7 +191,7 @@ Task<Result<void>> ConversionScheduler::run_once() {
 
 Task<std::size_t> ConversionScheduler::count_open_places(RingRecord ring, Instant deadline) {
   const std::set<NodeId> up = co_await nodes_.up(deadline);
-  const NodeCapacities capacities = nodes_.capacities();
+  const NodeCapacities capacities = nodes_.capacities()[ring.pool];
   std::map<NodeId, std::size_t> places;
   for (const RingSlot& slot : ring.slots) {
     if (slot.weight == 0 || !up.contains(slot.node)) continue;
@@ -187,14 +225,24 @@ Task<Result<void>> ConversionScheduler::start_conversion(meta::ClusterState stat
   }
   PREDA_CO_TRY(const auto page,
                co_await meta::fetch_conversions(&meta_, std::string{}, kConversionPage, deadline));
-  const std::size_t places = co_await count_open_places(state.ring, deadline);
-  // If every node is writable, ignore the queued widths: the schemes may have changed.
-  const bool is_whole = places == ring::Ring::make(state.ring).value().place_count();
-  const auto fits = [places](const meta::Conversion& entry) { return entry.width <= places; };
-  if (!is_whole && std::ranges::none_of(page, fits)) co_return Result<void>{};
+  // With several pools, later pages may concern another one.
+  bool has_work = (state.has_pools() && page.size() == kConversionPage) ||
+                  std::ranges::any_of(page, [&state](const meta::Conversion& entry) {
+                    return entry.has_overflowed || state.ring_of(entry.pool) == nullptr;
+                  });
+  std::vector<RingRecord> rings = state.pools.rings;
+  rings.push_back(state.ring);
+  for (const RingRecord& ring : rings) {
+    const std::size_t places = co_await count_open_places(ring, deadline);
+    // If every node is writable, ignore the queued widths: the schemes may have changed.
+    const bool is_whole = places == meta::place_count(ring);
+    for (const meta::Conversion& entry : page)
+      has_work = has_work || (entry.pool == ring.pool && (is_whole || entry.width <= places));
+  }
+  if (!has_work) co_return Result<void>{};
   PREDA_CO_TRY(const JobRecord job,
                co_await meta_.start_job(JobKind::conversion, std::string{}, deadline));
-  telemetry::log_info("started converting objects that were written during an outage",
+  telemetry::log_info("started converting objects that were written during an outage or overflowed",
                       {{"job", job.id.value()}, {"keys", state.conversion_pending}});
   co_return Result<void>{};
 }

@@ -13,8 +13,8 @@
 
 namespace predastore::repair {
 
-// Rewrites the parts that were stored with a narrowed scheme during an outage. Apply has queued
-// their keys, so no bucket is scanned.
+// Rewrites the parts that were stored with a narrowed scheme during an outage, or that overflowed
+// to another pool. Apply has queued their keys, so no bucket is scanned.
 class ConversionJob {
  public:
   // All outlive this.
@@ -26,6 +26,7 @@ class ConversionJob {
 
  private:
   Task<Result<jobs::JobPass>> run_pass(jobs::JobControl* control);
+  bool is_full(const RingRecord* ring, std::size_t width) const;
   Task<void> run_entry(jobs::JobControl* control, jobs::JobPass* pass, SemaphoreHold slot,
                        meta::Conversion entry);
   Task<Result<std::uint64_t>> convert_uploads(jobs::JobControl* control, meta::Conversion entry);
@@ -36,6 +37,11 @@ class ConversionJob {
   PartMoverOptions options_;
   meta::MetaService& meta_;
   chunk::ChunkService& chunks_;
+  // Keys with a lower sequence were found to wait only for space. While their pool is full, they
+  // are examined again only at `examine_all_at_`, because they may be most of a bucket.
+  std::uint64_t examined_below_ = 0;
+  std::uint64_t next_examined_below_ = 0;  // after the current pass
+  Instant examine_all_at_{};
 };
 
 // On the leader: starts a conversion as soon as enough nodes can store the intended scheme. Below

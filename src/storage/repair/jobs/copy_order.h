@@ -22,6 +22,7 @@ struct CopiedChunk {
   digest::Md5Stream md5;  // of the part, up to the end of this chunk
 };
 
+// Pools are not sent, because they follow from the ring epochs.
 // The formats are in docs/internals/formats/node_messages.md. Decoding fails with Corruption.
 std::string encode_copy_order(const CopyOrder& order);
 Result<CopyOrder> decode_copy_order(ByteSpan bytes);

@@ -26,9 +26,9 @@ std::vector<DriveUse> drive_uses_of(const ChunkLayout& source, const chunk::Chun
   const auto size_bytes = static_cast<double>(source.size_bytes);
   std::vector<DriveUse> uses;
   for (std::size_t role = 0; role < source.rs.data_shards; ++role)
-    uses.push_back({source.places[role].node, size_bytes / source.rs.data_shards, 0});
+    uses.push_back({source.places[role].node, size_bytes / source.rs.data_shards, 0, source.pool});
   for (const NodeId node : destinations_of(target))
-    uses.push_back({node, 0, size_bytes / target.rs.data_shards});
+    uses.push_back({node, 0, size_bytes / target.rs.data_shards, target.pool});
   return uses;
 }
 
@@ -54,7 +54,8 @@ Task<Result<void>> CopyWorkers::refresh() {
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, deadline));
   const std::set<NodeId> up = co_await nodes_.up(deadline);
   has_rate_limit_ = rate.value_or(0) > 0;
-  budget_.configure(nodes_.capacities(), settings.drive_bytes_per_second);
+  budget_.configure(nodes_.capacities(), settings.drive_bytes_per_second,
+                    settings.pool_drive_speeds);
   pool_.set_nodes(up);
   refreshed_at_ = now;
   co_return Result<void>{};
@@ -79,8 +80,10 @@ Task<Result<CopiedChunk>> CopyWorkers::copy(jobs::JobControl* control, ChunkLayo
   request.poll = [&] { return poll(control); };
   PREDA_CO_TRY(const NodeId worker, co_await pool_.reserve(request));
   const Instant deadline = env_.clock.now() + kCopyOrderTimeout;
+  const Pool target_pool = order.target.pool;
   Result<CopiedChunk> copied = co_await nodes_.copy_chunk(worker, std::move(order), deadline);
   if (copied) {
+    copied->layout.pool = target_pool;
     pool_.release(worker, false);
     co_return copied;
   }

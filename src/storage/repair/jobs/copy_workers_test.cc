@@ -65,7 +65,7 @@ class CopyWorkersTest : public JobTest, public HealNodes {
     for (const auto& entry : nodes_) all.insert(entry.first);
     co_return all;
   }
-  NodeCapacities capacities() const override { return capacities_; }
+  PoolCapacities capacities() const override { return {{Pool{}, capacities_}}; }
   Task<Result<RepairAnswer>> repair(NodeId, RepairOrder, Instant) override {
     co_return make_error(ErrorCode::Unsupported, "repair");
   }

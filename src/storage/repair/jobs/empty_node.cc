@@ -12,9 +12,11 @@ constexpr Duration kCallTimeout = 10s;
 
 // Of a chunk at the current epoch all shards are on nodes of the current ring.
 bool is_left_behind(const meta::Topology& topology, NodeId node) {
-  const auto current = topology.layouts_by_epoch.find(topology.ring.epoch);
-  const std::uint64_t current_count =
-      current == topology.layouts_by_epoch.end() ? 0 : current->second;
+  std::uint64_t current_count = 0;
+  for (const auto& [epoch, count] : topology.layouts_by_epoch) {
+    if (topology.is_current(epoch)) current_count += count;
+  }
+  // The ring of `default` names the nodes of all rings.
   return current_count == topology.layout_count && !names(topology.ring, node);
 }
 

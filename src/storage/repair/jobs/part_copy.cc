@@ -25,9 +25,16 @@ PartCopy::~PartCopy() {
 Task<Result<std::vector<ChunkLayout>>> PartCopy::run(ObjectPart part,
                                                      std::vector<ChunkLayout> layouts) {
   if (part.is_encrypted()) target_.context.compression = Compression::none;
-  // A single chunk costs little, and its conversion or compression may be what frees space.
-  if (control_.has_met_full_node() && layouts.size() > 1) {
-    PREDA_CO_CHECK(check_free_space(layouts));
+  // A single chunk costs little, and its conversion or compression may be what frees space. Data
+  // from another pool frees none, and must leave the reserve to clients.
+  const bool enters_pool = std::ranges::any_of(layouts, [this](const ChunkLayout& layout) {
+    return layout.pool != target_.context.ring.pool;
+  });
+  if (enters_pool || (control_.has_met_full_node() && layouts.size() > 1)) {
+    PREDA_CO_TRY(const NodeBytes planned, check_free_space(layouts));
+    for (const auto& [node, bytes] : planned) {
+      if (enters_pool) (void)health().take_room_for_moves(node, bytes);
+    }
   }
   for (const ChunkLayout& layout : layouts) {
     Result<CopiedChunk> copied = co_await copy_chunk(layout);
@@ -75,9 +82,9 @@ Result<CopyOrder> PartCopy::order_for(const ObjectId& source, ChunkIndex chunk_i
 }
 
 // Each attempt at a part that does not fit would fill a node, and clients would get 507 meanwhile.
-Result<void> PartCopy::check_free_space(const std::vector<ChunkLayout>& layouts) {
+Result<PartCopy::NodeBytes> PartCopy::check_free_space(const std::vector<ChunkLayout>& layouts) {
   const RsConfig rs = target_.context.bucket.rs;
-  std::map<NodeId, std::uint64_t> planned_bytes;
+  NodeBytes planned_bytes;
   for (const ChunkLayout& layout : layouts) {
     PREDA_TRY(const CopyOrder order, order_for(layout.object_id, layout.chunk_index));
     const std::uint64_t shard_bytes = layout.size_bytes / rs.data_shards;
@@ -85,18 +92,20 @@ Result<void> PartCopy::check_free_space(const std::vector<ChunkLayout>& layouts)
     std::optional<NodeId> full;
     for (const NodeId node : order.target.candidates) {
       if (placed == rs.width()) break;
-      if (chunks_.health().has_room_for_moves(node, planned_bytes[node] + shard_bytes)) {
+      if (health().has_room_for_moves(node, planned_bytes[node] + shard_bytes)) {
         planned_bytes[node] += shard_bytes;
         ++placed;
       } else if (!full) {
         full = node;
       }
     }
-    if (full && placed < rs.width())
-      return make_error(ErrorCode::NoSpace,
-                        "node " + telemetry::node_name(*full) + " is too full for the copy");
+    if (!full || placed == rs.width()) continue;
+    const std::string pool =
+        target_.context.rings ? "pool " + order.target.pool.name() + " of " : "";
+    return make_error(ErrorCode::NoSpace,
+                      pool + "node " + telemetry::node_name(*full) + " is too full for the copy");
   }
-  return {};
+  return planned_bytes;
 }
 
 // A worker of an older release accepts the write quorum of clients.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -53,9 +54,12 @@ class PartCopy {
   Task<Result<std::vector<ChunkLayout>>> run_inline(ObjectPart part, Buffer bytes);
 
  private:
+  using NodeBytes = std::map<NodeId, std::uint64_t>;
+
+  chunk::NodeHealth& health() { return chunks_.health(target_.context.ring.pool); }
   Result<CopyOrder> order_for(const ObjectId& source, ChunkIndex chunk_index);
   Task<Result<CopiedChunk>> copy_chunk(ChunkLayout source);
-  Result<void> check_free_space(const std::vector<ChunkLayout>& layouts);
+  Result<NodeBytes> check_free_space(const std::vector<ChunkLayout>& layouts);
   Result<void> keep(CopiedChunk copied);
   Result<std::vector<ChunkLayout>> verified_layouts(const ObjectPart& part);
 

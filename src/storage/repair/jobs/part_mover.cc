@@ -1,6 +1,7 @@
 #include "repair/jobs/part_mover.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <limits>
 #include <utility>
@@ -119,11 +120,17 @@ Task<Result<void>> PartMover::move_version(meta::ObjectAndLayouts version) {
 }
 
 // A narrowed scheme has one parity shard. Nobody has asked a conversion to change any other.
+bool PartMover::is_narrowed(const ChunkLayout& layout) const {
+  const RsConfig wanted = context_.bucket.rs;
+  return layout.rs != wanted && layout.rs.parity_shards == 1 && wanted.parity_shards >= 1;
+}
+
 bool PartMover::is_outdated(const ObjectPart& part, const ChunkLayout& layout) const {
   const RsConfig wanted = context_.bucket.rs;
+  const bool is_elsewhere = layout.pool != context_.ring.pool;
   if (options_.is_conversion)
-    return layout.rs != wanted && layout.rs.parity_shards == 1 && wanted.parity_shards >= 1;
-  return layout.rs != wanted || (recompresses_ && !part.is_encrypted());
+    return is_narrowed(layout) || (is_elsewhere && layout.rs.parity_shards <= wanted.parity_shards);
+  return is_elsewhere || layout.rs != wanted || (recompresses_ && !part.is_encrypted());
 }
 
 Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<ChunkLayout>* known) {
@@ -131,7 +138,24 @@ Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<Chunk
                co_await fetch_part_layouts(&meta_, part, known, call_deadline()));
   const auto must_move = [this, &part](const ChunkLayout& each) { return is_outdated(part, each); };
   if (std::ranges::none_of(layouts, must_move)) co_return Result<void>{};
+  const Result<void> moved = co_await copy_part(part, layouts, context_.ring);
+  if (moved || !options_.is_conversion || moved.error().code != ErrorCode::NoSpace) co_return moved;
+  const auto overflowed = std::ranges::find_if(
+      layouts, [this](const ChunkLayout& each) { return each.pool != context_.ring.pool; });
+  if (overflowed == layouts.end()) co_return moved;
+  // The pool may stay full, so a narrowed part gets its scheme where it is.
+  full_pool_ = moved.error();
+  const RingRecord* ring = context_.ring_of(overflowed->pool);
+  if (ring == nullptr ||
+      std::ranges::none_of(layouts, std::bind_front(&PartMover::is_narrowed, this)))
+    co_return Result<void>{};
+  co_return co_await copy_part(std::move(part), std::move(layouts), *ring);
+}
+
+Task<Result<void>> PartMover::copy_part(ObjectPart part, std::vector<ChunkLayout> layouts,
+                                        RingRecord ring) {
   PartTarget target = new_target();
+  target.context.ring = std::move(ring);
   target.object_id = migrated_id(part.object_id, context_.bucket, target.object_id);
   const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
   const std::uint64_t size_bytes = part.size_bytes;
@@ -181,6 +205,7 @@ Task<Result<std::uint64_t>> PartMover::finish(std::optional<meta::MoveParts::Cla
   if (command_.class_change || !command_.moves.empty()) {
     PREDA_CO_CHECK(co_await commit());
   }
+  if (full_pool_) co_return *full_pool_;
   co_return moved_bytes_;
 }
 

@@ -17,7 +17,7 @@ struct PartMoverOptions {
   std::size_t batch_layouts = 256;  // of one command
   PartCopyOptions copy{};
   Duration call_timeout = 10s;
-  bool is_conversion = false;  // leaves the parts alone that no outage can have narrowed
+  bool is_conversion = false;  // moves only parts that may have been narrowed or have overflowed
 };
 
 meta::MoveParts owner_of(std::string bucket, const meta::ListedVersion& version);
@@ -54,23 +54,28 @@ class PartMover {
   PartMover(const PartMover&) = delete;
   PartMover& operator=(const PartMover&) = delete;
 
-  // Convert a version or upload to the scheme of its storage class, using the steps below. Both
-  // return the number of bytes moved.
+  // Convert a version or upload to the scheme and pool of its storage class, using the steps below.
+  // Both return the number of bytes moved.
   Task<Result<std::uint64_t>> migrate_version();
   Task<Result<std::uint64_t>> migrate_upload(meta::UploadRecord upload);
 
   Task<Result<meta::ObjectAndLayouts>> fetch_version();
   // Call before the first move. If the data was stored in class `from` and that has another
-  // compression, all parts are rewritten. Otherwise only those of another scheme are.
+  // compression, all parts are rewritten. Otherwise only those of another scheme or pool are.
   Task<Result<void>> open(std::string from, std::string to);
   Task<Result<void>> move_version(meta::ObjectAndLayouts version);
   Task<Result<void>> move_part(ObjectPart part, const std::vector<ChunkLayout>* known);
   // Commits the remaining moves, atomically with `change`. Returns all bytes that were moved.
+  // NoSpace, after the commit: a conversion has left a part outside its full pool.
   Task<Result<std::uint64_t>> finish(std::optional<meta::MoveParts::ClassChange> change);
 
+  bool has_pools() const { return context_.rings != nullptr; }  // after open()
+
  private:
+  bool is_narrowed(const ChunkLayout& layout) const;
   bool is_outdated(const ObjectPart& part, const ChunkLayout& layout) const;
   Task<Result<void>> move_inline(ObjectPart part, Buffer bytes);
+  Task<Result<void>> copy_part(ObjectPart part, std::vector<ChunkLayout> layouts, RingRecord ring);
   PartTarget new_target();
   Task<Result<void>> add_move(meta::MoveParts::Move move, std::uint64_t size_bytes,
                               std::vector<ChunkLayout> copied);
@@ -86,6 +91,7 @@ class PartMover {
   std::string storage_class_;
   meta::WriteContext context_;  // fetched before the first shard of the batch was written
   bool recompresses_ = false;
+  std::optional<Error> full_pool_;
   std::uint64_t moved_bytes_ = 0;
 };
 

@@ -21,8 +21,8 @@ struct RsMigrationOptions {
   jobs::JobPassOptions passes{.failure = "objects could not be migrated"};
 };
 
-// Brings all versions and uploads of a bucket (or of all buckets) to the scheme of their storage
-// class, which by default is the scheme of the bucket. Nothing that clients see changes. Passes are
+// Brings all versions and uploads of a bucket (or of all buckets) to the scheme and pool of their
+// storage class, by default those of the bucket. Nothing that clients see changes. Passes are
 // repeated until one finds nothing to do, which covers changes behind the cursor.
 class RsMigration {
  public:

@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "chunk/chunk_service.h"
 #include "chunk/shard_drives.h"
 #include "repair/maintenance/reconciler.h"
 #include "repair/maintenance/relinker.h"
@@ -104,7 +105,7 @@ Task<ChunkLayout> Adopter::with_own_drives(ChunkLayout layout, Instant deadline)
   for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
     ShardPlace& place = layout.places[role];
     if (place.node != options_.self || !place.is_stored || place.is_missing) continue;
-    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+    const shard::PooledKey key = chunk::key_of(layout, ShardRole{role});
     const auto stored = co_await all_.stat(place.node, key, deadline);
     if (stored) {
       place.write_id = stored->stamp.write_id;
@@ -211,13 +212,15 @@ Task<Result<bool>> Adopter::look_at_one(shard::ShardInfo info, AdoptResult* resu
   if (info.key.role.value() >= layout->places.size()) co_return true;
   ShardPlace& place = layout->places[info.key.role.value()];
   if (!place.is_stored || is_named(*layout, options_.self, info)) co_return true;
-  // A shard of the attempt before a rewrite has the same key, but may have another scheme.
+  // A shard of an earlier attempt has the same key, but may have another pool or scheme.
+  if (info.pool != layout->pool) co_return true;
   if (info.logical_size_bytes != segment::shard_size(layout->size_bytes, layout->rs, info.key.role))
     co_return true;
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
   if (has_returned_ && !is_needed(*layout, info.key.role, options_.self, cluster)) co_return true;
   if (!place.is_missing && !has_returned_) {
-    const auto there = co_await all_.stat(place.node, info.key, deadline);
+    const shard::PooledKey key{info.key, info.pool};
+    const auto there = co_await all_.stat(place.node, key, deadline);
     if (there && there->stamp.write_id == place.write_id) co_return true;  // one of the two is over
     const bool may_be_there = !there && there.error().code != ErrorCode::NotFound;
     if (may_be_there && !is_late()) co_return false;
@@ -245,6 +248,7 @@ Task<Result<void>> Adopter::finish(AdoptResult result) {
   change.departed_count =
       static_cast<std::uint32_t>(std::ranges::count_if(topology.nodes, &NodeRecord::is_departed));
   change.ring = std::move(topology.ring);
+  change.pool_rings = std::move(topology.pools.rings);
   PREDA_CO_CHECK(co_await meta_.change_shape(std::move(change), deadline));
   telemetry::log_info("scanned the drives of a removed node",
                       {{"adopted_shards", result.adopted},

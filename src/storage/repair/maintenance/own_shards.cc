@@ -24,12 +24,13 @@ std::optional<ShardKey> key_before(ShardKey key) {
   return std::nullopt;
 }
 
-Task<Result<std::optional<shard::ShardInfo>>> InventoryWalk::find(ShardKey key) {
+Task<Result<std::optional<shard::ShardInfo>>> InventoryWalk::find(shard::PooledKey key) {
   std::optional<shard::ShardInfo> found;
   for (;;) {
     for (; at_ < page_.size() && page_[at_].key <= key; ++at_) {
       const shard::ShardInfo& info = page_[at_];
-      if (info.key == key && (!found || found->stamp.generation < info.stamp.generation))
+      if (info.key == key && info.pool == key.pool &&
+          (!found || found->stamp.generation < info.stamp.generation))
         found = info;
     }
     if (at_ < page_.size() || is_last_) co_return found;

@@ -33,8 +33,8 @@ class InventoryWalk {
  public:
   explicit InventoryWalk(OwnShards& shards, std::size_t page_size = 1000)
       : shards_(shards), page_size_(page_size) {}
-  // What is stored under the key, of the highest generation. Keys come in ascending order.
-  Task<Result<std::optional<shard::ShardInfo>>> find(ShardKey key);
+  // What is stored under the key in its pool, of the highest generation. Keys must ascend.
+  Task<Result<std::optional<shard::ShardInfo>>> find(shard::PooledKey key);
 
  private:
   OwnShards& shards_;

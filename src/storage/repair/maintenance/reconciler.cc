@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "chunk/chunk_service.h"
 #include "meta/settings.h"
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
@@ -120,7 +121,7 @@ Task<Result<std::size_t>> Reconciler::compare(std::vector<ChunkLayout> layouts,
   for (const ChunkLayout& layout : layouts) {
     for (std::uint8_t role = 0; role < layout.places.size(); ++role) {
       if (!names(layout.places[role], options_.self)) continue;
-      const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+      const shard::PooledKey key = chunk::key_of(layout, ShardRole{role});
       PREDA_CO_TRY(const auto found, co_await walk->find(key));
       if (!found || !is_named(layout, options_.self, *found)) suspects.push_back(key);
     }
@@ -154,7 +155,8 @@ Task<Result<std::size_t>> Reconciler::queue_missing(std::vector<ShardKey> suspec
         !names(layout->second->places[key.role.value()], options_.self))
       continue;
     InventoryWalk again{shards_, 2};
-    PREDA_CO_TRY(const auto found, co_await again.find(key));
+    const shard::PooledKey in_pool{key, layout->second->pool};
+    PREDA_CO_TRY(const auto found, co_await again.find(in_pool));
     if (!found || !is_named(*layout->second, options_.self, *found)) missing.push_back(key);
   }
   const std::size_t count = missing.size();

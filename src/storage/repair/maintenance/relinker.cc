@@ -63,7 +63,9 @@ Task<Result<RelinkResult>> Relinker::run() {
   PREDA_CO_TRY(const bool is_required, co_await has_orphaned_migrated_shard());
   if (!is_required) co_return result_;
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(call_deadline()));
-  PREDA_CO_TRY(ring_, ring::Ring::make(topology.ring));
+  for (const RingRecord& record : topology.rings()) {
+    PREDA_CO_TRY(rings_[record.pool], ring::Ring::make(record));
+  }
   for (const NodeRecord& node : topology.nodes) {
     if (!node.is_departed) nodes_.insert(node.node);
   }
@@ -215,7 +217,7 @@ Task<Result<std::vector<ChunkLayout>>> Relinker::fetch_layouts(ObjectId id) {
 
 Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_id) {
   Result<std::vector<ChunkLayout>> outcome = std::vector<ChunkLayout>{};
-  PREDA_CO_TRY(const std::vector<ObjectId> relatives, co_await local_relatives(part_id));
+  PREDA_CO_TRY(const std::vector<Relative> relatives, co_await local_relatives(part_id));
   if (relatives.empty()) co_return outcome;
   PREDA_CO_TRY(const std::vector<ChunkLayout> layouts, co_await fetch_layouts(part_id));
   bool is_intact = true;
@@ -223,9 +225,10 @@ Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_
     if (is_intact) is_intact = co_await is_readable(layout);
   }
   if (is_intact) co_return outcome;
-  for (const ObjectId& id : relatives) {
-    const RsConfig rs = *migrated_scheme(id);
-    if (ring_.place_count() < rs.width()) {
+  for (const Relative& relative : relatives) {
+    const RsConfig rs = *migrated_scheme(relative.id);
+    // A pool that is newer than the backup has no ring until the leader has seen its drives.
+    if (rings_[relative.pool].place_count() < rs.width()) {
       outcome = make_error(ErrorCode::Unavailable,
                            "the ring is too small for " + to_text(rs) +
                                ". Add the nodes and drives that were added after the backup");
@@ -233,7 +236,7 @@ Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_
     }
     std::vector<ChunkLayout> replacement;
     for (const ChunkLayout& layout : layouts) {
-      ChunkLayout found = co_await find_layout(layout, id);
+      ChunkLayout found = co_await find_layout(layout, relative);
       if (present_shards(found) < rs.data_shards) break;
       replacement.push_back(std::move(found));
     }
@@ -245,8 +248,8 @@ Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_
 }
 
 // The other migrated ids of the same lineage that have a shard on this node and no layout.
-Task<Result<std::vector<ObjectId>>> Relinker::local_relatives(ObjectId id) {
-  std::vector<ObjectId> relatives;
+Task<Result<std::vector<Relative>>> Relinker::local_relatives(ObjectId id) {
+  std::vector<Relative> relatives;
   ShardKey after{lineage_of(id), ChunkIndex{0}, ShardRole{0}};
   for (;;) {
     PREDA_CO_TRY(const auto page, co_await own_.inventory(after, 1));
@@ -257,7 +260,7 @@ Task<Result<std::vector<ObjectId>>> Relinker::local_relatives(ObjectId id) {
     std::vector<std::string> keys{chunk_key(found.object_id, found.chunk_index)};
     PREDA_CO_TRY(const meta::NamedLayouts named,
                  co_await meta_.layouts_of(std::move(keys), call_deadline()));
-    if (named.layouts.empty()) relatives.push_back(found.object_id);
+    if (named.layouts.empty()) relatives.push_back({found.object_id, page.front().pool});
   }
   co_return relatives;
 }
@@ -266,21 +269,23 @@ Task<Result<std::vector<ObjectId>>> Relinker::local_relatives(ObjectId id) {
 Task<bool> Relinker::is_readable(ChunkLayout layout) {
   std::size_t present = 0;
   for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
-    const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
+    const shard::PooledKey key = chunk::key_of(layout, ShardRole{role});
     const std::optional<Located> found = co_await locate(key);
     if (found || !layout.places[role].is_stored) ++present;
   }
   co_return present >= layout.rs.data_shards;
 }
 
-Task<ChunkLayout> Relinker::find_layout(ChunkLayout layout, ObjectId id) {
-  layout.object_id = id;
-  layout.rs = *migrated_scheme(id);
-  layout.ring_epoch = ring_.epoch();
+Task<ChunkLayout> Relinker::find_layout(ChunkLayout layout, Relative relative) {
+  const ring::Ring& ring = rings_.at(relative.pool);
+  layout.object_id = relative.id;
+  layout.rs = *migrated_scheme(relative.id);
+  layout.pool = relative.pool;
+  layout.ring_epoch = ring.epoch();
   layout.generation = Generation{1};
   layout.places.assign(layout.rs.width(), ShardPlace{});
   for (std::uint8_t role = 0; role < layout.rs.width(); ++role) {
-    const ShardKey key{id, layout.chunk_index, ShardRole{role}};
+    const shard::PooledKey key = chunk::key_of(layout, ShardRole{role});
     ShardPlace& place = layout.places[role];
     place.is_stored = segment::shard_size(layout.size_bytes, layout.rs, key.role) > 0;
     if (!place.is_stored) continue;
@@ -294,12 +299,12 @@ Task<ChunkLayout> Relinker::find_layout(ChunkLayout layout, ObjectId id) {
       place.drive = co_await own_.drive_of(key, place.write_id, call_deadline());
   }
   drop_colocated_shards(layout);
-  assign_vacant_roles(layout, ring_);
+  assign_vacant_roles(layout, ring);
   co_return layout;
 }
 
 // A rebalance may have left an older copy behind, so the highest generation wins.
-Task<std::optional<Relinker::Located>> Relinker::locate(ShardKey key) {
+Task<std::optional<Relinker::Located>> Relinker::locate(shard::PooledKey key) {
   std::optional<Located> newest;
   const std::set<NodeId> nodes = nodes_;
   for (const NodeId node : nodes) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,6 +43,11 @@ class Relinker {
   Task<Result<RelinkResult>> run();
 
  private:
+  // All chunks of a migrated id are in one pool.
+  struct Relative {
+    ObjectId id;
+    Pool pool;
+  };
   struct Located {
     NodeId node;
     shard::ShardStamp stamp;
@@ -59,11 +65,11 @@ class Relinker {
   // complete relative with a shard on this node.
   Task<Result<std::vector<ChunkLayout>>> find_replacement(ObjectId part_id);
   Task<Result<std::vector<ChunkLayout>>> fetch_layouts(ObjectId id);
-  Task<Result<std::vector<ObjectId>>> local_relatives(ObjectId id);
+  Task<Result<std::vector<Relative>>> local_relatives(ObjectId id);
   Task<bool> is_readable(ChunkLayout layout);
-  // The layout of the stored shards of `id`, with the highest generation among them.
-  Task<ChunkLayout> find_layout(ChunkLayout layout, ObjectId id);
-  Task<std::optional<Located>> locate(ShardKey key);
+  // The layout of the stored shards of `relative`, with the highest generation among them.
+  Task<ChunkLayout> find_layout(ChunkLayout layout, Relative relative);
+  Task<std::optional<Located>> locate(shard::PooledKey key);
   Task<Result<void>> commit(meta::MoveParts command);
   Instant call_deadline() const;
 
@@ -73,7 +79,7 @@ class Relinker {
   OwnShards& own_;
   shard::ShardService& all_;
   const StopSignal& stop_;
-  ring::Ring ring_;
+  std::map<Pool, ring::Ring> rings_;
   std::set<NodeId> nodes_;  // without those that have timed out in this pass
   bool has_lookup_failed_ = false;
   RelinkResult result_;

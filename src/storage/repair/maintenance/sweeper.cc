@@ -8,6 +8,7 @@
 
 namespace predastore::repair {
 
+// Ignores the pool: a shard that a layout references is kept on whichever drive it is.
 bool is_named(const ChunkLayout& layout, NodeId node, const shard::ShardInfo& info) {
   if (info.key.role.value() >= layout.places.size()) return false;
   const ShardPlace& place = layout.places[info.key.role.value()];
@@ -94,7 +95,7 @@ Task<Result<std::size_t>> Sweeper::sweep_page(std::vector<shard::ShardInfo> page
       ++status_.unnamed_young;
       continue;
     }
-    removals.push_back({info.key, info.stamp.generation, info.stamp.write_id});
+    removals.push_back({info.key, info.stamp.generation, info.stamp.write_id, info.pool});
     bytes += info.logical_size_bytes;
   }
   if (removals.empty()) co_return std::size_t{0};

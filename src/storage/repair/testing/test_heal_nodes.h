@@ -24,7 +24,7 @@ class TestHealNodes final : public HealNodes {
     }
     co_return up;
   }
-  NodeCapacities capacities() const override { return capacity_of; }
+  PoolCapacities capacities() const override { return {{Pool{}, capacity_of}}; }
   Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant) override {
     ++orders_of[worker];
     orders.push_back(order);
