@@ -142,12 +142,12 @@ Task<Result<void>> ScheduledBackups::look() {
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
   const BackupResult last =
       BackupResult::decode(change.expected.value_or("")).value_or(BackupResult{});
-  if (!is_due(schedule, last, topology.ring.epoch, now_ms())) co_return Result<void>{};
+  if (!is_due(schedule, last, topology.last_epoch(), now_ms())) co_return Result<void>{};
   BackupResult result = last;
   result.tried_ms = now_ms();
   const auto stored = co_await store(std::move(schedule), &result);
   if (is_stopping()) co_return stored;
-  if (result.key != last.key) result.ring_epoch = topology.ring.epoch.value();
+  if (result.key != last.key) result.ring_epoch = topology.last_epoch().value();
   result.problem = stored ? std::string{} : stored.error().to_string();
   change.value = result.encode();
   const Result<void> recorded =

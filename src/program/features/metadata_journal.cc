@@ -16,12 +16,13 @@ std::vector<journal::LocalDrive> journal_drives(shard::DriveSet* drives) {
   for (const shard::DriveInfo& drive : drives->drives()) {
     const std::shared_ptr<DriveAccess> access = drives->access_of(drive.id);
     const bool hangs = access && access->waiting() > shard::kHangsAfter;
-    const journal::DriveReport report{.id = shard::short_id(drive.id).value(),
-                                      .place = drive.place,
-                                      .capacity_bytes = drive.status.capacity_bytes,
-                                      .is_leaving = drive.is_leaving,
-                                      .is_near_full = drive.state == shard::DriveState::near_full,
-                                      .is_full = drive.state == shard::DriveState::full};
+    journal::DriveReport report{.id = shard::short_id(drive.id).value(),
+                                .place = drive.place,
+                                .capacity_bytes = drive.status.capacity_bytes,
+                                .is_leaving = drive.is_leaving,
+                                .is_near_full = drive.state == shard::DriveState::near_full,
+                                .is_full = drive.state == shard::DriveState::full};
+    if (!drive.pool.is_default()) report.pool = drive.pool.name();
     all.push_back(
         {report, drive.directory, access, drive.state != shard::DriveState::failed && !hangs});
   }

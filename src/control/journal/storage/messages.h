@@ -47,11 +47,12 @@ struct DriveReport {
   bool is_leaving = false;
   bool is_near_full = false;
   bool is_full = false;
-  bool has_unlisted_damage = false;  // the leader should list the drive
+  bool has_unlisted_damage = false;   // the leader should list the drive
+  std::optional<std::string> pool{};  // absent: `default`
 };
 BOOST_DESCRIBE_STRUCT(DriveReport, (),
                       (id, place, capacity_bytes, is_leaving, is_near_full, is_full,
-                       has_unlisted_damage))
+                       has_unlisted_damage, pool))
 
 struct Response {
   std::vector<DriveReport> drives{};         // those that work

@@ -15,6 +15,13 @@ constexpr Duration kSurveyInterval = 5s;
 constexpr Duration kSurveyTimeout = 2s;
 constexpr Duration kFailureMemory = 2min;
 
+bool takes_data(const meta::Topology& topology, NodeId node, Pool pool) {
+  const RingRecord* ring = topology.ring_of(pool);
+  if (ring == nullptr || topology.draining.contains(node)) return false;
+  const auto slot = std::ranges::find(ring->slots, node, &RingSlot::node);
+  return slot != ring->slots.end() && slot->weight > 0;
+}
+
 }  // namespace
 
 DriveSurvey::DriveSurvey(Clock& clock, Parts parts)
@@ -47,6 +54,8 @@ Task<Result<void>> DriveSurvey::refresh() {
     else if (std::ranges::count(topology.ring.slots, node.node, &RingSlot::node) > 0)
       view.has_absent_nodes = true;
   }
+  for (const Pool pool : view.full_pools)
+    view.has_full_drive |= may_use_pool(view.holders, view.objects, pool);
   std::erase_if(failures_, [this](const auto& each) {
     return !names_.contains(each.first) ||
            node_clock_.now() > each.second.retry_at + kFailureMemory;
@@ -60,14 +69,15 @@ void DriveSurvey::add_node(View& view, const meta::Topology& topology, const Nod
                            const Response& response) {
   const std::vector<RingSlot>& slots = topology.ring.slots;
   const auto slot = std::ranges::find(slots, node.node, &RingSlot::node);
-  const bool takes_data =
-      slot != slots.end() && slot->weight > 0 && !topology.draining.contains(node.node);
   for (const DriveReport& drive : response.drives) {
     Holder holder{{node.node, drive.id}};
     view.drives.push_back(holder.address);
     view.has_unlisted_damage |= drive.has_unlisted_damage;
     names_[holder.address] = fmt::format("drive {} of node {}", drive.place, node.name);
-    if (!takes_data || drive.is_leaving) continue;
+    const Result<Pool> pool = Pool::from_stored(drive.pool.value_or(""));
+    if (!pool || slot == slots.end() || drive.is_leaving || !takes_data(topology, node.node, *pool))
+      continue;
+    holder.pool = *pool;
     if (!slot->zone.empty())
       holder.zone = static_cast<ring::Zone>(std::ranges::find(slots, slot->zone, &RingSlot::zone) -
                                             slots.begin() + 1);
@@ -77,7 +87,7 @@ void DriveSurvey::add_node(View& view, const meta::Topology& topology, const Nod
     if (failure != failures_.end() && node_clock_.now() < failure->second.retry_at)
       holder.space = ring::Space::none;
     view.holders.push_back(holder);
-    view.has_full_drive |= drive.is_full;
+    if (drive.is_full) view.full_pools.insert(*pool);
     if (drive.capacity_bytes > 0)
       smallest_drive_bytes_ = std::min(smallest_drive_bytes_, drive.capacity_bytes);
   }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,8 @@ class DriveSurvey final : public PeriodicTask {
     std::vector<Holder> holders{};       // in order of preference
     RsConfig objects{};                  // the default scheme, with the highest parity in use
     bool has_absent_nodes = false;
-    bool has_full_drive = false;
+    std::set<Pool> full_pools{};  // those with a full drive
+    bool has_full_drive = false;  // in a pool that the journal uses
     bool has_unlisted_damage = false;
     friend bool operator==(const View&, const View&) = default;
   };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "model/limits.h"
@@ -52,9 +53,42 @@ Zones zones_of(const std::vector<Holder>& holders) {
   return zones;
 }
 
-}  // namespace
+bool is_weaker(Tolerance actual, Tolerance possible, RsConfig objects) {
+  const int wanted = std::max<int>(1, objects.parity_shards);
+  return actual.drives < std::min(wanted, possible.drives) ||
+         actual.nodes < std::min(wanted, possible.nodes) ||
+         actual.zones < std::min(1, possible.zones);
+}
 
-std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfig objects) {
+// The holders of each pool. The pool with the most zones, then nodes, then drives is first.
+std::vector<std::vector<Holder>> ranked_pools(const std::vector<Holder>& holders) {
+  std::map<Pool, std::vector<Holder>> by_pool;
+  for (const Holder& holder : holders) by_pool[holder.pool].push_back(holder);
+  std::vector<std::vector<Holder>> pools;
+  for (auto& [pool, members] : by_pool) pools.push_back(std::move(members));
+  std::ranges::stable_sort(pools, std::greater{}, [](const std::vector<Holder>& members) {
+    std::set<std::pair<ring::Zone, NodeId>> zones;
+    std::set<NodeId> nodes;
+    for (const Holder& holder : members) {
+      zones.emplace(holder.zone, holder.zone == 0 ? holder.address.node : NodeId{});
+      nodes.insert(holder.address.node);
+    }
+    return std::tuple{zones.size(), nodes.size(), members.size()};
+  });
+  return pools;
+}
+
+bool is_used(const Placement& placement, const Holder& holder) {
+  return std::ranges::count(placement.drives, holder.address) > 0;
+}
+
+std::ptrdiff_t count_full(const Placement& placement, const std::vector<Holder>& holders) {
+  return std::ranges::count_if(holders, [&placement](const Holder& holder) {
+    return holder.space == ring::Space::reserved && is_used(placement, holder);
+  });
+}
+
+std::optional<Placement> place_on(const std::vector<Holder>& holders, RsConfig objects) {
   std::vector<Holder> unused = holders;
   std::erase_if(unused, [](const Holder& holder) { return holder.space == ring::Space::none; });
   if (unused.empty()) return std::nullopt;
@@ -90,22 +124,41 @@ std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfi
   return placement;
 }
 
+}  // namespace
+
+std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfig objects) {
+  std::optional<Placement> anywhere = place_on(holders, objects);
+  const std::vector<std::vector<Holder>> pools = ranked_pools(holders);
+  if (!anywhere || pools.size() == 1) return anywhere;
+  const Zones zones = zones_of(holders);
+  for (const std::vector<Holder>& pool : pools) {
+    std::optional<Placement> placement = place_on(pool, objects);
+    if (placement && count_full(*placement, pool) <= count_full(*anywhere, holders) &&
+        !is_weaker(tolerance_of(*placement, zones), tolerance_of(*anywhere, zones), objects))
+      return placement;
+  }
+  return anywhere;
+}
+
 bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfig objects) {
   const std::optional<Placement> best = place_piece(holders, objects);
   if (!best) return false;
   const Zones zones = zones_of(holders);
   const Tolerance possible = tolerance_of(*best, zones);
-  const int wanted = std::max<int>(1, objects.parity_shards);
   const auto is_weak = [&](const Piece& piece) {
     Placement stored{piece.name.rs, std::vector<DriveAddress>(piece.name.rs.width())};
     for (const auto& [role, drive] : piece.fragments) stored.drives[role.value()] = drive;
-    const Tolerance actual = tolerance_of(stored, zones);
-    return actual.drives < std::min(wanted, possible.drives) ||
-           actual.nodes < std::min(wanted, possible.nodes) ||
-           actual.zones < std::min(1, possible.zones);
+    return is_weaker(tolerance_of(stored, zones), possible, objects);
   };
   return std::ranges::any_of(chain.checkpoint.pieces, is_weak) ||
          std::ranges::any_of(chain.segments, is_weak);
+}
+
+bool may_use_pool(const std::vector<Holder>& holders, RsConfig objects, Pool pool) {
+  const std::optional<Placement> placement = place_piece(holders, objects);
+  return !placement || std::ranges::any_of(holders, [&](const Holder& holder) {
+    return holder.pool == pool && is_used(*placement, holder);
+  });
 }
 
 bool has_fragment_on(const Chain& chain, DriveAddress drive) {

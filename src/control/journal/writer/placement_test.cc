@@ -43,6 +43,24 @@ TEST(JournalPlacement, a_lost_drive_or_growth_weakens_a_chain_but_a_restart_does
   EXPECT_FALSE(is_weakened(chain_on(holders_of(4, 1), {2, 1}), holders_of(3, 1), {2, 1}));
 }
 
+TEST(JournalPlacement, uses_the_widest_pool_unless_that_is_full_failed_or_too_small) {
+  const Pool hdd = Pool::parse("hdd").value();
+  const auto pools_used = [hdd](std::uint64_t ssd_nodes, std::uint64_t hdd_nodes,
+                                ring::Space hdd_space) {
+    std::vector<Holder> holders = holders_of(ssd_nodes, 1);
+    for (std::uint64_t node = 1; node <= hdd_nodes; ++node)
+      holders.push_back({{NodeId{node}, 2}, 0, hdd_space, hdd});
+    std::set<Pool> used{Pool{}, hdd};
+    std::erase_if(used, [&holders](Pool pool) { return !may_use_pool(holders, {2, 1}, pool); });
+    return used;
+  };
+  EXPECT_EQ(pools_used(3, 5, ring::Space::ample), std::set{hdd});
+  EXPECT_EQ(pools_used(3, 3, ring::Space::ample), std::set{Pool{}});
+  EXPECT_EQ(pools_used(3, 5, ring::Space::reserved), std::set{Pool{}});
+  EXPECT_EQ(pools_used(3, 5, ring::Space::none), std::set{Pool{}});
+  EXPECT_EQ(pools_used(1, 1, ring::Space::ample), (std::set{Pool{}, hdd}));
+}
+
 // Otherwise the leader would write checkpoints without end.
 TEST(JournalPlacement, a_new_piece_is_on_separate_drives_and_never_weakened) {
   std::mt19937 generator{57};
@@ -52,6 +70,9 @@ TEST(JournalPlacement, a_new_piece_is_on_separate_drives_and_never_weakened) {
     std::vector<Holder> holders = holders_of(nodes, drives, generator() % 4);
     for (std::size_t i = 1; i < holders.size(); ++i)
       holders[i].space = static_cast<ring::Space>(generator() % 4);
+    for (Holder& holder : holders) {
+      if (round % 2 == 0 && generator() % 2 == 0) holder.pool = Pool::parse("hdd").value();
+    }
     const RsConfig objects{static_cast<std::uint8_t>(1 + generator() % 16),
                            static_cast<std::uint8_t>(generator() % 9)};
     const Placement placement = place_piece(holders, objects).value();
