@@ -14,6 +14,7 @@
 #include "meta/replication.h"
 #include "model/bucket_name.h"
 #include "s3wire/settings/schema.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::replication {
 namespace {
@@ -70,9 +71,14 @@ S3Error invalid_request(std::string message) {
 }
 
 // Text in a Filter would otherwise select all objects.
-bool has_valid_text(const Element& element) {
-  if (element.name == "Status") return element.text == "Enabled" || element.text == "Disabled";
-  return !element.has_stray_text && std::ranges::all_of(element.children, has_valid_text);
+S3Result<void> check_element_text(const Element& element) {
+  if (element.has_stray_text) return s3::malformed_xml(element.name + " must not contain text");
+  for (const Element& child : element.children) {
+    if (child.name == "Status" && child.text != "Enabled" && child.text != "Disabled")
+      return s3::malformed_xml(element.name + "/Status must be Enabled or Disabled");
+    PREDA_CHECK(check_element_text(child));
+  }
+  return {};
 }
 
 // Empty if an element is absent.
@@ -101,7 +107,8 @@ S3Result<void> refuse_unbuilt_settings(const Element& rule) {
 }
 
 S3Result<void> read_filter(const Element& filter, Rule& rule) {
-  if (filter.children.size() > 1) return S3Code::MalformedXML;
+  if (filter.children.size() > 1)
+    return s3::malformed_xml("Filter must combine its conditions with And");
   const Element* conjunction = filter.find("And");
   const Element& terms = conjunction == nullptr ? filter : *conjunction;
   rule.prefix = terms.text_of("Prefix");
@@ -152,7 +159,10 @@ S3Result<void> read_selection(const Element& element, Rule& rule) {
   if (markers.empty())
     return invalid_request("DeleteMarkerReplication must be specified in a rule with a Filter.");
   const auto number = priority == nullptr ? 0 : parse_integer<std::int32_t>(priority->text);
-  if (element.find("Prefix") != nullptr || !number || *number < 0) return S3Code::MalformedXML;
+  if (element.find("Prefix") != nullptr)
+    return s3::malformed_xml("Rule must not contain both Filter and Prefix");
+  if (!number || *number < 0)
+    return s3::malformed_xml("Priority must be an integer from 0 to 2147483647");
   rule.priority = *number;
   return read_filter(*filter, rule);
 }
@@ -191,8 +201,9 @@ S3Result<void> check_rule_pair(const Rule& one, const Rule& other) {
 }
 
 S3Result<Configuration> read_configuration(const Element& root) {
-  if (!has_valid_text(root)) return S3Code::MalformedXML;
+  PREDA_CHECK(check_element_text(root));
   Configuration configuration;
+  configuration.role = root.text_of("Role");
   for (const Element& element : root.children) {
     if (element.name != "Rule") continue;
     if (configuration.rules.size() == meta::kReplicationRulesMax)
@@ -206,6 +217,33 @@ S3Result<Configuration> read_configuration(const Element& root) {
   }
   std::ranges::stable_sort(configuration.rules, std::greater{}, &Rule::priority);
   return configuration;
+}
+
+void write_rule(s3::XmlWriter& xml, const Rule& rule) {
+  const auto write_switch = [&xml](const char* name, bool is_on) {
+    xml.open(name).element("Status", is_on ? "Enabled" : "Disabled").close();
+  };
+  xml.open("Rule").element("ID", rule.id).element("Priority", std::to_string(rule.priority));
+  xml.element("Status", rule.is_enabled ? "Enabled" : "Disabled").open("Filter");
+  if (!rule.tags.empty()) xml.open("And");
+  xml.element("Prefix", rule.prefix);
+  for (const auto& [key, value] : rule.tags)
+    xml.open("Tag").element("Key", key).element("Value", value).close();
+  if (!rule.tags.empty()) xml.close();
+  xml.close();
+  write_switch("DeleteMarkerReplication", rule.sends_deletes);
+  write_switch("ExistingObjectReplication", rule.sends_existing);
+  if (rule.omits_kms_objects) {
+    xml.open("SourceSelectionCriteria");
+    write_switch("SseKmsEncryptedObjects", false);
+    xml.close();
+  }
+  const std::string path = rule.bucket.empty() ? rule.target : rule.target + '/' + rule.bucket;
+  xml.open("Destination").element("Bucket", std::string{kDestinationArnPrefix} + path);
+  if (!rule.storage_class.empty()) xml.element("StorageClass", rule.storage_class);
+  if (!rule.kms_key_id.empty())
+    xml.open("EncryptionConfiguration").element("ReplicaKmsKeyID", rule.kms_key_id).close();
+  xml.close().close();
 }
 
 }  // namespace
@@ -222,6 +260,14 @@ S3Result<Configuration> parse_configuration(std::string_view document) {
   if (again.rules != configuration.rules)
     return invalid_request("A replication rule cannot contain control characters.");
   return configuration;
+}
+
+std::string configuration_xml(const Configuration& configuration) {
+  s3::XmlWriter xml;
+  xml.open_root(kConfiguration.name).element("Role", configuration.role);
+  for (const Rule& rule : configuration.rules) write_rule(xml, rule);
+  xml.close();
+  return std::move(xml).take();
 }
 
 S3Result<std::string> without_target(std::string_view document, std::string_view target) {
