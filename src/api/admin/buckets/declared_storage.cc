@@ -8,7 +8,6 @@
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/topology/pool_choice.h"
 #include "meta/administration.h"
-#include "meta/settings.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
 

@@ -320,9 +320,16 @@ std::optional<JsonMap<wire::NotificationRule>> read_notifications(ManifestTable&
   return rules;
 }
 
+// An unset variable of a template must not extend a rule to the whole bucket.
+std::optional<std::string> read_rule_prefix(ManifestTable& table) {
+  auto prefix = table.text("prefix");
+  if (prefix == "") table.report("prefix", "prefix is empty. Omit it to select all keys");
+  return prefix;
+}
+
 wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string& /*id*/) {
   return {.enabled = table.flag("enabled"),
-          .prefix = table.text("prefix"),
+          .prefix = read_rule_prefix(table),
           .tags = table.list("tags"),
           .larger_than = table.amount("larger_than"),
           .smaller_than = table.amount("smaller_than"),
@@ -340,7 +347,7 @@ wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::str
   return {.enabled = table.flag("enabled"),
           .target = table.text("target"),
           .destination = table.text("destination"),
-          .prefix = table.text("prefix"),
+          .prefix = read_rule_prefix(table),
           .tags = table.list("tags"),
           .existing = table.flag("existing"),
           .deletes = table.flag("deletes"),

@@ -56,6 +56,7 @@ TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
       {"[buckets.abc]\ndefault_retention = 'governance:1d'", "requires Object Lock"},
       {"[classes.COLD]\npool = 'hdd'", "not a supported storage class"},
       {"[pools.ssd]\nnew_buckets = false", "for another pool"},
+      {"[buckets.abc.lifecycle.a]\nprefix = ''\nexpire_days = 1", "prefix is empty"},
       {"[[users]]\nname = 'a'", "[users.NAME]"},
       {"[users.a]\n[users.A]", "only in case"},
       {"[users.a]\nread = [1]", "list of"},
