@@ -17,7 +17,8 @@ namespace {
 enum class JobFault : std::uint8_t { node_down, node_full, damaged_object, leader_killed };
 constexpr std::array kJobFaultNames{"node_down", "node_full", "damaged_object", "leader_killed"};
 
-using JobCase = std::tuple<JobKindInfo, JobFault>;
+// With pools, "wide" and new buckets are on HDDs. Migrations and transitions lead to `default`.
+using JobCase = std::tuple<JobKindInfo, JobFault, bool>;
 
 // Four nodes. Chunks of the bucket "wide" need all of them, and those of "narrow" need three.
 class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<JobCase> {
@@ -27,6 +28,11 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
 
   JobKind kind() const { return std::get<0>(GetParam()).kind; }
   JobFault fault() const { return std::get<1>(GetParam()); }
+  bool has_pools() const { return std::get<2>(GetParam()); }
+  Pool first_pool() const { return has_pools() ? hdd_pool() : Pool{}; }
+  std::optional<Pool> next_pool() const {
+    return has_pools() ? std::optional{Pool{}} : std::nullopt;
+  }
 
   void SetUp() override {
     // Only what a crash leaves behind may need the sweep.
@@ -34,11 +40,15 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
       tunables_.sweep_interval = 5s;
       tunables_.limits.write_epochs = 15;
     }
+    if (has_pools()) tunables_.drive_pools = {{Pool{}, hdd_pool()}};
     start(4);
     if (leader() == gateway_) ++gateway_;
     ASSERT_TRUE(run(meta::LifecycleClient{meta()}.set_day_length(5000, soon())));
-    create_bucket("wide", kWide);
+    create_bucket("wide", kWide, first_pool());
     create_bucket("narrow", {2, 1});
+    if (has_pools()) {
+      ASSERT_TRUE(run(meta().set_pool({.pool = hdd_pool(), .takes_new_buckets = true}, soon())));
+    }
     put_each_form("narrow", "k");
     if (kind() == JobKind::conversion) cluster_->kill(bystander(), Cluster::Death::process);
     put_each_form("wide", "k");
@@ -72,7 +82,8 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
       const ShardKey key{layout.object_id, layout.chunk_index,
                          ShardRole{static_cast<std::uint8_t>(role)}};
       const NodeId holder = layout.places[static_cast<std::size_t>(role)].node;
-      ASSERT_TRUE(run(node(gateway_).shards().remove(holder, {{key, layout.generation}}, soon())));
+      const shard::ShardRemoval removal{key, layout.generation, WriteId{}, layout.pool};
+      ASSERT_TRUE(run(node(gateway_).shards().remove(holder, {removal}, soon())));
     }
     std::erase_if(stored_, [](const Stored& each) { return each.name.key == "victim"; });
   }
@@ -82,7 +93,8 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     ASSERT_TRUE(job) << job.error().to_string();
   }
   void start_transitions() {
-    const meta::StorageClassChange change{{"STANDARD_IA", kSafer}, true, false};
+    const meta::StorageClassChange change{
+        {"STANDARD_IA", kSafer, Compression::by_default, next_pool()}, true, false, has_pools()};
     ASSERT_TRUE(run(meta().set_storage_class(change, soon())));
     pass(12s);  // all versions are due
     const std::vector<lifecycle::Step> steps{{.days = 1U, .storage_class = "STANDARD_IA"}};
@@ -98,10 +110,15 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
     start_job(repair::RestoreSpec{"wide", last.incarnation, "", last.last_modified_ms}.encode());
   }
   void start_rebalance() {
-    RingRecord ring = state().ring;
-    for (RingSlot& slot : ring.slots) slot.slot = SlotId{slot.slot.value() + 10U};
-    ASSERT_TRUE(run(meta().new_ring(ring.epoch, ring, soon())));
-    start_job("");
+    std::vector<RingRecord> rings = state().rings();
+    for (RingRecord& ring : rings) {
+      for (RingSlot& slot : ring.slots) slot.slot = SlotId{slot.slot.value() + 10U};
+    }
+    meta::ShapeChange change;
+    change.from = rings.front().epoch;
+    change.ring = rings.front();
+    change.pool_rings.assign(rings.begin() + 1, rings.end());
+    ASSERT_TRUE(run(meta().change_shape(change, soon())));
   }
   void fill_source(const std::string& local_bucket) {
     source_.emplace(scheduler_, 52, external_network_);
@@ -133,7 +150,7 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
   bool begin() {
     switch (kind()) {
       case JobKind::rs_migrate:
-        EXPECT_TRUE(run(meta().set_bucket_options({"wide", {}, kSafer, {}}, soon())));
+        EXPECT_TRUE(run(meta().set_bucket_options({"wide", {}, kSafer, {}, next_pool()}, soon())));
         start_job("wide");
         return true;
       case JobKind::lifecycle: start_transitions(); return true;
@@ -175,11 +192,9 @@ class JobFaults : public ObjectCluster, public ::testing::WithParamInterface<Job
 
   void expect_scheme_of_intact_versions(RsConfig rs) {
     for (const Stored& version : stored_) {
-      const object::ObjectName& name = version.name;
-      if (name.bucket != "wide") continue;
-      const auto found =
-          run(meta().get_object("wide", name.key, 0, 1U << 30, soon(), name.version_id)).value();
-      for (const ChunkLayout& layout : found.layouts) EXPECT_EQ(layout.rs, rs) << name.key;
+      if (version.name.bucket != "wide") continue;
+      for (const ChunkLayout& layout : find(version).layouts)
+        EXPECT_EQ(layout.rs, rs) << version.name.key;
     }
   }
 
@@ -224,6 +239,15 @@ TEST_P(JobFaults, no_part_loses_its_spare_shard_and_the_job_ends) {
   const bool adds_parity = kind() == JobKind::rs_migrate || kind() == JobKind::lifecycle;
   expect_scheme_of_intact_versions(adds_parity ? kSafer : kWide);
   EXPECT_EQ(count_unreadable(), 0U);
+  if (!has_pools()) return;
+  EXPECT_EQ(pools_of("narrow"), std::set{Pool{}});
+  EXPECT_EQ(pools_of("wide"), std::set{adds_parity ? Pool{} : hdd_pool()});
+  if (source_) {
+    EXPECT_EQ(pools_of(kind() == JobKind::standby ? "old" : "new"), std::set{hdd_pool()});
+  }
+  if (fault() != JobFault::damaged_object) {
+    EXPECT_EQ(count_absent_from_pool(), 0U);
+  }
 }
 
 std::string name_of_case(const ::testing::TestParamInfo<JobCase>& info) {
@@ -232,12 +256,15 @@ std::string name_of_case(const ::testing::TestParamInfo<JobCase>& info) {
   return kind + "_" + kJobFaultNames.at(static_cast<std::size_t>(std::get<1>(info.param)));
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    EveryKind, JobFaults,
-    ::testing::Combine(::testing::ValuesIn(kJobKinds),
-                       ::testing::Values(JobFault::node_down, JobFault::node_full,
-                                         JobFault::damaged_object, JobFault::leader_killed)),
-    name_of_case);
+auto job_cases(bool has_pools) {
+  return ::testing::Combine(::testing::ValuesIn(kJobKinds),
+                            ::testing::Values(JobFault::node_down, JobFault::node_full,
+                                              JobFault::damaged_object, JobFault::leader_killed),
+                            ::testing::Values(has_pools));
+}
+
+INSTANTIATE_TEST_SUITE_P(EveryKind, JobFaults, job_cases(false), name_of_case);
+INSTANTIATE_TEST_SUITE_P(InPools, JobFaults, job_cases(true), name_of_case);
 
 }  // namespace
 }  // namespace predastore::sim

@@ -101,7 +101,7 @@ class SimulatedJournal : public ObjectCluster {
   Task<Result<std::vector<std::string>>> run_restore(Life* command) {
     const Environment env = command->host.environment();
     std::vector<journal::LocalDrive> drives;
-    for (std::uint32_t i = 0; i < tunables_.drive_count; ++i)
+    for (std::uint32_t i = 0; i < tunables_.pools_of(0).size(); ++i)
       drives.push_back({{i + 1}, "/data/drives/" + std::to_string(i)});
     journal::FragmentStore store{env, [&drives] { return drives; }};
     rpc::Client remote{env, *command->transport};
@@ -203,6 +203,40 @@ TEST_F(SimulatedJournal, survives_the_replacement_of_every_drive_and_a_second_re
     restore();
     EXPECT_EQ(count_unreadable(), 0U);
   }
+}
+
+// The parameter is the number of machines.
+class JournalInPools : public SimulatedJournal, public ::testing::WithParamInterface<std::size_t> {
+ protected:
+  void SetUp() override {
+    start_with_pools(GetParam());
+    put_each_form("hot", "key");
+    put_each_form("cold", "key");
+    pass(20s);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Machines, JournalInPools, ::testing::Values(1U, 5U));
+
+TEST_P(JournalInPools, every_shard_is_in_its_pool_after_a_restore_with_a_replaced_drive) {
+  lose_metadata();
+  cluster_->disk(0).wipe(NodeProgram::drive_directory(1));
+  restore();
+  EXPECT_TRUE(holds_within(1min, [this] { return count_absent_from_pool() == 0; }));
+  EXPECT_EQ(pools_of("hot"), std::set{Pool{}});
+  EXPECT_EQ(pools_of("cold"), std::set{hdd_pool()});
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_P(JournalInPools, a_restore_finds_data_that_has_since_moved_to_another_pool) {
+  fail_journal_writes(ErrorCode::NoSpace);
+  ASSERT_TRUE(run(meta().set_bucket_options({"hot", {}, {}, {}, hdd_pool()}, soon())));
+  ASSERT_TRUE(run(meta().start_job(JobKind::rs_migrate, "hot", soon())));
+  ASSERT_TRUE(holds_within(3min, [this] { return count_shards_in(Pool{}) == 0; }));
+  lose_metadata();
+  restore();
+  EXPECT_EQ(run(meta().get_bucket("hot", soon())).value().pool, Pool{});
+  EXPECT_EQ(pools_of("hot"), std::set{hdd_pool()});
+  EXPECT_EQ(count_unreadable(), 0U);
 }
 
 TEST_F(SimulatedJournal, garbage_waits_while_the_journal_stalls) {

@@ -64,6 +64,9 @@ Result<Step> parse_step(std::string_view text) {
     if (!(words >> data >> plus >> parity) || plus != '+' || data == 0 || data > 16 || parity > 8)
       return make_error(ErrorCode::InvalidArgument, "no scheme in \"" + std::string{text} + "\"");
     step.rs = {static_cast<std::uint8_t>(data), static_cast<std::uint8_t>(parity)};
+    if (std::string name; words >> name) {
+      PREDA_TRY(step.pool, Pool::parse(name));
+    }
     return step;
   }
   for (std::string word; words >> word;) {
@@ -94,7 +97,7 @@ Task<Result<void>> Operator::perform(Step step, Instant deadline) {
     case Step::Kind::lose: co_return co_await lose(step.machines, deadline);
     case Step::Kind::replace:
       co_return co_await replace(step.machines[0], step.machines[1], deadline);
-    case Step::Kind::migrate: co_return co_await migrate(step.rs, deadline);
+    case Step::Kind::migrate: co_return co_await migrate(step.rs, step.pool, deadline);
     case Step::Kind::renew: co_return co_await renew(step.machines[0], step.machines[1], deadline);
     case Step::Kind::outage: co_return co_await outage(step.machines[0], deadline);
     case Step::Kind::remove: break;
@@ -221,11 +224,12 @@ Task<Result<void>> Operator::replace(std::size_t before, std::size_t after, Inst
 }
 
 // What was under way with the old scheme when the job made its last pass is found by another one.
-Task<Result<void>> Operator::migrate(RsConfig rs, Instant deadline) {
-  Attempt set = [this, rs](node::Node& at) -> Task<Result<bool>> {
+Task<Result<void>> Operator::migrate(RsConfig rs, std::optional<Pool> pool, Instant deadline) {
+  Attempt set = [this, rs, pool](node::Node& at) -> Task<Result<bool>> {
     meta::BucketOptions options;
     options.bucket = bucket_;
     options.rs = rs;
+    options.pool = pool;
     PREDA_CO_CHECK(co_await at.meta().set_bucket_options(options, soon()));
     co_return true;
   };
@@ -233,13 +237,14 @@ Task<Result<void>> Operator::migrate(RsConfig rs, Instant deadline) {
   for (;;) {
     PREDA_CO_CHECK(co_await run_job(JobKind::rs_migrate, bucket_, deadline));
     bool is_done = false;
-    Attempt look = [this, rs, &is_done](node::Node& at) -> Task<Result<bool>> {
+    Attempt look = [this, rs, pool, &is_done](node::Node& at) -> Task<Result<bool>> {
       std::string after;
       is_done = true;
       for (;;) {
         PREDA_CO_TRY(const auto page, co_await at.meta().layouts_after(after, 500, soon()));
         if (page.empty()) co_return true;
-        for (const ChunkLayout& layout : page) is_done = is_done && layout.rs == rs;
+        for (const ChunkLayout& layout : page)
+          is_done = is_done && layout.rs == rs && (!pool || layout.pool == *pool);
         after = chunk_key(page.back().object_id, page.back().chunk_index);
       }
     };

@@ -19,12 +19,14 @@ struct Step {
   Kind kind = Kind::add;
   // replace: the old one and the new one; renew: whose drives, and which one is added.
   std::vector<std::size_t> machines;
-  RsConfig rs;  // migrate
+  RsConfig rs;                 // migrate
+  std::optional<Pool> pool{};  // migrate
 };
 // "add 4", "drain 2", "remove 2", "lose 3 5", "replace 3 6" (names of nodes are their numbers, from
 // 1), "migrate 3+2"; "renew 2 4": the drives of node 2 are replaced by empty ones while chunks move
 // to node 4, which is new; "outage 4": node 4 is down until its shards are rebuilt elsewhere, and
-// from then on any node is rebuilt after a few seconds. InvalidArgument.
+// from then on any node is rebuilt after a few seconds; "migrate 2+1 hdd" also selects a pool.
+// InvalidArgument.
 Result<Step> parse_step(std::string_view text);
 
 // Grows, shrinks and migrates a cluster through whichever of its nodes is up, step after step, as
@@ -65,7 +67,7 @@ class Operator {
   Task<Result<JobId>> start_job(JobKind kind, std::string argument, Instant deadline);
   Task<Result<void>> watch_job(JobId id, Instant deadline);
   Task<Result<void>> check_empty(std::size_t machine, Instant deadline);
-  Task<Result<void>> migrate(RsConfig rs, Instant deadline);
+  Task<Result<void>> migrate(RsConfig rs, std::optional<Pool> pool, Instant deadline);
   Task<Result<void>> leave_group(std::size_t machine, Instant deadline);
   Task<Result<void>> add(std::size_t machine, Instant deadline);
   Task<Result<void>> give_share(std::size_t machine, Instant deadline);

@@ -81,6 +81,7 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& name) 
                     {"spares", number(scenario.spare_count)},
                     {"drive_faults", number(scenario.drive_faults)},
                     {"versions", flag(scenario.has_versions)},
+                    {"pools", flag(scenario.has_pools)},
                     {"steps", steps(scenario.steps)},
                     {"shape_commands", number(scenario.shape_commands)},
                     {"steps_within_s", seconds(scenario.steps_within)},

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "chunk/chunk_service.h"
 #include "meta/state/keys.h"
 #include "meta/state/state_machine.h"
 #include "sim/drive_faults.h"
@@ -44,6 +45,11 @@ Tunables tunables_of(std::uint64_t seed, const Scenario& scenario, SimRandom& ra
     tunables.first_level = std::max(tunables.first_level, FeatureLevel::second);
   if (scenario.has_versions)
     tunables.first_level = std::max(tunables.first_level, feature::kObjectLock);
+  if (scenario.has_pools) {
+    tunables.first_level = std::max(tunables.first_level, feature::kPools);
+    tunables.drive_pools = {{Pool{}, hdd_pool()}};
+    tunables.drive_count = 2;
+  }
   SimRandom loops{SimRandom::derive(seed, "loops")};
   if (!scenario.tunables && loops.below(3) == 0) {
     tunables.loop_count = static_cast<std::uint32_t>(loops.between(2, 3));
@@ -155,7 +161,8 @@ std::unique_ptr<Program> Simulation::make_program(std::size_t machine, Life& lif
 DriveFaults::Options Simulation::drive_fault_options() const {
   const std::size_t shards =
       (tunables_.rs.width() + scenario_.node_count - 1) / scenario_.node_count;  // of one node
-  return {tunables_.drive_count, scenario_.drive_faults, tunables_.drive_count > shards};
+  return {tunables_.drive_count, scenario_.drive_faults,
+          !scenario_.has_pools && tunables_.drive_count > shards};
 }
 
 // Two equal indexes have equal states, whoever applied them, and a term has one leader.
@@ -427,10 +434,11 @@ Task<Result<void>> Simulation::check_chunk(ChunkLayout layout, Instant deadline)
     const auto life = cluster_.life(place.node.value() - 1);
     if (life == nullptr || !life->is_ready) co_return make_error(ErrorCode::Unavailable, "down");
     shard::DriveSet& drive = node_at(life).drives();
-    const ShardKey key{layout.object_id, layout.chunk_index,
-                       ShardRole{static_cast<std::uint8_t>(role)}};
+    const shard::PooledKey key = chunk::key_of(layout, ShardRole{static_cast<std::uint8_t>(role)});
     const auto info = co_await drive.stat(key, deadline);
     if (!info) co_return make_error(info.error().code, name + ": " + info.error().detail);
+    if (info->pool != layout.pool)
+      co_return make_error(ErrorCode::Conflict, name + " is in another pool");
     if (info->stamp.write_id != place.write_id)
       co_return make_error(ErrorCode::Conflict, name + " is of another try than its layout says");
     const auto verified = co_await drive.verify(key, deadline);

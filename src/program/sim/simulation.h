@@ -28,6 +28,7 @@ struct Scenario {
   // A second bucket has versions and locks, and the clock of one machine is at times 200 days
   // wrong.
   bool has_versions = false;
+  bool has_pools = false;  // each node has a drive in `default`, and one in `hdd`
   std::optional<FaultMix> faults;
   std::optional<Tunables> tunables;
   std::size_t drive_faults = 0;  // so many drives of a node may be impaired at once

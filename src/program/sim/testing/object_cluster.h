@@ -58,6 +58,17 @@ class ObjectCluster : public ::testing::Test {
     ASSERT_TRUE(holds_within(60s, [this] { return do_rings_match_drives(); }));
     ASSERT_TRUE(holds_within(60s, [this] { return are_jobs_over(); }));
   }
+  // One machine with three SSDs and three HDDs, or nodes with one HDD, of which three have an SSD.
+  // The bucket "hot" is on the SSDs, which are the pool `default`, and "cold" on the HDDs.
+  void start_with_pools(std::size_t count) {
+    const Pool hdd = hdd_pool();
+    tunables_.drive_pools.assign(3, {Pool{}, hdd});
+    tunables_.drive_pools.resize(count, {hdd});
+    if (count == 1) tunables_.drive_pools = {{Pool{}, hdd, Pool{}, hdd, Pool{}, hdd}};
+    start(count);
+    create_bucket("hot", {2, 1});
+    create_bucket("cold", {2, 1}, hdd);
+  }
   void pass(Duration time) {
     scheduler_.run([] { return false; }, scheduler_.now() + time);
   }
@@ -184,6 +195,12 @@ class ObjectCluster : public ::testing::Test {
   }
   std::vector<shard::ShardInfo> shards_on(std::size_t machine) {
     return run_on(machine, node(machine).drives().inventory(std::nullopt, 10'000)).value();
+  }
+  std::size_t count_shards_in(Pool pool) {
+    std::ptrdiff_t count = 0;
+    for (std::size_t i = 0; i < cluster_->size(); ++i)
+      count += std::ranges::count(shards_on(i), pool, &shard::ShardInfo::pool);
+    return static_cast<std::size_t>(count);
   }
   // Shards of objects that are not on a working drive in the pool of their chunk (rule 47).
   std::size_t count_absent_from_pool() {

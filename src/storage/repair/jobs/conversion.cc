@@ -156,7 +156,7 @@ Task<Result<std::uint64_t>> ConversionJob::convert_versions(jobs::JobControl* co
       PartMover mover{env_, options_, meta_, chunks_, *control, owner_of(entry.bucket, version)};
       Result<std::uint64_t> moved = co_await mover.migrate_version();
       // A transition may have given the version another pool during the copy.
-      if (moved && *moved > 0 && entry.has_overflowed) moved = co_await mover.migrate_version();
+      if (moved && *moved > 0 && mover.has_pools()) moved = co_await mover.migrate_version();
       if (moved) {
         bytes += *moved;
         continue;
