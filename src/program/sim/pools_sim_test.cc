@@ -143,7 +143,7 @@ TEST_P(TwoPoolsOn, ssd_requests_are_not_degraded_by_full_or_failed_hdds) {
     put_each_form("hot", "failed");
     EXPECT_TRUE(all_have_scheme({2, 1}));
   }
-  EXPECT_TRUE(node(gateway_).chunks().health().is_calm());
+  EXPECT_EQ(state().conversion_sequence, 0U);
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
