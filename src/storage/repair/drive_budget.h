@@ -31,6 +31,7 @@ std::set<NodeId> serving_nodes(std::set<NodeId> up, const NodeCapacities& capaci
 
 // The sequential speed of a hard disk, unless `cluster set --drive-speed` specifies another.
 inline constexpr std::uint64_t kDefaultDriveBytesPerSecond = 200'000'000;
+inline constexpr std::uint64_t kDriveBytesPerSecondMin = 1U << 20;
 
 struct DriveUse {
   NodeId node;

@@ -322,7 +322,7 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
 }
 
 Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& request) {
-  constexpr std::uint64_t kDriveSpeedMin = 1U << 20;
+  constexpr std::uint64_t kDriveSpeedMin = repair::kDriveBytesPerSecondMin;
   if (!request.rebuild_after_seconds && !request.drive_bytes_per_second) co_return Result<void>{};
   if (request.drive_bytes_per_second.value_or(kDriveSpeedMin) < kDriveSpeedMin)
     co_return invalid_option("the drive speed must be at least 1 MiB per second");

@@ -7,6 +7,7 @@
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/pool_choice.h"
 #include "model/rs_scheme.h"
+#include "repair/healing/repair_settings.h"
 #include "ring/ring.h"
 #include "telemetry/log.h"
 
@@ -43,9 +44,12 @@ Task<Result<api::PoolList>> list_pools(const Call& call) {
   PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
   PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
   const cluster::ClusterReport report = co_await call.poll_nodes();
+  PREDA_CO_TRY(const auto repairs,
+               co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
   api::PoolList list;
   for (const RingRecord& ring : topology.rings()) {
     api::PoolInfo& body = list.pools.emplace_back(pool_info(topology, buckets, ring));
+    body.drive_bytes_per_second = repairs.drive_speed(ring.pool);
     const std::set<NodeId> holders = repair::holders_of(ring);
     for (const cluster::NodeReport& node : cluster::pool_report(report, ring.pool).nodes) {
       if (!node.is_up || !holders.contains(node.id)) continue;
@@ -58,7 +62,11 @@ Task<Result<api::PoolList>> list_pools(const Call& call) {
 }
 
 Task<Result<api::PoolList>> change_pool(const Call& call, api::PoolRequest request) {
-  if (!request.overflow && !request.new_buckets)
+  const std::optional<std::uint64_t> speed = request.drive_bytes_per_second;
+  if (speed && *speed != 0 && *speed < repair::kDriveBytesPerSecondMin)
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "the drive speed must be at least 1 MiB per second");
+  if (!request.overflow && !request.new_buckets && !speed)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
   meta::PoolChange change{.sets_overflow = request.overflow.has_value(),
                           .takes_new_buckets = request.new_buckets};
@@ -69,6 +77,13 @@ Task<Result<api::PoolList>> change_pool(const Call& call, api::PoolRequest reque
   const cluster::PoolChooser chooser{call.env, call.view, request.force};
   PREDA_CO_CHECK(co_await cluster::check_pool_choice(chooser, change));
   PREDA_CO_CHECK(co_await call.meta.set_pool(change, call.deadline()));
+  if (speed) {
+    const auto& setting = meta::settings::kPoolDriveSpeed;
+    const std::string id = change.pool.name();
+    auto storing = *speed == 0 ? setting.clear(call.meta, call.deadline(), id)
+                               : setting.put(call.meta, *speed, call.deadline(), id);
+    PREDA_CO_CHECK(co_await std::move(storing));
+  }
   telemetry::log_info("changed a pool",
                       {{"pool", change.pool.name()}, {"options", encode_json(request)}});
   co_return co_await list_pools(call);

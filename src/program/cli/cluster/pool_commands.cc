@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 
 #include "admin/api/pools.h"
+#include "base/text.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
@@ -29,10 +30,16 @@ void print_pool_list(const api::PoolList& list) {
   }
 }
 
+Result<std::uint64_t> parse_pool_speed(const std::string& text) {
+  if (const auto bytes = parse_size(text == "none" ? "0" : text)) return *bytes;
+  return make_error(ErrorCode::InvalidArgument,
+                    "--drive-speed must be a size such as 500MiB, or none");
+}
+
 int set_pool(const ClusterChoice& cluster, const std::string& name,
              const api::PoolRequest& request) {
   if (const auto pool = Pool::parse(name); !pool) return fail(kExitUsage, pool.error().detail);
-  if (!request.overflow && !request.new_buckets)
+  if (!request.overflow && !request.new_buckets && !request.drive_bytes_per_second)
     return fail(kExitUsage, "specify a setting to change, such as --overflow hdd");
   return call_cluster(cluster, api::kSetPool, {name}, request).print(cluster, print_pool_list);
 }
@@ -50,6 +57,9 @@ void add_pool_commands(Command& root) {
              "Write to this other pool while the pool is full, and move the data back later. With "
              "none (default), such writes fail with status 507");
   set.flag("--new-buckets", request.new_buckets, "Create new buckets in this pool");
+  set.parsed("--drive-speed", request.drive_bytes_per_second, parse_pool_speed,
+             "Specify the bytes per second of one drive, such as 2GiB, for repair and jobs. With "
+             "none (default), the speed of `cluster set` applies");
   set.flag("--force", request.force, "Accept a pool that tolerates fewer node failures");
   group.footer(
       "A pool exists while a drive has its label. An object is stored in the pool of its\n"
