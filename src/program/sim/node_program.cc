@@ -82,6 +82,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   const node::NodeEntry& self = config.nodes[std::min(machine, machine_count)];
   config.node_id = self.id;
   config.node_name = self.name;
+  config.drive_capacity_bytes = tunables.drive_capacity_bytes;
   config.data_dir = kDataDirectory;
   configure_drives(config, tunables, machine);
   config.rs = tunables.rs;
