@@ -207,9 +207,9 @@ struct RingSlot {
   std::uint32_t weight = 100;  // per cent of the vnodes
   std::string zone;
   std::uint32_t drives = 1;  // so many shards of one chunk the node can hold apart from each other
+  WeightSource weight_source = WeightSource::unspecified;
   // Only in the ring of `default`: the weight is 0 because all drives are in other pools.
   bool is_vacant = false;
-  WeightSource weight_source = WeightSource::unspecified;
   friend bool operator==(const RingSlot&, const RingSlot&) = default;
 };
 // One ring epoch as the state machine keeps it.

@@ -79,7 +79,7 @@ struct ShapeChange {
   std::optional<RingRecord> ring;    // gets the next epoch, whatever it says; none: as it is
   std::vector<NodeChange> nodes;
   std::string staged;  // the value of kStagedRing that `ring` is, which is taken away; empty: none
-  // Of other pools. Each has the epoch of the ring that it replaces, or 0 for a new pool.
+  // Further rings. Each has the epoch of the ring that it replaces, or 0 for a new pool.
   std::vector<RingRecord> pool_rings{};
 };
 

@@ -49,7 +49,7 @@ void print_buckets(const api::BucketList& list) {
               "COMPRESSION",   numeric("OBJECTS"),
               numeric("SIZE"), numeric("QUOTA"),
               "CREATED (UTC)", "VERSIONING",
-              "ACCOUNT"};
+              "ACCOUNT",       !list.buckets.empty() && list.buckets[0].pool ? "POOL" : ""};
   for (const api::Bucket& bucket : list.buckets) {
     const std::uint64_t bytes = bucket.object_bytes.value_or(0) +
                                 bucket.noncurrent_bytes.value_or(0) + bucket.part_bytes.value_or(0);
@@ -57,8 +57,8 @@ void print_buckets(const api::BucketList& list) {
               bucket.objects ? std::to_string(*bucket.objects) : "-",
               bucket.objects ? size_text(bytes) : "-",
               bucket.quota_bytes > 0 ? size_text(bucket.quota_bytes) : "none",
-              time_text(bucket.created_ms), versioning_column(bucket),
-              bucket.account.value_or("-"));
+              time_text(bucket.created_ms), versioning_column(bucket), bucket.account.value_or("-"),
+              bucket.pool.value_or(""));
   }
   table.print();
 }
@@ -268,6 +268,9 @@ void add_bucket_set(Command& bucket) {
   set.parsed(
       "--quota", request.quota, unless_empty,
       "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or none");
+  set.parsed("--pool", request.pool, unless_empty,
+             "Store new objects in this pool; `rs migrate` moves the existing ones");
+  set.flag("--force", request.force, "Accept a pool that tolerates fewer node failures");
   set.flag("--public", request.is_public, "Let everyone download the objects, without a key");
   set.flag("--private", request.is_public, "Block all public access", false).excludes("--public");
   set.option("--leading-slashes", request.leading_slashes,

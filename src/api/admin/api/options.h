@@ -43,13 +43,14 @@ struct Bucket {
   std::optional<std::uint64_t> backlog_limit_bytes{};
   std::optional<std::string> when_full{};  // One of: drop, refuse. Absent in lists.
   std::optional<BucketRules> rules{};      // Absent in lists, and for console sessions.
+  std::optional<std::string> pool{};       // Of new objects. Absent in a cluster with one pool.
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
                        encryption, kms_key, account, account_id, leading_slashes,
-                       keep_changes_seconds, backlog_limit_bytes, when_full, rules))
+                       keep_changes_seconds, backlog_limit_bytes, when_full, rules, pool))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -72,10 +73,13 @@ struct SetBucket {
   std::optional<bool> versioning{};                // False suspends it, if it was enabled.
   std::optional<bool> object_lock{};               // Enables versioning, and cannot be undone.
   std::optional<std::string> default_retention{};  // Such as governance:30d, or `none`.
+  std::optional<std::string> pool{};  // Of new objects. A migration moves the existing ones.
+  std::optional<bool> force{};        // Accepts a pool that tolerates fewer node failures.
 };
 BOOST_DESCRIBE_STRUCT(SetBucket, (),
                       (compression, rs, quota, is_public, leading_slashes, keep_changes,
-                       backlog_limit, when_full, versioning, object_lock, default_retention))
+                       backlog_limit, when_full, versioning, object_lock, default_retention, pool,
+                       force))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.

@@ -122,8 +122,10 @@ struct RingState {
   std::vector<EpochUse> epochs{};
   std::optional<StagedRing> staged{};
   RingPreview preview{};
+  // The rings of the pools other than `default`, after the staged change. Absent with one pool.
+  std::optional<JsonMap<Ring>> pools{};
 };
-BOOST_DESCRIBE_STRUCT(RingState, (), (current, epochs, staged, preview))
+BOOST_DESCRIBE_STRUCT(RingState, (), (current, epochs, staged, preview, pools))
 
 struct AssignNode {
   std::string node{};                     // Required. A name or an id.

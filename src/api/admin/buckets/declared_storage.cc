@@ -98,7 +98,7 @@ Task<Result<void>> DeclaredStorage::load(const api::Manifest& manifest) {
                                              target_.deadline()));
   if (target_.view != nullptr) {
     // A drive that was just added counts. The leader would make the same changes within seconds.
-    cluster::PoolFollower follower{target_.env, meta, target_.view->sources().peers};
+    cluster::PoolFollower follower{target_.env, *target_.view};
     const auto facts = co_await follower.follow(false);
     if (facts) drives_ = cluster::count_drives(facts->statuses);
   }

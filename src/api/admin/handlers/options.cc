@@ -10,6 +10,7 @@
 #include "admin/handlers/feed_options.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
+#include "cluster/topology/pool_choice.h"
 #include "kms/key_service.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
@@ -91,6 +92,8 @@ void add_owner(api::Bucket& body, const BucketRecord& bucket, const access::Acce
 Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) {
   const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
   api::Bucket body = uses ? bucket_body(bucket, *uses) : bucket_body(bucket, {});
+  const auto topology = co_await call.meta.topology(call.deadline());
+  if (topology && topology->has_pools()) body.pool = bucket.pool.name();
   const auto encrypts = co_await kEncryptsByDefault.get(call.meta, call.deadline());
   const EncryptionMode mode = bucket.encryption.mode;
   if (mode == EncryptionMode::sse_s3 || (encrypts && *encrypts == 1)) body.encryption = "SSE-S3";
@@ -117,9 +120,11 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
   PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
   PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
   const auto state = co_await call.identities.state(call.deadline());
+  PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
   api::BucketList list;
   for (const BucketRecord& bucket : buckets) {
     list.buckets.push_back(bucket_body(bucket, uses));
+    if (topology.has_pools()) list.buckets.back().pool = bucket.pool.name();
     if (state && (*state)->is_enabled()) add_owner(list.buckets.back(), bucket, **state);
   }
   co_return list;
@@ -226,6 +231,13 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
       co_return invalid_option("\"quota\" must be a size such as 10GiB, or none");
   }
   PREDA_CO_TRY(const FeedSettings feed, parse_feed_settings(request));
+  if (request.pool) {
+    PREDA_CO_TRY(options.pool, Pool::parse(*request.pool));
+    PREDA_CO_CHECK(co_await require_level(call, feature::kPools, "a pool"));
+    PREDA_CO_CHECK(co_await call.meta.get_bucket(options.bucket, call.deadline()));
+  }
+  const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
+  PREDA_CO_CHECK(co_await cluster::check_bucket_choice(chooser, options));
   if (request.leading_slashes) {
     PREDA_CO_CHECK(co_await set_leading_slashes(call, *request.leading_slashes));
   }

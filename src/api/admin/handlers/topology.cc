@@ -28,8 +28,11 @@ api::RegisteredNode registered_node(const NodeRecord& node, const meta::Topology
                            .voter = node.is_voter,
                            .state = topology.draining.contains(node.node) ? "draining" : "active"};
   if (node.is_departed) body.state = "departed";
-  for (const RingSlot& slot : topology.ring.slots) {
-    if (slot.node == node.node) body.weight += slot.weight;
+  for (const RingRecord& each : topology.rings()) {  // of the node's first pool
+    for (const RingSlot& slot : each.slots) {
+      if (slot.node == node.node) body.weight += slot.weight;
+    }
+    if (body.weight > 0) break;
   }
   return body;
 }
@@ -122,8 +125,16 @@ api::Ring ring_body(const RingRecord& ring, const std::vector<NodeRecord>& nodes
 Task<Result<api::RingState>> ring_state(const Call& call, cluster::RingView view) {
   const meta::Topology& topology = view.topology;
   const RingRecord& target = view.staged ? view.staged->ring : topology.ring;
-  PREDA_CO_TRY(auto counts, co_await cluster::preview_ring(call.env.clock, call.meta, target));
+  const cluster::RingFitter fitter{call.env, call.view};
+  PREDA_CO_TRY(const auto rings,
+               co_await cluster::fetch_target_rings(call.env.clock, call.meta, fitter, view));
+  PREDA_CO_TRY(auto counts, co_await cluster::preview_ring(call.env.clock, call.meta, rings));
   api::RingState body{.current = ring_body(topology.ring, topology.nodes)};
+  if (rings.size() > 1) {
+    auto& pools = body.pools.emplace();
+    for (const RingRecord& each : std::span{rings}.subspan(1))
+      pools.emplace_back(each.pool.name(), ring_body(each, topology.nodes));
+  }
   for (const auto& [epoch, chunks] : topology.layouts_by_epoch)
     body.epochs.push_back({epoch.value(), chunks});
   if (view.staged)
@@ -174,7 +185,7 @@ api::TopologyChange plan_body(const cluster::TopologyPreview& preview) {
   }
   if (plan.change.ring) {
     body.ring = ring_body(*plan.change.ring, facts.topology.nodes);
-    body.ring->epoch = next(facts.topology.ring.epoch).value();
+    body.ring->epoch = next(facts.topology.last_epoch()).value();
   }
   body.objections.emplace();
   for (const auto& [consent, why] : plan.objections)

@@ -177,7 +177,7 @@ Task<Result<void>> AutomaticGrowth::follow_pools(RingEpoch last_epoch) {
   const Instant now = env_.clock.now();
   if (std::exchange(stable_epoch_, last_epoch) != last_epoch) narrow_at_ = now + kNarrowAfter;
   if (now < follow_pools_at_) co_return Result<void>{};
-  PoolFollower follower{env_, meta_, peers_};
+  PoolFollower follower{env_, {rs(), near_full_share_, full_share_}, meta_, peers_};
   const auto followed = co_await follower.follow(now >= narrow_at_);
   if (!followed) co_return followed.error();
   follow_pools_at_ = env_.clock.now() + kFollowPoolsInterval;

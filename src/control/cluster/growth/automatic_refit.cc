@@ -36,14 +36,19 @@ Task<Result<void>> AutomaticRefit::run_once() {
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
   if (topology.ring.slots.size() < 2) co_return Result<void>{};
   const ClusterReport drives = co_await fitter.fetch_drives(topology);
-  PREDA_CO_CHECK(co_await refit(topology, topology.ring, drives));
+  const std::vector<RingRecord> rings = topology.rings();
+  for (const RingRecord& each : rings) {
+    const ClusterReport own = with_drives_of(drives, each.pool);
+    PREDA_CO_TRY(const bool is_changed, co_await refit(topology, each, own));
+    if (is_changed) break;
+  }
   co_return Result<void>{};
 }
 
 Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRecord ring,
                                          ClusterReport drives) {
-  const std::string pool = "default";
-  RefitTimer& timer = timer_;
+  const std::string pool = ring.pool.name();
+  RefitTimer& timer = timers_[ring.pool];
   const ring::Rooms sizes = empty_rooms(drives);
   const bool is_urgent = has_nearly_full_node(drives);
   if (!timer.is_due(ring.epoch, sizes, is_urgent, env_.clock.now())) co_return false;
@@ -55,7 +60,7 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   if (!may_move) co_return false;
 
   const RingFitter fitter{env_, view_};
-  PREDA_CO_TRY(const auto schemes, co_await fitter.fetch_main_schemes());
+  PREDA_CO_TRY(const auto schemes, co_await fitter.fetch_main_schemes(topology, ring.pool));
   auto work = std::bind_front(refitted, ring, sizes, schemes);
   const RingRecord fitted = co_await run_blocking(env_.blocking, std::move(work));
   if (fitted == ring) {
@@ -70,7 +75,11 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   change.from = topology.ring.epoch;
   change.departed_count = static_cast<std::uint32_t>(
       std::ranges::count(topology.nodes, true, &NodeRecord::is_departed));
-  change.ring = fitted;
+  if (fitted.pool.is_default()) {
+    change.ring = fitted;
+  } else {
+    change.pool_rings.push_back(fitted);
+  }
   PREDA_CO_TRY(const JobRecord job, co_await meta_.change_shape(std::move(change), deadline()));
   telemetry::log_info("fitted the ring weights to the node sizes", {{"job", job.id.value()}});
   PREDA_CO_CHECK(co_await kLastRefitMs.put(meta_, now_ms, deadline(), pool));

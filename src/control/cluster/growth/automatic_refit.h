@@ -29,7 +29,7 @@ class AutomaticRefit final : public PeriodicTask {
   Environment env_;
   const ClusterView& view_;
   meta::MetaService& meta_;
-  RefitTimer timer_;
+  std::map<Pool, RefitTimer> timers_;
 };
 
 }  // namespace predastore::cluster

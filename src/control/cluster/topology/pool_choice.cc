@@ -25,7 +25,7 @@ Task<Result<std::optional<PoolFollower::Facts>>> fetch_choice_facts(PoolChooser 
   PREDA_CO_TRY(const auto topology, co_await node.meta.topology(choice_deadline(chooser)));
   std::optional<PoolFollower::Facts> facts;
   if (!names_pool && !topology.has_pools()) co_return facts;
-  PoolFollower follower{chooser.env, node.meta, node.peers};
+  PoolFollower follower{chooser.env, chooser.view};
   PREDA_CO_TRY(facts, co_await follower.follow(false));
   co_return facts;
 }

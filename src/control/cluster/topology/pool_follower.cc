@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/reason.h"
+#include "cluster/health/cluster_view.h"
 #include "telemetry/log.h"
 
 namespace predastore::cluster {
@@ -49,17 +50,25 @@ bool needs_rebalance(const meta::Topology& topology, const RingRecord& ring) {
   return after != before && std::ranges::all_of(stored->second, has_parity);
 }
 
-}  // namespace
-
-void count_drives(NodeId node, const std::vector<shard::DriveInfo>& drives,
-                  repair::DriveCounts& counts) {
+void add_drives(NodeId node, const std::vector<shard::DriveInfo>& drives,
+                repair::DriveCounts& counts) {
   for (const shard::DriveInfo& drive : drives)
     counts[node][drive.pool] += drive.is_leaving ? 0U : 1U;
 }
 
+}  // namespace
+
+repair::DriveCounts count_drives(const ClusterReport& report) {
+  repair::DriveCounts counts;
+  for (const NodeReport& node : report.nodes) {
+    if (node.is_up) add_drives(node.id, node.drives, counts);
+  }
+  return counts;
+}
+
 repair::DriveCounts count_drives(const NodeStatuses& statuses) {
   repair::DriveCounts counts;
-  for (const auto& [node, status] : statuses) count_drives(node, status.drives, counts);
+  for (const auto& [node, status] : statuses) add_drives(node, status.drives, counts);
   return counts;
 }
 
@@ -71,6 +80,9 @@ NodeStatuses statuses_in_pool(NodeStatuses statuses, Pool pool) {
   }
   return statuses;
 }
+
+PoolFollower::PoolFollower(Environment env, const ClusterView& view)
+    : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view) {}
 
 Task<Result<PoolFollower::Facts>> PoolFollower::follow(bool may_narrow) {
   for (int round = 0; round < kFollowRoundsMax; ++round) {
@@ -120,6 +132,10 @@ Task<Result<bool>> PoolFollower::change_rings(const Facts* facts, bool may_narro
 
 Task<Result<void>> PoolFollower::replace_ring(const Facts* facts, RingRecord ring) {
   const meta::Topology& topology = facts->topology;
+  const RingRecord* before = topology.ring_of(ring.pool);
+  if (before == nullptr || repair::holders_of(*before) != repair::holders_of(ring)) {
+    PREDA_CO_TRY(ring, co_await fitter_.fit(ring));
+  }
   if (!needs_rebalance(topology, ring))
     co_return co_await meta_.new_ring(ring.epoch, ring, deadline());
   meta::ShapeChange change;

@@ -3,15 +3,15 @@
 #include <vector>
 
 #include "cluster/health/peers.h"
+#include "cluster/topology/ring_fitter.h"
 #include "meta/meta_service.h"
 #include "repair/shape/pool_rings.h"
 
 namespace predastore::cluster {
 
-// Adds the drives of one node. Failed drives count, because they are expected to be replaced.
-void count_drives(NodeId node, const std::vector<shard::DriveInfo>& drives,
-                  repair::DriveCounts& counts);
+// Failed drives count, because they are expected to be replaced.
 repair::DriveCounts count_drives(const NodeStatuses& statuses);
+repair::DriveCounts count_drives(const ClusterReport& report);
 // The nodes with a drive in `pool`, each with only those drives.
 NodeStatuses statuses_in_pool(NodeStatuses statuses, Pool pool);
 
@@ -24,8 +24,9 @@ class PoolFollower {
     NodeStatuses statuses;
     std::vector<BucketRecord> buckets;  // empty in a cluster without labels
   };
-  PoolFollower(Environment env, meta::MetaService& meta, Peers& peers)
-      : env_(std::move(env)), meta_(meta), peers_(peers) {}
+  PoolFollower(Environment env, RingFitter::Options fit, meta::MetaService& meta, Peers& peers)
+      : env_(env), meta_(meta), peers_(peers), fitter_(env, fit, meta, peers) {}
+  PoolFollower(Environment env, const ClusterView& view);
 
   // Returns the facts after the changes. A ring with unchanged nodes switches from drives to nodes
   // only with `may_narrow`, because an operator may be about to select a wider scheme.
@@ -42,6 +43,7 @@ class PoolFollower {
   Environment env_;
   meta::MetaService& meta_;
   Peers& peers_;
+  RingFitter fitter_;
 };
 
 }  // namespace predastore::cluster

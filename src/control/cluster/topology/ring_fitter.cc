@@ -7,9 +7,39 @@
 #include "cluster/health/cluster_view.h"
 #include "cluster/topology/node_rooms.h"
 #include "meta/settings.h"
+#include "model/rs_scheme.h"
 #include "ring/fit.h"
 
 namespace predastore::cluster {
+namespace {
+
+// The usage of a bucket does not tell in which pools its objects are.
+std::map<RsConfig, std::uint64_t> chunks_by_scheme(const meta::Topology& topology,
+                                                   const std::vector<BucketRecord>& buckets,
+                                                   Pool pool) {
+  if (topology.pools.chunks.contains(pool)) return topology.pools.chunks.at(pool);
+  std::map<RsConfig, std::uint64_t> chunks;
+  for (const auto& [selection, user] :
+       meta::selections_of(topology.ring, topology.pools, buckets, topology.classes)) {
+    if (selection.pool == pool) chunks[selection.rs] = 0;
+  }
+  const RingRecord* ring = topology.ring_of(pool);
+  if (chunks.empty() && ring != nullptr) chunks[automatic_rs(meta::place_count(*ring))] = 0;
+  return chunks;
+}
+
+}  // namespace
+
+ClusterReport with_drives_of(ClusterReport report, Pool pool) {
+  for (NodeReport& node : report.nodes) {
+    const auto is_foreign = [pool](const shard::DriveInfo& drive) { return drive.pool != pool; };
+    if (std::erase_if(node.drives, is_foreign) == 0) continue;
+    node.is_drive_good = std::ranges::all_of(node.drives, shard::is_accounted_for);
+    node.capacity_bytes = node.used_bytes = 0;
+    for (const shard::DriveInfo& drive : node.drives) node.used_bytes += drive.status.used_bytes;
+  }
+  return report;
+}
 
 RingFitter::RingFitter(Environment env, const ClusterView& view)
     : RingFitter(
@@ -24,12 +54,17 @@ Task<Result<bool>> RingFitter::is_enabled() const {
 
 Task<Result<RingRecord>> RingFitter::fit(RingRecord ring) const {
   PREDA_CO_TRY(const bool is_on, co_await is_enabled());
-  if (!is_on) co_return ring;
+  if (!is_on || meta::holder_count(ring) == 0) co_return ring;
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
-  PREDA_CO_TRY(const std::vector<RsConfig> schemes, co_await fetch_main_schemes());
+  PREDA_CO_TRY(const std::vector<RsConfig> schemes,
+               co_await fetch_main_schemes(topology, ring.pool));
   const ClusterReport report = co_await fetch_drives(topology);
-  auto work = std::bind_front(ring::fit_weights, std::move(ring), topology.ring,
-                              empty_rooms(report), schemes.front());
+  const RingRecord* before = topology.ring_of(ring.pool);
+  const ring::Rooms sizes = empty_rooms(with_drives_of(report, ring.pool));
+  // A new pool has no scheme yet.
+  const RsConfig rs = before == nullptr ? automatic_rs(meta::place_count(ring)) : schemes.front();
+  auto work = std::bind_front(ring::fit_weights, std::move(ring),
+                              before == nullptr ? RingRecord{} : *before, sizes, rs);
   co_return co_await run_blocking(env_.blocking, std::move(work));
 }
 
@@ -50,7 +85,8 @@ Task<ClusterReport> RingFitter::fetch_drives(const meta::Topology& topology) con
   co_return report;
 }
 
-Task<Result<std::vector<RsConfig>>> RingFitter::fetch_main_schemes() const {
+Task<Result<std::vector<RsConfig>>> RingFitter::fetch_main_schemes(const meta::Topology& topology,
+                                                                   Pool pool) const {
   constexpr std::uint32_t kLargestBuckets = 100;
   PREDA_CO_TRY(const auto buckets, co_await meta_.list_buckets(deadline()));
   PREDA_CO_TRY(const auto uses, co_await meta_.bucket_uses(kLargestBuckets, deadline()));
@@ -59,6 +95,7 @@ Task<Result<std::vector<RsConfig>>> RingFitter::fetch_main_schemes() const {
     const auto bucket = std::ranges::find(buckets, use.bucket, &BucketRecord::name);
     if (bucket != buckets.end()) amounts[bucket->rs] += use.bytes();
   }
+  if (topology.has_pools()) amounts = chunks_by_scheme(topology, buckets, pool);
   if (amounts.empty()) amounts[options_.rs] = 0;
   std::vector<RsConfig> schemes;
   for (const auto& [rs, amount] : amounts) schemes.push_back(rs);

@@ -25,13 +25,14 @@ class RingFitter {
   RingFitter(Environment env, const ClusterView& view);
 
   Task<Result<bool>> is_enabled() const;
-  // Fits a successor of the current ring. Returns it unchanged while balancing is off.
+  // Fits a successor of a pool's ring. Returns it unchanged while balancing is off.
   Task<Result<RingRecord>> fit(RingRecord ring) const;
 
   // Pings the members. The report has only those that respond, and only their drives.
   Task<ClusterReport> fetch_drives(const meta::Topology& topology) const;
-  // The scheme with the most data, followed by those with at least half as much.
-  Task<Result<std::vector<RsConfig>>> fetch_main_schemes() const;
+  // The pool's scheme with the most data, followed by those with at least half as much.
+  Task<Result<std::vector<RsConfig>>> fetch_main_schemes(const meta::Topology& topology,
+                                                         Pool pool) const;
 
  private:
   Instant deadline() const { return env_.clock.now() + 10s; }
@@ -41,5 +42,8 @@ class RingFitter {
   meta::MetaService& meta_;
   Peers& peers_;
 };
+
+// Omits the drives of other pools. Unlike pool_report(), it needs no metadata in the report.
+ClusterReport with_drives_of(ClusterReport report, Pool pool);
 
 }  // namespace predastore::cluster

@@ -8,6 +8,7 @@
 #include "base/reason.h"
 #include "base/text.h"
 #include "cluster/topology/enrollment.h"
+#include "cluster/topology/pool_follower.h"
 #include "cluster/topology/ring_fitter.h"
 #include "digest/hash.h"
 #include "ring/fit.h"
@@ -21,8 +22,9 @@ struct StoredSlot {
   std::uint32_t weight = 0;
   std::string zone{};
   std::optional<bool> pinned{};  // false: fitted; absent: WeightSource::unspecified
+  std::optional<bool> vacant{};
 };
-BOOST_DESCRIBE_STRUCT(StoredSlot, (), (slot, node, name, weight, zone, pinned))
+BOOST_DESCRIBE_STRUCT(StoredSlot, (), (slot, node, name, weight, zone, pinned, vacant))
 
 struct StoredRing {
   std::uint32_t epoch = 0;
@@ -46,6 +48,7 @@ std::string stored_form(const StagedRing& staged, const std::vector<NodeRecord>&
     const auto node = std::ranges::find(nodes, slot.node, &NodeRecord::node);
     slots.push_back({slot.slot.value(), meta::settings::id_of(slot.node),
                      node == nodes.end() ? "" : node->name, slot.weight, slot.zone});
+    if (slot.is_vacant) slots.back().vacant = true;
     if (slot.weight_source != WeightSource::unspecified)
       slots.back().pinned = slot.weight_source == WeightSource::pinned;
   }
@@ -57,6 +60,10 @@ Result<RingRecord> with_assignment(RingRecord ring, NodeId node, const RingAssig
   if (assignment.is_removed) return repair::without_node(std::move(ring), node);
   const auto slot = std::ranges::find(ring.slots, node, &RingSlot::node);
   const RingSlot before = slot == ring.slots.end() ? RingSlot{} : *slot;
+  if (before.is_vacant) {
+    slot->zone = assignment.zone.value_or(before.zone);
+    return ring;
+  }
   const auto weight = static_cast<std::uint32_t>(assignment.weight.value_or(before.weight));
   return repair::with_node(std::move(ring), node, weight, assignment.zone.value_or(before.zone));
 }
@@ -76,10 +83,30 @@ void undo_staged_fit(RingRecord& ring, const RingRecord& current) {
   for (RingSlot& slot : ring.slots) {
     if (slot.weight == 0 || ring::is_pinned(slot)) continue;
     const auto was = std::ranges::find(current.slots, slot.node, &RingSlot::node);
-    const bool is_new = was == current.slots.end() || ring::is_pinned(*was);
+    const bool is_new = was == current.slots.end() || was->is_vacant || ring::is_pinned(*was);
     slot.weight = is_new ? RingSlot{}.weight : was->weight;
     slot.weight_source = is_new ? WeightSource::unspecified : was->weight_source;
   }
+}
+
+// The rings of all pools, with `members` as the staged ring.
+Task<Result<std::map<Pool, RingRecord>>> fetch_derived(Clock& clock, meta::MetaService& meta,
+                                                       const RingFitter& fitter,
+                                                       const meta::Topology& topology,
+                                                       RingRecord members) {
+  const ClusterReport report = co_await fitter.fetch_drives(topology);
+  const repair::DriveCounts drives = count_drives(report);
+  std::map<Pool, RingRecord> rings;
+  rings[Pool{}] = members;
+  if (!repair::involves_pools(topology, drives)) co_return rings;
+  PREDA_CO_TRY(const auto buckets, co_await meta.list_buckets(clock.now() + kRingTimeout));
+  const auto selections =
+      meta::selections_of(topology.ring, topology.pools, buckets, topology.classes);
+  rings[Pool{}] = topology.ring;
+  for (const RingRecord& each : topology.pools.rings) rings[each.pool] = each;
+  for (const RingRecord& each : repair::derive_rings({topology, selections, drives}, members))
+    rings[each.pool] = each;
+  co_return rings;
 }
 
 }  // namespace
@@ -96,6 +123,7 @@ std::optional<StagedRing> StagedRing::decode(std::string_view stored_text) {
     const auto node = parse_node_id(slot.node);
     if (!node || node->value() == 0) return std::nullopt;
     staged.ring.slots.push_back({SlotId{slot.slot}, *node, slot.weight, slot.zone});
+    staged.ring.slots.back().is_vacant = slot.vacant == true;
     if (slot.pinned.has_value())
       staged.ring.slots.back().weight_source =
           *slot.pinned ? WeightSource::pinned : WeightSource::fitted;
@@ -146,7 +174,14 @@ Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
   PREDA_CO_TRY(const bool has_pins, co_await meta.has_reached(feature::kBalancing, deadline()));
   if (has_pins) record_pin(staged.ring, node.node, assignment);
   if (is_balancing) undo_staged_fit(staged.ring, current);
-  PREDA_CO_TRY(staged.ring, co_await fitter.fit(staged.ring));
+  PREDA_CO_TRY(const auto rings,
+               co_await fetch_derived(clock, meta, fitter, view.topology, staged.ring));
+  PREDA_CO_TRY(staged.ring, co_await fitter.fit(rings.at(Pool{})));
+  if (assignment.weight && !assignment.is_removed &&
+      !repair::holders_of(staged.ring).contains(node.node))
+    co_return make_error(ErrorCode::Conflict,
+                         "--weight applies to the pool default, in which node " + node.name +
+                             " has no drive. Omit it");
   staged.version = next(current.epoch).value();
   if (assignment.is_dry_run) co_return view;
 
@@ -165,10 +200,31 @@ Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
   co_return view;
 }
 
+Task<Result<std::vector<RingRecord>>> fetch_target_rings(Clock& clock, meta::MetaService& meta,
+                                                         const RingFitter& fitter, RingView view) {
+  const meta::Topology& topology = view.topology;
+  std::vector<RingRecord> targets(1, view.staged ? view.staged->ring : topology.ring);
+  if (!view.staged || !topology.has_pools()) {
+    targets.insert(targets.end(), topology.pools.rings.begin(), topology.pools.rings.end());
+    co_return targets;
+  }
+  PREDA_CO_TRY(auto rings, co_await fetch_derived(clock, meta, fitter, topology, targets.front()));
+  rings.erase(Pool{});
+  for (const auto& [pool, derived] : rings) {
+    targets.push_back(derived);
+    if (std::ranges::count(topology.pools.rings, derived) > 0) continue;
+    PREDA_CO_TRY(targets.back(), co_await fitter.fit(derived));
+  }
+  co_return targets;
+}
+
 Task<Result<repair::RingPreview::Counts>> preview_ring(Clock& clock, meta::MetaService& meta,
-                                                       RingRecord record) {
-  PREDA_CO_TRY(ring::Ring ring, ring::Ring::make(record));
-  repair::RingPreview preview{std::move(ring)};
+                                                       std::vector<RingRecord> records) {
+  repair::RingPreview preview{ring::Ring{}};
+  for (const RingRecord& record : records) {
+    PREDA_CO_TRY(ring::Ring ring, ring::Ring::make(record));
+    preview.set_ring(std::move(ring));
+  }
   std::string after;
   while (preview.counts().chunks < kPreviewChunksMax) {
     PREDA_CO_TRY(const std::vector<ChunkLayout> page,

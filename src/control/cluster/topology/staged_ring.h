@@ -46,8 +46,12 @@ struct RingAssignment {
 Task<Result<RingView>> stage_assignment(Clock& clock, meta::MetaService& meta,
                                         const RingFitter& fitter, RingAssignment assignment);
 
-// Counts the shards that `record` would move.
+// The ring of each pool after the staged change, if any. That of `default` comes first.
+Task<Result<std::vector<RingRecord>>> fetch_target_rings(Clock& clock, meta::MetaService& meta,
+                                                         const RingFitter& fitter, RingView view);
+
+// Counts the shards that the rings would move.
 Task<Result<repair::RingPreview::Counts>> preview_ring(Clock& clock, meta::MetaService& meta,
-                                                       RingRecord record);
+                                                       std::vector<RingRecord> records);
 
 }  // namespace predastore::cluster

@@ -7,6 +7,7 @@
 #include "cluster/health/drive_checks.h"
 #include "cluster/members/leader_wait.h"
 #include "cluster/topology/enrollment.h"
+#include "cluster/topology/pool_follower.h"
 #include "cluster/topology/ring_fitter.h"
 #include "cluster/topology/staged_ring.h"
 #include "jobs/job_runner.h"
@@ -107,8 +108,15 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
   PREDA_CO_TRY(const RingView current, co_await fetch_ring(env_.clock, meta_));
   const RingEpoch epoch = current.topology.ring.epoch;
   if (!current.staged) {
-    const bool is_applied = epoch.value() > 1 && sum == ring_checksum(current.topology.ring,
-                                                                      RingEpoch{epoch.value() - 1});
+    const auto is_predecessor = [&](RingEpoch from) {
+      return from < epoch && sum == ring_checksum(current.topology.ring, from);
+    };
+    // The epochs in between can belong to other pools.
+    const bool is_applied =
+        is_predecessor(RingEpoch{epoch.value() - 1}) ||
+        (current.topology.has_pools() &&
+         std::ranges::any_of(current.topology.layouts_by_epoch,
+                             [&](const auto& kept) { return is_predecessor(kept.first); }));
     if (!is_applied)
       co_return make_error(ErrorCode::Conflict,
                            "no ring change is staged; stage one with `predastore ring assign`");
@@ -127,7 +135,7 @@ Task<Result<TopologyOutcome>> TopologyChanges::apply_staged(TopologyRequest requ
   request.wish.ring = staged.ring;
   request.wish.staged = staged.text;
   auto outcome = co_await change(std::move(request));
-  if (outcome) outcome->epoch = next(epoch);
+  if (outcome) outcome->epoch = next(current.topology.last_epoch());
   co_return outcome;
 }
 
@@ -139,6 +147,9 @@ Task<Result<TopologyOutcome>> TopologyChanges::change(TopologyRequest order) {
   // A staged ring is fitted already, and is applied as the operator has reviewed it.
   if (plan.change.ring && order.wish.verb != ShapeVerb::apply) {
     PREDA_CO_TRY(plan.change.ring, co_await fitter.fit(*plan.change.ring));
+  }
+  for (RingRecord& each : plan.change.pool_rings) {
+    PREDA_CO_TRY(each, co_await fitter.fit(each));
   }
   repair::ShapeMoves moves;
   PREDA_CO_CHECK(co_await weigh(&order, &now, &plan, &moves));
@@ -183,21 +194,21 @@ Task<Result<TopologyChanges::Look>> TopologyChanges::look(repair::ShapeWish wish
   Look now;
   PREDA_CO_TRY(now.facts.topology, co_await meta_.topology(deadline()));
   const meta::Topology& topology = now.facts.topology;
-  PREDA_CO_TRY(const ClusterReport report, co_await look_at_nodes(topology));
+  PREDA_CO_TRY(now.report, co_await look_at_nodes(topology));
+  const ClusterReport& report = now.report;
   for (const NodeReport& node : report.nodes) {
     now.facts.nodes.push_back(node_of(node, report));
     if (!node.is_up || !node.is_drive_good || std::ranges::any_of(node.drives, shard::is_suspect)) {
       if (node.may_hold_data) now.away.insert(node.id);
     }
-    now.used_bytes += node.used_bytes;
   }
+  now.facts.drives = count_drives(report);
   now.suspect_drives = describe_suspect_drives(report, wish.node);
   const auto node = std::ranges::find(now.facts.nodes, wish.node, &repair::ShapeNode::id);
   if (wish.is_dead && node != now.facts.nodes.end() && !node->is_up) {
     PREDA_CO_TRY(node->is_up, co_await answers_after_all(wish.node));
   }
-  PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(deadline()));
-  for (const BucketRecord& bucket : buckets) now.facts.schemes.try_emplace(bucket.rs, bucket.name);
+  PREDA_CO_TRY(now.facts.buckets, co_await meta_.list_buckets(deadline()));
   const bool needs_place = wish.verb == ShapeVerb::activate || wish.verb == ShapeVerb::replace;
   if (needs_place && !repair::names(topology.ring, wish.node)) {
     PREDA_CO_TRY(now.facts.old_rings, co_await old_rings(topology));
@@ -240,7 +251,7 @@ Task<Result<std::vector<RingRecord>>> TopologyChanges::old_rings(meta::Topology 
     auto ring = co_await meta_.ring(epoch->first, deadline());
     if (!ring && ring.error().code == ErrorCode::NotFound) continue;
     if (!ring) co_return ring.error();
-    rings.push_back(*std::move(ring));
+    if (ring->pool.is_default()) rings.push_back(*std::move(ring));
   }
   co_return rings;
 }
@@ -265,10 +276,41 @@ Task<Result<void>> TopologyChanges::weigh(const TopologyRequest* order, const Lo
     PREDA_CO_CHECK(co_await repair::check_node_is_empty(env_.clock, meta_, wish.node));
     if (check_journal_) co_await weigh_journal(order, plan);
   }
-  if (!plan->change.ring && !order->is_dry_run) co_return Result<void>{};
-  const RingRecord& ring = plan->change.ring ? *plan->change.ring : now->facts.topology.ring;
-  PREDA_CO_TRY(*moves, co_await repair::count_moves(env_.clock, meta_, ring, now->used_bytes));
-  repair::weigh_moves(now->facts, *moves, plan);
+  std::vector<RingRecord> rings = repair::changed_rings(plan->change);
+  if (rings.empty() && order->is_dry_run) rings = now->facts.topology.rings();
+  for (const RingRecord& ring : rings) {
+    PREDA_CO_CHECK(co_await weigh_ring(now, ring, plan, moves));
+  }
+  co_return Result<void>{};
+}
+
+// Weighs the moves of one pool as if it were the whole cluster.
+Task<Result<void>> TopologyChanges::weigh_ring(const Look* now, RingRecord ring,
+                                               repair::ShapePlan* plan, repair::ShapeMoves* total) {
+  const meta::Topology& topology = now->facts.topology;
+  if (topology.ring_of(ring.pool) == nullptr) co_return Result<void>{};
+  repair::ShapeFacts facts;
+  facts.topology.ring = *topology.ring_of(ring.pool);
+  facts.is_balancing = now->facts.is_balancing;
+  const ClusterReport report = with_drives_of(now->report, ring.pool);
+  std::uint64_t used_bytes = 0;
+  for (const NodeReport& node : report.nodes) {
+    facts.nodes.push_back(node_of(node, report));
+    used_bytes += node.used_bytes;
+  }
+  PREDA_CO_TRY(const auto moves, co_await repair::count_moves(env_.clock, meta_, ring, used_bytes));
+  repair::ShapePlan part;
+  if (plan->change.ring) part.change.ring = ring;
+  repair::weigh_moves(facts, moves, &part);
+  const std::string prefix = topology.has_pools() ? "in the pool " + ring.pool.name() + ", " : "";
+  for (const auto& [consent, why] : part.objections)
+    plan->objections.push_back({consent, prefix + why});
+  for (const std::string& note : part.notes) plan->notes.push_back(prefix + note);
+  total->chunks += moves.chunks;
+  total->shards += moves.shards;
+  total->bytes += moves.bytes;
+  total->is_estimate = total->is_estimate || moves.is_estimate;
+  for (const auto& [node, bytes] : moves.bytes_into) total->bytes_into[node] += bytes;
   co_return Result<void>{};
 }
 

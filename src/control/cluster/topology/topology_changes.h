@@ -68,7 +68,7 @@ class TopologyChanges {
     repair::ShapeFacts facts;
     std::set<NodeId> away;       // their shards are unavailable or suspect
     std::string suspect_drives;  // an explanation; empty if there are none
-    std::uint64_t used_bytes = 0;
+    ClusterReport report;
   };
   Task<Result<TopologyOutcome>> change(TopologyRequest order);
   Task<Result<JobId>> repeat_rebalance();
@@ -78,6 +78,8 @@ class TopologyChanges {
   Task<Result<std::vector<RingRecord>>> old_rings(meta::Topology topology);
   Task<Result<void>> weigh(const TopologyRequest* order, const Look* now, repair::ShapePlan* plan,
                            repair::ShapeMoves* moves);
+  Task<Result<void>> weigh_ring(const Look* now, RingRecord ring, repair::ShapePlan* plan,
+                                repair::ShapeMoves* total);
   Task<void> weigh_journal(const TopologyRequest* order, repair::ShapePlan* plan);
   Task<Result<double>> present_rate();
   Task<Result<void>> wait_until_known();

@@ -183,12 +183,19 @@ void print_preview(const api::RingPreview& preview, bool is_staged) {
 }
 
 void print_ring(bool is_dry_run, const api::RingState& ring) {
-  fmt::print("epoch {}\n", ring.current.epoch);
+  fmt::print("{}epoch {}\n", ring.pools ? "pool default, " : "", ring.current.epoch);
   print_slots(ring.current);
   if (ring.staged) {
     fmt::print("{} version {}, sum {}\n", is_dry_run ? "would be staged as" : "staged as",
                ring.staged->version, ring.staged->sum);
     print_slots(*ring.staged);
+  }
+  if (ring.pools) {
+    for (const auto& [name, each] : *ring.pools) {
+      fmt::print("pool {}, {}\n", name,
+                 ring.staged ? "after the change" : fmt::format("epoch {}", each.epoch));
+      print_slots(each);
+    }
   }
   print_preview(ring.preview, ring.staged.has_value());
   if (ring.staged && !is_dry_run)

@@ -147,7 +147,7 @@ class Provisioner {
                             &shard::DriveInfo::pool))
       co_return;
     const Instant until = deadline();
-    cluster::PoolFollower follower{env_, own.meta, own.peers};
+    cluster::PoolFollower follower{env_, node_.view()};
     while (env_.clock.now() < until) {
       const auto facts = co_await follower.follow(false);
       if (facts && own.growth.has_seen(facts->topology.last_epoch())) break;

@@ -52,6 +52,8 @@ Result<RingRecord> with_replaced(RingRecord ring, NodeId before, NodeId after) {
 }
 
 void RingPreview::add(const ChunkLayout& layout) {
+  if (!rings_.contains(layout.pool)) return;
+  const ring::Ring& target = rings_.at(layout.pool);
   ++counts_.chunks;
   const std::uint64_t k = layout.rs.data_shards;
   const std::uint64_t shard_bytes = (layout.size_bytes + k - 1) / k;
@@ -60,7 +62,7 @@ void RingPreview::add(const ChunkLayout& layout) {
     ++counts_.shards_before[place.node];
     counts_.bytes_held += shard_bytes;
   }
-  const std::vector<NodeId> wanted = wanted_nodes(layout, ring_);
+  const std::vector<NodeId> wanted = wanted_nodes(layout, target);
   if (wanted.empty()) {
     ++counts_.chunks_stuck;
     return;

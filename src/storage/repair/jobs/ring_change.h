@@ -23,7 +23,12 @@ bool names(const RingRecord& ring, NodeId node);
 // What would move, counted over layouts.
 class RingPreview {
  public:
-  explicit RingPreview(ring::Ring ring) : ring_(std::move(ring)) {}
+  explicit RingPreview(ring::Ring ring) { set_ring(std::move(ring)); }
+  // For another pool. The layouts of a pool without a ring are ignored.
+  void set_ring(ring::Ring ring) {
+    const Pool pool = ring.pool();
+    rings_[pool] = std::move(ring);
+  }
   void add(const ChunkLayout& layout);
 
   struct Counts {
@@ -41,7 +46,7 @@ class RingPreview {
   const Counts& counts() const { return counts_; }
 
  private:
-  ring::Ring ring_;
+  std::map<Pool, ring::Ring> rings_;
   Counts counts_;
 };
 

@@ -79,6 +79,24 @@ Task<Result<void>> look_at_queue(Clock* clock, meta::MetaService* meta, const Ho
   }
 }
 
+// Stands in for a sample if the first layouts all belong to other pools.
+Result<void> add_typical_chunks(const RingRecord& current, RsConfig rs, RingPreview& preview) {
+  constexpr std::uint64_t kChunks = 2000;
+  PREDA_TRY(const ring::Ring ring, ring::Ring::make(current));
+  for (std::uint64_t i = 0; i < kChunks && rs.width() <= ring.place_count(); ++i) {
+    ChunkLayout layout;
+    layout.size_bytes = rs.data_shards;
+    layout.rs = rs;
+    layout.pool = current.pool;
+    layout.ring_epoch = current.epoch;
+    layout.placement_hash = UINT64_MAX / kChunks * i;
+    for (const NodeId node : ring.candidates(layout.placement_hash, rs.width()))
+      layout.places.push_back({node, WriteId{1}});
+    preview.add(layout);
+  }
+  return {};
+}
+
 }  // namespace
 
 Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, RingRecord record,
@@ -86,6 +104,9 @@ Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, Ring
   const Instant until = clock.now() + options.moves_for;
   PREDA_CO_TRY(ring::Ring ring, ring::Ring::make(record));
   PREDA_CO_TRY(const meta::Topology topology, co_await meta.topology(clock.now() + kCallTimeout));
+  const auto schemes = topology.pools.chunks.find(record.pool);
+  const bool is_unused = schemes == topology.pools.chunks.end();
+  if (is_unused && topology.has_pools()) co_return ShapeMoves{};
   RingPreview preview{std::move(ring)};
   std::string after;
   bool is_whole = false;
@@ -97,13 +118,22 @@ Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, Ring
     for (const ChunkLayout& layout : page) preview.add(layout);
     if (!is_whole) after = chunk_key(page.back().object_id, page.back().chunk_index);
   }
+  std::uint64_t chunk_count = 0;
+  if (!is_unused) {
+    const RingRecord* current = topology.ring_of(record.pool);
+    const bool needs_model = !is_whole && preview.counts().chunks == 0 && current != nullptr;
+    for (const auto& [rs, count] : schemes->second) {
+      chunk_count += count;
+      if (!needs_model) continue;
+      PREDA_CO_CHECK(add_typical_chunks(*current, rs, preview));
+    }
+  }
   const RingPreview::Counts& counts = preview.counts();
   ShapeMoves moves;
   if (counts.chunks == 0) co_return moves;
   double scale = 1.0;
-  if (!is_whole)
-    scale = std::max(
-        1.0, static_cast<double>(topology.layout_count) / static_cast<double>(counts.chunks));
+  if (!is_whole && !is_unused)
+    scale = static_cast<double>(chunk_count) / static_cast<double>(counts.chunks);
   const auto all = [](std::uint64_t count, double by) {
     return static_cast<std::uint64_t>(static_cast<double>(count) * by);
   };

@@ -17,6 +17,7 @@ struct ShapeLookOptions {
   Duration loss_for = 4s;
 };
 
+// Covers the pool of `ring`.
 // Estimates from the first chunks by key if there are too many to count. `used_bytes`: what drives
 // hold now; less than the chunks' bytes where these are compressed.
 Task<Result<ShapeMoves>> count_moves(Clock& clock, meta::MetaService& meta, RingRecord ring,
