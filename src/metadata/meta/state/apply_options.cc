@@ -37,7 +37,7 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
 
 Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptions& command) {
   PREDA_TRY(BucketRecord bucket, find_bucket(txn.state, command.bucket(), txn.incarnation));
-  // The operator of a standby chooses its scheme and compression.
+  // The operator of a standby chooses its scheme, pool and compression.
   if (command.has_quota() || txn.import_epoch != ImportEpoch{}) {
     PREDA_CHECK(check_import_epoch(txn, bucket));
   }
@@ -52,6 +52,13 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
       return make_error(ErrorCode::InvalidArgument, "an RS scheme out of range");
     bucket.rs = {static_cast<std::uint8_t>(command.data_shards()),
                  static_cast<std::uint8_t>(command.parity_shards())};
+  }
+  if (!command.pool().empty()) {
+    PREDA_TRY(bucket.pool, Pool::parse(command.pool()));
+  }
+  if (!command.pool().empty() || (command.has_rs() && has_pools(txn.system))) {
+    PREDA_CHECK(check_bucket_pool(txn, bucket));
+  } else if (command.has_rs()) {
     const auto ring = txn.state.made_ring(RingEpoch{txn.system.ring_epoch()});
     const std::size_t places = ring == nullptr ? 0 : ring->place_count();
     if (places < bucket.rs.width())
@@ -77,9 +84,9 @@ Result<void> apply_set_bucket_document(Transaction& txn, pb::SetBucketDocument& 
   if (command.name() != kChosenRs || txn.import_epoch != ImportEpoch{}) {
     PREDA_CHECK(check_import_epoch(txn, bucket));
   }
-  if (command.has_expected() &&
-      command.expected() != txn.state.document_changes(bucket.incarnation))
-    return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
+  if (command.has_expected()) {
+    PREDA_CHECK(check_document_changes(txn, bucket.incarnation, command.expected()));
+  }
   if (command.name().empty())
     return make_error(ErrorCode::InvalidArgument, "a bucket's document without a name");
   if (command.has_value()) {
@@ -107,6 +114,12 @@ Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::
   }
   view.put(kTopology, std::move(key), std::move(value));
   return {};
+}
+
+Result<void> check_document_changes(Transaction& txn, Incarnation incarnation,
+                                    std::uint64_t expected) {
+  if (expected == txn.state.document_changes(incarnation)) return {};
+  return make_error(ErrorCode::Conflict, "the settings of the bucket have changed");
 }
 
 void count_document_change(Transaction& txn, Incarnation incarnation) {

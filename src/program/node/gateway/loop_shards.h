@@ -32,8 +32,8 @@ class LoopShards final : public shard::ShardService {
     shard::LocalShards& own;        // of this node
     std::function<bool()> is_open;  // whether other nodes may be called from here; any thread
     std::size_t peer_streams_max = shard::kPeerStreamsDefault;
-    const chunk::NodeHealth* health = nullptr;  // shared by all loops; may be null
-    std::shared_ptr<BufferPool> pool{};         // of this loop; may be null
+    chunk::PoolHealth* health = nullptr;  // shared by all loops; may be null
+    std::shared_ptr<BufferPool> pool{};   // of this loop; may be null
   };
   // Without a transport everything goes home.
   LoopShards(Environment env, Way way, std::unique_ptr<net::Transport> transport);
@@ -45,17 +45,17 @@ class LoopShards final : public shard::ShardService {
   Task<void> stop();
   Task<void> join_writes() { return own_.stop(); }  // after all writers were destroyed
 
-  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, ShardKey key,
+  Task<Result<std::unique_ptr<shard::ShardWriter>>> create(NodeId node, shard::PooledKey key,
                                                            shard::ShardStamp stamp, RoleSet apart,
                                                            Instant deadline) override;
-  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, ShardKey key, WriteId write_id,
-                                                  SegmentIndex first, std::uint16_t count,
-                                                  Instant deadline) override;
-  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId node, ShardKey key,
+  Task<Result<std::vector<shard::Segment>>> fetch(NodeId node, shard::PooledKey key,
+                                                  WriteId write_id, SegmentIndex first,
+                                                  std::uint16_t count, Instant deadline) override;
+  Task<Result<std::vector<shard::Segment>>> fetch_relayed(NodeId node, shard::PooledKey key,
                                                           WriteId write_id, SegmentIndex first,
                                                           std::uint16_t count,
                                                           Instant deadline) override;
-  Task<Result<shard::ShardInfo>> stat(NodeId node, ShardKey key, Instant deadline) override;
+  Task<Result<shard::ShardInfo>> stat(NodeId node, shard::PooledKey key, Instant deadline) override;
   Task<Result<void>> remove(NodeId node, std::vector<shard::ShardRemoval> removals,
                             Instant deadline) override;
 
@@ -78,6 +78,7 @@ class LoopShards final : public shard::ShardService {
   };
   // Starts a probe if one is due.
   bool is_direct(NodeId node);
+  void probe_if_due(NodeId node);
   Task<void> probe(NodeId node);
   // Asks the node itself, or through the home loop where this one does not get through.
   template <class T, class Call>
@@ -88,7 +89,7 @@ class LoopShards final : public shard::ShardService {
   shard::LoopLocalShards own_;
   shard::ShardServer shard_server_;
   std::function<bool()> is_open_;
-  const chunk::NodeHealth* health_;
+  chunk::PoolHealth* health_;
   shard::ShardProxy at_home_;
   std::unique_ptr<Direct> direct_;
   std::map<NodeId, Peer> peers_;

@@ -8,6 +8,7 @@
 
 namespace predastore::repair {
 
+// Ignores the pool: a shard that a layout references is kept on whichever drive it is.
 bool is_named(const ChunkLayout& layout, NodeId node, const shard::ShardInfo& info) {
   if (info.key.role.value() >= layout.places.size()) return false;
   const ShardPlace& place = layout.places[info.key.role.value()];

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 
 #include "env/environment.h"
 #include "model/ids.h"
+#include "model/pool.h"
 
 namespace predastore::shard {
 
@@ -22,6 +24,7 @@ struct DriveIdentity {
   NodeId node;
   DriveId drive;
   std::string place;  // where it was when it was made; for people
+  Pool pool{};
 };
 // How layouts and messages name a drive.
 ShortDriveId short_id(const DriveId& drive);
@@ -37,6 +40,7 @@ struct KnownDrive {
   // Made new in the place of another, or come back after it was given up: what the metadata says
   // is on it need not be there.
   bool is_unreconciled = false;
+  Pool pool{};
 };
 struct DriveList {
   ClusterId cluster;
@@ -59,6 +63,11 @@ struct DriveMap {
   std::uint64_t files_checksum = 0;  // of the saved configuration and keys
   std::map<std::string, DriveId> drives;  // by absolute directory; a zero id is unknown
   std::set<std::string> mount_points;     // of the drives and the data directory
+  std::map<DriveId, Pool> pools{};        // without the drives of the default pool
+
+  Pool pool_of(const DriveId& drive) const {
+    return pools.contains(drive) ? pools.at(drive) : Pool{};
+  }
   friend bool operator==(const DriveMap&, const DriveMap&) = default;
 };
 inline constexpr const char* kDriveMapFile = "drives.map";
@@ -75,12 +84,15 @@ struct DrivePlace {
   // How the list calls it: the path as it is configured.
   std::string place;
   FileSystem* files = nullptr;  // with which it is looked at; none: those of the environment
+  // Labels a drive when it is added. A drive in use keeps its pool, and so does its replacement.
+  std::optional<Pool> pool{};
 };
 
 // One drive as it was found at start.
 struct ClaimedDrive {
   DriveId id;
   DrivePlace at;
+  Pool pool;
   bool is_unreconciled = false;
   // Why it does not take part (its directory cannot be read or made); empty when it does.
   std::string problem;
