@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "cluster/topology/node_rooms.h"
 #include "cluster/topology/ring_fitter.h"
@@ -35,6 +36,9 @@ Task<Result<void>> AutomaticRefit::run_once() {
   if (!is_on) co_return Result<void>{};
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(deadline()));
   if (topology.ring.slots.size() < 2) co_return Result<void>{};
+  if (std::exchange(stored_schemes_, topology.schemes) != topology.schemes) {
+    for (auto& [pool, timer] : timers_) timer.note_new_scheme();
+  }
   const ClusterReport drives = co_await fitter.fetch_drives(topology);
   const std::vector<RingRecord> rings = topology.rings();
   for (const RingRecord& each : rings) {
@@ -82,6 +86,8 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   }
   PREDA_CO_TRY(const JobRecord job, co_await meta_.change_shape(std::move(change), deadline()));
   telemetry::log_info("fitted the ring weights to the node sizes", {{"job", job.id.value()}});
+  // The first data may have another scheme, and an empty ring has moved nothing.
+  if (!topology.pools.chunks.contains(ring.pool)) co_return true;
   PREDA_CO_CHECK(co_await kLastRefitMs.put(meta_, now_ms, deadline(), pool));
   co_return true;
 }

@@ -30,6 +30,7 @@ class AutomaticRefit final : public PeriodicTask {
   const ClusterView& view_;
   meta::MetaService& meta_;
   std::map<Pool, RefitTimer> timers_;
+  std::set<RsConfig> stored_schemes_;
 };
 
 }  // namespace predastore::cluster

@@ -12,6 +12,7 @@ bool RefitTimer::is_due(RingEpoch epoch, const ring::Rooms& sizes, bool is_urgen
   // for a while.
   constexpr Duration kSettleTime = 10min;
   if (std::exchange(epoch_, epoch) != epoch) fit_again_at_ = now;
+  if (!std::exchange(was_urgent_, is_urgent) && is_urgent) fit_again_at_ = now;
   for (const auto& [node, drives] : sizes) {
     double size = 0;
     for (const ring::DriveRoom& drive : drives) size += static_cast<double>(drive.free_bytes);

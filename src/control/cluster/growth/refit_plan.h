@@ -16,9 +16,11 @@ class RefitTimer {
   // hourly, because the main scheme may change. An urgent fit uses added space immediately.
   bool is_due(RingEpoch epoch, const ring::Rooms& sizes, bool is_urgent, Instant now);
   void note_fit(Instant now) { fit_again_at_ = now + 1h; }
+  void note_new_scheme() { fit_again_at_ = {}; }
 
  private:
   RingEpoch epoch_{};
+  bool was_urgent_ = false;
   std::map<NodeId, double> sizes_;
   Instant growth_settled_at_{};
   Instant loss_settled_at_{};

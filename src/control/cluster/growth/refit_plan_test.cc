@@ -16,7 +16,8 @@ TEST(RefitTimer, waits_until_changed_sizes_have_settled) {
   };
   EXPECT_TRUE(is_due(4, 0min, false));
   timer.note_fit(Instant{});
-  EXPECT_FALSE(is_due(4.01, 1min, true));
+  EXPECT_FALSE(is_due(4.01, 1min, false));
+  EXPECT_TRUE(is_due(4.01, 1min, true));
   EXPECT_FALSE(is_due(2, 2min, true));
   EXPECT_TRUE(is_due(2, 12min, false));
   timer.note_fit(Instant{12min});

@@ -13,7 +13,7 @@
 namespace predastore::cluster {
 namespace {
 
-// The usage of a bucket does not tell in which pools its objects are.
+// The usage of a bucket does not tell in which pools and classes its objects are.
 std::map<RsConfig, std::uint64_t> chunks_by_scheme(const meta::Topology& topology,
                                                    const std::vector<BucketRecord>& buckets,
                                                    Pool pool) {
@@ -95,7 +95,10 @@ Task<Result<std::vector<RsConfig>>> RingFitter::fetch_main_schemes(const meta::T
     const auto bucket = std::ranges::find(buckets, use.bucket, &BucketRecord::name);
     if (bucket != buckets.end()) amounts[bucket->rs] += use.bytes();
   }
-  if (topology.has_pools()) amounts = chunks_by_scheme(topology, buckets, pool);
+  const bool has_class_schemes = std::ranges::any_of(
+      topology.classes, [](const StorageClass& each) { return each.rs.has_value(); });
+  if (topology.has_pools() || has_class_schemes)
+    amounts = chunks_by_scheme(topology, buckets, pool);
   if (amounts.empty()) amounts[options_.rs] = 0;
   std::vector<RsConfig> schemes;
   for (const auto& [rs, amount] : amounts) schemes.push_back(rs);
