@@ -160,6 +160,27 @@ class Chart(unittest.TestCase):
         derived = render(ingress=ingress | {"tlsSecret": "tls"})
         self.assertEqual(variables(derived)["PREDASTORE_S3_URL"], "https://s3.test")
 
+    def test_each_volume_is_a_drive_of_its_pool(self):
+        def claims(objects):
+            return objects["StatefulSet"]["spec"]["volumeClaimTemplates"]
+
+        plain = render()
+        self.assertNotIn("PREDASTORE_POOLS", variables(plain))
+        absent = dict.fromkeys(["pool", "volumes", "removedVolumes"])  # as with --reuse-values
+        self.assertEqual(render(persistence=absent), plain)
+        objects = render(persistence={"pool": "ssd", "volumes": [
+            {"name": "big", "size": "4Ti", "storageClass": "slow", "pool": "hdd"},
+            {"name": "2", "size": "1Gi"}]})
+        self.assertEqual(variables(objects)["PREDASTORE_POOLS"],
+                         "ssd,hdd=/drives/big,default=/drives/2")
+        first, big, _ = claims(objects)
+        self.assertEqual([first], claims(plain))
+        self.assertEqual(first["metadata"], {"name": "data"})
+        self.assertEqual(big["spec"]["storageClassName"], "slow")
+        self.assertEqual(big["spec"]["resources"]["requests"], {"storage": "4Ti"})
+        self.assertIn({"name": big["metadata"]["name"], "mountPath": "/drives/big"},
+                      pod_of(objects)["spec"]["containers"][0]["volumeMounts"])
+
     def test_invalid_values_are_rejected(self):
         for values, message in [
             ({"replicas": 2}, "/replicas"),
@@ -168,6 +189,8 @@ class Chart(unittest.TestCase):
             ({"existingSecret": "", "auth": {"rootAccessKey": "key"}}, "or all of"),
             ({"existingSecret": "", "auth": {**AUTH, "clusterSecret": "short"}}, "/clusterSecret"),
             ({"auth": AUTH}, "not both"),
+            ({"persistence": {"volumes": [{"name": "a", "size": "1Gi", "pool": "A"}]}}, "/0/pool"),
+            ({"persistence": {"volumes": [{"name": "a", "size": "1Gi"}] * 2}}, "lists a twice"),
             ({"ingress": {"enabled": True}}, "ingress.hosts"),
             ({"encryption": {"vault": {"address": "https://vault"}}}, "tokenSecret"),
         ]:

@@ -60,6 +60,11 @@ encryption:
 persistence:
   size: 20Gi
   storageClass: ""  # default: the cluster's default class
+  pool: ""  # of this first volume, which also holds the metadata; default: `default`
+  # Further drives of each pod, mounted at /drives/NAME. For example:
+  #   - {name: hdd1, size: 4Ti, storageClass: slow, pool: hdd}
+  volumes: []
+  removedVolumes: []  # names of volumes that `predastore drive remove` has emptied in every pod
 
 resources:
   requests:

@@ -1,7 +1,24 @@
 {{- /* Rejects upgrades that endanger data. lookup finds nothing under `helm template`. */ -}}
 {{- $name := include "predastore.name" . }}
 {{- $replicas := int .Values.replicas }}
+{{- $volumes := list }}
+{{- range .Values.persistence.volumes }}
+  {{- if has .name $volumes }}
+    {{- fail (printf "persistence.volumes lists %s twice." .name) }}
+  {{- end }}
+  {{- $volumes = append $volumes .name }}
+{{- end }}
+{{- $known := concat $volumes (.Values.persistence.removedVolumes | default list) }}
+{{- range lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name) | dig "spec" "volumes" list }}
+  {{- $volume := trimPrefix "drive-" .name }}
+  {{- if and (eq (dig "persistentVolumeClaim" "claimName" "" .) (printf "drive-%s-%s-0" $volume $name)) (not (has $volume $known)) }}
+    {{- fail (printf "the volume %s may hold data. Run `predastore drive remove /drives/%s` in every pod, then list it in persistence.removedVolumes." $volume $volume) }}
+  {{- end }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- if ne (len .spec.volumeClaimTemplates) (len $volumes | add1 | int) }}
+    {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. While all pods are ready, run `kubectl delete statefulset %s --cascade=orphan`, which keeps them running. Then repeat the upgrade." $name) }}
+  {{- end }}
   {{- if lt $replicas (int .spec.replicas) }}
     {{- if lt $replicas 3 }}
       {{- fail (printf "cannot scale %s below 3 replicas. Copy the objects to a new release instead." $name) }}

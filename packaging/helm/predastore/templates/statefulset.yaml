@@ -6,6 +6,11 @@
 {{- $vault := $encryption.vault | default dict }}
 {{- $apply := include "predastore.applyFile" . }}
 {{- $scheme := ternary "" ", scheme: HTTPS" (empty .Values.tlsSecret) }}
+{{- $volumes := .Values.persistence.volumes | default list }}
+{{- $pools := list .Values.persistence.pool | compact }}
+{{- range $volumes }}
+{{- $pools = append $pools (printf "%s=/drives/%s" (.pool | default "default") .name) }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -68,6 +73,9 @@ spec:
             - {name: PREDASTORE_ROOT_ACCESS_KEY_FILE, value: /run/predastore/root-access-key}
             - {name: PREDASTORE_ROOT_SECRET_KEY_FILE, value: /run/predastore/root-secret-key}
             - {name: PREDASTORE_REGION, value: {{ quote .Values.region }}}
+            {{- with $pools }}
+            - {name: PREDASTORE_POOLS, value: {{ join "," . | quote }}}
+            {{- end }}
             {{- with .Values.buckets }}
             - {name: PREDASTORE_BUCKETS, value: {{ join "," . | quote }}}
             {{- end }}
@@ -153,6 +161,9 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /data}
+            {{- range $volumes }}
+            - {name: drive-{{ .name }}, mountPath: /drives/{{ .name }}}
+            {{- end }}
             - {name: settings, mountPath: /run/predastore, readOnly: true}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -188,15 +199,17 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
+    {{- range prepend $volumes .Values.persistence }}
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata:
-        name: data
+        name: {{ with .name }}drive-{{ . }}{{ else }}data{{ end }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
+        {{- with .storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.persistence.size }}
+            storage: {{ .size }}
+    {{- end }}
