@@ -67,6 +67,21 @@ Result<void> check_no_suspect_stays(const std::vector<shard::DriveInfo>& drives,
                   leaver->place, suspect->place));
 }
 
+std::set<RsConfig> schemes_in(Pool pool, const meta::Topology& topology,
+                              const std::vector<BucketRecord>& buckets) {
+  const meta::Pools& pools = topology.pools;
+  std::set<RsConfig> schemes;
+  if (!topology.has_pools()) schemes = topology.schemes;
+  if (pools.chunks.contains(pool)) {
+    for (const auto& [scheme, count] : pools.chunks.at(pool)) schemes.insert(scheme);
+  }
+  for (const auto& [selection, user] :
+       meta::selections_of(topology.ring, pools, buckets, topology.classes)) {
+    if (selection.pool == pool) schemes.insert(selection.rs);
+  }
+  return schemes;
+}
+
 }  // namespace
 
 DriveManager::DriveManager(Environment env, Parts parts)
@@ -240,27 +255,36 @@ Task<Result<void>> DriveManager::check_enough_drives(node::Config wanted) {
   }
   const Instant deadline = env_.clock.now() + kDriveStepTimeout;
   for (const Pool pool : shrinking) {
-    PREDA_CO_CHECK(co_await meta::check_drive_removal(&parts_.meta, parts_.config.node_id, pool,
-                                                      staying[pool], deadline));
-    PREDA_CO_CHECK(co_await check_new_buckets(pool, staying[pool], deadline));
+    PREDA_CO_CHECK(co_await check_pool(pool, staying[pool], deadline));
   }
   co_return Result<void>{};
 }
 
-// The metadata does not know the scheme of buckets that do not exist yet.
-Task<Result<void>> DriveManager::check_new_buckets(Pool pool, std::size_t staying,
-                                                   Instant deadline) {
+// Chunks with several shards on this node need as many drives. If the node leaves the pool, the
+// other nodes take its shards.
+Task<Result<void>> DriveManager::check_pool(Pool pool, std::size_t staying, Instant deadline) {
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
+  if (topology.has_pools()) {
+    PREDA_CO_CHECK(co_await meta::check_drive_removal(&parts_.meta, parts_.config.node_id, pool,
+                                                      staying, deadline));
+  }
   const RingRecord* const record = topology.ring_of(pool);
-  if (pool != topology.pools.of_new_buckets || record == nullptr) co_return Result<void>{};
+  if (record == nullptr || (topology.has_pools() && staying == 0)) co_return Result<void>{};
+  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
+               co_await parts_.meta.list_buckets(deadline));
   PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(*record));
-  const RsConfig scheme = parts_.bucket_rs();
-  const std::size_t needed = ring.shards_on_one_node(scheme.width());
-  if (needed <= std::max<std::size_t>(staying, 1)) co_return Result<void>{};
-  co_return make_error(
-      ErrorCode::Conflict,
-      fmt::format("chunks of {} need {} drives here, and {} would be left. Add a drive first",
-                  to_text(scheme), needed, staying));
+  std::set<RsConfig> schemes = schemes_in(pool, topology, buckets);
+  if (pool == topology.pools.of_new_buckets) schemes.insert(parts_.bucket_rs());
+  for (const RsConfig scheme : schemes) {
+    const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
+    if (staying >= needed) continue;
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("chunks of {}{} need {} drives here, and {} would be left. Add a drive first",
+                    to_text(scheme), topology.has_pools() ? " in pool " + pool.name() : "", needed,
+                    staying));
+  }
+  co_return Result<void>{};
 }
 
 Task<Result<ConfigFile>> DriveManager::load_file() {

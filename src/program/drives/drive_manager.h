@@ -46,7 +46,7 @@ class DriveManager final : public PeriodicTask {
   Task<Result<std::string>> change(ConfigFile file, admin::DriveCall call);
   Task<Result<void>> commit(admin::DriveVerb verb, DriveEdit edit, std::string replaced);
   Task<Result<void>> check_enough_drives(node::Config wanted);
-  Task<Result<void>> check_new_buckets(Pool pool, std::size_t staying, Instant deadline);
+  Task<Result<void>> check_pool(Pool pool, std::size_t staying, Instant deadline);
   Task<Result<ConfigFile>> load_file();
   Task<Result<void>> store_file(const ConfigFile& from, const ConfigFile& to);
   template <class T>
