@@ -50,13 +50,18 @@ class JoinedCluster(harness.Cluster):
     def ca_dir(self):
         return self.dir / "n1"
 
+    def drive_options(self, number):
+        """For `cluster init` or `node join`."""
+        return []
+
     def join_node(self):
         """Joins and starts one more node, and returns its number."""
         number = self.nodes + 1
         token = self.base / f"n{number}.token"
         self.run("node", "token", f"n{number}", *address_options(self.s3_port + number - 1),
                  "--out", token, "--dir", self.dir)
-        self.run("node", "join", "--token", token, "--data", self.dir / f"n{number}")
+        self.run("node", "join", "--token", token, "--data", self.dir / f"n{number}",
+                 *self.drive_options(number))
         self._configure_next_node()
         self.start(number)
         self.wait_for_report("node ls", lambda listing: node_of(listing, number).get("up"))
@@ -70,7 +75,7 @@ class JoinedCluster(harness.Cluster):
 
     def _build(self, nodes, rs):
         self.run("cluster", "init", *address_options(self.s3_port), *self._init_options,
-                 "--dir", self.ca_dir)
+                 "--dir", self.ca_dir, *self.drive_options(1))
         self._configure_next_node()
         self.config(1).write_text(self._first_node(self.config(1).read_text()))
         self.start_all()

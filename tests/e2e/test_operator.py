@@ -14,7 +14,7 @@ import unittest
 import harness
 from operator_lab import sequence
 
-DEFAULT_SEEDS = [0, 1, 2, 3]
+DEFAULT_SEEDS = [0, 1, 2, 3, 4]
 
 
 def selected_seeds():

@@ -480,5 +480,28 @@ TEST_F(QuicTransportTest, a_peer_that_dials_again_and_again_holds_few_connection
   EXPECT_LE(cluster().quic(kBert).counts().connections, 3U);
 }
 
+// Each round exceeds the window of a connection, and all exceed its limit for isolated streams.
+Task<Result<void>> leave_isolated_streams_unread(ContractCase& self) {
+  const Buffer bytes = pattern(200'000, 5);
+  for (int round = 0; round < 5; ++round) {
+    std::vector<std::unique_ptr<Stream>> unread;
+    for (int i = 0; i < 50; ++i) {
+      PREDA_CO_TRY(auto pair, co_await ContractCase::connect(self));
+      pair.accepted->isolate();
+      BufferChain chain{bytes};
+      PREDA_CO_CHECK(co_await pair.opened->write(std::move(chain), self.soon()));
+      unread.push_back(std::move(pair.opened));
+      unread.push_back(std::move(pair.accepted));
+    }
+    MutableBuffer memory{bytes.size()};
+    PREDA_CO_CHECK(co_await unread.back()->read_exactly(memory.bytes(), self.soon()));
+  }
+  co_return Result<void>{};
+}
+
+TEST_F(QuicTransportTest, isolated_streams_that_are_not_read_block_no_other_stream) {
+  EXPECT_TRUE(run_until_done(cluster().loop(), leave_isolated_streams_unread(case_)));
+}
+
 }  // namespace
 }  // namespace predastore::net::testing

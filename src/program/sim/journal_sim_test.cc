@@ -13,9 +13,9 @@ namespace {
 
 class SimulatedJournal : public ObjectCluster {
  protected:
-  void start_with_bucket(std::size_t count) {
+  void start_with_bucket(std::size_t count, Pool pool = {}) {
     start(count);
-    create_bucket("data", tunables_.rs);
+    create_bucket("data", tunables_.rs, pool);
     ASSERT_TRUE(holds_within(30s, [this] { return health().recovery_point_ms != 0; }));
   }
   cluster::JournalHealth health() {
@@ -147,7 +147,13 @@ TEST_P(SimulatedCheckpointCrash, loses_nothing_older_than_15_seconds) {
     tunables_.rs = {1, 1};
     tunables_.drive_count = 2;
   }
-  start_with_bucket(is_one_node ? 1 : 3);
+  const Pool pool = GetParam() % 3 == 2 ? hdd_pool() : Pool{};
+  if (!pool.is_default()) {
+    tunables_.drive_pools = {std::vector<Pool>(tunables_.drive_count, pool)};
+    tunables_.drive_count *= 2;
+    tunables_.drive_pools[0].resize(tunables_.drive_count);
+  }
+  start_with_bucket(is_one_node ? 1 : 3, pool);
   put_each_form("data", "before");
   run_into_checkpoint(GetParam());
   const std::size_t crashed = leader();
@@ -167,9 +173,12 @@ TEST_P(SimulatedCheckpointCrash, loses_nothing_older_than_15_seconds) {
   // Every other restored object has its data.
   EXPECT_EQ(layouts().size(), 2 * 10 + 3 * (stored_.size() - required.size() - count_unreadable()));
   stored_ = required;
+  EXPECT_EQ(pools_of("data"), std::set{pool});
+  EXPECT_EQ(count_absent_from_pool(), 0U);
   EXPECT_EQ(count_unreadable(), 0U);
 }
 INSTANTIATE_TEST_SUITE_P(At, SimulatedCheckpointCrash, ::testing::Range(1, 31, 3));
+INSTANTIATE_TEST_SUITE_P(WithPools, SimulatedCheckpointCrash, ::testing::Range(2, 31, 9));
 
 TEST_F(SimulatedJournal, continues_without_a_checkpoint_after_the_leader_fails) {
   start_with_bucket(3);

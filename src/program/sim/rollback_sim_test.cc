@@ -84,6 +84,7 @@ struct Rollback {
   std::size_t nodes = 0;
   unsigned system_disks = 0;
   unsigned data_disks = 0;
+  bool has_pools = false;  // the objects are in a second pool, which shares the data disks
 };
 
 std::vector<Rollback> all_rollbacks() {
@@ -94,6 +95,9 @@ std::vector<Rollback> all_rollbacks() {
         all.push_back({nodes, system, data});
     }
   }
+  for (const unsigned system : {0b000U, 0b011U, 0b111U}) {
+    for (const unsigned data : {0b000U, 0b001U, 0b110U}) all.push_back({3, system, data, true});
+  }
   return all;
 }
 
@@ -102,11 +106,12 @@ class SimulatedRollback : public ObjectCluster {
   // Writes "old", takes the snapshots, writes "new", and leaves all machines off.
   void prepare(Rollback rollback) {
     tunables_.rs = {static_cast<std::uint8_t>(rollback.nodes == 3 ? 2 : 1), 1};
-    tunables_.drive_count = rollback.nodes == 1 ? 2 : 1;
+    tunables_.drive_count = rollback.nodes == 1 || rollback.has_pools ? 2 : 1;
+    if (rollback.has_pools) tunables_.drive_pools = {{Pool{}, hdd_pool()}};
     tunables_.flush_interval = tunables_.sweep_interval = 1s;
     tunables_.limits.write_epochs = 4;
     start(rollback.nodes);
-    create_bucket("data", tunables_.rs);
+    create_bucket("data", tunables_.rs, rollback.has_pools ? hdd_pool() : Pool{});
     ASSERT_TRUE(put("data", "old"));
     pass(6s);
     kill_all();
@@ -122,7 +127,7 @@ class SimulatedRollback : public ObjectCluster {
       if ((rollback.system_disks >> i & 1U) != 0)
         cluster_->disk(i).roll_back(snapshots[i], "/data/meta");
       for (std::size_t drive = 0; drive < tunables_.drive_count; ++drive) {
-        if ((rollback.data_disks >> (i + drive) & 1U) != 0)
+        if ((rollback.data_disks >> (rollback.nodes == 1 ? drive : i) & 1U) != 0)
           cluster_->disk(i).roll_back(snapshots[i], "/data/drives/" + std::to_string(drive));
       }
     }
@@ -209,12 +214,16 @@ TEST_P(SimulatedRollbacks, a_proven_write_returns_or_is_reported_and_keeps_its_s
     EXPECT_NE(verdict().state, cluster::State::healthy);
   }
   EXPECT_EQ(count_unreadable(), has_data ? 0U : 1U);
+  if (rollback.has_pools && has_data) {
+    EXPECT_TRUE(holds_within(2min, [this] { return count_absent_from_pool() == 0; }));
+  }
 }
 INSTANTIATE_TEST_SUITE_P(Of, SimulatedRollbacks, ::testing::ValuesIn(all_rollbacks()),
                          [](const auto& each) {
-                           return fmt::format("nodes_{}_system_{:03b}_data_{:03b}",
+                           return fmt::format("nodes_{}_system_{:03b}_data_{:03b}{}",
                                               each.param.nodes, each.param.system_disks,
-                                              each.param.data_disks);
+                                              each.param.data_disks,
+                                              each.param.has_pools ? "_pools" : "");
                          });
 
 TEST_F(SimulatedRollback, every_node_reports_it_also_after_the_leader_fails) {

@@ -1,4 +1,5 @@
 """The ways to build a cluster. Each result must come to tolerate the failure of any drive."""
+import harness
 from joined_cluster import address_options
 from operator_lab import maintenance
 
@@ -34,6 +35,17 @@ def joined_nodes(site):
         site.join_machine()
 
 
+def two_pools(site):
+    """The first objects stay in the default pool."""
+    _serve_directories(site, 3)
+    machine = site.machines[0]
+    for _ in range(3):
+        maintenance.add_hard_disk(site, machine)
+    select = ["bucket", "set", "operator", "--pool", "hdd"]
+    harness.wait_for("the pool has its drives",
+                     lambda: site.administer(machine, *select, check=False).returncode == 0)
+
+
 def _serve_directories(site, count):
     machine = site.new_machine(has_home=False)
     site.note("server " + " ".join(str(machine.add_disk()) for _ in range(count)))
@@ -52,4 +64,4 @@ def _cluster_init(site):
     site.connect(machine.home)
 
 
-ALL = [demo, server_directories, grown_by_drives, joined_nodes]
+ALL = [demo, server_directories, grown_by_drives, joined_nodes, two_pools]

@@ -48,6 +48,7 @@ class Installation:
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="predastore-operator-")).resolve()
         disks.mount_tmpfs(self.root)  # The system disk.
         self.machines, self.history = [], []
+        self.hard_disks = 0  # The number of drives in the pool hdd.
         self.s3_port = harness.free_s3_port(MACHINES_MAX)
         # Migrations and drive removals wait for write epochs, which last a minute by default.
         self.settings = ("\n[epochs]\nwrite_epoch_seconds = 1\n"

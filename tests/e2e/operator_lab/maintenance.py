@@ -9,6 +9,8 @@ SHARDS_PER_CHUNK = 3
 
 
 def possible(site, machine):
+    if site.hard_disks:
+        return [add_drive, add_hard_disk, swap_drives]
     steps = [add_drive]
     if len(machine.points) > 1:
         steps.append(swap_drives)
@@ -21,10 +23,15 @@ def possible(site, machine):
     return steps
 
 
-def add_drive(site, machine):
+def add_drive(site, machine, *options):
     point = machine.add_disk()
-    site.note(f"drive add {point}")
-    site.administer(machine, "drive", "add", point)
+    site.note(" ".join([f"drive add {point}", *options]))
+    site.administer(machine, "drive", "add", point, *options)
+
+
+def add_hard_disk(site, machine):
+    add_drive(site, machine, "--pool", "hdd")
+    site.hard_disks += 1
 
 
 def remove_drive(site, machine):

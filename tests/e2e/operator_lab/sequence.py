@@ -47,6 +47,9 @@ def _apply_steps(site):
     site.wait_until(any_node_may_fail if len(site.machines) > 1 else any_drive_may_fail)
     site.wait_until(is_healthy)
     site.verify()
+    if site.hard_disks:
+        drives = site.administer(site.machines[0], "drive", "ls").stdout
+        assert drives.split().count("hdd") == site.hard_disks, f"a label has changed:\n{drives}"
 
 
 def _choose_target(site, previous=None):

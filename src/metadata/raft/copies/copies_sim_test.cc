@@ -22,6 +22,7 @@ class CopiesSimulation {
     node_.configured = std::string{"abcde"}.substr(0, 1 + random_.below(5));
     node_.wanted = 2 + random_.below(2);
     node_.retry_after = 3s;
+    if (seed % 3 == 0) node_.slow = seed % 2 == 0 ? "def" : "bc";
     for (const char name : kNames) drives_.at(name).disk.clock = &node_.world.clock;
     end_faults();
   }

@@ -258,5 +258,21 @@ TEST(StandaloneHistory, only_writes_after_a_rollback_to_one_drive_prevent_a_star
   }
 }
 
+TEST_F(NewestCopy, the_standby_and_the_quorum_leave_the_drives_of_another_pool) {
+  node.slow = "cef";
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  EXPECT_FALSE(node.await_copies(1));
+  for (const char name : node.slow) drives.at(name).is_gone = true;
+  node.propose_some(5);
+  EXPECT_FALSE(node.await_copies(1));
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, another_pool_holds_the_standby_if_no_preferred_drive_can) {
+  node.slow = "bd";
+  ASSERT_TRUE(node.change_drives("abd"));
+  expect_survives_loss_of('a');
+}
+
 }  // namespace
 }  // namespace predastore::raft

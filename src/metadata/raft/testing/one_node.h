@@ -269,6 +269,7 @@ class OneNode {
       PlannedDrive& drive = made.drives.emplace_back();
       drive.place = place_of(name);
       drive.is_leaving = draining.find(name) != std::string::npos;
+      drive.is_preferred = slow.find(name) == std::string::npos;
       drive.holds_active_copy = data_dir[1] == name;
     }
     return made;
@@ -351,6 +352,7 @@ class OneNode {
   std::size_t wanted = 2;
   std::string configured = "abc";  // the names of the node's drives
   std::string draining;
+  std::string slow;  // the drives of another pool
   std::string drive_marker_file;
   Duration retry_after = 60s;
   std::uint64_t log_bytes = 64u << 10;

@@ -36,7 +36,8 @@ class StartPlanTest : public ::testing::Test {
   void create(const std::string& names) {
     FirstNode wanted;
     wanted.directory = at(names[0]);
-    wanted.more_drives = paths(names.substr(1));
+    for (const std::string& path : paths(names.substr(1)))
+      wanted.pools.drives.push_back({path, path});
     wanted.address.host = "127.0.0.1";
     ASSERT_TRUE(make_first_node(wanted));
     save(names[0]);
@@ -82,9 +83,9 @@ class StartPlanTest : public ::testing::Test {
     fs::create_directory(at(name));
   }
   // The disk of each planned drive, or the error.
-  std::string plan(const std::string& names) {
+  std::string plan(const std::string& names, const DirectoryPools& pools = {}) {
     DriveSurvey survey{mounts_};
-    const auto planned = plan_start(survey, paths(names));
+    const auto planned = plan_start(survey, paths(names), pools);
     if (!planned) return planned.error().detail;
     plan_ = planned->value();
     const node::Config config = parse_startup_files(plan_.files).value();
@@ -195,6 +196,15 @@ TEST_F(StartPlanTest, a_configuration_whose_data_directory_changed_places_is_rej
   const Result<void> checked = DriveSurvey{mounts_}.check(config);
   ASSERT_FALSE(checked);
   EXPECT_THAT(checked.error().detail, HasSubstr("a data directory instead of a drive"));
+}
+
+TEST_F(StartPlanTest, a_directory_for_another_pool_is_added_but_replaces_no_drive) {
+  const Pool hdd = Pool::parse("hdd").value();
+  wipe('d');
+  ASSERT_EQ(plan("abcd", {{at('d'), hdd}}), "abcd");
+  EXPECT_EQ(parse_startup_files(plan_.files)->drives.back().pool, hdd);
+  fs::remove_all(at('c'));
+  EXPECT_THAT(plan("abd", {{at('d'), hdd}}), ::testing::HasSubstr("of pool default is missing"));
 }
 
 }  // namespace

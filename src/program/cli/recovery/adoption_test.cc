@@ -31,7 +31,7 @@ class AdoptionTest : public ::testing::Test {
     FirstNode wanted;
     wanted.directory = at("etc");
     wanted.data_dir = at("lib");
-    wanted.more_drives = {at("a"), at("b")};
+    wanted.pools.drives = {{at("a"), {}}, {at("b"), {}}};
     wanted.address.host = "127.0.0.1";
     ASSERT_TRUE(make_first_node(wanted));
     files_ = drives::load_home_files(at("etc")).value();

@@ -265,5 +265,18 @@ Ul32wIFw8J+NAiEA2ydrl8WlNGCxv76lD01bgAx2FeKlPyxKnHhEMObU/lk=
       {certificate, derive_authority(crypto::Secret{"other"}).value().key_pem()}));
 }
 
+TEST(ServerVariables, pools_label_directories_and_add_further_ones) {
+  const auto settings =
+      settings_from({{"PREDASTORE_POOLS", "ssd, hdd=/h{1...2}"}}, {{"/data", "/h1/"}}).value();
+  EXPECT_THAT(settings.directories, ElementsAre("/data", "/h1/", "/h2"));
+  EXPECT_EQ(settings.pools.pool_of("/data"), Pool::parse("ssd").value());
+  EXPECT_EQ(settings.pools.pool_of("/h1/"), Pool::parse("hdd").value());
+  for (const char* bad :
+       {"HDD=/a", "hdd=", "=/a", "/a", "a b", "a=/x b=/x", "a=~/x", "a=/{1...99}"})
+    EXPECT_THAT(settings_from({{"PREDASTORE_POOLS", bad}}).error().detail,
+                HasSubstr("PREDASTORE_POOLS: "));
+  EXPECT_FALSE(settings_from({}, {.config_file = "/a.toml", .pools = {"hdd"}}));
+}
+
 }  // namespace
 }  // namespace predastore::cli

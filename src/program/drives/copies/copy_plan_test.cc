@@ -58,5 +58,15 @@ TEST(CopyPlan, a_standby_avoids_the_file_system_of_the_active_copy) {
   EXPECT_EQ(active_drives(demo), "--x");
 }
 
+TEST(CopyPlan, the_pool_of_the_data_directory_is_preferred_except_after_a_failover) {
+  CopyFacts facts = facts_on({2, 1, 3});
+  facts.drives[1].pool = facts.drives[2].pool = Pool::parse("other").value();
+  EXPECT_FALSE(plan_copies(facts).drives[0].is_preferred);
+  EXPECT_TRUE(plan_copies(facts).drives[2].is_preferred);
+  facts.data_dir = facts.drives[1].directory + "/metadata/copy";
+  EXPECT_TRUE(plan_copies(facts).drives[0].is_preferred);
+  EXPECT_FALSE(plan_copies(facts).drives[2].is_preferred);
+}
+
 }  // namespace
 }  // namespace predastore::drives

@@ -64,5 +64,15 @@ TEST(BalancePlan, drives_out_of_order_or_without_room_take_nothing) {
   EXPECT_THAT(crowded_drives(drives), IsEmpty());
 }
 
+TEST(BalancePlan, shards_move_only_within_their_pool) {
+  std::vector<shard::DriveInfo> drives{drive(1, 70), drive(2, 70), drive(3, 30), drive(4, 1)};
+  drives[2].pool = drives[3].pool = Pool::parse("hdd").value();
+  EXPECT_THAT(crowded_drives(drives), ElementsAre(id(3)));
+  drives[0].is_leaving = true;
+  EXPECT_THAT(takers_for(drives, id(1), {}), ElementsAre(id(2)));
+  drives[1].is_leaving = true;  // other nodes take these shards
+  EXPECT_THAT(crowded_drives(drives), ElementsAre(id(3)));
+}
+
 }  // namespace
 }  // namespace predastore::repair

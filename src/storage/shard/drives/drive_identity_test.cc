@@ -391,5 +391,22 @@ TEST_F(DriveClaimTest, a_start_can_be_cut_off_anywhere) {
   }
 }
 
+TEST(DriveIdentity, the_versions_with_pools_are_written_and_read_to_the_byte) {
+  const auto round_trip = [](const char* name, auto decode, auto encode) {
+    std::ifstream file(std::string{PREDASTORE_SOURCE_DIR} + "/tests/golden/" + name);
+    const std::string text{std::istreambuf_iterator<char>{file}, {}};
+    auto value = decode(text).value();
+    EXPECT_EQ(encode(value), text);
+    return value;
+  };
+  const auto identity = round_trip("drive_v2.id", decode_drive_identity, encode_drive_identity);
+  const auto list = round_trip("drives_v3.list", decode_drive_list, encode_drive_list);
+  const auto map = round_trip("drives_v2.map", decode_drive_map, encode_drive_map);
+  EXPECT_EQ(identity.pool.name(), "hdd");
+  EXPECT_EQ(list.drives.at(0).pool, identity.pool);
+  EXPECT_TRUE(list.has_copies);
+  EXPECT_EQ(map.pool_of(identity.drive), identity.pool);
+}
+
 }  // namespace
 }  // namespace predastore::shard

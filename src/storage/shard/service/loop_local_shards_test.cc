@@ -71,7 +71,7 @@ TEST_F(LoopLocalShardsTest, a_replacement_revokes_the_lease) {
 }
 
 TEST_F(LoopLocalShardsTest, a_closed_gate_and_a_failed_drive_stop_leased_reads) {
-  gate_->close();
+  gate_->close(Pool{});
   EXPECT_EQ(fetch().error().code, ErrorCode::Unavailable);
   gate_->open();
   EXPECT_TRUE(fetch());

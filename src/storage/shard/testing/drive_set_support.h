@@ -110,7 +110,7 @@ struct DriveMachine : fakes::TestWorld {
     return run(write(key_of(number), stamp_of(write_id, generation),
                      segments_of(write_id, size_bytes), soon()));
   }
-  Task<Result<void>> write(ShardKey key, ShardStamp stamp, std::vector<Segment> segments,
+  Task<Result<void>> write(PooledKey key, ShardStamp stamp, std::vector<Segment> segments,
                            Instant deadline) {
     auto writer = co_await set->begin(key, stamp, RoleSet{}, deadline);
     co_return co_await write_shard(std::move(writer), std::move(segments), deadline);
