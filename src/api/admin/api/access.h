@@ -1,6 +1,9 @@
 #pragma once
 
+#include "admin/api/bucket_rules.h"
+#include "admin/api/classes.h"
 #include "admin/api/keys.h"
+#include "admin/api/pools.h"
 #include "admin/api/targets.h"
 
 namespace predastore::admin::api {
@@ -103,14 +106,6 @@ struct PolicyHolders {
 };
 BOOST_DESCRIBE_STRUCT(PolicyHolders, (), (users, groups, roles))
 
-struct NotificationRule {
-  std::string target{};               // Required. Its name.
-  std::vector<std::string> events{};  // Required. Such as `s3:ObjectCreated:*`.
-  std::string prefix{};               // Not URL-encoded.
-  std::string suffix{};               // Not URL-encoded.
-};
-BOOST_DESCRIBE_STRUCT(NotificationRule, (), (target, events, prefix, suffix))
-
 // A field that is present replaces the stored value.
 struct BucketSettings {
   std::optional<bool> is_public{};      // Whether everyone may read the objects.
@@ -119,9 +114,19 @@ struct BucketSettings {
   std::optional<std::string> keep_changes{};                 // Such as 7d, or `off`.
   std::optional<std::string> backlog_limit{};                // Such as 1GiB, or `default`.
   std::optional<std::string> when_full{};                    // One of: drop, refuse.
+  std::optional<bool> versioning{};                   // False suspends it, if it was enabled.
+  std::optional<bool> object_lock{};                  // Enables versioning, and cannot be undone.
+  std::optional<std::string> default_retention{};     // Such as governance:30d, or `none`.
+  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // All rules, by id.
+  std::optional<JsonMap<ReplicationRule>> replication{};  // All rules, by id.
+  std::optional<std::string> pool{};                      // Of new objects.
+  std::optional<std::string> rs{};                        // Of new objects, such as 4+2.
+  std::optional<bool> force{};  // Accepts a pool that tolerates fewer node failures.
 };
 BOOST_DESCRIBE_STRUCT(BucketSettings, (),
-                      (is_public, policy, notifications, keep_changes, backlog_limit, when_full))
+                      (is_public, policy, notifications, keep_changes, backlog_limit, when_full,
+                       versioning, object_lock, default_retention, lifecycle, replication, pool, rs,
+                       force))
 
 // Resources to create or update, by name.
 struct Manifest {
@@ -133,15 +138,19 @@ struct Manifest {
   bool dry_run = false;  // Validates and reports the changes without applying them.
   // A new webhook needs `signing_secret`, which is empty for unsigned requests.
   std::optional<JsonMap<TargetSettings>> targets{};
+  std::optional<JsonMap<SetStorageClass>> classes{};
+  std::optional<JsonMap<PoolRequest>> pools{};  // Their drives must exist.
 };
-BOOST_DESCRIBE_STRUCT(Manifest, (), (policies, groups, users, keys, buckets, dry_run, targets))
+BOOST_DESCRIBE_STRUCT(Manifest, (),
+                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools))
 
 struct AppliedChange {
   std::string action{};  // One of: create, update.
-  std::string kind{};    // One of: bucket, group, key, policy, target, user.
+  std::string kind{};    // One of: bucket, class, group, key, policy, pool, target, user.
   std::string name{};
+  std::optional<std::vector<std::string>> details{};  // Such as `remove lifecycle rule old`.
 };
-BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name))
+BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name, details))
 
 struct AppliedChanges {
   std::vector<AppliedChange> changes{};
