@@ -1,5 +1,6 @@
-import { bindFields, Checkbox, Name, Notice, NumberField, Select, StateBadge, TextField } from "../../components";
+import { bindFields, Checkbox, Name, Notice, NumberField, StateBadge, TextField } from "../../components";
 import { type LifecycleRule, MINIMUM_SIZE_HEADER, getLifecycle, putSetting } from "../../s3/settings";
+import { ClassSelect } from "../pools/fields";
 import { s3api } from "./commands";
 import { ExpirationDialog } from "./ExpirationDialog";
 import {
@@ -73,7 +74,7 @@ function RuleForm({ rule, fields, onChange }: RuleFormProps<LifecycleRule, RuleF
         {days("expireDays", "Delete objects after (days)")}
         {days("noncurrentDays", "Delete noncurrent versions after (days)")}
         {days("transitionDays", "Change the storage class after (days)", 0)}
-        <Select
+        <ClassSelect
           label="New storage class"
           options={TRANSITION_CLASSES}
           disabled={!fields.transitionDays}

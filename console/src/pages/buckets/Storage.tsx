@@ -4,6 +4,7 @@ import { type Schema, api } from "../../api/client";
 import { bindFields, Card, Checkbox, Facts, Loaded, NumberField, Progress, Select } from "../../components";
 import { BYTE_UNITS, formatBytes, formatCount, formatNumber, formatTime, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
+import { BucketPool } from "../pools/BucketPool";
 import { type FormProps, SettingForm, type SettingProps } from "./SettingForm";
 
 type Bucket = Schema<"Bucket">;
@@ -29,6 +30,7 @@ export function Storage({ bucket, can }: SettingProps) {
           >
             <SchemeForm {...{ bucket, can, stored }} onSaved={details.reload} />
           </Card>
+          {stored.pool && <BucketPool {...{ bucket, can }} stored={stored.pool} onSaved={details.reload} />}
         </>
       )}
     </Loaded>

@@ -59,7 +59,7 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
   const spares = nodes.filter((each) => each.membership === "spare" && each.state === "up").map(({ name }) => name);
   const [choice, setChoice] = useState("");
   const [isConfirmedDead, setIsConfirmedDead] = useState(false);
-  const mayBeDead = node.state === "down" && (verb === "replace" || verb === "remove");
+  const mayBeDead = node.state === "down" && !node.running && (verb === "replace" || verb === "remove");
   const dead = mayBeDead && isConfirmedDead;
   const spare = verb === "replace" ? (spares.find((name) => name === choice) ?? spares[0]) : undefined;
   const lacksSpare = verb === "replace" && spare === undefined;

@@ -17,6 +17,7 @@ import {
   visibleName,
   type Column,
 } from "../../components";
+import { DrivePoolField } from "../pools/fields";
 import { formatBytes, formatCount } from "../../lib/format";
 import { percentOf, usageTone, type Drive, type Node } from "./status";
 
@@ -39,6 +40,7 @@ const COLUMNS: Column<Drive>[] = [
     cell: (drive) => (
       <>
         <Name value={drivePath(drive)} />
+        {drive.pool && <p class="hint">Pool {drive.pool}</p>}
         {isRelative(drive) && <p class="hint">In the node's directory</p>}
         {drive.problem && (
           <p class="field-error">
@@ -117,20 +119,19 @@ const TEXTS = {
     "Replaced",
     "Mount an empty disk at this path first. The missing shards are then rebuilt.",
   ],
-  remove: [
-    "Remove drive",
-    "Started removing",
-    "The shards move to the other drives of this node. Then the drive is released.",
-  ],
+  remove: ["Remove drive", "Started removing", "The shards move to other drives. Then the drive is released."],
 } as const;
 
 function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onClose: () => void }) {
   const [path, setPath] = useState(drive?.place ?? "");
+  const [pool, setPool] = useState<string>();
   const [label, done, effect] = verb === "add" && drive ? ["Keep drive", "Kept", TEXTS.add[2]] : TEXTS[verb];
-  const others = node.drives.filter((each) => each.place !== path && each.state !== "failed" && !each.leaving);
+  const others = node.drives.filter(
+    (each) => each.place !== path && each.pool === drive?.pool && each.state !== "failed" && !each.leaving,
+  );
   const free = others.reduce((sum, each) => sum + Math.max(each.capacity_bytes - each.used_bytes, 0), 0);
   const submit = async (): Promise<void> => {
-    await api.post(`/v1/drives/{node}/${verb}`, { path: { node: node.name }, body: { path } });
+    await api.post(`/v1/drives/{node}/${verb}`, { path: { node: node.name }, body: { path, ...(pool && { pool }) } });
     toast(<Name value={`${done} ${path}`} />);
   };
   return (
@@ -150,6 +151,7 @@ function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onCl
         value={path}
         onChange={setPath}
       />
+      {!drive && <DrivePoolField hasPools={node.drives.some((each) => each.pool)} value={pool} onChange={setPool} />}
       {verb === "remove" && drive && drive.state !== "failed" && (
         <Facts
           items={[
@@ -158,7 +160,9 @@ function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onCl
           ]}
         />
       )}
-      <Command words={["predastore", "drive", verb, path || "PATH", "--node", node.name]} />
+      <Command
+        words={["predastore", "drive", verb, path || "PATH", "--node", node.name, ...(pool ? ["--pool", pool] : [])]}
+      />
     </FormDialog>
   );
 }

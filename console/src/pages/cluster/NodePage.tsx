@@ -15,7 +15,7 @@ export function NodeBadges({ node }: { node: Node }) {
     <>
       {node.membership && node.membership !== "active" && <StateBadge state={node.membership} />}
       {node.maintenance && <StateBadge state="maintenance" />}
-      <StateBadge state={node.unused ? "unused" : node.state} />
+      <StateBadge state={node.unused ? "unused" : node.running ? "no_link" : node.state} />
     </>
   );
 }

@@ -19,6 +19,8 @@ import {
 } from "../../components";
 import { capitalize, formatBytes, formatPercent, plural } from "../../lib/format";
 import { href, useRoute } from "../../lib/router";
+import { Pools } from "../pools/Pools";
+import { Capacity } from "./Capacity";
 import { drivePath, driveState } from "./Drives";
 import { NodeBadges, NodePage } from "./NodePage";
 import { percentOf, Problems, StaleNotice, usageTone, type Drive, type Node } from "./status";
@@ -71,6 +73,8 @@ function ClusterMap({ status }: { status: Status }) {
           />
         ))}
       </div>
+      <Capacity status={status} />
+      {status.pools && <Pools key={status.pools.length} pools={status.pools} />}
     </>
   );
 }
@@ -143,7 +147,10 @@ function DriveTile({ drive }: { drive: Drive }) {
       <span class="drive-path">
         <bdi dir="ltr">{place}</bdi>
       </span>
-      <span>{state === "ok" ? `${formatPercent(percent)} used` : capitalize(state)}</span>
+      <span>
+        {drive.pool && `${drive.pool} · `}
+        {state === "ok" ? `${formatPercent(percent)} used` : capitalize(state)}
+      </span>
       <Progress label={`Usage of ${place}`} percent={percent} tone={state === "ok" ? usageTone(percent) : tone} />
     </li>
   );

@@ -37,10 +37,24 @@ function UsedSpace({ status }: { status: Status }) {
   return (
     <Total icon="overview" label="Used" value={formatBytes(used)} unit={`of ${formatBytes(usable)} usable`}>
       <Progress label="Used capacity" percent={percent} tone={usageTone(percent)} />
+      <Writable status={status} />
       {missing.length > 0 && (
         <p>{earlier ? `As of ${formatTime(earlier.loadedMs)}` : `Not counting ${nodeList(missing)} (down)`}</p>
       )}
     </Total>
+  );
+}
+
+function Writable({ status: { capacity, pools, nodes } }: { status: Status }) {
+  const spaces = pools?.filter((pool) => pool.in_use) ?? [{ name: "", capacity }];
+  return spaces.map(
+    ({ name, capacity: { writable_bytes: bytes, limiting_node: node } }) =>
+      bytes !== undefined && (
+        <p key={name}>
+          {formatBytes(bytes)} writable{name && ` in pool ${name}`}
+          {node && nodes.length > 1 && `, limited by ${node}`}
+        </p>
+      ),
   );
 }
 

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""A cluster gets its second pool in the console, and `status` follows."""
+import re
+
+import harness
+from console_browser import ConsoleTest, button, confirm, expect, fact, field, go, review
+from harness import wait_for
+
+
+def row(page, table, name):
+    cell = page.get_by_role("cell", name=name, exact=True)
+    return page.get_by_role("table", name=table).get_by_role("row").filter(has=cell)
+
+
+class SecondDriveType(ConsoleTest):
+    """The tests run in the order of their names."""
+
+    def status_text(self):
+        return self.cluster.run("status", "--dir", self.cluster.dir, check=False).stdout
+
+    def test_1_one_pool_has_no_name(self):
+        self.s3.create_bucket(Bucket="data")
+        self.assertRegex(self.status_text(), r"space .* writable with 2\+1, limited by node n\d")
+        word = re.compile(r"\bpools?\b", re.IGNORECASE)
+        self.assertNotRegex(self.status_text(), word)
+        page = self.open("cluster")
+        expect(fact(page, "Writable")).to_contain_text("with 2+1")
+        expect(fact(page, "Limiting node")).to_have_text(re.compile(r"n\d"))
+        expect(page.get_by_text(word)).to_have_count(0)
+
+    def test_2_new_drives_form_an_unused_pool(self):
+        paths = {number: self.cluster.base / f"hdd{number}" for number in (1, 2, 3)}
+        for path in paths.values():
+            path.mkdir()
+        page = self.open("cluster/n1")
+        button(page, "Add drive").click()
+        field(page, "Path").fill(str(paths[1]))
+        page.get_by_role("checkbox", name="only for selected buckets").check()
+        field(page, "Pool").fill("hdd")
+        confirm(page, "Add drive")
+        expect(page.get_by_role("table", name="Drives")).to_contain_text("Pool hdd")
+        wait_for("the pool is listed", lambda: "hdd: healthy; unused" in self.status_text())
+        self.cluster.wait_for_status(state="healthy", failures_left=1)
+        go(page, "cluster")
+        expect(row(page, "Pools", "hdd")).to_contain_text("Unused")
+        for number in (2, 3):
+            self.cluster.run("drive", "add", paths[number], "--pool", "hdd", "--node", f"n{number}",
+                             "--dir", self.cluster.dir)
+        self.cluster.wait_healthy()
+
+    def test_3_overflow_a_class_and_a_bucket_select_it(self):
+        page = self.open("cluster")
+        button(row(page, "Pools", "default"), "Edit").click()
+        field(page, "When full").select_option("hdd")
+        confirm(page, "Save")
+        expect(row(page, "Pools", "default")).to_contain_text("Overflow to hdd")
+
+        button(row(page, "Storage classes", "STANDARD_IA"), "Edit").click()
+        field(page, "Pool").select_option("hdd")
+        field(page, "Coding scheme").fill("4+2")
+        button(page, "Save").click()
+        expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("4+2")
+        field(page, "Coding scheme").fill("")
+        confirm(page, "Save")
+        expect(row(page, "Pools", "hdd")).to_contain_text("Any 1 node")
+        review(page, "pools")
+
+        go(page, "buckets/data/settings")
+        form = page.get_by_role("form", name="Pool")
+        form.locator("select").select_option("hdd")
+        button(form, "Save").click()
+        expect(page.get_by_text("Pool saved")).to_be_visible()
+        hdd = self.command("pool", "ls")["pools"][1]
+        self.assertEqual((hdd["buckets"], hdd["classes"]), (1, ["STANDARD_IA"]))
+
+
+if __name__ == "__main__":
+    harness.main()
