@@ -2,6 +2,7 @@
 //
 // FAILING_DRIVES names a file. Each of its lines is "eio PATH", "nomem PATH" or "hang PATH": from then on every call that goes
 // to a file below PATH fails with EIO or ENOMEM, or returns only when the line is gone. Calls through io_uring are not seen.
+// With "slow PATH", each such call takes 50 ms longer, as on an overloaded hard disk.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -17,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum trouble { NONE, FAILS, LACKS_MEMORY, HANGS };
+enum trouble { NONE, FAILS, LACKS_MEMORY, HANGS, IS_SLOW };
 
 // By system calls alone: the functions below are what everybody else calls.
 static enum trouble trouble_at(const char *path) {
@@ -33,7 +34,8 @@ static enum trouble trouble_at(const char *path) {
   char *rest = NULL;
   for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
     char *const below = strchr(line, ' ');
-    if (below != NULL && strncmp(path, below + 1, strlen(below + 1)) == 0) return line[0] == 'h' ? HANGS : line[0] == 'n' ? LACKS_MEMORY : FAILS;
+    if (below != NULL && strncmp(path, below + 1, strlen(below + 1)) == 0)
+      return line[0] == 'h' ? HANGS : line[0] == 's' ? IS_SLOW : line[0] == 'n' ? LACKS_MEMORY : FAILS;
   }
   return NONE;
 }
@@ -45,6 +47,10 @@ static int is_broken(const char *path) {
   while (now == HANGS) {
     syscall(SYS_nanosleep, &moment, NULL);
     now = trouble_at(path);
+  }
+  if (now == IS_SLOW) {
+    syscall(SYS_nanosleep, &moment, NULL);
+    return 0;
   }
   if (now != NONE) errno = now == FAILS ? EIO : ENOMEM;
   return now != NONE;
