@@ -110,6 +110,27 @@ groups:
           summary: "Drive {{ $labels.drive }} of {{ $labels.instance }} has not completed a scrub for two periods."
           runbook: guides/scrub.md#warnings
 
+      - alert: PredastoreSpaceRunningOut
+        expr: |
+          predict_linear((max by (job) (predastore_capacity_writable_bytes))[6h:5m], 3 * 86400) < 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "At the current rate, {{ $labels.job }} rejects writes within three days."
+          runbook: guides/runbooks.md#a-drive-is-full
+
+      - alert: PredastorePoolNearlyFull
+        expr: |
+          max by (job, pool) (predastore_pool_writable_bytes / predastore_pool_usable_bytes) < 0.1
+          and max by (job, pool) (predastore_pool_in_use) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Less than 10 % of pool {{ $labels.pool }} in {{ $labels.job }} is writable."
+          runbook: guides/runbooks.md#a-drive-is-full
+
       - alert: PredastoreDriveNearlyFull
         expr: |
           max by (job) (predastore_cluster_drives{state="near_full"}) > 0

@@ -208,6 +208,46 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: predastore_capacity_writable_bytes{job="predastore",instance="n1"}
+        values: 4000-1x90
+      - series: predastore_capacity_writable_bytes{job="predastore-ok",instance="n1"}
+        values: 5000-1x90
+    alert_rule_test:
+      - {alertname: PredastoreSpaceRunningOut, eval_time: 50m, exp_alerts: []}
+      - alertname: PredastoreSpaceRunningOut
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: predastore, severity: warning}
+            exp_annotations:
+              summary: At the current rate, predastore rejects writes within three days.
+              runbook: guides/runbooks.md#a-drive-is-full
+
+  - interval: 1m
+    input_series:
+      - series: predastore_pool_writable_bytes{job="predastore",instance="n1",pool="ssd"}
+        values: 9+0x60
+      - series: predastore_pool_usable_bytes{job="predastore",instance="n1",pool="ssd"}
+        values: 100+0x60
+      - series: predastore_pool_in_use{job="predastore",instance="n1",pool="ssd"}
+        values: 1+0x60
+      - series: predastore_pool_writable_bytes{job="predastore",instance="n1",pool="unused"}
+        values: 9+0x60
+      - series: predastore_pool_usable_bytes{job="predastore",instance="n1",pool="unused"}
+        values: 100+0x60
+      - series: predastore_pool_in_use{job="predastore",instance="n1",pool="unused"}
+        values: 0+0x60
+    alert_rule_test:
+      - {alertname: PredastorePoolNearlyFull, eval_time: 14m, exp_alerts: []}
+      - alertname: PredastorePoolNearlyFull
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {job: predastore, pool: ssd, severity: warning}
+            exp_annotations:
+              summary: Less than 10 % of pool ssd in predastore is writable.
+              runbook: guides/runbooks.md#a-drive-is-full
+
+  - interval: 1m
+    input_series:
       - series: predastore_repair_pending_chunks{job="predastore",instance="n1"}
         values: 9+0x60
       - series: predastore_repair_pending_chunks{job="predastore-ok",instance="n1"}

@@ -71,7 +71,7 @@ class Files(unittest.TestCase):
 
 
 class ExportedMetrics(harness.ClusterTest):
-    """A leader with HTTPS, a quota, backups and a target exports every optional metric."""
+    """A leader with HTTPS, a quota, pools, backups and a target exports every optional metric."""
     cluster_options = {"nodes": 1, "rs": "1+0", "tls": True}
 
     @classmethod
@@ -80,7 +80,9 @@ class ExportedMetrics(harness.ClusterTest):
         cluster = cls.cluster
         cls.s3.create_bucket(Bucket="data")
         cls.s3.put_object(Bucket="data", Key="key", Body=b"data")
+        (cluster.base / "hdd").mkdir()
         for words in (
+            ("drive", "add", cluster.base / "hdd", "--pool", "hdd"),
             ("bucket", "set", "data", "--quota", "1GiB"),
             ("meta", "schedule", "--endpoint", cluster.endpoint(), "--bucket", "data",
              "--key-file", cluster.dir / "root_key.toml", "--ca", cluster.dir / "s3_ca.pem"),
@@ -107,7 +109,7 @@ class ExportedMetrics(harness.ClusterTest):
         with urllib.request.urlopen(url, context=context, timeout=30) as response:
             page = response.read().decode()
         optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads",
-                    "notification_pending", "replication_lag")
+                    "notification_pending", "pool_in_use", "replication_lag")
         return all(f"predastore_{name}" in page for name in optional) and page
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
