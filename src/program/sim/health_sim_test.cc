@@ -46,6 +46,8 @@ TEST_F(SimulatedHealth, every_node_reports_a_link_between_two_of_them) {
       EXPECT_THAT(codes(machine), ::testing::Contains("link_down"));
       EXPECT_FALSE(codes(machine).contains("node_down"));
       EXPECT_FALSE(may_stop(machine));
+      for (const admin::api::NodeStatus& each : status(machine).nodes)
+        EXPECT_TRUE(each.state == "up" || each.running == true);
     }
     cluster_->network().heal();
   }
@@ -80,7 +82,7 @@ TEST_F(SimulatedHealth, checks_are_unknown_without_a_quorum) {
 class StatusAtItsWord : public SimulatedHealth,
                         public ::testing::WithParamInterface<std::uint64_t> {
  protected:
-  void SetUp() override {
+  void start_without_pools() {
     struct Topology {
       std::size_t nodes;
       std::uint32_t drives;
@@ -96,6 +98,70 @@ class StatusAtItsWord : public SimulatedHealth,
     for (const char* prefix : {"a", "b", "c"}) put_each_form("data", prefix);
   }
 
+  void start_with_pools() {
+    struct Topology {
+      std::size_t nodes;
+      std::vector<std::vector<Pool>> drives;
+      RsConfig hdd_rs;
+    };
+    const Pool ssd;
+    const Pool hdd = hdd_pool();
+    const std::vector<Topology> topologies{
+        {5, {{ssd, hdd}, {ssd, hdd}, {ssd, hdd}, {hdd}, {hdd}}, {3, 2}},
+        {1, {{ssd, ssd, ssd, hdd, hdd, hdd}}, {2, 1}},
+        {3, {{ssd, hdd, hdd, hdd}, {ssd}, {ssd}}, {2, 1}},
+        {4, {{ssd, hdd}}, {2, 1}}};
+    const Topology& topology = topologies.at(GetParam() % topologies.size());
+    tunables_.rs = {2, 1};
+    tunables_.drive_pools = topology.drives;
+    ASSERT_NO_FATAL_FAILURE(start(topology.nodes));
+    create_bucket("data", tunables_.rs);
+    create_bucket("cold", topology.hdd_rs, hdd);
+    buckets_.emplace_back("cold");
+    const meta::PoolChange overflow{.sets_overflow = true, .overflow = hdd};
+    ASSERT_TRUE(run(meta().set_pool(overflow, soon())));
+    for (const std::string& bucket : buckets_) put_each_form(bucket, "a");
+  }
+
+  void run_rounds(int count) {
+    for (int round = 0; round < count && !HasFailure(); ++round) {
+      if (round % 2 == 1) corrupt_drive();
+      for (std::uint64_t left = random_.below(5); left > 0; --left) act();
+      destroy_what_may_fail(random_.between(Duration{0s}, Duration{10s}));
+      end_faults();
+      // The moment at which the redundancy seems restored is the most likely to be wrong.
+      ASSERT_TRUE(destroy_what_may_fail(5min)) << history_;
+      end_faults();
+    }
+  }
+
+  // Each pool loses as many drives as its own figure allows, all at the same time.
+  void destroy_what_each_pool_allows() {
+    admin::api::Status said;
+    ASSERT_TRUE(holds_within(5min, [&] {
+      said = status(gateway_);
+      return said.drive_failures_left > 0U;
+    })) << history_;
+    for (std::size_t i = 0; i < cluster_->size(); ++i) cluster_->kill(i, Cluster::Death::power);
+    for (const admin::api::PoolStatus& pool : said.pools.value()) {
+      EXPECT_GE(pool.drive_failures_left, said.drive_failures_left);
+      std::vector<std::pair<std::size_t, std::string>> drives;
+      for (std::size_t i = 0; i < cluster_->size(); ++i) {
+        for (const std::string& path : directories_of(i, Pool::parse(pool.name).value()))
+          drives.emplace_back(i, path);
+      }
+      for (std::uint32_t left = pool.drive_failures_left; left > 0; --left) {
+        const auto victim = drives.at(random_.below(drives.size()));
+        std::erase(drives, victim);
+        note(fmt::format("destroy {} of machine {}", victim.second, victim.first));
+        wipe(victim.first, victim.second);
+      }
+    }
+    end_faults();
+    pass(8s);
+    EXPECT_EQ(count_unreadable(), 0U) << history_;
+  }
+
   void act() {
     const std::size_t machine = random_.below(cluster_->size());
     const std::uint64_t action = random_.below(10);
@@ -108,7 +174,12 @@ class StatusAtItsWord : public SimulatedHealth,
       case 1:
         if (machine != gateway_) cut_link(machine, gateway_);
         break;
-      case 2: fill(machine); break;
+      case 2:
+        if (tunables_.drive_pools.empty())
+          fill(machine);
+        else
+          fill_pool(machine, Pool{});
+        break;
       case 3: change_heal("pause"); break;
       case 4: change_heal("start"); break;
       case 5: mute_everything(); break;
@@ -116,7 +187,9 @@ class StatusAtItsWord : public SimulatedHealth,
         (void)call_admin(door(gateway_), admin::api::kSetMaintenance, {true},
                          fmt::format("/v1/nodes/n{}/maintenance", machine + 1));
         break;
-      default: (void)put("data", "k" + std::to_string(stored_.size()));
+      default:
+        for (const std::string& bucket : buckets_)
+          (void)put(bucket, "k" + std::to_string(stored_.size()));
     }
     pass(random_.between(Duration{0s}, Duration{3s}));
   }
@@ -127,7 +200,8 @@ class StatusAtItsWord : public SimulatedHealth,
     ASSERT_TRUE(becomes_healthy()) << history_ << encode_json(status(gateway_).problems);
     pass(30s);  // gateways avoid a node that has failed recently
     const std::size_t machine = random_.below(cluster_->size());
-    const std::string directory = drive_path(random_.below(tunables_.drive_count)) + "/shards/";
+    const std::string directory =
+        NodeProgram::drive_directory(random_.below(drive_count(machine))) + "/shards/";
     note(fmt::format("corrupt {} of machine {}", directory, machine));
     const auto findings = [&] { return status(machine).nodes.at(machine).damage_count; };
     const std::uint64_t findings_before = findings();
@@ -183,10 +257,13 @@ class StatusAtItsWord : public SimulatedHealth,
 
   SimRandom random_{GetParam()};
   std::string history_;
+  std::vector<std::string> buckets_{"data"};
 
  private:
-  static std::string drive_path(std::uint64_t drive) {
-    return fmt::format("{}/drives/{}", NodeProgram::kDataDirectory, drive);
+  std::size_t drive_count(std::size_t machine) const { return tunables_.pools_of(machine).size(); }
+  void wipe(std::size_t machine, const std::string& drive) {
+    cluster_->disk(machine).wipe(drive + "/shards");
+    cluster_->disk(machine).wipe(drive + "/kv");
   }
   void note(const std::string& event) { history_ += event + "\n"; }
   std::vector<std::size_t> running() {
@@ -205,29 +282,26 @@ class StatusAtItsWord : public SimulatedHealth,
   }
   // A destroyed node stays down. After the loss of one drive, its node restarts.
   void destroy(std::size_t machine, bool is_node) {
-    const std::uint64_t chosen = random_.below(tunables_.drive_count);
+    const std::uint64_t chosen = random_.below(drive_count(machine));
     note(is_node ? fmt::format("destroy machine {}", machine)
                  : fmt::format("destroy drive {} of machine {}", chosen, machine));
     cluster_->kill(machine, Cluster::Death::power);
-    for (std::uint64_t drive = 0; drive < tunables_.drive_count; ++drive) {
-      if (!is_node && drive != chosen) continue;
-      cluster_->disk(machine).wipe(drive_path(drive) + "/shards");
-      cluster_->disk(machine).wipe(drive_path(drive) + "/kv");
+    for (std::uint64_t drive = 0; drive < drive_count(machine); ++drive) {
+      if (is_node || drive == chosen) wipe(machine, NodeProgram::drive_directory(drive));
     }
     if (!is_node) cluster_->start(machine);
   }
 };
 
 TEST_P(StatusAtItsWord, nothing_is_lost_with_what_may_fail) {
-  for (int round = 0; round < 4 && !HasFailure(); ++round) {
-    if (round % 2 == 1) corrupt_drive();
-    for (std::uint64_t left = random_.below(5); left > 0; --left) act();
-    destroy_what_may_fail(random_.between(Duration{0s}, Duration{10s}));
-    end_faults();
-    // The moment at which the redundancy seems restored is the most likely to be wrong.
-    ASSERT_TRUE(destroy_what_may_fail(5min)) << history_;
-    end_faults();
-  }
+  start_without_pools();
+  run_rounds(4);
+}
+
+TEST_P(StatusAtItsWord, nothing_is_lost_with_what_may_fail_in_pools) {
+  start_with_pools();
+  run_rounds(2);
+  if (!HasFailure()) destroy_what_each_pool_allows();
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StatusAtItsWord, ::testing::ValuesIn(seeds_to_run(16)));

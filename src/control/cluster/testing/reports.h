@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cluster/health/verdict.h"
 
@@ -21,6 +22,24 @@ inline ClusterReport three_nodes() {
   report.term = 4;
   report.state.emplace();
   return report;
+}
+
+// Gives the first nodes one empty drive each, and puts them into the ring of `pool`.
+inline void add_drives(ClusterReport& report, Pool pool, const std::vector<std::uint64_t>& gib) {
+  meta::ClusterState& state = report.state.value();
+  RingRecord& ring = pool.is_default() ? state.ring : state.pools.rings.emplace_back();
+  ring.pool = pool;
+  for (std::uint32_t i = 0; i < gib.size(); ++i) {
+    NodeReport& node = report.nodes.at(i);
+    shard::DriveInfo& drive = node.drives.emplace_back();
+    drive.place = "/mnt/" + pool.name();
+    drive.pool = pool;
+    drive.status.capacity_bytes = gib[i] << 30;
+    node.capacity_bytes += drive.status.capacity_bytes;
+    if (!node.pools) node.pools.emplace();
+    node.pools->insert(pool);
+    ring.slots.push_back({SlotId{i}, node.id, 100, {}});
+  }
 }
 
 }  // namespace predastore::cluster

@@ -71,6 +71,34 @@ TEST(StatusText, unknown_checks_mutes_and_failing_tasks_are_listed) {
                         "task     \"backup\" failed its last run on node n2: timed out\n"));
 }
 
+TEST(StatusText, shows_the_writable_space_of_the_cluster_or_of_each_pool) {
+  const admin::api::Capacity capacity{.usable_bytes = 1000,
+                                      .writable_bytes = 100,
+                                      .stranded_bytes = 300,
+                                      .limiting_node = "n2",
+                                      .balancing_gain_bytes = 200};
+  admin::api::Status status{
+      .rs = "2+1", .nodes = {{.name = "n1"}, {.name = "n2"}}, .capacity = capacity};
+  const std::string plain = status_text(encode_json(status));
+  EXPECT_THAT(plain, HasSubstr("100 B writable with 2+1, limited by node n2; 300 B stranded\n"));
+  EXPECT_THAT(plain, HasSubstr("200 B, run: predastore cluster set --balancing on"));
+  EXPECT_EQ(plain.find("pool"), std::string::npos);
+  auto& pools = status.pools.emplace();
+  pools.push_back({"ssd", "healthy", true, true, "hdd", "1+1", 1, 1, "any 1 node", capacity});
+  pools.push_back({"new", "healthy"});
+  EXPECT_THAT(status_text(encode_json(status)),
+              HasSubstr("ssd: healthy, full, overflows to hdd; may fail any 1 node\n"
+                        "  space  100 B writable with 1+1"));
+  EXPECT_THAT(status_text(encode_json(status)), HasSubstr("new: healthy; unused"));
+}
+
+TEST(StatusText, shows_the_standby_role_and_nodes_behind_a_broken_link) {
+  const std::string text = status_text(R"({"standby":{"source":"https://a","state":"following"},)"
+                                       R"("nodes":[{"name":"n2","state":"down","running":true}]})");
+  EXPECT_THAT(text, HasSubstr("standby of https://a"));
+  EXPECT_THAT(text, HasSubstr("NO LINK"));
+}
+
 TEST(StatusText, the_number_of_objects_is_unknown_without_a_quorum) {
   EXPECT_THAT(status_text(R"({"state":"unavailable","readable":false,"ring_epoch":0})"),
               HasSubstr("data     unknown"));

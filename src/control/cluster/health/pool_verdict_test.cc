@@ -1,0 +1,170 @@
+#include "cluster/health/pool_verdict.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cluster/health/may_fail.h"
+#include "cluster/health/pool_report.h"
+#include "cluster/health/space_survey.h"
+#include "cluster/testing/reports.h"
+#include "ring/ring.h"
+
+namespace predastore::cluster {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+// Three nodes with one drive each in `default`.
+class PoolHealth : public ::testing::Test {
+ protected:
+  PoolHealth() { add_drives(report_, Pool{}, {100, 100, 100}); }
+
+  void store(Pool pool, RsConfig rs) {
+    report_.selections.insert({pool, rs});
+    report_.stored_schemes.insert(rs);
+    report_.state->pools.chunks[pool][rs] = 10;
+  }
+  void add_used_hdds() {
+    add_drives(report_, hdd_, {400, 400, 400});
+    store(Pool{}, {2, 1});
+    store(hdd_, {2, 1});
+  }
+  void fail(NodeReport& node, std::size_t drive) {
+    node.drives.at(drive).state = shard::DriveState::failed;
+    node.is_drive_good = false;
+  }
+  double writable_gib(Pool pool, DegradedWrites policy = DegradedWrites::protect) const {
+    return static_cast<double>(writable_space(pool_report(report_, pool), policy).writable_bytes) /
+           (1 << 30);
+  }
+
+  const Pool hdd_ = Pool::parse("hdd").value();
+  ClusterReport report_ = three_nodes();
+  std::vector<NodeReport>& nodes_ = report_.nodes;
+};
+
+TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
+  add_used_hdds();
+  EXPECT_EQ(judge(report_).may_fail, "any 1 node");
+  fail(nodes_[0], 1);
+  Verdict verdict = judge(report_);
+  EXPECT_EQ(verdict.failures_left, 0U);
+  EXPECT_EQ(verdict.pools[0].state, State::healthy);
+  EXPECT_EQ(verdict.pools[0].failures_left, 1U);
+  EXPECT_EQ(verdict.pools[1].state, State::degraded);
+  fail(nodes_[1], 0);
+  EXPECT_TRUE(judge(report_).is_readable);
+  fail(nodes_[2], 1);
+  verdict = judge(report_);
+  EXPECT_EQ(verdict.state, State::unavailable);
+  EXPECT_EQ(verdict.pools[0].state, State::degraded);
+  EXPECT_THAT(verdict.reasons, Contains(HasSubstr("some data in pool hdd has too few")));
+}
+
+TEST_F(PoolHealth, a_pool_counts_when_it_is_selected_stores_data_or_takes_overflow) {
+  add_drives(report_, hdd_, {400, 400, 400});
+  for (NodeReport& node : nodes_) fail(node, 1);
+  EXPECT_EQ(judge(report_).may_fail, "any 1 node");
+  EXPECT_TRUE(may_stop(report_, judge(report_), NodeId{1}));
+  std::vector<ClusterReport> uses(3, report_);
+  uses[0].selections.insert({hdd_, {2, 1}});
+  uses[1].state->pools.overflow[Pool{}] = hdd_;
+  uses[2].state->pools.chunks[hdd_][{2, 1}] = 1;
+  for (const ClusterReport& use : uses) {
+    EXPECT_EQ(judge(use).failures_left, 0U);
+    EXPECT_EQ(judge(use).is_readable, use.state->pools.chunks.empty());
+  }
+}
+
+TEST_F(PoolHealth, only_a_used_pool_without_parity_causes_a_warning) {
+  add_drives(report_, hdd_, {400});
+  EXPECT_EQ(judge(report_).state, State::healthy);
+  EXPECT_TRUE(judge(report_).warnings.empty());
+  report_.selections.insert({hdd_, {1, 0}});
+  EXPECT_EQ(judge(report_).may_fail, "nothing: 1+0 has no redundancy");
+  EXPECT_THAT(judge(report_).warnings, ElementsAre(HasSubstr("nothing may fail in pool hdd")));
+}
+
+TEST_F(PoolHealth, a_pool_on_one_node_allows_no_node_failure) {
+  add_drives(report_, hdd_, {400});
+  nodes_[0].drives.resize(4, nodes_[0].drives.back());
+  RingRecord& ring = report_.state->pools.rings[0];
+  ring.algorithm_version = ring::kByDriveVersion;
+  ring.slots[0].drives = 3;
+  store(hdd_, {2, 1});
+  EXPECT_EQ(judge(report_).may_fail,
+            "any 1 drive but those with the data directory of n1; no node");
+  nodes_[1].is_up = false;
+  nodes_[1].drives.clear();
+  EXPECT_EQ(judge(report_).pools[1].state, State::healthy);
+  nodes_[1].pools->insert(hdd_);  // as an older ring would
+  EXPECT_EQ(judge(report_).pools[1].drive_failures_left, 0U);
+}
+
+TEST_F(PoolHealth, a_queued_chunk_affects_its_pool_and_an_unexamined_one_all) {
+  add_used_hdds();
+  ChunkLayout& layout = report_.waiting.emplace_back().layout;
+  layout.pool = hdd_;
+  for (const NodeReport& node : nodes_) layout.places.emplace_back().node = node.id;
+  report_.state->repair_pending = 1;
+  EXPECT_EQ(judge(report_).pools[0].failures_left, 1U);
+  EXPECT_EQ(judge(report_).pools[1].failures_left, 0U);
+  report_.state->repair_pending = 2;
+  EXPECT_EQ(judge(report_).pools[0].failures_left, 0U);
+}
+
+TEST_F(PoolHealth, a_full_pool_rejects_writes_unless_its_overflow_has_space) {
+  add_used_hdds();
+  nodes_[0].drives[0].state = shard::DriveState::full;
+  EXPECT_THAT(judge(report_).reasons, ElementsAre(HasSubstr("in pool default are rejected")));
+  report_.state->pools.overflow[Pool{}] = hdd_;
+  EXPECT_EQ(judge(report_).state, State::healthy);
+  EXPECT_THAT(judge(report_).warnings, Contains(HasSubstr("overflows to pool hdd")));
+  for (NodeReport& node : nodes_) fail(node, 1);
+  EXPECT_FALSE(judge(report_).is_writable);
+}
+
+TEST_F(PoolHealth, the_cluster_is_not_healthy_until_a_new_pool_has_its_ring) {
+  add_drives(report_, hdd_, {400});
+  report_.state->pools.rings.clear();
+  EXPECT_THAT(judge(report_).reasons, ElementsAre(HasSubstr("the ring of pool hdd")));
+}
+
+TEST_F(PoolHealth, writable_bytes_follow_the_smallest_node_and_the_degraded_scheme) {
+  add_drives(report_, hdd_, {400, 200, 400});
+  EXPECT_NEAR(writable_gib(Pool{}), 190, 4);
+  EXPECT_NEAR(writable_gib(hdd_), 380, 8);
+  fail(nodes_[1], 0);
+  EXPECT_NEAR(writable_gib(hdd_), 380, 8);
+  EXPECT_NEAR(writable_gib(Pool{}), 95, 2);
+  EXPECT_NEAR(writable_gib(Pool{}, DegradedWrites::allow), 190, 4);
+  EXPECT_EQ(writable_gib(Pool{}, DegradedWrites::reject), 0);
+  fail(nodes_[2], 0);
+  EXPECT_EQ(writable_gib(Pool{}), 0);
+}
+
+TEST_F(PoolHealth, data_without_parity_is_not_called_readable_after_damage) {
+  nodes_[0].drives[0].scrub.is_suspect = true;
+  EXPECT_TRUE(judge(report_).is_readable);
+  store(Pool{}, {1, 0});
+  EXPECT_FALSE(judge(report_).is_readable);
+  nodes_[0].drives[0].scrub.is_suspect = false;
+  EXPECT_TRUE(judge(report_).is_readable);
+  nodes_[1].heal.reports_waiting = 1;
+  EXPECT_FALSE(judge(report_).is_readable);
+}
+
+TEST_F(PoolHealth, a_node_that_growth_waits_for_is_missed) {
+  NodeReport& joined = nodes_.emplace_back();
+  joined.name = "n4";
+  joined.problem = "Unavailable: no route";
+  joined.is_voter = joined.may_hold_data = false;
+  EXPECT_EQ(judge(report_).state, State::healthy);
+  joined.is_awaited = true;
+  EXPECT_THAT(judge(report_).reasons, ElementsAre("node n4 is down: no route"));
+}
+
+}  // namespace
+}  // namespace predastore::cluster
