@@ -85,7 +85,7 @@ Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
   PREDA_CO_CHECK(co_await refresh(&pass));
   pass.changed = 0;
   if (pass.is_distributed) {
-    (*seen)->ring_epoch = pass.ring.epoch();
+    (*seen)->ring_epoch = pass.last_epoch;
     (*seen)->empty_nodes = pass.closed;
   }
   TaskGroup tasks{env_.executor, env_.clock};
@@ -139,21 +139,28 @@ Task<Result<void>> Rebalancer::refresh(Pass* pass) {
   for (const NodeRecord& node : topology.nodes) {
     if (node.is_departed) pass->context.departed.insert(node.node);
   }
-  if (topology.ring.epoch != pass->ring.epoch() || topology.closed() != pass->closed) {
-    PREDA_CO_TRY(pass->ring, ring::Ring::make(topology.ring));
+  if (topology.last_epoch() != pass->last_epoch || topology.closed() != pass->closed) {
+    for (const RingRecord& record : topology.rings()) {
+      PREDA_CO_TRY(pass->pools[record.pool].ring, ring::Ring::make(record));
+    }
+    pass->last_epoch = topology.last_epoch();
     pass->closed = topology.closed();
     ++pass->changed;  // what was passed may have to move now: another pass
   }
   pass->control->progress().items_total = topology.layout_count;
   if (!pass->is_distributed) co_return Result<void>{};
-  PREDA_CO_TRY(const auto settings, co_await fetch_repair_settings(&meta_, call_deadline()));
+  PREDA_CO_TRY(RepairSettings settings, co_await fetch_repair_settings(&meta_, call_deadline()));
   PREDA_CO_TRY(const auto rate, co_await meta::settings::kJobRate.get(meta_, call_deadline()));
   pass->has_rate_limit = rate.value_or(0) > 0;
-  pass->up = co_await nodes_.up(call_deadline());
-  Detour detour = detour_of(topology, pass->up, settings.outages);
-  if (detour.out != pass->detour.out) ++pass->changed;
-  pass->detour = std::move(detour);
-  budget_.configure(nodes_.capacities(), settings.drive_bytes_per_second);
+  const std::set<NodeId> up = co_await nodes_.up(call_deadline());
+  PoolCapacities capacities = nodes_.capacities();
+  budget_.configure(capacities, settings.drive_bytes_per_second, settings.pool_drive_speeds);
+  for (auto& [pool, view] : pass->pools) {
+    view.up = serving_nodes(up, capacities[pool]);
+    Detour detour = detour_of(topology, view.up, settings.pool_outages[pool]);
+    if (detour.out != view.detour.out) ++pass->changed;
+    view.detour = std::move(detour);
+  }
   co_return Result<void>{};
 }
 
@@ -170,6 +177,8 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
     std::string cursor = chunk_key(layouts.back().object_id, layouts.back().chunk_index);
     for (ChunkLayout& layout : layouts) {
       ++progress.items_seen;
+      if (layout.ring_epoch > pass->last_epoch) continue;  // refresh() will cause another pass
+      pass->pools.try_emplace(layout.pool);
       note_full_nodes(layout, *pass);
       std::optional<Plan> planned = plan(std::move(layout), *pass);
       if (!planned) continue;
@@ -185,50 +194,54 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
   co_return Result<void>{};
 }
 
-// Only a chunk that leaves a closed node goes to a substitute for lack of space.
+// Only a chunk that leaves a closed node, or one outside its ring, goes to a substitute for lack of
+// space.
 void Rebalancer::note_full_nodes(const ChunkLayout& layout, Pass& pass) const {
-  pass.detour.full.clear();
-  const auto is_closed = [&pass](const ShardPlace& place) {
-    return pass.closed.contains(place.node);
+  PoolView& pool = pass.pools.at(layout.pool);
+  pool.detour.full.clear();
+  const auto is_left = [&](const ShardPlace& place) {
+    return pass.closed.contains(place.node) ||
+           std::ranges::count(pool.ring.drives(), place.node, &ring::Candidate::node) == 0;
   };
-  if (std::ranges::none_of(layout.places, is_closed)) return;
-  for (const NodeId node : pass.detour.open) {
-    if (!chunks_.health().has_room_for_moves(node, shard_bytes_of(layout)))
-      pass.detour.full.insert(node);
+  if (std::ranges::none_of(layout.places, is_left)) return;
+  for (const NodeId node : pool.detour.open) {
+    if (!chunks_.health(layout.pool).has_room_for_moves(node, shard_bytes_of(layout)))
+      pool.detour.full.insert(node);
   }
 }
 
 // None if the chunk stays as it is.
 std::optional<Rebalancer::Plan> Rebalancer::plan(ChunkLayout layout, const Pass& pass) const {
+  const PoolView& pool = pass.pools.at(layout.pool);
   const bool is_on_closed = std::ranges::any_of(layout.places, [&](const ShardPlace& place) {
     return place.is_stored && pass.closed.contains(place.node);
   });
   // Under the current ring, a place that is not the ring's is a substitute.
-  const bool is_current = layout.ring_epoch == pass.ring.epoch() && !is_on_closed;
+  const bool is_current = layout.ring_epoch == pool.ring.epoch() && !is_on_closed;
   if (is_current && !pass.is_distributed) return std::nullopt;
   Plan plan;
-  plan.wanted = wanted_nodes(layout, pass.ring, pass.detour);
+  plan.wanted = wanted_nodes(layout, pool.ring, pool.detour);
   if (!plan.wanted.empty()) plan.moves = moves_to(layout, plan.wanted);
   if (pass.is_distributed) {
     const bool stays =
         !plan.wanted.empty() && !is_on_closed &&
         std::ranges::all_of(plan.moves, [](const ShardMove& move) { return move.from == move.to; });
-    if (stays && layout.ring_epoch.value() + kRingEpochsKeptMax > pass.ring.epoch().value())
+    if (stays && layout.ring_epoch.value() + kRingEpochsKeptMax > pool.ring.epoch().value())
       return std::nullopt;
-    if (is_current && !can_return_home(plan.moves, pass)) return std::nullopt;
+    if (is_current && !can_return_home(plan.moves, pool)) return std::nullopt;
     plan.is_optional = is_current;
   }
   plan.layout = std::move(layout);
-  plan.ring_epoch = pass.ring.epoch();
+  plan.ring_epoch = pool.ring.epoch();
   assign(plan, pass);
   return plan;
 }
 
 // Whether the reason for the substitutes has passed.
-bool Rebalancer::can_return_home(const std::vector<ShardMove>& moves, const Pass& pass) const {
+bool Rebalancer::can_return_home(const std::vector<ShardMove>& moves, const PoolView& pool) const {
   return !moves.empty() && std::ranges::all_of(moves, [&](const ShardMove& move) {
-    return !move.is_missing && pass.up.contains(move.from) && pass.up.contains(move.to) &&
-           chunks_.health().space_of(move.to) == ring::Space::ample;
+    return !move.is_missing && pool.up.contains(move.from) && pool.up.contains(move.to) &&
+           chunks_.health(pool.ring.pool()).space_of(move.to) == ring::Space::ample;
   });
 }
 
@@ -239,8 +252,8 @@ void Rebalancer::assign(Plan& plan, const Pass& pass) {
     if (!pass.is_distributed || move.is_missing || pass.context.departed.contains(move.from))
       continue;
     if (!plan.worker) plan.worker = move.to;
-    plan.uses.push_back({move.from, bytes, 0});
-    plan.uses.push_back({move.to, 0, bytes});
+    plan.uses.push_back({move.from, bytes, 0, plan.layout.pool});
+    plan.uses.push_back({move.to, 0, bytes, plan.layout.pool});
   }
   for (const DriveUse& use : plan.uses) plan.nodes.push_back(use.node);
   if (plan.nodes.empty()) plan.nodes.emplace_back();
@@ -248,8 +261,9 @@ void Rebalancer::assign(Plan& plan, const Pass& pass) {
 
 // Waits for free slots, for the rate limit and for the budget. `plan` is the caller's.
 Task<Result<void>> Rebalancer::wait_for_turn(Pass* pass, const Plan* plan) {
-  const auto is_saturated = [this, pass](NodeId node) {
-    return pass->busy.count(node) >= budget_.transfers_max(node, options_.at_once);
+  const auto is_saturated = [this, pass, plan](NodeId node) {
+    return pass->busy.count(node) >=
+           budget_.transfers_max(node, plan->layout.pool, options_.at_once);
   };
   PREDA_CO_CHECK(co_await pass->control->step(0));
   while (std::ranges::any_of(plan->nodes, is_saturated)) {
@@ -281,7 +295,7 @@ Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
   JobProgress& progress = pass->control->progress();
   if (moved) progress.items_done += plan.moves.size();
   for (const ShardMove& move : plan.moves) {
-    if (moved && !move.is_missing) relieved_at_[move.from] = env_.clock.now();
+    if (moved && !move.is_missing) relieved_at_[{move.from, plan.layout.pool}] = env_.clock.now();
   }
   if (plan.is_optional) co_return;
   if (moved) {
@@ -314,7 +328,7 @@ Task<Result<void>> Rebalancer::try_move(Pass* pass, const Plan* plan) {
                          "the ring has too few nodes for the chunk's scheme");
   for (const ShardMove& move : plan->moves) {
     if (plan->worker && !move.is_missing && !pass->context.departed.contains(move.from) &&
-        !pass->up.contains(move.to))
+        !pass->pools.at(layout.pool).up.contains(move.to))
       co_return chunk::node_obstacle(move.to, make_error(ErrorCode::Unavailable));
   }
   PREDA_CO_CHECK(take_room(*plan));
@@ -338,14 +352,15 @@ Task<Result<void>> Rebalancer::try_move(Pass* pass, const Plan* plan) {
 std::optional<NodeId> Rebalancer::full_destination(const Plan& plan) const {
   for (const ShardMove& move : plan.moves) {
     if (!move.is_missing &&
-        !chunks_.health().has_room_for_moves(move.to, shard_bytes_of(plan.layout)))
+        !chunks_.health(plan.layout.pool).has_room_for_moves(move.to, shard_bytes_of(plan.layout)))
       return move.to;
   }
   return std::nullopt;
 }
 
 bool Rebalancer::expects_room(const Plan& plan) const {
-  const auto relieved = relieved_at_.find(full_destination(plan).value_or(NodeId{}));
+  const auto relieved =
+      relieved_at_.find({full_destination(plan).value_or(NodeId{}), plan.layout.pool});
   return relieved != relieved_at_.end() && env_.clock.now() < relieved->second + kFreedSpaceDelay;
 }
 
@@ -356,7 +371,8 @@ Result<void> Rebalancer::take_room(const Plan& plan) {
                                               " is too full: lower its weight, or add capacity");
   for (const ShardMove& move : plan.moves) {
     if (!move.is_missing)
-      (void)chunks_.health().take_room_for_moves(move.to, shard_bytes_of(plan.layout));
+      (void)chunks_.health(plan.layout.pool)
+          .take_room_for_moves(move.to, shard_bytes_of(plan.layout));
   }
   return {};
 }

@@ -27,7 +27,7 @@ struct RebalanceOptions {
   JournalCheck check_journal{};
 };
 
-// Brings every chunk to where the current ring wants it, whichever epoch its layout names: after
+// Brings every chunk to where the current ring of its pool wants it, whatever its epoch: after
 // nodes came or went, and off nodes that are draining or have departed. Passes are made until one
 // finds nothing to move.
 //
@@ -49,12 +49,16 @@ class Rebalancer {
   Task<Result<void>> run(jobs::JobControl* control);
 
  private:
+  struct PoolView {
+    ring::Ring ring;
+    std::set<NodeId> up;  // with a working drive in the pool
+    Detour detour;
+  };
   struct Pass : jobs::JobPass {
     jobs::JobControl* control = nullptr;
-    ring::Ring ring;
+    RingEpoch last_epoch;
+    std::map<Pool, PoolView> pools;
     std::set<NodeId> closed;  // draining or departed
-    std::set<NodeId> up;
-    Detour detour;
     ChunkMover::Context context;
     bool is_distributed = false;
     bool has_rate_limit = false;
@@ -80,7 +84,7 @@ class Rebalancer {
   Task<void> report_damage(Pass* pass);
   void note_full_nodes(const ChunkLayout& layout, Pass& pass) const;
   std::optional<Plan> plan(ChunkLayout layout, const Pass& pass) const;
-  bool can_return_home(const std::vector<ShardMove>& moves, const Pass& pass) const;
+  bool can_return_home(const std::vector<ShardMove>& moves, const PoolView& pool) const;
   static void assign(Plan& plan, const Pass& pass);
   Task<Result<void>> wait_for_turn(Pass* pass, const Plan* plan);
   Task<void> run_move(Pass* pass, Plan plan);
@@ -99,7 +103,7 @@ class Rebalancer {
   ObjectNames names_;
   DriveBudget budget_;
   Signal move_ended_;
-  std::map<NodeId, Instant> relieved_at_;  // when a shard last left each node
+  std::map<std::pair<NodeId, Pool>, Instant> relieved_at_;  // when a shard last left
 };
 
 }  // namespace predastore::repair
