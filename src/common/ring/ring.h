@@ -26,6 +26,7 @@ std::uint64_t placement_hash(std::string_view bucket, std::string_view key, Chun
 // Where on the ring the n-th vnode of a slot is: first8(SHA-256("slotId:vnode")), both counted from
 // 0 in decimal ASCII.
 std::uint64_t token(SlotId slot, std::uint32_t vnode);
+std::uint32_t vnode_count(const RingRecord& record, std::uint32_t weight);
 
 // One ring epoch, made for lookups; immutable. Pure: the same record gives the same answers for
 // ever, which docs/internals/formats/ring.md and the golden vectors hold it to.
@@ -62,6 +63,7 @@ class Ring {
   // Of a chunk with so many shards, the most that one node gets; 0 when there are too few places.
   std::size_t shards_on_one_node(std::size_t width) const;
   RingEpoch epoch() const { return epoch_; }
+  Pool pool() const { return pool_; }
 
  private:
   struct Token {
@@ -81,6 +83,7 @@ class Ring {
   void walk(std::uint64_t hash, std::size_t count_max, Visit visit) const;
 
   RingEpoch epoch_;
+  Pool pool_;
   std::vector<Token> tokens_;  // by position, then slot
   std::vector<Node> nodes_;
   std::vector<Candidate> drives_;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "admin/api/endpoint.h"
+#include "admin/api/bucket_rules.h"
 
 namespace predastore::admin::api {
 
@@ -42,13 +42,15 @@ struct Bucket {
   // For kept changes and undelivered events; 0 is the default. Absent in lists.
   std::optional<std::uint64_t> backlog_limit_bytes{};
   std::optional<std::string> when_full{};  // One of: drop, refuse. Absent in lists.
+  std::optional<BucketRules> rules{};      // Absent in lists, and for console sessions.
+  std::optional<std::string> pool{};       // Of new objects. Absent in a cluster with one pool.
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
                        encryption, kms_key, account, account_id, leading_slashes,
-                       keep_changes_seconds, backlog_limit_bytes, when_full))
+                       keep_changes_seconds, backlog_limit_bytes, when_full, rules, pool))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -68,10 +70,16 @@ struct SetBucket {
   std::optional<std::string> backlog_limit{};  // Such as 1GiB, at least 64KiB, or `default`.
   // One of: drop, refuse. At the backlog limit, drop the oldest events or refuse writes.
   std::optional<std::string> when_full{};
+  std::optional<bool> versioning{};                // False suspends it, if it was enabled.
+  std::optional<bool> object_lock{};               // Enables versioning, and cannot be undone.
+  std::optional<std::string> default_retention{};  // Such as governance:30d, or `none`.
+  std::optional<std::string> pool{};  // Of new objects. A migration moves the existing ones.
+  std::optional<bool> force{};        // Accepts a pool that tolerates fewer node failures.
 };
 BOOST_DESCRIBE_STRUCT(SetBucket, (),
                       (compression, rs, quota, is_public, leading_slashes, keep_changes,
-                       backlog_limit, when_full))
+                       backlog_limit, when_full, versioning, object_lock, default_retention, pool,
+                       force))
 
 struct Cluster {
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.
@@ -95,12 +103,13 @@ struct Cluster {
   // One of: protect, allow, reject. What a write does if only K nodes can store it.
   std::string degraded_writes{};
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
+  bool balancing = false;      // Whether node weights are fitted to capacity automatically.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
                        garbage_epochs, feature_level, new_buckets, minio_clients,
                        rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
-                       degraded_writes, minio_profile))
+                       degraded_writes, minio_profile, balancing))
 
 // At least one field must be present.
 struct SetCluster {
@@ -125,11 +134,12 @@ struct SetCluster {
   std::optional<bool> minio_profile{};           // From feature level 14.
   // Turns the sweep on although the journal has changes that the metadata lacks.
   std::optional<bool> accept_loss{};
+  std::optional<bool> balancing{};  // Turning it on may move data. From feature level 22.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
                        minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption, degraded_writes, minio_profile, accept_loss))
+                       encryption, degraded_writes, minio_profile, accept_loss, balancing))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

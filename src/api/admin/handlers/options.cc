@@ -6,9 +6,11 @@
 #include "admin/access/apply.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/requests.h"
+#include "admin/buckets/bucket_update.h"
 #include "admin/handlers/feed_options.h"
 #include "admin/handlers/options.h"
 #include "base/text.h"
+#include "cluster/topology/pool_choice.h"
 #include "kms/key_service.h"
 #include "meta/administration.h"
 #include "meta/service/upgrade.h"
@@ -90,6 +92,8 @@ void add_owner(api::Bucket& body, const BucketRecord& bucket, const access::Acce
 Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) {
   const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
   api::Bucket body = uses ? bucket_body(bucket, *uses) : bucket_body(bucket, {});
+  const auto topology = co_await call.meta.topology(call.deadline());
+  if (topology && topology->has_pools()) body.pool = bucket.pool.name();
   const auto encrypts = co_await kEncryptsByDefault.get(call.meta, call.deadline());
   const EncryptionMode mode = bucket.encryption.mode;
   if (mode == EncryptionMode::sse_s3 || (encrypts && *encrypts == 1)) body.encryption = "SSE-S3";
@@ -116,9 +120,11 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
   PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
   PREDA_CO_TRY(const auto uses, co_await call.meta.bucket_uses(0, call.deadline()));
   const auto state = co_await call.identities.state(call.deadline());
+  PREDA_CO_TRY(const auto topology, co_await call.meta.topology(call.deadline()));
   api::BucketList list;
   for (const BucketRecord& bucket : buckets) {
     list.buckets.push_back(bucket_body(bucket, uses));
+    if (topology.has_pools()) list.buckets.back().pool = bucket.pool.name();
     if (state && (*state)->is_enabled()) add_owner(list.buckets.back(), bucket, **state);
   }
   co_return list;
@@ -126,7 +132,13 @@ Task<Result<api::BucketList>> show_buckets(const Call& call) {
 
 Task<Result<api::Bucket>> show_bucket(const Call& call) {
   PREDA_CO_TRY(auto bucket, co_await call.meta.get_bucket(call.parameters[0], call.deadline()));
-  co_return co_await bucket_details(call, std::move(bucket));
+  PREDA_CO_TRY(api::Bucket body, co_await bucket_details(call, std::move(bucket)));
+  // A session needs the permission of the S3 operation for each kind of rule.
+  if (call.caller.identity != nullptr) co_return body;
+  const auto stored = co_await BucketUpdate::fetch(&call.meta, body.name, call.deadline());
+  if (!stored && stored.error().code != ErrorCode::Unsupported) co_return stored.error();
+  if (stored) body.rules = stored->rules();
+  co_return body;
 }
 
 // Marks an explicit scheme as chosen before setting it, so that automatic growth cannot replace it.
@@ -219,6 +231,13 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
       co_return invalid_option("\"quota\" must be a size such as 10GiB, or none");
   }
   PREDA_CO_TRY(const FeedSettings feed, parse_feed_settings(request));
+  if (request.pool) {
+    PREDA_CO_TRY(options.pool, Pool::parse(*request.pool));
+    PREDA_CO_CHECK(co_await require_level(call, feature::kPools, "a pool"));
+    PREDA_CO_CHECK(co_await call.meta.get_bucket(options.bucket, call.deadline()));
+  }
+  const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
+  PREDA_CO_CHECK(co_await cluster::check_bucket_choice(chooser, options));
   if (request.leading_slashes) {
     PREDA_CO_CHECK(co_await set_leading_slashes(call, *request.leading_slashes));
   }
@@ -233,6 +252,25 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   telemetry::log_info("changed bucket settings",
                       {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
   co_return co_await bucket_details(call, std::move(bucket));
+}
+
+// Object Lock is permanent, so it is validated first and stored last.
+Task<Result<api::Bucket>> set_bucket(const Call& call, api::SetBucket request) {
+  const api::BucketSettings settings{.versioning = request.versioning,
+                                     .object_lock = request.object_lock,
+                                     .default_retention = request.default_retention};
+  if (!has_data_settings(settings)) co_return co_await change_bucket(call, std::move(request));
+  if (call.caller.identity != nullptr) co_return data_settings_need_certificate();
+  PREDA_CO_CHECK(co_await require_level(call, feature::kVersioning, "versioning"));
+  PREDA_CO_TRY(BucketUpdate update,
+               co_await BucketUpdate::fetch(&call.meta, call.parameters[0], call.deadline()));
+  PREDA_CO_CHECK(update.declare(settings));
+  PREDA_CO_TRY(const api::Bucket bucket, co_await change_bucket(call, std::move(request)));
+  const std::string account = bucket.account_id.value_or("");
+  Result<void> stored = co_await update.store(&call.meta, account, call.deadline());
+  call.invalidate_buckets();
+  PREDA_CO_CHECK(std::move(stored));
+  co_return co_await show_bucket(call);
 }
 
 Task<Result<api::Cluster>> show_cluster(const Call& call) {
@@ -264,6 +302,9 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   body.encryption = encrypts == 1;
   PREDA_CO_TRY(const auto policy, co_await kDegradedWrites.get(call.meta, call.deadline()));
   body.degraded_writes = policy.value_or(std::string{name_of(DegradedWrites::protect)});
+  PREDA_CO_TRY(const auto balancing,
+               co_await meta::settings::kBalancing.get(call.meta, call.deadline()));
+  body.balancing = balancing == 1;
   co_return body;
 }
 
@@ -296,7 +337,7 @@ Task<Result<void>> set_access_options(const Call& call, const api::SetCluster& r
 }
 
 Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& request) {
-  constexpr std::uint64_t kDriveSpeedMin = 1U << 20;
+  constexpr std::uint64_t kDriveSpeedMin = repair::kDriveBytesPerSecondMin;
   if (!request.rebuild_after_seconds && !request.drive_bytes_per_second) co_return Result<void>{};
   if (request.drive_bytes_per_second.value_or(kDriveSpeedMin) < kDriveSpeedMin)
     co_return invalid_option("the drive speed must be at least 1 MiB per second");
@@ -309,6 +350,15 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
     PREDA_CO_CHECK(co_await meta::settings::kDriveSpeed.put(call.meta, *speed, call.deadline()));
   }
   co_return Result<void>{};
+}
+
+Task<Result<void>> set_balancing(const Call& call, std::optional<bool> is_on) {
+  if (!is_on.has_value()) co_return Result<void>{};
+  if (*is_on) {
+    PREDA_CO_CHECK(co_await require_level(call, feature::kBalancing, "balancing"));
+  }
+  const int value = *is_on ? 1 : 0;
+  co_return co_await meta::settings::kBalancing.put(call.meta, value, call.deadline());
 }
 
 // `quic` is stored too, so that a node's initial value cannot replace it.
@@ -374,6 +424,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     PREDA_CO_CHECK(co_await set_bulk_transport(call, *transport));
   }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
+  PREDA_CO_CHECK(co_await set_balancing(call, request.balancing));
   if (const auto& policy = request.degraded_writes) {
     PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
   }
@@ -412,9 +463,10 @@ std::span<const Route> option_routes() {
                           "List the storage options and usage of all buckets."),
       route<show_bucket>(api::kGetBucket, Audience::operators, "predastore:GetBucket",
                          "Show the storage options and usage of a bucket."),
-      route<change_bucket>(api::kSetBucket, Audience::operators, "predastore:SetBucket",
-                           "Change a bucket's storage options or public access. All nodes apply "
-                           "the change within a second."),
+      route<set_bucket>(
+          api::kSetBucket, Audience::operators, "predastore:SetBucket",
+          "Change a bucket's storage options, protection or public access. All nodes apply "
+          "the change within a second."),
       route<show_cluster>(api::kGetCluster, Audience::nodes, "predastore:GetCluster",
                           "Show the cluster settings."),
       route<change_cluster>(api::kSetCluster, Audience::operators, "predastore:SetCluster",
