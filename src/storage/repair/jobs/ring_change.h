@@ -23,7 +23,12 @@ bool names(const RingRecord& ring, NodeId node);
 // What would move, counted over layouts.
 class RingPreview {
  public:
-  explicit RingPreview(ring::Ring ring) : ring_(std::move(ring)) {}
+  explicit RingPreview(ring::Ring ring) { set_ring(std::move(ring)); }
+  // For another pool. The layouts of a pool without a ring are ignored.
+  void set_ring(ring::Ring ring) {
+    const Pool pool = ring.pool();
+    rings_[pool] = std::move(ring);
+  }
   void add(const ChunkLayout& layout);
 
   struct Counts {
@@ -36,11 +41,12 @@ class RingPreview {
     std::map<NodeId, std::uint64_t> shards_before;
     std::map<NodeId, std::uint64_t> shards_after;
     std::map<NodeId, std::uint64_t> bytes_into;  // of what moves there
+    std::map<NodeId, std::uint64_t> bytes_out_of;
   };
   const Counts& counts() const { return counts_; }
 
  private:
-  ring::Ring ring_;
+  std::map<Pool, ring::Ring> rings_;
   Counts counts_;
 };
 
