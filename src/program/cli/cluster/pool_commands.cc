@@ -2,10 +2,10 @@
 #include <fmt/ranges.h>
 
 #include "admin/api/pools.h"
+#include "base/size_text.h"
 #include "base/text.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/table.h"
-#include "cli/terminal.h"
 #include "model/pool.h"
 
 namespace predastore::cli {

@@ -42,7 +42,7 @@ std::map<NodeId, double> data_shares_of(const RingRecord& ring, const std::set<R
 
 // The node cannot report its usage, so that is estimated from the others and the weights.
 bool has_room_for(const OutageFacts& facts, NodeId node) {
-  auto weights = data_shares_of(facts.ring, schemes_in(facts.topology, facts.ring.pool));
+  auto weights = data_shares_of(facts.ring, facts.schemes);
   double live_bytes = 0;
   double room_bytes = 0;
   double weight_sum = 0;
