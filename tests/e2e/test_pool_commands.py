@@ -55,7 +55,7 @@ class FourNodes(harness.ClusterTest):
         wait_for_pools(cluster, default=4, ssd=3)
         cluster.query("bucket", "create", "hot", "--pool", "ssd")
         expect_error(cluster, "the pool ssd would have 2", "node drain n3 --force")
-        cluster.query("drive", "add", cluster.base / "scratch", "--pool", "scratch")
+        cluster.query("drive", "add", cluster.base / "scratch", "--pool=scratch", "--node=n1")
         choice = "bucket set hot --pool scratch --rs 1+0"
         expect_error(cluster, "fewer node failures", choice)
         self.assertEqual(cluster.query(*choice.split(), "--force")["pool"], "scratch")
