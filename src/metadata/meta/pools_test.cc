@@ -166,6 +166,20 @@ TEST_F(MetaPools, a_node_leaves_all_rings_or_none) {
   for (const RingRecord& each : topology().rings()) EXPECT_EQ(each.slots.size(), 3U);
 }
 
+TEST_F(MetaPools, only_an_operator_resumes_a_paused_rebalance) {
+  const JobRecord job = run(service().start_job(JobKind::rebalance, "", soon())).value();
+  ASSERT_TRUE(run(service().set_job_state(job.id, JobState::paused, soon())));
+  ShapeChange change;
+  change.from = RingEpoch{1};
+  change.pool_rings = {ring_with(hdd_, 4)};
+  EXPECT_EQ(run(service().change_shape(change, soon())).value().state, JobState::paused);
+  // Its worker has not seen the new ring.
+  EXPECT_FALSE(run(service().report_job(job.id, job.claim, JobState::done, {}, soon())));
+  change.ring = ring_with(Pool{}, 4);
+  change.pool_rings = {ring_with(hdd_, 3)};
+  EXPECT_EQ(run(service().change_shape(change, soon())).value().state, JobState::running);
+}
+
 TEST_F(MetaPools, default_can_lose_all_drives_once_another_pool_takes_the_buckets) {
   RingRecord vacant = topology().ring;
   for (RingSlot& slot : vacant.slots) {

@@ -25,6 +25,21 @@ Result<void> change_node(Transaction& txn, const pb::NodeChange& change) {
   return apply_set_node_state(txn, command);
 }
 
+// A change of only `pool_rings` is automatic, so it must not override an operator's pause.
+Result<pb::Job> ensure_rebalance(Transaction& txn, const pb::ChangeShape& command) {
+  const bool is_automatic =
+      !command.pool_rings().empty() && !command.has_ring() && command.nodes().empty();
+  const bool is_paused = std::ranges::any_of(txn.state.jobs(), [](const JobRecord& job) {
+    return job.kind == JobKind::rebalance && job.argument.empty() && job.state == JobState::paused;
+  });
+  PREDA_TRY(pb::Job ensured, ensure_job(txn, JobKind::rebalance));
+  if (!is_automatic || !is_paused) return ensured;
+  pb::SetJobState pause;
+  pause.set_id(ensured.id());
+  pause.set_state(static_cast<std::uint32_t>(JobState::paused));
+  return apply_set_job_state(txn, pause);
+}
+
 }  // namespace
 
 // All of it or nothing. Nodes that come are open before the ring names them, and those that go are
@@ -59,7 +74,7 @@ Result<pb::Job> apply_change_shape(Transaction& txn, pb::ChangeShape& command) {
     if (opens(change)) continue;
     PREDA_CHECK(change_node(txn, change));
   }
-  return ensure_job(txn, JobKind::rebalance);
+  return ensure_rebalance(txn, command);
 }
 
 }  // namespace predastore::meta
