@@ -45,6 +45,10 @@ AutomaticGrowth::AutomaticGrowth(Environment env, Options options, meta::MetaSer
   if (!is_automatic_ && target_rs().parity_shards == 0) say_nothing_may_fail();
 }
 
+bool AutomaticGrowth::is_enabled() const {
+  return !is_by_node_ || peers_.self().is_leader() || has_labels(peers_.self().status());
+}
+
 RsConfig AutomaticGrowth::rs() const { return is_large_ ? kLargeClusterRs : target_rs(); }
 
 Instant AutomaticGrowth::next_run(Instant now) {
@@ -64,7 +68,7 @@ Task<Result<void>> AutomaticGrowth::run_once() {
                 topology->ring.algorithm_version != ring::kByDriveVersion;
   if (!peers_.self().is_leader()) {
     for (auto& [pool, scheme] : schemes_) scheme.forget_buckets();
-    co_return Result<void>{};
+    co_return co_await follow_pools(*topology);
   }
   Result<void> done;
   if (is_automatic_ && !waiting_nodes(*topology, nodes_max_).empty()) {
@@ -78,7 +82,7 @@ Task<Result<void>> AutomaticGrowth::run_once() {
       done = co_await scheme.raise_buckets(*topology, *ring, deadline);
   }
   if (!is_stopping()) {
-    const Result<void> followed = co_await follow_pools(topology->last_epoch());
+    const Result<void> followed = co_await follow_pools(*topology);
     if (done) done = followed;
   }
   if (!done && !is_stopping())
@@ -173,10 +177,13 @@ Task<Result<void>> AutomaticGrowth::follow_drives(RingRecord ring, std::vector<N
   co_return Result<void>{};
 }
 
-Task<Result<void>> AutomaticGrowth::follow_pools(RingEpoch last_epoch) {
+Task<Result<void>> AutomaticGrowth::follow_pools(meta::Topology topology) {
+  const RingEpoch last_epoch = topology.last_epoch();
   const Instant now = env_.clock.now();
   if (std::exchange(stable_epoch_, last_epoch) != last_epoch) narrow_at_ = now + kNarrowAfter;
-  if (now < follow_pools_at_) co_return Result<void>{};
+  const Peers::Self& self = peers_.self();
+  if (now < follow_pools_at_ || !should_follow_pools(topology, self.status(), self.is_leader()))
+    co_return Result<void>{};
   PoolFollower follower{env_, {rs(), near_full_share_, full_share_}, meta_, peers_};
   const auto followed = co_await follower.follow(now >= narrow_at_);
   if (!followed) co_return followed.error();

@@ -41,7 +41,7 @@ class AutomaticGrowth final : public PeriodicTask {
   // All outlive this.
   AutomaticGrowth(Environment env, Options options, meta::MetaService& meta, Peers& peers);
 
-  bool is_enabled() const override { return !is_by_node_ || peers_.self().is_leader(); }
+  bool is_enabled() const override;
 
   bool is_automatic() const { return is_automatic_; }
   RsConfig rs() const;  // any thread
@@ -57,7 +57,7 @@ class AutomaticGrowth final : public PeriodicTask {
   Task<Result<void>> follow_drives(RingRecord ring, std::vector<NodeRecord> nodes,
                                    Instant deadline);
   Task<NodeStatuses> ask_all(const std::vector<NodeRecord>& nodes);
-  Task<Result<void>> follow_pools(RingEpoch last_epoch);
+  Task<Result<void>> follow_pools(meta::Topology topology);
 
   Environment env_;
   const bool is_automatic_;

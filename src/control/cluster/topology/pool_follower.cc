@@ -81,6 +81,17 @@ NodeStatuses statuses_in_pool(NodeStatuses statuses, Pool pool) {
   return statuses;
 }
 
+bool has_labels(const NodeStatus& status) {
+  return std::ranges::any_of(status.drives, [](const shard::DriveInfo& drive) {
+    return !drive.pool.is_default() && !drive.is_leaving;
+  });
+}
+
+bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, bool is_leader) {
+  if (repair::involves_pools(topology, {})) return is_leader;
+  return has_labels(own) && repair::holders_of(topology.ring).contains(own.node);
+}
+
 PoolFollower::PoolFollower(Environment env, const ClusterView& view)
     : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view) {}
 

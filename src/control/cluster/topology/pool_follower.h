@@ -15,6 +15,12 @@ repair::DriveCounts count_drives(const ClusterReport& report);
 // The nodes with a drive in `pool`, each with only those drives.
 NodeStatuses statuses_in_pool(NodeStatuses statuses, Pool pool);
 
+// Whether a drive that stays in service is outside `default`.
+bool has_labels(const NodeStatus& status);
+// The first pool is created by a member with a drive in it, so that a cluster without labels polls
+// nothing. From then on, the leader follows the drives.
+bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, bool is_leader);
+
 // Makes the rings follow the labels of the drives. Every step compares an epoch, so several nodes
 // may do this concurrently. Used on one loop.
 class PoolFollower {

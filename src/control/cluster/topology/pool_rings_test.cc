@@ -124,6 +124,21 @@ TEST_F(PoolRings, a_replacement_needs_the_drives_and_inherits_the_slots) {
   EXPECT_EQ(plan(repair::ShapeVerb::replace, 3).value().change.pool_rings.at(0), expected);
 }
 
+TEST_F(PoolRings, no_node_polls_the_drives_until_a_member_has_a_label) {
+  NodeStatus own;
+  own.node = NodeId{1};
+  own.drives.emplace_back();
+  EXPECT_FALSE(should_follow_pools(topology_, own, true));
+  own.drives[0].pool = hdd_;
+  EXPECT_TRUE(should_follow_pools(topology_, own, false));
+  own.node = NodeId{6};
+  EXPECT_FALSE(should_follow_pools(topology_, own, false));
+  follow({1});
+  EXPECT_TRUE(should_follow_pools(topology_, own, true));
+  own.node = NodeId{1};
+  EXPECT_FALSE(should_follow_pools(topology_, own, false));
+}
+
 TEST_F(PoolRings, a_zone_applies_to_all_pools) {
   follow({1, 1, 1});
   RingRecord staged = topology_.ring;
