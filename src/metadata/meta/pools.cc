@@ -78,8 +78,11 @@ std::size_t place_count(const RingRecord& ring) {
 
 Selection selection_of(Selection bucket, const StorageClass& storage_class, std::size_t places) {
   const Pool pool = storage_class.pool.value_or(bucket.pool);
-  const bool is_outgrown = pool != bucket.pool && bucket.rs.width() > places;
-  return {pool, storage_class.rs.value_or(is_outgrown ? automatic_rs(places) : bucket.rs)};
+  if (storage_class.rs) return {pool, *storage_class.rs};
+  RsConfig rs = bucket.rs;
+  while (pool != bucket.pool && rs.width() > std::max<std::size_t>(places, 1))
+    --(rs.data_shards > 1 ? rs.data_shards : rs.parity_shards);
+  return {pool, rs};
 }
 
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,

@@ -52,7 +52,7 @@ struct Selection {
   friend auto operator<=>(const Selection&, const Selection&) = default;
 };
 // A class without a scheme has that of the bucket. If a bucket has outgrown the pool of such a
-// class, the class has the automatic scheme of that pool, which has `places`.
+// class, which has `places`, the scheme loses data shards, and parity only if one is left.
 Selection selection_of(Selection bucket, const StorageClass& storage_class, std::size_t places);
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,
                        const StorageClass& storage_class);

@@ -188,6 +188,13 @@ Task<Result<void>> AutomaticGrowth::follow_pools(meta::Topology topology) {
   const auto followed = co_await follower.follow(now >= narrow_at_);
   if (!followed) co_return followed.error();
   follow_pools_at_ = env_.clock.now() + kFollowPoolsInterval;
+  const auto logged =
+      std::exchange(weakened_classes_, weakened_classes(followed->topology, followed->buckets));
+  for (const auto& [name, bucket] : weakened_classes_) {
+    if (!logged.contains(name))
+      telemetry::log_warn("a storage class has less parity than a bucket: its pool is too small",
+                          {{"class", name}, {"bucket", bucket}});
+  }
   co_return Result<void>{};
 }
 

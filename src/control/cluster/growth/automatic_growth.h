@@ -75,6 +75,7 @@ class AutomaticGrowth final : public PeriodicTask {
   Instant follow_pools_at_{};
   RingEpoch stable_epoch_{};
   Instant narrow_at_{};
+  std::map<std::string, std::string> weakened_classes_;  // already logged
   // Rings that were refused.
   Instant by_node_again_at_{};
   std::map<NodeId, std::uint32_t> refused_drives_;

@@ -92,6 +92,20 @@ bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, 
   return has_labels(own) && repair::holders_of(topology.ring).contains(own.node);
 }
 
+std::map<std::string, std::string> weakened_classes(const meta::Topology& topology,
+                                                    const std::vector<BucketRecord>& buckets) {
+  std::map<std::string, std::string> found;
+  for (const StorageClass& each : topology.classes) {
+    const RingRecord* ring = each.pool && !each.rs ? topology.ring_of(*each.pool) : nullptr;
+    if (ring == nullptr) continue;
+    const std::size_t places = meta::place_count(*ring);
+    for (const BucketRecord& bucket : buckets) {
+      if (bucket.rs.parity_shards >= places) found.try_emplace(each.name, bucket.name);
+    }
+  }
+  return found;
+}
+
 PoolFollower::PoolFollower(Environment env, const ClusterView& view)
     : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view) {}
 

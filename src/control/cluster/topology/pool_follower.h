@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "cluster/health/peers.h"
@@ -20,6 +22,9 @@ bool has_labels(const NodeStatus& status);
 // The first pool is created by a member with a drive in it, so that a cluster without labels polls
 // nothing. From then on, the leader follows the drives.
 bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, bool is_leader);
+// The classes whose pool is too small for the parity that they inherit, each with one such bucket.
+std::map<std::string, std::string> weakened_classes(const meta::Topology& topology,
+                                                    const std::vector<BucketRecord>& buckets);
 
 // Makes the rings follow the labels of the drives. Every step compares an epoch, so several nodes
 // may do this concurrently. Used on one loop.

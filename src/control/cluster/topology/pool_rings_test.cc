@@ -139,6 +139,17 @@ TEST_F(PoolRings, no_node_polls_the_drives_until_a_member_has_a_label) {
   EXPECT_FALSE(should_follow_pools(topology_, own, false));
 }
 
+TEST_F(PoolRings, a_class_keeps_the_parity_of_a_wider_bucket_or_is_reported) {
+  topology_.classes.push_back({.name = "STANDARD_IA", .pool = hdd_});
+  facts_.buckets[0].rs = {3, 2};
+  const std::vector<RsConfig> expected{{1, 0}, {1, 1}, {1, 2}, {2, 2}, {3, 2}};
+  for (const RsConfig rs : expected) {
+    follow(std::vector<std::uint32_t>(rs.width(), 1));
+    EXPECT_EQ(meta::selection_of({Pool{}, {3, 2}}, topology_.classes[0], rs.width()).rs, rs);
+    EXPECT_EQ(weakened_classes(topology_, facts_.buckets).empty(), rs.parity_shards == 2);
+  }
+}
+
 TEST_F(PoolRings, a_zone_applies_to_all_pools) {
   follow({1, 1, 1});
   RingRecord staged = topology_.ring;
