@@ -16,12 +16,18 @@ constexpr Duration kMarkTimeout = 300ms;  // also delays a shutdown
 
 // With too few drives for standby copies, only the drive of the active copy is a witness. If the
 // preferred drives tolerate as many failures as the copies, the node does not depend on the others.
-std::vector<std::string> witness_places(const CopyPlan& plan) {
+// Only drives that store the record count, so the others make up for a failed one.
+std::vector<std::string> witness_places(const CopyPlan& plan, const CopyRecords& records) {
   std::vector<std::string> places;
   for (const PlannedDrive& drive : plan.drives) {
     if (drive.is_preferred) places.push_back(drive.place);
   }
-  if (places.size() >= std::max(kCopyDrivesMin, 2 * plan.wanted - 1)) return places;
+  const auto stored = static_cast<std::size_t>(
+      std::ranges::count_if(records.slots(), [&places](const CopyRecords::Slot& slot) {
+        return slot.has_stored && !slot.drive->is_given_up() &&
+               std::ranges::count(places, slot.drive->place()) > 0;
+      }));
+  if (places.size() >= kCopyDrivesMin && stored >= places.size() / 2 + plan.wanted) return places;
   places.clear();
   for (const PlannedDrive& drive : plan.drives) places.push_back(drive.place);
   if (places.size() >= kCopyDrivesMin) return places;
@@ -94,7 +100,7 @@ Task<Result<void>> Copies::update() {
   }
   co_await check_copies_exist();
   PREDA_CO_CHECK(co_await drop_unplanned());
-  PREDA_CO_CHECK(co_await records_->change_witnesses(witness_places(plan_)));
+  PREDA_CO_CHECK(co_await records_->change_witnesses(witness_places(plan_, *records_)));
   const std::vector<std::string> removed = removed_places();
   for (const std::string& place : removed) co_await records_->detach(place);
   if (env_.clock.now() >= mark_at_) co_await store_mark();

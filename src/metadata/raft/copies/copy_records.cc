@@ -197,6 +197,9 @@ Error CopyRecords::too_few(const char* what) const {
   for (const Slot& slot : slots_) {
     const auto& record = slot.contents.record;
     if (record && has_witness(agreed_.witnesses, record->id) && slot.problem.empty()) continue;
+    const bool is_expected =
+        std::ranges::count(agreed_.witnesses, slot.drive->place(), &CopyName::place) > 0;
+    if (record && slot.problem.empty() && !is_expected) continue;  // outside the quorum
     problems += fmt::format("{}{} ({})", problems.empty() ? "" : ", ", slot.drive->place(),
                             slot.problem.empty() ? "the drive is new" : slot.problem);
   }
@@ -205,13 +208,17 @@ Error CopyRecords::too_few(const char* what) const {
     problems +=
         fmt::format("{}{} (not in the configuration)", problems.empty() ? "" : ", ", witness.place);
   }
+  const std::size_t count = agreed_.witnesses.size();
+  const std::string scope =
+      count > 0 && count < slots_.size() ? fmt::format(" (only {} of them count)", count) : "";
   return make_error(
       ErrorCode::Unavailable,
       fmt::format(
-          "{}: a majority of this node's drives is required to identify the newest metadata copy. "
+          "{}: a majority of this node's drives is required to identify the newest metadata "
+          "copy{}. "
           "Reconnect these drives, or free space on them: {}. If they are permanently lost, run "
           "`predastore recover`, which uses `meta recover` or the journal",
-          what, problems));
+          what, scope, problems));
 }
 
 Task<Result<void>> CopyRecords::claim(bool is_decided) {

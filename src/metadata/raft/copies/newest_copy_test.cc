@@ -268,6 +268,23 @@ TEST_F(NewestCopy, the_standby_and_the_quorum_leave_the_drives_of_another_pool) 
   expect_survives_loss_of('a');
 }
 
+TEST_F(NewestCopy, another_pool_joins_the_quorum_when_a_preferred_drive_fails) {
+  node.slow = "def";
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  drives.at('b').is_gone = true;
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  node.propose_some(5);
+  expect_survives_loss_of('a');
+}
+
+TEST_F(NewestCopy, drives_outside_the_quorum_cannot_start_the_node) {
+  node.slow = "def";
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  node.stop();
+  drives.at('a').is_gone = drives.at('b').is_gone = true;
+  expect_rejected_start("only 3 of them count");
+}
+
 TEST_F(NewestCopy, another_pool_holds_the_standby_if_no_preferred_drive_can) {
   node.slow = "bd";
   ASSERT_TRUE(node.change_drives("abd"));
