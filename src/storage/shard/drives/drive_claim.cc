@@ -197,8 +197,7 @@ class Claim {
   }
 
   // A drive without an identity inherits the pool of the drive that it replaces. If the drive of
-  // its
-  // path is now at another path, it replaces the drive of that one.
+  // its path is now at another path, it replaces the drive of that one.
   Pool pool_of(const Seen& seen) const {
     if (seen.identity) return seen.identity->pool;
     std::string place = seen.at.place;

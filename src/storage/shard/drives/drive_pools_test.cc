@@ -182,6 +182,14 @@ TEST_F(RemoteDrivePools, requests_for_hanging_drives_delay_no_other_pool) {
   EXPECT_GT(tasks_.running(), 100U);
 }
 
+TEST_F(RemoteDrivePools, deletes_count_against_the_slots_of_their_pool) {
+  std::vector<PoolReads::Slot> slots;
+  while (auto slot = machine_.set->pool_reads()->admit(hdd_)) slots.push_back(*slot);
+  const std::vector<ShardRemoval> removals{{key_of(1), Generation{1}, {}, hdd_}};
+  EXPECT_FALSE(machine_.run(remote_.remove(kHolder, removals, machine_.soon())));
+  EXPECT_TRUE(machine_.run(write_read_and_remove(key_of(2))));
+}
+
 TEST_F(DrivePools, a_pool_gets_only_its_share_of_the_read_slots) {
   PoolReads& reads = *machine_.set->pool_reads();
   std::vector<PoolReads::Slot> slots;

@@ -175,6 +175,12 @@ Task<void> ShardServer::serve_delete(rpc::Call call) {
   auto removals = decode_delete_request(call.body());
   Result<void> removed;
   if (removals) {
+    // Deletes use the read slots of the RPC server.
+    const auto slot = admit_read(store_, removals->empty() ? Pool{} : removals->front().pool);
+    if (!slot) {
+      co_await call.answer(slot.error());
+      co_return;
+    }
     removed = co_await store_.remove(std::move(*removals), call.deadline());
   } else {
     removed = removals.error();
