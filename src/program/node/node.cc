@@ -292,6 +292,7 @@ Task<void> Node::find_leader() {
 // What Raft's log has made so far. A damaged state is put aside and made again from the log; where
 // the log no longer has its beginning, the replica is damaged as a whole, and replaced.
 Task<Result<void>> Node::open_state() {
+  if (parts_->state_machine) co_return Result<void>{};
   const std::string directory = meta_directory(config()) + "/state";
   const std::string aside = directory + ".damaged";
   const OpenKv open_kv = options_.open_metadata_kv ? options_.open_metadata_kv : options_.open_kv;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "drives/copies/copy_plan.h"
+#include "drives/deferred_drives.h"
 #include "drives/drive_upkeep.h"
 #include "drives/unmounted_drive.h"
 #include "journal/storage/fragment_check.h"
@@ -63,6 +64,19 @@ void note_drives(chunk::PoolHealth& health, NodeId node, const cluster::NodeStat
   health.set_drives(node, std::move(for_writes));
 }
 
+Result<void> defer_drives(const std::set<std::string>& directories,
+                          std::vector<shard::DrivePart>& parts) {
+  std::erase_if(parts, [&](const auto& part) { return directories.contains(part.at.directory); });
+  if (parts.empty())
+    return make_error(ErrorCode::Conflict,
+                      "the node needs a drive without a pool until the upgrade is finalized");
+  for (const std::string& directory : directories)
+    telemetry::log_warn(
+        "skipped a new drive with a pool. Finalize the upgrade, then restart the node",
+        {{"place", directory}});
+  return {};
+}
+
 }  // namespace
 
 Task<Result<void>> Node::open_drives() {
@@ -70,6 +84,14 @@ Task<Result<void>> Node::open_drives() {
   options.list_path = drive_list_of(config());
   options.has_metadata_copies = options_.copies && config().metadata.copies > 1;
   options.drives = drives::drive_parts_of(config());
+  const std::set<std::string> labelled = co_await drives::find_first_labels(env_, &options);
+  if (!labelled.empty()) {
+    const Result<void> opened = co_await open_state();  // open_metadata() handles a failure
+    if (opened && parts_->state_machine->is_initialised() &&
+        parts_->state_machine->feature_level() < feature::kPools) {
+      PREDA_CO_CHECK(defer_drives(labelled, options.drives));
+    }
+  }
   options.store.cluster = config().cluster_id;
   options.store.node = config().node_id;
   options.store.near_full_share = config().near_full_percent / 100.0;
