@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "chunk/chunk_service.h"
 #include "meta/state/keys.h"
 #include "meta/state/state_machine.h"
 #include "sim/drive_faults.h"
@@ -434,7 +433,8 @@ Task<Result<void>> Simulation::check_chunk(ChunkLayout layout, Instant deadline)
     const auto life = cluster_.life(place.node.value() - 1);
     if (life == nullptr || !life->is_ready) co_return make_error(ErrorCode::Unavailable, "down");
     shard::DriveSet& drive = node_at(life).drives();
-    const shard::PooledKey key = chunk::key_of(layout, ShardRole{static_cast<std::uint8_t>(role)});
+    const ShardRole shard_role{static_cast<std::uint8_t>(role)};
+    const shard::PooledKey key{{layout.object_id, layout.chunk_index, shard_role}, layout.pool};
     const auto info = co_await drive.stat(key, deadline);
     if (!info) co_return make_error(info.error().code, name + ": " + info.error().detail);
     if (info->pool != layout.pool)

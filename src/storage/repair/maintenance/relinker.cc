@@ -248,7 +248,7 @@ Task<Result<std::vector<ChunkLayout>>> Relinker::find_replacement(ObjectId part_
 }
 
 // The other migrated ids of the same lineage that have a shard on this node and no layout.
-Task<Result<std::vector<Relative>>> Relinker::local_relatives(ObjectId id) {
+Task<Result<std::vector<Relinker::Relative>>> Relinker::local_relatives(ObjectId id) {
   std::vector<Relative> relatives;
   ShardKey after{lineage_of(id), ChunkIndex{0}, ShardRole{0}};
   for (;;) {
