@@ -123,17 +123,16 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   const auto node = std::ranges::find(report.nodes, name, &cluster::NodeReport::name);
   if (node == report.nodes.end()) return general;
   const repair::Outage* const outage = cluster::outage_of(report, *node);
-  if (outage == nullptr) return general;
   const auto advise = [&general](const char* next_step, const char* command) {
     return Advice{general.code, next_step, command};
   };
-  if (outage->state == OutageState::rebuilding) {
+  if (outage != nullptr && outage->state == OutageState::rebuilding) {
     if (report.state && report.state->is_heal_paused)
       return advise("Resume the repair to rebuild the node's shards.", "heal resume");
     return advise("Follow the rebuild of the node's shards.", "heal status");
   }
   if (node->is_up) return advise("Replace the node's failed drives.", "drive ls --node {0}");
-  if (outage->state == OutageState::rebuilt)
+  if (outage != nullptr && outage->state == OutageState::rebuilt)
     return advise("Start the node, or remove it if it has failed permanently.",
                   "node remove {0} --dead --dry-run");
   return general;

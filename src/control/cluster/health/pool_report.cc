@@ -12,10 +12,11 @@ namespace {
 
 void keep_drives_of(const RingRecord& ring, NodeReport& node) {
   const bool is_fault_of_drives = node.upkeep.drives_rolled_back == 0 &&
-                                  !has_only_failed_drives(node.drives) &&
                                   !std::ranges::all_of(node.drives, shard::is_accounted_for);
   std::erase_if(node.drives, [&ring](const auto& drive) { return drive.pool != ring.pool; });
+  // The shards of a node's last drive in a pool are not queued when the drive is marked as lost.
   node.is_drive_good = (node.is_drive_good || is_fault_of_drives) && !node.drives.empty() &&
+                       !has_only_failed_drives(node.drives) &&
                        std::ranges::all_of(node.drives, shard::is_accounted_for);
   node.capacity_bytes = node.used_bytes = 0;
   for (const shard::DriveInfo& drive : node.drives) {
@@ -81,6 +82,10 @@ ClusterReport pool_report(const ClusterReport& report, Pool pool) {
   choose_schemes(report, state, pool, part);
   part.write_quorum = chunk::write_quorum(part.rs);
   part.shards_on_one_node = shards_on_one_node(state.ring, part.rs);
+  if (auto& settings = part.repair_settings) {
+    settings->outages = settings->pool_outages[pool];
+    settings->drive_bytes_per_second = settings->drive_speed(pool);
+  }
   state.layout_count = part.chunk_count;
   std::erase_if(state.shared_nodes, [pool](const auto& shared) { return shared.pool != pool; });
   // Queued chunks that were not examined may be in any pool.

@@ -7,6 +7,7 @@
 #include "base/size_text.h"
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
+#include "cluster/health/node_status.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
 #include "cluster/health/zones.h"
@@ -192,8 +193,19 @@ void judge_redundancy(const ClusterReport& part, Verdict& verdict) {
                        fmt::format("objects{} {}", in_pool(part), doubt));
 }
 
+// A lost drive is otherwise only a warning, because its shards are in the repair queue.
+void explain_lost_members(const ClusterReport& part, Verdict& verdict) {
+  for (const NodeReport& node : part.nodes) {
+    if (node.may_hold_data && has_only_failed_drives(node.drives) &&
+        std::ranges::all_of(node.drives, shard::is_accounted_for))
+      verdict.add_reason({ProblemKind::drive_failed, node.name, node.drives.front().place},
+                         fmt::format("node {} has no working drive{}", node.name, in_pool(part)));
+  }
+}
+
 Verdict judge_pool(const ClusterReport& part, const std::vector<ClusterReport>& parts) {
   Verdict verdict;
+  if (part.pool) explain_lost_members(part, verdict);
   judge_space(part, parts, verdict);
   judge_redundancy(part, verdict);
   judge_zones(part, verdict);
@@ -205,8 +217,8 @@ Verdict judge_pool(const ClusterReport& part, const std::vector<ClusterReport>& 
       std::ranges::any_of(part.nodes, is_faulty))
     verdict.state = std::max(verdict.state, State::degraded);
   verdict.may_fail = may_fail(part, verdict);
-  if (part.pool) {
-    for (auto& [text, cause] : verdict.causes) cause.resource = part.pool->name();
+  for (auto& [text, cause] : verdict.causes) {
+    if (part.pool && cause.node.empty()) cause.resource = part.pool->name();
   }
   return verdict;
 }

@@ -63,6 +63,18 @@ TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
   EXPECT_THAT(verdict.reasons, Contains(HasSubstr("some data in pool hdd has too few")));
 }
 
+TEST_F(PoolHealth, the_last_drive_of_a_node_is_missed_until_its_own_pool_is_rebuilt) {
+  add_used_hdds();
+  fail(nodes_[0], 1);
+  nodes_[0].drives[1].is_given_up = nodes_[0].is_drive_good = true;
+  repair::RepairSettings& settings = report_.repair_settings.emplace();
+  settings.outages.nodes[NodeId{1}].state = repair::OutageState::rebuilt;
+  EXPECT_EQ(judge(report_).may_fail, "nothing more: node n1 has no working drive in pool hdd");
+  settings.pool_outages[hdd_] = settings.outages;
+  EXPECT_EQ(judge(report_).failures_left, 1U);
+  EXPECT_THAT(judge(report_).warnings, Contains(HasSubstr("n1 in pool hdd were rebuilt")));
+}
+
 TEST_F(PoolHealth, a_pool_counts_when_it_is_selected_stores_data_or_takes_overflow) {
   add_drives(report_, hdd_, {400, 400, 400});
   for (NodeReport& node : nodes_) fail(node, 1);

@@ -27,7 +27,7 @@ constexpr std::size_t kRefilledDrivesMax = 32;  // see DriveBudget::transfers_ma
 std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
   using repair::OutageState;
-  const std::string shards = "the shards of node " + node.name;
+  const std::string shards = "the shards of node " + node.name + in_pool(report);
   const std::string remedy = node.is_up ? "Replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
   switch (rebuild_state_of(report, outage)) {
@@ -58,6 +58,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
     case OutageState::rebuilt: break;
   }
   if (node.is_up) return shards + " were rebuilt on other nodes. Replace its drives";
+  if (report.pool) return shards + " were rebuilt on other nodes";  // other pools may need it
   return fmt::format(
       "{} were rebuilt on other nodes. Start it, or run `predastore node remove {} --dead`", shards,
       node.name);
@@ -187,17 +188,24 @@ std::optional<std::string> migration_advice(const ClusterReport& report) {
       to_text(*weak), to_text(report.rs));
 }
 
-void explain_outages(const ClusterReport& report, Verdict& verdict) {
-  for (const NodeReport& node : report.nodes) {
+void explain_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                     Verdict& verdict) {
+  for (std::size_t i = 0; i < report.nodes.size(); ++i) {
+    const NodeReport& node = report.nodes[i];
     if (is_in_maintenance(report, node.id)) {
       verdict.add_warning(
           {ProblemKind::node_maintenance, node.name},
           fmt::format("node {0} is in maintenance mode: its shards are not rebuilt on other nodes "
                       "while it is down. End this with `predastore node maintenance {0} off`",
                       node.name));
-    } else if (const repair::Outage* outage = outage_of(report, node)) {
-      verdict.add_warning({ProblemKind::node_rebuild, node.name},
-                          outage_text(report, node, *outage));
+      continue;
+    }
+    for (const ClusterReport& part : parts) {
+      const NodeReport& member = part.nodes[i];
+      const repair::Outage* const outage = outage_of(part, member);
+      if (outage != nullptr && part.is_used)
+        verdict.add_warning({ProblemKind::node_rebuild, node.name},
+                            outage_text(part, member, *outage));
     }
   }
 }

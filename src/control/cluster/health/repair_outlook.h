@@ -28,7 +28,8 @@ std::optional<double> drive_rebuild_seconds(const ClusterReport& report);
 // buckets get more.
 std::optional<std::string> migration_advice(const ClusterReport& report);
 
-// Adds a warning for each node that is down or in maintenance mode.
-void explain_outages(const ClusterReport& report, Verdict& verdict);
+// Adds a warning for each node that is down or in maintenance mode. `parts`: pool_reports().
+void explain_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                     Verdict& verdict);
 
 }  // namespace predastore::cluster

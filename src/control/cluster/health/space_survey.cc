@@ -14,7 +14,7 @@ namespace {
 
 // A small model takes milliseconds, and must not wait for threads that a hung disk may occupy.
 constexpr std::size_t kInlineModelNodesMax = 8;
-constexpr Duration kGainLifetime = 1min;
+constexpr Duration kGainLifetimePerNode = 10s;
 
 // The shards that a write stores if only `places` nodes or drives work; see chunk::WritePlan.
 std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, DegradedWrites policy) {
@@ -81,9 +81,12 @@ Task<std::uint64_t> SpaceSurvey::balancing_gain(const ClusterReport* part, RingR
     co_return 0;
   Gain& gain = gains_[record.pool];
   if (gain.epoch == record.epoch && env_.clock.now() < gain.expires_at) co_return gain.bytes;
+  // Concurrent requests get the previous figure instead of starting more fits.
+  gain.epoch = record.epoch;
+  gain.expires_at = env_.clock.now() + kGainLifetimePerNode * std::ssize(sizes);
   const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, part->rs);
   const std::uint64_t bytes = co_await run_blocking(env_.blocking, fit);
-  gain = {record.epoch, env_.clock.now() + kGainLifetime, bytes};
+  gain.bytes = bytes;
   co_return bytes;
 }
 

@@ -348,7 +348,7 @@ Verdict judge(const ClusterReport& report) {
   warn_of_tcp_fallbacks(report, verdict);
   explain(report, parts, verdict);
   explain_lost_chunks(report, verdict);
-  explain_outages(report, verdict);
+  explain_outages(report, parts, verdict);
   for (const std::string& check : report.unverified)
     verdict.add_reason({ProblemKind::redundancy_unverified},
                        "redundancy is not verified: " + check);
