@@ -49,9 +49,11 @@ class Site:
         words = [str(self.demo.binary), "status", f"--dir={self.demo.directory}", "--output=json"]
         return json.loads(subprocess.run(words, capture_output=True, check=False).stdout)
 
-    def hdd_states(self) -> set[str]:
+    def shows(self, state: str) -> bool:
+        """Writes stop when the first drives fail, so the server may not notice the last one."""
         drives = (drive for node in self.status()["nodes"] for drive in node["drives"])
-        return {drive["state"] for drive in drives if drive.get("pool") == "hdd"}
+        found = {drive["state"] for drive in drives if drive.get("pool") == "hdd"}
+        return state in found if state in ("full", "failed") else found == {"ok"}
 
     @contextlib.contextmanager
     def hdd_load(self) -> Iterator[None]:
@@ -111,11 +113,7 @@ def prepare(site: Site, state: str) -> None:
                 machine.run("fallocate", "--length", size, point / "filler")
         elif state != "healthy":
             site.orders.write_text(f"{'slow' if state == 'slow' else 'eio'} {site.hdds}/\n")
-        wait_until(f"all HDDs are {state}", lambda: site.hdd_states() == {drive_state(state)})
-
-
-def drive_state(state: str) -> str:
-    return state if state in ("full", "failed") else "ok"
+        wait_until(f"the HDDs are {state}", lambda: site.shows(state))
 
 
 def measure(sites: dict[str, Site], mode: str, rounds: int) -> dict[str, list[float]]:
@@ -127,8 +125,8 @@ def measure(sites: dict[str, Site], mode: str, rounds: int) -> dict[str, list[fl
                 result = site.demo.checked_bench(mode, **SSD_OBJECTS, **LOADS[mode], concurrency=16)
             rates[state].append(result["requests_per_s"])
     for state, site in sites.items():
-        if site.hdd_states() != {drive_state(state)}:
-            raise RuntimeError(f"the {state} HDDs have become {sorted(site.hdd_states())}")
+        if not site.shows(state):
+            raise RuntimeError(f"the HDDs did not stay {state}: {site.status()['reasons']}")
     return rates
 
 

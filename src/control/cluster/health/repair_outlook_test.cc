@@ -93,10 +93,10 @@ TEST(RepairOutlook, status_says_when_a_node_that_is_down_is_rebuilt) {
   ClusterReport report = full_cluster(6, 1);
   report.repair_settings->outages.nodes[NodeId{2}].down_seconds = 600;
   Verdict verdict;
-  explain_outages(report, verdict);
+  explain_outages(report, {report}, verdict);
   EXPECT_TRUE(verdict.warnings.empty());  // it has returned, and the record is obsolete
   report.nodes[1].is_up = false;
-  explain_outages(report, verdict);
+  explain_outages(report, {report}, verdict);
   ASSERT_EQ(verdict.warnings.size(), 1U);
   EXPECT_NE(verdict.warnings[0].find("n2 will be rebuilt on other nodes in 50 min"),
             std::string::npos);

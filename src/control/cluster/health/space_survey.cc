@@ -27,6 +27,14 @@ std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, Degraded
   return RsConfig{rs.data_shards, 0};
 }
 
+// Balancing fits the weights to the stored data, which may not have the scheme of new buckets.
+RsConfig most_stored_scheme(const ClusterReport& part, Pool pool) {
+  if (!part.state || !part.state->pools.chunks.contains(pool)) return part.rs;
+  const auto& counts = part.state->pools.chunks.at(pool);
+  const auto most = std::ranges::max_element(counts, {}, [](const auto& of) { return of.second; });
+  return most == counts.end() ? part.rs : most->first;
+}
+
 }  // namespace
 
 ring::Capacity writable_space(const ClusterReport& part, DegradedWrites policy) {
@@ -75,16 +83,16 @@ Task<std::uint64_t> SpaceSurvey::balancing_gain(const ClusterReport* part, RingR
   const auto is_unknown = [&sizes](const RingSlot& slot) {
     return slot.weight > 0 && !sizes.contains(slot.node);
   };
+  const RsConfig rs = most_stored_scheme(*part, record.pool);
   // Weights have no effect while every node holds a shard of every chunk.
-  if (meta::holder_count(record) <= part->rs.width() ||
-      std::ranges::any_of(record.slots, is_unknown))
+  if (meta::holder_count(record) <= rs.width() || std::ranges::any_of(record.slots, is_unknown))
     co_return 0;
   Gain& gain = gains_[record.pool];
   if (gain.epoch == record.epoch && env_.clock.now() < gain.expires_at) co_return gain.bytes;
   // Concurrent requests get the previous figure instead of starting more fits.
   gain.epoch = record.epoch;
   gain.expires_at = env_.clock.now() + kGainLifetimePerNode * std::ssize(sizes);
-  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, part->rs);
+  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, rs);
   const std::uint64_t bytes = co_await run_blocking(env_.blocking, fit);
   gain.bytes = bytes;
   co_return bytes;
