@@ -14,7 +14,7 @@ namespace {
 
 // A small model takes milliseconds, and must not wait for threads that a hung disk may occupy.
 constexpr std::size_t kInlineModelNodesMax = 8;
-constexpr Duration kGainLifetime = 1min;
+constexpr Duration kGainLifetimePerNode = 10s;
 
 // The shards that a write stores if only `places` nodes or drives work; see chunk::WritePlan.
 std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, DegradedWrites policy) {
@@ -25,6 +25,14 @@ std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, Degraded
   if (policy == DegradedWrites::protect && narrowed(rs)) return narrowed(rs);
   if (places < chunk::write_quorum(rs)) return std::nullopt;
   return RsConfig{rs.data_shards, 0};
+}
+
+// Balancing fits the weights to the stored data, which may not have the scheme of new buckets.
+RsConfig most_stored_scheme(const ClusterReport& part, Pool pool) {
+  if (!part.state || !part.state->pools.chunks.contains(pool)) return part.rs;
+  const auto& counts = part.state->pools.chunks.at(pool);
+  const auto most = std::ranges::max_element(counts, {}, [](const auto& of) { return of.second; });
+  return most == counts.end() ? part.rs : most->first;
 }
 
 }  // namespace
@@ -75,15 +83,18 @@ Task<std::uint64_t> SpaceSurvey::balancing_gain(const ClusterReport* part, RingR
   const auto is_unknown = [&sizes](const RingSlot& slot) {
     return slot.weight > 0 && !sizes.contains(slot.node);
   };
+  const RsConfig rs = most_stored_scheme(*part, record.pool);
   // Weights have no effect while every node holds a shard of every chunk.
-  if (meta::holder_count(record) <= part->rs.width() ||
-      std::ranges::any_of(record.slots, is_unknown))
+  if (meta::holder_count(record) <= rs.width() || std::ranges::any_of(record.slots, is_unknown))
     co_return 0;
   Gain& gain = gains_[record.pool];
   if (gain.epoch == record.epoch && env_.clock.now() < gain.expires_at) co_return gain.bytes;
-  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, part->rs);
+  // Concurrent requests get the previous figure instead of starting more fits.
+  gain.epoch = record.epoch;
+  gain.expires_at = env_.clock.now() + kGainLifetimePerNode * std::ssize(sizes);
+  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, rs);
   const std::uint64_t bytes = co_await run_blocking(env_.blocking, fit);
-  gain = {record.epoch, env_.clock.now() + kGainLifetime, bytes};
+  gain.bytes = bytes;
   co_return bytes;
 }
 
