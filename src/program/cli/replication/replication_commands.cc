@@ -276,7 +276,7 @@ void add_replication_commands(Command& root) {
                      replication_rate_error));
   group.footer(
       "Define a destination with `predastore target add`, and a bucket's rules with\n"
-      "`aws s3api put-bucket-replication`.\n\n"
+      "`predastore bucket replication create`.\n\n"
       "EXAMPLES\n"
       "    predastore replication status\n"
       "    predastore replication verify photos\n"
