@@ -56,6 +56,8 @@ class Revocation(OneServerTest):
             session = self.assume(ROOT, self.role(name, {"AWS": ACCOUNT}, ALLOW_ALL))
             for creator, words in ((leaked, ("key", "disable", leaked["AccessKeyId"])),
                                    (self.user(name, ALLOW_ALL), ("user", "rm", name)),
+                                   (self.user(f"{name}2", ALLOW_ALL),
+                                    ("user", "disable", f"{name}2")),
                                    (session, ("role", "revoke", name))):
                 key = self.client("iam", creator).create_access_key(UserName="app")["AccessKey"]
                 done = self.cli(*words, *flags)
@@ -63,6 +65,38 @@ class Revocation(OneServerTest):
                 self.assertFalse(self.works(creator), words)
                 self.assertEqual(self.works(key), not flags, words)
         self.assertTrue(self.works(unrelated))
+
+    def test_a_disabled_user_has_no_access(self):
+        file = self.base / "access.toml"
+        file.write_text('[users.app]\nread = ["data"]\n'
+                        '[keys.app]\nuser = "app"\nsecret = "app-secret"\nenabled = true\n')
+        self.start(PREDASTORE_APPLY=file)
+        root = AdminClient(self.port, ROOT)
+        for name in "service", "retired":
+            self.assertEqual(root.add_key(name, targetUser="app"), "ok")
+        self.cli("key", "disable", "retired")
+        keys = [key_of("app"), key_of("service")]
+        role = self.role("deploy", {"AWS": f"arn:aws:iam::{ACCOUNT}:user/app"}, ALLOW_ALL)
+        sessions = [self.assume(keys[0], role),
+                    self.client("sts", keys[0]).get_session_token()["Credentials"]]
+        browser = self.console(keys[0])
+        self.assertTrue(all(map(self.works, keys + sessions)))
+
+        self.cli("user", "disable", "app")
+        self.assertEqual(browser.s3("GET", bucket="data").status, 401)
+        keys.append(self.cli_key("key", "create", "--user", "app"))
+        self.assertEqual(root.add_user("app"), "400 XMinioAdminInvalidArgument")
+        self.start(PREDASTORE_APPLY=file)
+        self.assertFalse(any(map(self.works, keys + sessions)))
+        self.assertIn("(disabled)", self.cli("user", "ls").stdout)
+        self.assertRegex(self.cli("key", "ls").stdout, "service +suspended")
+        for option in "--user", "--key":
+            decision = self.query("policy", "explain", "s3:ListBucket", "data", option, "app")
+            self.assertEqual(decision["reason"], "the user is disabled")
+
+        self.cli("user", "enable", "app")
+        self.assertTrue(all(map(self.works, [*keys, self.assume(keys[0], role)])))
+        self.assertFalse(any(map(self.works, [*sessions, key_of("retired")])))
 
     def test_minio_keys_end_with_their_session_or_creator(self):
         self.start()

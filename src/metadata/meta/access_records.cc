@@ -58,6 +58,10 @@ void remove_level_21_fields(pb::AccessRecord& record) {
   record.clear_revoked();
 }
 
+void remove_level_22_fields(pb::AccessRecord& record) {
+  if (record.has_entity()) record.mutable_entity()->clear_reenabled_ms();
+}
+
 std::string aws_policy_id(std::string_view name) { return fmt::format("ANPA_{}", name); }
 
 pb::Entity implicit_user(const pb::AccessKey& key,

@@ -32,6 +32,8 @@ std::string name_of(const pb::AccessRecord& record);
 // For a standby below feature level 21, which omits records with unknown fields. Clears a record
 // that it must not get. A disabled account keeps its flag, so that its identities are omitted.
 void remove_level_21_fields(pb::AccessRecord& record);
+// Likewise. A disabled user keeps its flag, so that it is omitted with its keys.
+void remove_level_22_fields(pb::AccessRecord& record);
 
 // The id of the managed policy arn:aws:iam::aws:policy/NAME.
 std::string aws_policy_id(std::string_view name);

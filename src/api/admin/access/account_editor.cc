@@ -54,6 +54,9 @@ Result<void> AccountEditor::put_principal(Kind kind, const std::string& name,
   }
   if (settings.requests_per_second) entity.set_requests_per_second(*settings.requests_per_second);
   if (settings.bytes_per_second) entity.set_bytes_per_second(*settings.bytes_per_second);
+  if (settings.enabled.has_value()) {
+    PREDA_CHECK(access::set_user_enabled(transaction_, entity, *settings.enabled));
+  }
   return save(std::move(entity));
 }
 

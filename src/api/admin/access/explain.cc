@@ -57,7 +57,7 @@ access::Identity user_without_policies(const access::AccessState& state,
   return access::principal_identity(state, *access::compile_record(std::move(stored)));
 }
 
-// Null if the key has expired, or it or its account is disabled.
+// Null if the key has expired, or it, its user or its account is disabled.
 Result<access::IdentityPtr> simulated_caller(const access::AccessStatePtr& state,
                                              const std::string& account,
                                              const api::Explain& request, std::int64_t now_ms) {
@@ -81,6 +81,7 @@ Result<access::IdentityPtr> simulated_caller(const access::AccessStatePtr& state
   PREDA_TRY(const access::Record* principal,
             access::get_entity(*state, is_user ? access::Entity::USER : access::Entity::ROLE,
                                owner->account.id, is_user ? request.user : request.role));
+  if (principal->entity().is_disabled()) return access::IdentityPtr{};
   return std::make_shared<const access::Identity>(access::principal_identity(*state, *principal));
 }
 
@@ -159,11 +160,14 @@ Task<Result<api::Explanation>> explain_access(const Call& call, api::Explain req
 
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   PREDA_CO_TRY(const auto identity, simulated_caller(state, call.parameters[0], request, now_ms));
-  api::Explanation explanation{.reason = "the access key is disabled or has expired"};
+  api::Explanation explanation{.reason = "the user is disabled"};
   if (identity == nullptr) {
+    if (request.key.empty()) co_return explanation;
     PREDA_CO_TRY(const access::Record* rejected, access::get_key(*state, request.key));
     if (state->is_account_disabled(rejected->key().account()))
       explanation.reason = "the account is disabled";
+    else if (!access::user_of(*state, rejected->key()).is_disabled())
+      explanation.reason = "the access key is disabled or has expired";
     co_return explanation;
   }
 

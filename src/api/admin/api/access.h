@@ -44,8 +44,9 @@ struct Entity {
   std::string name{};
   std::string arn{};
   std::int64_t created_ms = 0;
+  std::optional<bool> disabled{};  // True for a disabled user.
 };
-BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms))
+BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms, disabled))
 
 struct EntityList {
   std::vector<Entity> entities{};
@@ -82,9 +83,10 @@ struct UserSettings : GroupSettings {
   std::optional<std::vector<std::string>> groups{};
   std::optional<std::uint64_t> requests_per_second{};  // Per node; 0 is unlimited.
   std::optional<std::uint64_t> bytes_per_second{};     // Per node; 0 is unlimited.
+  std::optional<bool> enabled{};  // False suspends all keys of the user, and ends its sessions.
 };
 BOOST_DESCRIBE_STRUCT(UserSettings, (GroupSettings),
-                      (groups, requests_per_second, bytes_per_second))
+                      (groups, requests_per_second, bytes_per_second, enabled))
 
 struct PolicySettings {
   std::string policy{};  // Required. The JSON document.

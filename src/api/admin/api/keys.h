@@ -21,10 +21,13 @@ struct Key {
   std::optional<std::string> created_by{};  // An ARN, or the holder of a certificate.
   // The ids of the keys, users, roles and providers that led to its creation.
   std::optional<std::vector<std::string>> derived_from{};
+  std::optional<std::string> policy{};   // The key policy, if `has_policy` is true.
+  std::optional<bool> owner_disabled{};  // True if its user or account is disabled.
 };
 BOOST_DESCRIBE_STRUCT(Key, (),
                       (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
-                       user, expires_ms, has_policy, standby, copied, created_by, derived_from))
+                       user, expires_ms, has_policy, standby, copied, created_by, derived_from,
+                       policy, owner_disabled))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.
@@ -59,8 +62,9 @@ struct Revocation {
   std::optional<std::string> user{};     // A user to remove.
   std::optional<std::string> role{};     // A role whose current sessions to revoke.
   std::optional<std::string> account{};  // Of the user or role; the first account by default.
+  std::optional<bool> keep_user{};       // Disables `user` instead of removing it.
 };
-BOOST_DESCRIBE_STRUCT(Revocation, (), (key, user, role, account))
+BOOST_DESCRIBE_STRUCT(Revocation, (), (key, user, role, account, keep_user))
 
 inline constexpr Endpoint<Revocation, KeyList> kRevokeDerived{"POST", "/v1/revocations"};
 inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};

@@ -14,7 +14,9 @@ using access::Entity;
 using access::Record;
 
 api::Entity entity_body(const Record& record) {
-  return {record.entity().name(), record.arn, record.entity().created_ms()};
+  api::Entity body{record.entity().name(), record.arn, record.entity().created_ms()};
+  if (record.entity().is_disabled()) body.disabled = true;
+  return body;
 }
 
 api::EntityDetails entity_details(const access::AccessState& state, const std::string& account,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "access/bucket/standby_access.h"
+#include "access/identity/credentials.h"
 #include "access/rules/accounts.h"
 #include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
@@ -36,6 +37,9 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   if (const auto* user = state.find_by_id(key.user())) body.user = user->entity().name();
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
   body.has_policy = !key.policy().empty();
+  if (!key.policy().empty()) body.policy = key.policy();
+  if (state.is_account_disabled(key.account()) || access::user_of(state, key).is_disabled())
+    body.owner_disabled = true;
   if (key.is_mirrored()) body.copied = true;
   if (key.has_origin()) body.created_by = key.origin().creator();
   if (!key.origin().sources().empty()) body.derived_from = access::source_ids_of(state, key);
@@ -119,6 +123,12 @@ Result<const access::Record*> revoke_source(access::Transaction& transaction,
   const auto kind = request.user ? access::Entity::USER : access::Entity::ROLE;
   const std::string name = request.user.value_or(request.role.value_or(""));
   PREDA_TRY(const access::Record* record, editor.get(kind, name));
+  if (request.user && request.keep_user == true) {
+    api::UserSettings settings;
+    settings.enabled = false;
+    PREDA_CHECK(editor.put_principal(kind, name, settings));
+    return record;
+  }
   PREDA_CHECK(request.user ? editor.remove(kind, name) : editor.revoke_sessions(name));
   return record;
 }

@@ -55,6 +55,7 @@ Error root_key_is_protected(std::string_view id) {
 }
 
 bool is_user_enabled(const Entity& user, const Records& keys) {
+  if (user.is_disabled()) return false;
   const auto is_enabled = [](const Record* record) { return record->key().is_enabled(); };
   const auto follows_user = [&user](const Record* record) {
     return record->key().id() == user.name() || record->key().is_disabled_with_user();

@@ -21,6 +21,9 @@ Result<const Record*> authorize_on_user(const Call& call, std::string_view actio
 
 // Enabling a user does not enable a service account that was disabled separately.
 Result<void> change_user_status(const Call& call, const Entity& user, bool is_enabled) {
+  if (is_enabled && user.is_disabled())
+    return invalid("an operator has disabled the user " + user.name() +
+                   ". Run `predastore user enable`");
   for (const Record* record : access::keys_of(call.state, call.account(), user.id())) {
     pb::AccessKey key = record->key();
     if (key.is_enabled() == is_enabled) continue;

@@ -16,7 +16,8 @@ namespace {
 void print_entities(const api::EntityList& list) {
   Table table{"NAME", "CREATED (UTC)", "ARN"};
   for (const api::Entity& each : list.entities)
-    table.add(each.name, time_text(each.created_ms), each.arn);
+    table.add(each.name, time_text(each.created_ms), each.arn,
+              each.disabled == true ? "(disabled)" : "");
   table.print();
 }
 
@@ -27,6 +28,7 @@ void print_entity(const api::EntityDetails& entity) {
     if (!text.empty()) table.add(label, text);
   };
   row("arn", {entity.arn});
+  if (entity.disabled == true) row("state", {"disabled"});
   row("policies", entity.policies);
   row("boundary", {entity.boundary});
   row("groups", entity.groups);
@@ -93,6 +95,12 @@ int user_set(const AccessArguments& given, const api::UserSettings& request) {
                "note: key {} is still limited by its own policy. See `predastore user show`\n",
                printable(entry.first));
   return kExitOk;
+}
+
+int user_enable(const AccessArguments& given) {
+  api::UserSettings request;
+  request.enabled = true;
+  return save_entity(given, api::kSetUser, request, "enabled user");
 }
 
 int change_members(const AccessArguments& given, const char* verb,
@@ -172,6 +180,14 @@ void add_user_commands(Command& root) {
   users.add_list("List the users", api::kListUsers);
   users.add("show", "Show a user's policies, groups, keys and limits")
       .runs(show_entity, api::kGetUser);
+  AccessCommand disable = users.add("disable", "Disable a user's keys and end its sessions");
+  run_as_user_disable(disable);
+  disable.footer(
+      "Covers service accounts, later keys, presigned URLs, assumed roles and the console.\n"
+      "A standby applies the change when it next reaches this cluster, unless it is paused.\n"
+      "Keys that the user has created for other users are listed; --derived disables them too.");
+  users.add("enable", "Enable a disabled user; its earlier sessions stay invalid")
+      .runs(user_enable);
   run_as_user_rm(users.add("rm", "Remove a user and all its access keys"));
   users.group.footer(
       "A new user has no access key. Create one with `predastore key create --user NAME`.\n\n"
@@ -180,6 +196,8 @@ void add_user_commands(Command& root) {
       "    predastore user set alice --requests-per-second 100 --bytes-per-second 10MiB\n"
       "    predastore user ls\n"
       "    predastore user show alice\n"
+      "    predastore user disable alice\n"
+      "    predastore user enable alice\n"
       "    predastore user rm alice");
 }
 

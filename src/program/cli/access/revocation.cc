@@ -20,6 +20,7 @@ void warn_of_derived_keys(const AccessArguments& given, const std::string& sourc
   if (reply.exit_code != kExitOk) fmt::print(stderr, "warning: failed to list the derived keys\n");
   for (const api::Key& key : reply.body.keys) {
     if (!key.derived_from || std::ranges::count(*key.derived_from, source_id) == 0) continue;
+    if (key.owner_disabled == true) continue;
     if (!key.enabled || (key.expires_ms && *key.expires_ms <= wall_now_ms())) continue;
     fmt::print(
         stderr,
@@ -40,12 +41,14 @@ int revoke_with_derived_keys(const AccessArguments& given, api::Revocation reque
 }
 
 // The id is read first, because a removed user has none.
+template <class Request>
 int revoke_entity(const AccessArguments& given, api::Endpoint<api::Empty, api::EntityDetails> get,
-                  api::Endpoint<api::Empty, api::Empty> change, const std::string& done) {
+                  api::Endpoint<Request, api::Empty> change, const std::string& done,
+                  const Request& request = {}) {
   const auto entity = call_cluster(given.cluster, get, {given.account, given.name});
   if (entity.exit_code != kExitOk) return entity.exit_code;
-  const int code =
-      given.confirm(call_cluster(given.cluster, change, {given.account, given.name}), done);
+  const int code = given.confirm(
+      call_cluster(given.cluster, change, {given.account, given.name}, request), done);
   if (code == kExitOk && entity.body.id) warn_of_derived_keys(given, *entity.body.id);
   return code;
 }
@@ -58,6 +61,15 @@ int key_disable(const AccessArguments& given, bool disables_derived) {
           .print(given.cluster, [&done](const api::Key&) { fmt::print("{}\n", printable(done)); });
   if (code == kExitOk) warn_of_derived_keys(given, given.name);
   return code;
+}
+
+int user_disable(const AccessArguments& given, bool disables_derived) {
+  const std::string done = "disabled user " + given.name;
+  if (disables_derived)
+    return revoke_with_derived_keys(given, {.user = given.name, .keep_user = true}, done);
+  api::UserSettings request;
+  request.enabled = false;
+  return revoke_entity(given, api::kGetUser, api::kSetUser, done, request);
 }
 
 int user_remove(const AccessArguments& given, bool disables_derived) {
@@ -80,6 +92,7 @@ void run_with_derived_flag(AccessCommand& command, int (*run)(const AccessArgume
 }  // namespace
 
 void run_as_key_disable(AccessCommand command) { run_with_derived_flag(command, key_disable); }
+void run_as_user_disable(AccessCommand command) { run_with_derived_flag(command, user_disable); }
 void run_as_user_rm(AccessCommand command) { run_with_derived_flag(command, user_remove); }
 void run_as_role_revoke(AccessCommand command) { run_with_derived_flag(command, role_revoke); }
 

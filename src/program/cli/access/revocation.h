@@ -6,6 +6,7 @@
 namespace predastore::cli {
 
 void run_as_key_disable(AccessCommand command);
+void run_as_user_disable(AccessCommand command);
 void run_as_user_rm(AccessCommand command);
 void run_as_role_revoke(AccessCommand command);
 

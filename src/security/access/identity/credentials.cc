@@ -41,6 +41,7 @@ const Record* find_usable_key(const AccessState& state, const std::string& id,
   const Record* record = state.find(std::string{records::kKeys} + id);
   if (record == nullptr || !record->key().is_enabled()) return nullptr;
   if (state.is_account_disabled(record->key().account())) return nullptr;
+  if (user_of(state, record->key()).is_disabled()) return nullptr;
   return has_expired(record->key().expires_ms(), now_ms) ? nullptr : record;
 }
 
@@ -101,6 +102,8 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
   const pb::SessionToken& session = opened.session;
   const Record* key = find_usable_key(state, session.key(), now_ms);
   if (!is_chain_valid(state, session, now_ms)) return std::nullopt;
+  if (key != nullptr && session.issued_ms() < user_of(state, key->key()).reenabled_ms())
+    return std::nullopt;
 
   std::optional<Identity> identity;
   if (const Record* role = state.find_by_id(session.role()))
@@ -138,6 +141,11 @@ Credential resolve_credential(const AccessStatePtr& state, const std::string& ke
     return {token.empty() ? Status::unknown_key : Status::invalid_token, nullptr, state};
   identity->access_key_id = key_id;
   return {Status::valid, std::make_shared<const Identity>(*std::move(identity)), state};
+}
+
+const Entity& user_of(const AccessState& state, const pb::AccessKey& key) {
+  const Record* user = state.find_by_id(key.user());
+  return user == nullptr ? Entity::default_instance() : user->entity();
 }
 
 Identity root_identity(const Account& account) {

@@ -13,6 +13,9 @@ namespace predastore::access {
 Credential resolve_credential(const AccessStatePtr& state, const std::string& key_id,
                               std::string_view token, std::int64_t now_ms);
 
+// Empty for a key of the root user.
+const Entity& user_of(const AccessState& state, const pb::AccessKey& key);
+
 // Identities without a credential, for example to explain a decision.
 Identity root_identity(const Account& account);
 // `principal` is a user or role. `session` supplies a role session's name, tags and claims.
@@ -22,7 +25,7 @@ Identity principal_identity(const AccessState& state, const Record& principal,
 // What a session that `caller` opens depends on: the key or provider at the start of the chain,
 // and the roles in it.
 pb::SessionToken chain_of(const Identity& caller);
-// False if one of those is revoked, deleted, or in a disabled account.
+// False if one of those is revoked, deleted, or belongs to a disabled user or account.
 bool is_chain_valid(const AccessState& state, const pb::SessionToken& session, std::int64_t now_ms);
 
 // Binds a session to one secret of its access key.

@@ -22,6 +22,8 @@ constexpr std::size_t kMirroredRecordMaxBytes = std::size_t{4} << 20;
 constexpr std::size_t kMirroredTextMaxBytes = 1024;
 constexpr const char* kDisabledAccountNote =
     "stays disabled. To use it, run `predastore account enable` here, after a pause or promotion";
+constexpr const char* kDisabledUserNote =
+    "stays disabled. To use it, run `predastore user enable` here, after a pause or promotion";
 
 // A record refers only to records of a lower rank.
 int rank_of(const AccessRecord& record) {
@@ -44,8 +46,18 @@ std::string encode_access_record(AccessRecord record, bool is_mirrored) {
   return record.SerializeAsString();
 }
 
-bool is_enabled_key_or_account(const AccessRecord& record) {
-  return record.has_account() ? !record.account().is_disabled() : record.key().is_enabled();
+bool is_user_record(const AccessRecord& record) {
+  return record.has_entity() && record.entity().kind() == Entity::USER;
+}
+
+bool is_disabled_owner(const AccessRecord& record) {
+  return record.account().is_disabled() || record.entity().is_disabled();
+}
+
+// False for records other than keys, users and accounts.
+bool is_enabled_identity(const AccessRecord& record) {
+  if (record.has_account() || is_user_record(record)) return !is_disabled_owner(record);
+  return record.key().is_enabled();
 }
 
 // Empty if it is missing or malformed.
@@ -123,6 +135,10 @@ class MirroringPlanner {
         if (record.has_revoked()) continue;
         access_records::remove_level_21_fields(record);
         if (record.account().is_disabled()) record.Clear();
+      }
+      if (local_.feature_level() < feature::kAdministration) {
+        access_records::remove_level_22_fields(record);
+        if (record.entity().is_disabled()) record.Clear();
       }
       if (is_well_formed(record))
         records.push_back(std::move(record));
@@ -326,9 +342,9 @@ void note_shared_key(const access::AccessState& local, const NamedValues& source
 NamedValues find_disabled_keys(const access::AccessState& local, const NamedValues& installed,
                                NamedValues known) {
   for (const access::Record* record : local.list("")) {
-    if (!record->is_mirrored() || is_enabled_key_or_account(record->stored))
+    if (!record->is_mirrored() || is_enabled_identity(record->stored))
       known.erase(record->name);
-    else if (is_enabled_key_or_account(source_record(installed, record->name)))
+    else if (is_enabled_identity(source_record(installed, record->name)))
       known.emplace(record->name, "1");
   }
   return known;
@@ -341,12 +357,12 @@ NamedValues find_revoked_keys(const access::AccessState& local, const NamedValue
   for (const auto& [name, value] : source) {
     const AccessRecord record = source_record(source, name);
     const meta::pb::AccessKey& key = record.key();
-    if (record.has_account() && !record.account().is_disabled() &&
-        succession.demotion != demotion.id && local.is_account_disabled(account_of(record)))
+    const access::Record* found = local.find(name);
+    if (is_enabled_identity(record) && succession.demotion != demotion.id && found != nullptr &&
+        is_disabled_owner(found->stored))
       revoked.emplace(name, "1");
     // A demoted cluster can change only its root keys.
     if (!key.is_enabled() || (succession.demotion == demotion.id && !key.user().empty())) continue;
-    const access::Record* found = local.find(name);
     const AccessRecord own = found != nullptr ? found->stored : AccessRecord{};
     const bool is_new = own.key().secret() != key.secret() &&
                         (key.changed_ms() >= succession.promoted_ms ||
@@ -361,24 +377,31 @@ void disable_keys(const NamedValues& names, NamedValues& source, MirrorNotes& no
                   const char* note) {
   for (const auto& [name, unused] : names) {
     AccessRecord record = source_record(source, name);
-    if (!is_enabled_key_or_account(record)) continue;
+    if (!is_enabled_identity(record)) continue;
     if (record.has_account()) record.mutable_account()->set_is_disabled(true);
+    if (record.has_entity()) record.mutable_entity()->set_is_disabled(true);
     if (record.has_key()) record.mutable_key()->set_is_enabled(false);
     source[name] = record.SerializeAsString();
-    notes.push_back({"", name, record.has_key() ? note : kDisabledAccountNote});
+    const char* owner_note = record.has_entity() ? kDisabledUserNote : kDisabledAccountNote;
+    notes.push_back({"", name, record.has_key() ? note : owner_note});
   }
 }
 
 // Only the operator knows whether a key has leaked, or an attacker has revoked it.
 void disable_revoked_keys(const NamedValues& latest, NamedValues& rewound, MirrorNotes& notes) {
-  NamedValues accounts;
+  NamedValues owners;
+  std::set<std::string> user_ids;  // a user can have had another name
   for (const auto& [name, value] : latest) {
     if (name.starts_with(access_records::kRevokedSecrets)) rewound.emplace(name, value);
-    if (name.starts_with(access_records::kAccounts) &&
-        source_record(latest, name).account().is_disabled())
-      accounts.emplace(name, "1");
+    const AccessRecord record = source_record(latest, name);
+    if (record.account().is_disabled()) owners.emplace(name, "1");
+    if (record.entity().is_disabled()) user_ids.insert(record.entity().id());
   }
-  disable_keys(accounts, rewound, notes, kDisabledAccountNote);
+  for (const auto& [name, value] : rewound) {
+    if (!user_ids.empty() && user_ids.contains(source_record(rewound, name).entity().id()))
+      owners.emplace(name, "1");
+  }
+  disable_keys(owners, rewound, notes, kDisabledAccountNote);
   for (auto& [name, value] : rewound) {
     AccessRecord record = source_record(rewound, name);
     if (!record.key().is_enabled()) continue;

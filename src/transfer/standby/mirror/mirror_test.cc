@@ -48,7 +48,7 @@ class DirectTransport final : public OriginTransport {
 // The fixture's own cluster is the standby.
 class Mirror : public access::AccessFixture {
  protected:
-  Mirror() {
+  explicit Mirror(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {
     run(source_meta_.open());
     context_.bucket_rs = [] { return RsConfig{2, 1}; };
   }
@@ -215,6 +215,48 @@ TEST_F(Mirror, a_key_that_the_operator_disables_stays_so_until_the_standby_resum
   EXPECT_THAT(noted(), ElementsAre("key/" + alice.id));
   run(rewind_identities(context_, after_ms, 0)).value();
   EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+access::Edit set_alice_enabled(bool is_enabled) {
+  return [is_enabled](access::Transaction& txn) -> Result<void> {
+    Entity user =
+        access::get_entity(txn.state(), Entity::USER, kTestAccount, "alice").value()->entity();
+    PREDA_CHECK(access::set_user_enabled(txn, user, is_enabled));
+    PREDA_CHECK(access::save_entity(txn, user));
+    return {};
+  };
+}
+
+TEST_F(Mirror, a_disabled_user_stays_so_after_a_rewind_and_the_promotion) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const std::int64_t before_ms = follow();
+  ASSERT_TRUE(may(alice, "s3:GetObject"));
+  change_source(set_alice_enabled(false));
+  follow();
+  EXPECT_TRUE(noted().empty());
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  run(rewind_identities(context_, 0, before_ms)).value();
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  run(promote_identities(context_, before_ms)).value();
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  change(set_alice_enabled(true)).value();
+  EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+class MirrorAtLevel21 : public Mirror {
+ protected:
+  MirrorAtLevel21() : Mirror(FeatureLevel::twenty_first) {}
+};
+
+TEST_F(MirrorAtLevel21, omits_a_user_only_while_it_is_disabled) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  for (const bool is_enabled : {true, false, true}) {
+    change_source(set_alice_enabled(is_enabled));
+    follow();
+    EXPECT_EQ(local()->find("key/" + alice.id) != nullptr, is_enabled);
+    EXPECT_EQ(may(alice, "s3:GetObject"), is_enabled);
+  }
+  EXPECT_EQ(change(set_alice_enabled(false)).error().code, ErrorCode::Unsupported);
 }
 
 TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_promotion) {

@@ -28,6 +28,7 @@ OriginQuery origin_query(const char* part) { return {{s3::origin::kSelector, par
 
 Task<Result<IdentityPage>> fetch_identity_page(OriginTransport* transport, OriginQuery query) {
   query["origins"] = "1";
+  query["user-states"] = "1";
   PREDA_CO_TRY(const std::string body, co_await transport->send(std::move(query)));
   co_return parse_identity_page(body);
 }

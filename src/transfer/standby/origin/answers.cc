@@ -205,10 +205,11 @@ class Answer {
   }
 
  private:
-  // Standbys that know feature level 21 send `origins`.
+  // Standbys that know feature level 21 send `origins`, and from level 22 also `user-states`.
   std::string encode_identity(std::string value) const {
-    if (pb::AccessRecord record; !query_.contains("origins") && record.ParseFromString(value)) {
-      meta::access_records::remove_level_21_fields(record);
+    if (pb::AccessRecord record; !query_.contains("user-states") && record.ParseFromString(value)) {
+      meta::access_records::remove_level_22_fields(record);
+      if (!query_.contains("origins")) meta::access_records::remove_level_21_fields(record);
       value = record.SerializeAsString();
     }
     return to_base64(as_bytes(value));
