@@ -14,6 +14,7 @@
 
 #include "base/text.h"
 #include "crypto/derived_authority.h"
+#include "crypto/trust.h"
 #include "crypto/x509.h"
 
 namespace predastore::crypto {
@@ -140,7 +141,16 @@ Result<void> check_pair(const CertificatePair& pair) {
   PREDA_TRY(const CertPtr certificate, read_certificate(pair.cert_pem));
   PREDA_TRY(const KeyPtr key, read_key(pair.key_pem));
   if (X509_check_private_key(certificate.get(), key.get()) == 1) return {};
+  const auto has_the_key = [&key](const std::string& pem) {
+    const auto other = read_certificate(pem);
+    return other && X509_check_private_key(other->get(), key.get()) == 1;
+  };
+  const bool is_misordered = std::ranges::any_of(split_certificates(pair.cert_pem), has_the_key);
   ERR_clear_error();
+  if (is_misordered)
+    return make_error(ErrorCode::InvalidArgument,
+                      "the certificate chain is in the wrong order. Put the certificate of the "
+                      "private key first, followed by its CAs");
   return make_error(ErrorCode::InvalidArgument, "the private key does not match the certificate");
 }
 

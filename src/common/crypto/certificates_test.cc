@@ -13,6 +13,16 @@ ClusterId cluster(unsigned char fill) {
   return id;
 }
 
+TEST(Certificates, a_chain_in_the_wrong_order_is_not_reported_as_a_wrong_key) {
+  const auto ca = CertificateAuthority::create(cluster(1)).value();
+  const CertificatePair leaf = ca.issue(NodeId{1}, {"localhost"}).value();
+  EXPECT_TRUE(check_pair({leaf.cert_pem + ca.cert_pem(), leaf.key_pem}));
+  const auto reversed = check_pair({ca.cert_pem() + leaf.cert_pem, leaf.key_pem});
+  EXPECT_TRUE(reversed.error().detail.starts_with("the certificate chain is in the wrong order"));
+  EXPECT_TRUE(
+      check_pair({ca.cert_pem(), leaf.key_pem}).error().detail.starts_with("the private key"));
+}
+
 TEST(Certificates, IssuedCertificateNamesItsNode) {
   auto authority = CertificateAuthority::create(cluster(1));
   ASSERT_TRUE(authority);

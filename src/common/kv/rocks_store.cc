@@ -108,6 +108,13 @@ Error error_of(const rocksdb::Status& status, const std::string& what) {
   return make_error(code, what + ": " + status.ToString());
 }
 
+Error open_error_of(const rocksdb::Status& status, const std::string& path) {
+  if (!status.IsNoSpace()) return error_of(status, "open " + path);
+  return make_error(ErrorCode::NoSpace, "cannot open " + path +
+                                            ": the file system is full. Enlarge it, or delete "
+                                            "files that do not belong to Predastore");
+}
+
 // Whether RocksDB has found damage. Iterators may outlive the call that made them.
 class Damage {
  public:
@@ -473,7 +480,7 @@ Result<std::unique_ptr<KeyValueStore>> open_rocks(RocksOptions options) {
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status status =
       rocksdb::DB::Open(database, options.path, descriptors, &handles, &opened);
-  if (!status.ok()) return error_of(status, "open " + options.path);
+  if (!status.ok()) return open_error_of(status, options.path);
   auto store = std::make_unique<RocksStore>(std::move(env), std::unique_ptr<rocksdb::DB>(opened),
                                             std::move(handles), options, space, flush_guard);
   PREDA_CHECK(store->remove_range_deletions());

@@ -42,11 +42,9 @@ Result<void> use_pair(asio::ssl::context& context, const crypto::CertificatePair
   boost::system::error_code error;
   context.use_certificate_chain(asio::buffer(pair.cert_pem), error);
   if (error) return tls_error("failed to load the certificate: " + error.message());
-  PREDA_CHECK(crypto::check_private_key(pair.key_pem));
+  PREDA_CHECK(crypto::check_pair(pair));
   context.use_private_key(asio::buffer(pair.key_pem), asio::ssl::context::pem, error);
   if (error) return tls_error("failed to load the private key: " + error.message());
-  if (SSL_CTX_check_private_key(context.native_handle()) != 1)
-    return tls_error("the private key does not match the certificate");
   return {};
 }
 

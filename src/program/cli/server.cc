@@ -105,7 +105,8 @@ int config_check(const std::string& config_file, bool is_json) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config && !is_json) {
-    fmt::print(stderr, "{}{} errors\n", check.report(config_file), check.problems.size());
+    fmt::print(stderr, "{}{} error{}\n", check.report(config_file), check.problems.size(),
+               check.problems.size() == 1 ? "" : "s");
     return kExitConfig;
   }
   std::vector<std::string> errors;

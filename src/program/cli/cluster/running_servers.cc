@@ -30,10 +30,9 @@ fs::path link_target(const fs::path& link) {
 }
 
 // Includes the real uid, because any user can choose the arguments of a setuid program.
-bool runs_as_caller(const fs::path& process) {
+bool runs_as_user(const fs::path& process, uid_t user) {
   const auto status = load_text(process / "status");
-  return status &&
-         status->find(fmt::format("\nUid:\t{0}\t{0}\t", ::geteuid())) != std::string::npos;
+  return status && status->find(fmt::format("\nUid:\t{0}\t{0}\t", user)) != std::string::npos;
 }
 
 bool shares_root_and_network(const fs::path& process) {
@@ -67,6 +66,8 @@ bool is_predastore(const fs::path& process, const fs::path& name) {
 
 std::string certificate_file_of(const ServerFlags& flags, Variables& variables,
                                 const fs::path& working_directory) {
+  if (const std::string named = variables.get(kTlsCertificateVariable); !named.empty())
+    return working_directory / named;
   const std::string directory = certs_directory_of(flags, variables);
   const fs::path file = working_directory / directory / kMinioCertificateFile;
   std::error_code ignored;
@@ -83,7 +84,7 @@ std::vector<std::string> load_words(const std::string& file) {
   return words;
 }
 
-RunningServers find_running_servers() {
+RunningServers find_running_servers(uid_t user) {
   RunningServers servers;
   std::error_code error;
   for (fs::directory_iterator entry{"/proc", error}, end; !error && entry != end;
@@ -93,7 +94,7 @@ RunningServers find_running_servers() {
     if (server.pid.find_first_not_of("0123456789") != std::string::npos) continue;
     const std::vector<std::string> words = translate_minio_command(load_words(process / "cmdline"));
     if (words.size() < 2 || words[1] != "server" || !is_predastore(process, words[0])) continue;
-    if (!runs_as_caller(process)) {
+    if (!runs_as_user(process, user)) {
       servers.has_other_users = true;
       continue;
     }

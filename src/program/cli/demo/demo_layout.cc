@@ -256,8 +256,10 @@ Result<void> write_new_file(const std::string& path, const std::string& text, bo
     if (count <= 0) break;
     done += static_cast<std::size_t>(count);
   }
-  if (done < text.size() || ::fsync(file.get()) != 0) return file_error("write", path);
-  return {};
+  if (done == text.size() && ::fsync(file.get()) == 0) return {};
+  Error error = file_error("write", path);
+  ::unlink(path.c_str());  // O_EXCL proves that this call has created it
+  return error;
 }
 
 }  // namespace predastore::cli

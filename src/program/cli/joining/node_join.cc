@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <iostream>
 #include <iterator>
+#include <thread>
 
 #include "admin/api/options.h"
 #include "base/text.h"
@@ -53,6 +54,7 @@ struct NodeJoinOptions {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kMillisecondsAnHour = 3'600'000;
+constexpr int kAnnouncementWaitSeconds = 60;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kMachineBytes = 16;
 constexpr const char* kClaimFile = "/joining";  // "<token> <machine>", as long as it has not joined
@@ -78,10 +80,29 @@ std::string authority_of(const node::Config& like, const std::string& named) {
   return named.empty() ? fs::path{like.ca_file}.parent_path().string() : named;
 }
 
-bool is_on_loopback(const node::Config& config) {
-  return config.cluster_address.starts_with("127.") ||
-         config.cluster_address.starts_with("localhost:") ||
-         config.cluster_address.starts_with("[::1]");
+bool is_on_loopback(const auto& node) {
+  return node.cluster_address.starts_with("127.") ||
+         node.cluster_address.starts_with("localhost:") ||
+         node.cluster_address.starts_with("[::1]");
+}
+
+// A node that has restarted with --host registers its address some seconds later.
+Reply<api::NodeList> fetch_announced_nodes(const ClusterChoice& cluster, const node::Config& like) {
+  const auto own = std::ranges::find(like.nodes, like.node_id, &node::NodeEntry::id);
+  const auto is_outdated = [&](const api::RegisteredNode& listed) {
+    return own != like.nodes.end() && !is_on_loopback(*own) && is_on_loopback(listed) &&
+           listed.id == fmt::format("{:016x}", own->id.value());
+  };
+  for (int seconds = 0; seconds < kAnnouncementWaitSeconds; ++seconds) {
+    auto reply = call_cluster(cluster, api::kListNodes);
+    if (std::ranges::none_of(reply.body.nodes, is_outdated)) return reply;
+    if (seconds == 0)
+      fmt::print(stderr, "waiting for node {} to register its new address\n", own->name);
+    std::this_thread::sleep_for(1s);
+  }
+  return {{fail(kExitFailed, fmt::format("cannot create a token: node {} has not registered its "
+                                         "address {}. Restart it, and check `predastore node ls`",
+                                         own->name, own->cluster_address))}};
 }
 
 // The new node and its peers connect to each other at the addresses in the token.
@@ -424,7 +445,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
                 fmt::format("the cluster listens only on {}, which {} cannot reach. Restart its "
                             "node with `predastore server DIR --host ADDRESS`",
                             like.cluster_address, options.address.host));
-  const auto answer = call_cluster(cluster, api::kListNodes);
+  const auto answer = fetch_announced_nodes(cluster, like);
   if (answer.exit_code != 0) return answer.exit_code;
   const auto settings = call_cluster(cluster, api::kGetCluster);
   if (settings.exit_code != 0) return settings.exit_code;

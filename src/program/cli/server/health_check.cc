@@ -1,7 +1,9 @@
 #include "cli/server/health_check.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -36,18 +38,29 @@ struct LocalNode {
   std::string certificate_file;  // empty without HTTPS
 };
 
+// A server can get its certificate from variables that the caller's shell lacks. Root also inspects
+// the processes of the data's owner, who controls the node anyway.
+std::optional<std::string> certificate_of_running_node(const node::Config& config) {
+  std::set<uid_t> users{::geteuid()};
+  if (struct stat data{}; ::stat(config.data_dir.c_str(), &data) == 0) users.insert(data.st_uid);
+  for (const uid_t user : users) {
+    for (const RunningServer& server : find_running_servers(user).own) {
+      if (!server.certificate_file.empty() &&
+          drives::is_same_place(server.config_file, config.path))
+        return server.certificate_file;
+    }
+  }
+  return std::nullopt;
+}
+
 Result<LocalNode> find_local_node(const HealthOptions& options) {
   Variables variables = Variables::of_process();
   std::string certificate_file = variables.get(kTlsCertificateVariable);
   const auto config = config_of_cluster(options.config_file, options.directory);
   if (config) {
     if (certificate_file.empty()) certificate_file = config->s3_tls_certificate_file;
-    for (const RunningServer& server : find_running_servers().own) {
-      if (!server.certificate_file.empty() &&
-          drives::is_same_place(server.config_file, config->path))
-        certificate_file = server.certificate_file;
-    }
-    return LocalNode{config->s3_address, certificate_file};
+    return LocalNode{config->s3_address,
+                     certificate_of_running_node(*config).value_or(certificate_file)};
   }
   if (!options.config_file.empty() || !options.directory.empty()) return config.error();
   // A node that is waiting for its peers has no configuration yet.
@@ -102,17 +115,20 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
 
 Task<Result<void>> send_probe(Environment env, HealthProbe probe) {
   constexpr std::size_t kBodyMaxBytes = 65'536;
+  const bool is_https = probe.client.tls.has_value();
   PREDA_CO_TRY(const auto client, co_await http::Client::connect(env, probe.at.host, probe.at.port,
                                                                  std::move(probe.client)));
   http::RequestHead head;
   head.target = probe.path;
   Buffer none;
-  PREDA_CO_TRY(const auto response,
-               co_await client->fetch(std::move(head), std::move(none), kBodyMaxBytes));
-  if (response.head.status == 200) co_return Result<void>{};
+  auto response = co_await client->fetch(std::move(head), std::move(none), kBodyMaxBytes);
+  if (!response && !is_https)
+    response.error().detail += ". If the node serves HTTPS, pass its https:// URL";
+  if (!response) co_return std::move(response).error();
+  if (response->head.status == 200) co_return Result<void>{};
   co_return make_error(
       ErrorCode::Unavailable,
-      fmt::format("HTTP {}. The server's log has the reason", response.head.status));
+      fmt::format("HTTP {}. The server's log has the reason", response->head.status));
 }
 
 // Plans each attempt again, because a starting server may not have written its configuration yet.
@@ -130,7 +146,7 @@ Result<void> probe_once(ProductionHost& host, const HealthOptions& options) {
 int check_health(const HealthOptions& options) {
   ProductionHost host{1};
   Clock& clock = host.environment().clock;
-  const Instant deadline = clock.now() + std::chrono::seconds{options.wait_seconds};
+  const Instant deadline = clock.now() + options.wait;
   for (;;) {
     const Result<void> probed = probe_once(host, options);
     if (probed) break;

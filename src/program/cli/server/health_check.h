@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <string>
 
 #include "env/host.h"
@@ -15,7 +14,7 @@ struct HealthOptions {
   bool checks_live = false;
   bool checks_ready = false;
   bool is_json = false;
-  std::uint32_t wait_seconds = 0;
+  Duration wait{};
 };
 
 // `predastore health`. Returns only 0 or 1, as container runtimes require.

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "cli/access/policy_warnings.h"
+#include "cli/bench/options.h"
 #include "cli/commands.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
@@ -118,7 +119,13 @@ void add_health_command(Command& root) {
       .flag("--ready", options.checks_ready,
             "Also check that the node has caught up since its start")
       .excludes("--live");
-  health.option("--wait", options.wait_seconds, "Retry for up to this many seconds");
+  const auto parse_wait = [](const std::string& text) {
+    return bench::parse_duration_up_to(text, std::chrono::seconds{UINT32_MAX});
+  };
+  health
+      .parsed("--wait", options.wait, parse_wait,
+              "Wait up to this long for the check to pass, such as 90 or 5m")
+      .value_name("SECONDS");
   health.flag("--json", options.is_json, "Print JSON");
   health.option("--ca-file", options.ca_file, "Trust this CA for HTTPS");
   health.option("--config", options.config_file, "Check the node with this TOML file");
