@@ -101,14 +101,28 @@ void print_bucket(const api::Bucket& bucket) {
              bucket.compression == "none" ? "" : ", and are therefore not compressed");
 }
 
+// The name of the option of `cluster set`, and a value that it accepts.
+std::pair<std::string, std::string> setting_as_option(std::string name, const json::value& value) {
+  std::string text =
+      value.is_string() ? json::value_to<std::string>(value) : json::serialize(value);
+  if (value.is_bool()) text = value.as_bool() ? "on" : "off";
+  if (name == "inline_max_bytes") return {"inline-max", text};
+  if (name == "drive_bytes_per_second") return {"drive-speed", text};
+  if (name == "rebuild_after_seconds") return {"rebuild-after", text == "0" ? "never" : text + "s"};
+  if (name == "feature_level" || name.find("_epoch") != std::string::npos) text += " (read-only)";
+  std::ranges::replace(name, '_', '-');
+  return {name, text};
+}
+
 // Prints exactly the settings that the server has, whichever release it runs.
 int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   if (reply.exit_code != kExitOk || cluster.is_json()) return reply.print_json();
   const json::value settings = json::parse(reply.json);
   Table table;
-  for (const auto& [name, value] : settings.as_object())
-    table.add(std::string_view{name},
-              value.is_string() ? json::value_to<std::string>(value) : json::serialize(value));
+  for (const auto& [name, value] : settings.as_object()) {
+    const auto [option, text] = setting_as_option(std::string{name}, value);
+    table.add(option, text);
+  }
   table.print();
   return kExitOk;
 }

@@ -131,7 +131,8 @@ int config_check(const std::string& config_file, bool is_json) {
 }  // namespace
 
 void add_config_commands(Command& root) {
-  Command config = root.group("config", "Validate configuration files");
+  Command config = root.group("config", "Show and validate configuration files");
+  add_config_show_command(config);
   Command check = config.command("check", "List all errors in a configuration file");
   const auto& file = check.argument("FILE", "Configuration file of a node");
   check.runs(config_check, file, check.flag("--json", "Print JSON"));

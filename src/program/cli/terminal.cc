@@ -1,6 +1,10 @@
 #include "cli/terminal.h"
 
 #include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <iostream>
 
 #include "base/utf8.h"
 
@@ -63,6 +67,23 @@ std::string printable_json(std::string_view json) {
     }
   }
   return out;
+}
+
+bool offer_to_cancel() {
+  constexpr int kReplySeconds = 30;
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  const bool is_background = foreground > 0 && foreground != ::getpgrp();
+  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0 || is_background) return true;
+  fmt::print(stderr, "Continue? Without a reply, the command continues in {} s. [y/N] ",
+             kReplySeconds);
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  if (::poll(&input, 1, kReplySeconds * 1000) == 0) {
+    fmt::print(stderr, "\n");
+    return true;
+  }
+  std::string reply;
+  std::getline(std::cin, reply);
+  return reply == "y" || reply == "Y" || reply == "yes";
 }
 
 }  // namespace predastore::cli

@@ -14,4 +14,8 @@ std::string printable_lines(std::string_view text);
 // JSON with the same characters as \uNNNN, which means the same to its reader.
 std::string printable_json(std::string_view json);
 
+// Asks whether to continue, for a command that was released without a question. Scripts must keep
+// working, so this returns true without a terminal, and if there is no reply in 30 seconds.
+bool offer_to_cancel();
+
 }  // namespace predastore::cli

@@ -15,6 +15,23 @@ Task<Result<api::RevokedCertificates>> list_revoked(const Call& call) {
   co_return list;
 }
 
+Task<Result<api::CertificateList>> list_certificates(const Call& call) {
+  PREDA_CO_TRY(api::RevokedCertificates revoked, co_await list_revoked(call));
+  api::CertificateList list{std::move(revoked)};
+  const cluster::SelfReportRequest request{.max_age_ms = 60'000};
+  const cluster::ClusterReport report = co_await call.survey.fetch(request);
+  for (const cluster::NodeReport& node : report.nodes) {
+    api::NodeCertificates& entry = list.nodes.emplace_back();
+    entry.node = node.name;
+    if (!node.own) continue;
+    const cluster::CertificateState& state = node.own->certificates;
+    entry.serial = state.serial;
+    entry.expires_ms = state.ends_ms;
+    if (state.s3_ends_ms != 0) entry.s3_expires_ms = state.s3_ends_ms;
+  }
+  co_return list;
+}
+
 Task<Result<api::RevokedCertificates>> revoke_certificate(const Call& call) {
   const std::string& serial = call.parameters[0];
   if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos)
@@ -36,6 +53,9 @@ std::span<const Route> certificate_routes() {
   static constexpr std::array kRoutes{
       route<list_revoked>(api::kListRevoked, Audience::operators,
                           "predastore:ListRevokedCertificates", "List the revoked certificates."),
+      route<list_certificates>(api::kListCertificates, Audience::nodes,
+                               "predastore:ListRevokedCertificates",
+                               "List the certificates that the nodes use, and the revoked ones."),
       route<revoke_certificate>(api::kRevoke, Audience::operators, "predastore:RevokeCertificate",
                                 "Revoke a certificate permanently. All nodes reject it within a "
                                 "second. Revoking the caller's own certificate returns 409.",

@@ -4,7 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
+#include <map>
 #include <string_view>
+#include <utility>
 
 #include "access/policy/parse.h"
 #include "base/json/codec.h"
@@ -132,6 +135,41 @@ class GrantWriter {
   std::vector<Statement> statements_;
 };
 
+// The resources of each statement, by the rest of its text. Empty if the document has another form
+// than those of GrantWriter.
+using StatementResources = std::map<std::string, std::set<std::string>>;
+StatementResources resources_by_statement(const std::string& document) {
+  boost::system::error_code error;
+  boost::json::value root = boost::json::parse(document, error);
+  if (!root.is_object() || !root.as_object()["Statement"].is_array()) return {};
+  StatementResources found;
+  for (boost::json::value& statement : root.as_object()["Statement"].as_array()) {
+    if (!statement.is_object()) return {};
+    const boost::json::value arns = std::exchange(statement.as_object()["Resource"], nullptr);
+    if (!arns.is_array()) return {};
+    std::set<std::string>& resources = found[boost::json::serialize(statement)];
+    for (const boost::json::value& arn : arns.as_array()) {
+      if (!arn.is_string() || !arn.as_string().starts_with(kBucketArnPrefix)) return {};
+      resources.emplace(std::string_view{arn.as_string()}.substr(kBucketArnPrefix.size()));
+    }
+  }
+  return found;
+}
+
+// Inverts parse_scope() for the statements with this quoted action.
+std::set<std::string> scopes_with(const StatementResources& statements, std::string_view action) {
+  std::set<std::string> scopes;
+  for (const auto& [text, resources] : statements) {
+    if (text.find(action) == std::string::npos) continue;
+    for (const std::string& resource : resources) {
+      const std::string parent = resource.substr(0, resource.rfind('/'));
+      const bool is_implied = parent.find('/') == std::string::npos || resources.contains(parent);
+      scopes.insert(resource.ends_with("/*") && is_implied ? parent : resource);
+    }
+  }
+  return scopes;
+}
+
 }  // namespace
 
 Result<std::string> policy_from_grants(const Grants& grants) {
@@ -147,6 +185,25 @@ Result<std::string> policy_from_grants(const Grants& grants) {
   std::string document = writer.document();
   PREDA_CHECK(access::policy::parse_policy(document, {}));
   return document;
+}
+
+std::string describe_policy(const std::string& document) {
+  const StatementResources statements = resources_by_statement(document);
+  std::set<std::string> writable = scopes_with(statements, R"("s3:PutObject")");
+  Grants grants;
+  for (const std::string& scope : scopes_with(statements, R"("s3:GetObject")"))
+    (writable.erase(scope) > 0 ? grants.read_write : grants.read).push_back(scope);
+  grants.write.assign(writable.begin(), writable.end());
+  const auto same = policy_from_grants(grants);
+  if (grants.empty() || !same || resources_by_statement(*same) != statements)
+    return "custom policy";
+  std::vector<std::string> parts;
+  for (const auto& [label, scopes] :
+       {std::pair{"read", &grants.read}, std::pair{"write", &grants.write},
+        std::pair{"read-write", &grants.read_write}}) {
+    if (!scopes->empty()) parts.push_back(fmt::format("{} {}", label, fmt::join(*scopes, " ")));
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
 }
 
 std::set<std::string> buckets_of(const Grants& grants) {

@@ -20,6 +20,8 @@ struct Grants {
 
 // A valid policy document, or an empty string for no grants.
 Result<std::string> policy_from_grants(const Grants& grants);
+// Such as "read logs, read-write photos", or "custom policy" unless grants produce the document.
+std::string describe_policy(const std::string& document);
 // The buckets that valid scopes name explicitly.
 std::set<std::string> buckets_of(const Grants& grants);
 

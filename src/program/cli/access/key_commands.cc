@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "access/policy/admin_actions.h"
 #include "cli/access/access_options.h"
 #include "cli/access/inputs.h"
@@ -11,22 +13,87 @@
 namespace predastore::cli {
 namespace {
 
+std::string_view key_state_text(const api::Key& key, std::int64_t now_ms) {
+  if (key.expires_ms.value_or(0) != 0 && *key.expires_ms <= now_ms) return "expired";
+  if (!key.enabled) return "disabled";
+  return key.owner_disabled == true ? "suspended" : "enabled";
+}
+
+std::string key_owner_text(const api::Key& key) {
+  std::string owner = key.user.value_or(key.account ? "(root)" : "-");
+  if (key.account && key.account != api::kFirstAccount) owner.insert(0, *key.account + "/");
+  if (key.has_policy == true) owner += key.standby == true ? " (standby)" : " (limited)";
+  if (key.copied == true) owner += " (copied)";
+  return owner;
+}
+
+std::string key_limit_text(const api::Key& key) {
+  if (key.standby == true) return "all buckets and secrets";
+  if (key.policy) return describe_policy(*key.policy);
+  return key.has_policy == true ? "a key policy" : "-";  // older servers omit the document
+}
+
+// Unfiltered, to keep the policies' line breaks. Table escapes its cells.
+Reply<api::KeyList> fetch_access_keys(const ClusterChoice& cluster) {
+  auto reply = call_cluster(cluster, api::kListKeys);
+  reply.body = {};
+  (void)decode_json(reply.json, reply.body);
+  return reply;
+}
+
 void print_keys(const api::KeyList& list) {
   Table table{"ID",    "STATE",      "CREATED (UTC)", "SECRET SINCE (UTC)", "EXPIRES (UTC)",
-              "OWNER", "DESCRIPTION"};
+              "OWNER", "LIMITED TO", "DESCRIPTION"};
   const std::int64_t now_ms = wall_now_ms();
-  for (const api::Key& key : list.keys) {
-    const std::int64_t expires_ms = key.expires_ms.value_or(0);
-    const char* state = key.enabled ? "enabled" : "disabled";
-    if (expires_ms != 0 && expires_ms <= now_ms) state = "expired";
-    std::string owner = key.user.value_or(key.account ? "(root)" : "-");
-    if (key.account && key.account != api::kFirstAccount) owner.insert(0, *key.account + "/");
-    if (key.has_policy == true) owner += key.standby == true ? " (standby)" : " (limited)";
-    if (key.copied == true) owner += " (copied)";
-    table.add(key.access_key_id, state, time_text(key.created_ms), time_text(key.secret_changed_ms),
-              time_text(expires_ms), owner, key.description);
-  }
+  for (const api::Key& key : list.keys)
+    table.add(key.access_key_id, key_state_text(key, now_ms), time_text(key.created_ms),
+              time_text(key.secret_changed_ms), time_text(key.expires_ms.value_or(0)),
+              key_owner_text(key), key_limit_text(key), key.description);
   table.print();
+}
+
+int key_list(const AccessArguments& given, const std::string& account) {
+  auto reply = fetch_access_keys(given.cluster);
+  if (reply.exit_code != kExitOk || account.empty()) return reply.print(given.cluster, print_keys);
+  const auto known = call_cluster(given.cluster, api::kListAccounts);
+  if (known.exit_code != kExitOk) return known.exit_code;
+  const auto selected = std::ranges::find_if(known.body.accounts, [&](const api::Account& each) {
+    return each.name == account || each.id == account;
+  });
+  if (selected == known.body.accounts.end())
+    return fail(kExitNotFound,
+                fmt::format("account {} does not exist; see `predastore account ls`", account));
+  std::erase_if(reply.body.keys,
+                [&](const api::Key& key) { return key.account != selected->name; });
+  reply.json = printable_json(encode_json(reply.body)) + "\n";
+  return reply.print(given.cluster, print_keys);
+}
+
+void print_key_details(const api::Key& key) {
+  Table table;
+  table.add("id", key.access_key_id);
+  table.add("state", key_state_text(key, wall_now_ms()));
+  table.add("owner", key_owner_text(key));
+  table.add("limited to", key_limit_text(key));
+  table.add("created (UTC)", time_text(key.created_ms));
+  table.add("created by", key.created_by.value_or("-"));
+  table.add("secret since (UTC)", time_text(key.secret_changed_ms));
+  table.add("expires (UTC)", time_text(key.expires_ms.value_or(0)));
+  table.add("description", key.description);
+  table.print();
+  if (key.policy) fmt::print("\nkey policy:\n{}\n", printable_json(*key.policy));
+}
+
+int key_show(const AccessArguments& given) {
+  auto reply = fetch_access_keys(given.cluster);
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  const std::vector<api::Key>& keys = reply.body.keys;
+  const auto key = std::ranges::find(keys, given.name, &api::Key::access_key_id);
+  if (key == keys.end())
+    return fail(kExitNotFound,
+                fmt::format("access key {} does not exist; see `predastore key ls`", given.name));
+  reply.json = reply.item_json("keys", key - keys.begin());
+  return reply.print(given.cluster, [&](const auto&) { print_key_details(*key); });
 }
 
 // The notice goes to standard error, so that scripts can parse standard output.
@@ -98,7 +165,30 @@ int key_import(const AccessArguments& given, const NewKey& wanted) {
       });
 }
 
-int key_remove(const AccessArguments& given) {
+// The account that would be left without a usable, unrestricted root key.
+std::optional<std::string> account_locked_out(std::vector<api::Key> keys, const std::string& id) {
+  std::erase_if(keys, [now_ms = wall_now_ms()](const api::Key& key) {
+    return key.user || key.has_policy == true || key.copied == true ||
+           key_state_text(key, now_ms) != "enabled";
+  });
+  const auto key = std::ranges::find(keys, id, &api::Key::access_key_id);
+  if (key == keys.end() || std::ranges::count(keys, key->account, &api::Key::account) > 1)
+    return std::nullopt;
+  return key->account;
+}
+
+int key_remove(const AccessArguments& given, bool is_confirmed) {
+  const auto listed =
+      is_confirmed ? Reply<api::KeyList>{} : call_cluster(given.cluster, api::kListKeys);
+  if (listed.exit_code != kExitOk) return listed.exit_code;
+  if (const auto account = account_locked_out(listed.body.keys, given.name)) {
+    fmt::print(stderr,
+               "warning: {0} is the last root key of account {1}. To create another, run "
+               "`predastore key create --root --account {1}`\n",
+               given.name, *account);
+    if (!given.cluster.is_json() && !offer_to_cancel())
+      return fail(kExitFailed, "the key was not removed");
+  }
   return given.confirm(call_cluster(given.cluster, api::kRemoveKey, {given.name}),
                        given.name + " is removed");
 }
@@ -138,15 +228,21 @@ void add_key_commands(Command& root) {
             "Read the secret from this environment variable");
   add_new_key_options(add, wanted);
 
-  AccessCommand{keys, "ls", "List the keys of all accounts, without secrets"}.sends(api::kListKeys,
-                                                                                    print_keys);
+  AccessCommand ls{keys, "ls", "List the keys, without secrets"};
+  ls.runs(key_list, ls.text("--account", "Select the account with this name or id (default: all)"));
+  ls["--account"].non_empty();
+  ls.footer("A key is suspended while its user or account is disabled.");
+  AccessCommand{keys, "show", "Show a key's owner, state and policy"}.with_key_id().runs(key_show);
   AccessCommand enable{keys, "enable", "Enable a disabled key"};
   enable.with_key_id().sends(api::kEnableKey, print_key_state, enable.given.name);
   AccessCommand disable{keys, "disable", "Disable a key without removing it"};
   run_as_key_disable(disable.with_key_id());
   AccessCommand rotate{keys, "rotate", "Replace a key's secret and show the new one once"};
   rotate.with_key_id().sends(api::kRotateKey, print_secret, rotate.given.name);
-  AccessCommand{keys, "rm", "Remove a key permanently"}.with_key_id().runs(key_remove);
+  AccessCommand rm{keys, "rm", "Remove a key permanently"};
+  rm.with_key_id().runs(
+      key_remove,
+      rm.flag("--yes", "Confirm the removal of an account's last root key, to skip the question"));
   keys.footer(
       "Without options, a new key has full access to all buckets. To replace the key of a\n"
       "running application, create a second key with the same options, deploy it, and then\n"
@@ -157,6 +253,7 @@ void add_key_commands(Command& root) {
       "    predastore key create --user alice\n"
       "    predastore key import old-key --secret-file secret.txt --read photos\n"
       "    predastore key ls\n"
+      "    predastore key show PSEXAMPLEEXAMPLE1234\n"
       "    predastore key disable PSEXAMPLEEXAMPLE1234\n"
       "    predastore key enable PSEXAMPLEEXAMPLE1234\n"
       "    predastore key rotate PSEXAMPLEEXAMPLE1234\n"

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <boost/json.hpp>
+
 #include "access/rules/validation.h"
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
@@ -42,6 +44,12 @@ std::string expand_path(std::string_view path, const std::vector<std::string>& p
 int RawReply::print_json() const {
   fmt::print("{}", json);
   return exit_code;
+}
+
+std::string RawReply::item_json(std::string_view list, std::ptrdiff_t index) const {
+  const boost::json::value body = boost::json::parse(json);
+  return printable_json(boost::json::serialize(body.at(list).at(static_cast<std::size_t>(index)))) +
+         "\n";
 }
 
 RawReply call_cluster(const ClusterChoice& cluster, std::string_view method, std::string target,

@@ -58,6 +58,8 @@ struct RawReply {
 
   // Prints the response, including fields that this build does not know. Returns the exit code.
   int print_json() const;
+  // One line with an element of the response's array `list`, likewise.
+  std::string item_json(std::string_view list, std::ptrdiff_t index) const;
 };
 
 template <class Body>

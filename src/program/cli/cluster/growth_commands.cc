@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <chrono>
 #include <cstdio>
 #include <memory>
@@ -58,12 +57,6 @@ void print_jobs(const api::JobList& list) {
 
 void print_job(const api::Job& job) { print_jobs({.jobs = {job}}); }
 
-// Taken from the response text, to keep the fields that this build does not know.
-std::string job_json(const RawReply& reply, std::ptrdiff_t index) {
-  const boost::json::value list = boost::json::parse(reply.json);
-  return boost::json::serialize(list.at("jobs").at(static_cast<std::size_t>(index))) + "\n";
-}
-
 // Until the job has ended; one that failed or was cancelled is exit code 1.
 int watch(const ClusterChoice& cluster, std::uint64_t id) {
   for (std::string last;; std::this_thread::sleep_for(kWatchInterval)) {
@@ -76,7 +69,7 @@ int watch(const ClusterChoice& cluster, std::uint64_t id) {
       return fail(kExitNotFound,
                   fmt::format("job {} was not found. List the jobs with `predastore job ls`", id));
     const std::string line =
-        cluster.is_json() ? job_json(reply, job - jobs.begin()) : job_line(*job);
+        cluster.is_json() ? reply.item_json("jobs", job - jobs.begin()) : job_line(*job);
     if (line != last) fmt::print("{}", line);
     std::fflush(stdout);
     last = line;

@@ -77,9 +77,11 @@ Reply<api::SharedSettingList> set_shared_settings(const ClusterChoice& cluster,
 }
 
 void print_shared_settings(const api::SharedSettingList& list) {
-  Table table{"SHARED SETTING", "VALUE", "ORIGIN"};
+  Table table{"SHARED SETTING", "VALUE", "ORIGIN", "OPTION"};
   for (const api::SharedSetting& setting : list.shared_settings) {
-    table.add(setting.key, setting.value, setting.origin);
+    std::string option = setting.key.starts_with("s3.") ? setting.key.substr(3) : setting.key;
+    std::ranges::replace_if(option, [](char c) { return c == '.' || c == '_'; }, '-');
+    table.add(setting.key, setting.value, setting.origin, "--" + option);
     for (const api::NodeSetting& own : setting.exceptions)
       table.add("  on " + own.node, own.value, own.origin);
   }

@@ -128,6 +128,7 @@ void add_node_changes(Command& node) {
 void add_nodes(Command& root) {
   Command node = root.group("node", "Add, replace and decommission nodes");
   ClusterCommand{node, "ls", "List the nodes"}.sends(api::kListNodes, print_node_list);
+  add_node_show_command(node);
   add_node_add_command(node);
   add_joining_commands(node);
 

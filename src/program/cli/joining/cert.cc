@@ -245,12 +245,11 @@ void add_cert_commands(Command& root) {
   decrypt.option("FILE", options.file, "Key file in the node's directory, such as ca.key")
       .required();
 
-  ClusterCommand revoke{cert, "revoke",
-                        "Revoke a certificate on all nodes, or list revoked certificates"};
+  ClusterCommand revoke{cert, "revoke", "Revoke a certificate on all nodes"};
   revoke.runs(revoke_certificate,
-              revoke.text("SERIAL",
-                          "Serial number from `cert show`; omit it to list revoked certificates"));
+              revoke.text("SERIAL", "Serial number from `cert ls` or `cert show`"));
 
+  add_cert_list_command(cert);
   Command details = add_file_command(
       cert, options, "show", "Show the holder, serial number and expiry of a certificate", show);
   details.option("FILE", options.file, "Certificate in PEM format").required();

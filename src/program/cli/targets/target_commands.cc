@@ -76,6 +76,21 @@ int target_add(const ClusterChoice& cluster, const std::string& name,
       .print(cluster, print_stored_target);
 }
 
+int reject_unknown_target(const std::string& name) {
+  return fail(kExitNotFound,
+              fmt::format("target {} does not exist; see `predastore target ls`", name));
+}
+
+int target_show(const ClusterChoice& cluster, const std::string& name) {
+  auto reply = call_cluster(cluster, api::kListTargets);
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  const std::vector<api::TargetDetails>& targets = reply.body.targets;
+  const auto target = std::ranges::find(targets, name, &api::TargetDetails::name);
+  if (target == targets.end()) return reject_unknown_target(name);
+  reply.json = reply.item_json("targets", target - targets.begin());
+  return reply.print(cluster, [&](const api::TargetList& list) { print_target(*target, list); });
+}
+
 // The other nodes return 503, so the request moves on until it reaches the leader.
 std::optional<RawReply> test_at_leader(const ClusterChoice& cluster, const std::string& name,
                                        api::TestTarget request) {
@@ -167,6 +182,8 @@ void add_target_commands(Command& root) {
   test.option("--bucket", tested.bucket, "Copy to this bucket, if an s3 target covers several");
   ClusterCommand{group, "ls", "List the targets and their backlogs"}.sends(api::kListTargets,
                                                                            print_targets);
+  add_named("show", "Show a target's settings and backlog, without secrets")
+      .runs(target_show, name);
 
   ClusterCommand rm = add_named("rm", "Remove a target");
   const auto print_removed = [&name](const api::DiscardedEvents& discarded) {
@@ -195,6 +212,7 @@ void add_target_commands(Command& root) {
       "    predastore target add app --replace --token-file token.txt\n"
       "    predastore target test app\n"
       "    predastore target ls\n"
+      "    predastore target show app\n"
       "    predastore target discard app --bucket photos --oldest --force\n"
       "    predastore target rm app");
 }

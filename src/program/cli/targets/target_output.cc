@@ -26,10 +26,7 @@ std::string subscription_state_text(const admin::api::Subscription& subscription
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
-}  // namespace
-
-void print_stored_target(const admin::api::StoredTarget& target) {
-  fmt::print("{} target {}\n", target.created ? "added" : "updated", target.name);
+Table target_settings_table(const admin::api::TargetDetails& target) {
   Table table;
   table.add("address", target.address);
   table.add("accounts", fmt::format("{}", fmt::join(target.accounts, ", ")));
@@ -40,6 +37,25 @@ void print_stored_target(const admin::api::StoredTarget& target) {
   if (target.timeout_seconds) table.add("timeout_seconds", *target.timeout_seconds);
   table.add("arn", target.arn);
   if (!target.minio_arn.empty()) table.add("minio_arn", target.minio_arn);
+  return table;
+}
+
+void print_subscriptions(const admin::api::TargetList& list) {
+  if (list.subscriptions.empty()) return;
+  Table table{"TARGET", "BUCKET", "PENDING", "OLDEST", "DELIVERED", "REJECTED", "LOST", "STATE"};
+  for (const admin::api::Subscription& each : list.subscriptions)
+    table.add(each.target, each.bucket, each.pending, oldest_event_text(each), each.delivered,
+              each.rejected, each.lost, subscription_state_text(each));
+  fmt::print("\n");
+  table.print();
+  if (list.truncated) fmt::print("Further buckets with a more recent backlog are not shown.\n");
+}
+
+}  // namespace
+
+void print_stored_target(const admin::api::StoredTarget& target) {
+  fmt::print("{} target {}\n", target.created ? "added" : "updated", target.name);
+  Table table = target_settings_table(target);
   if (target.signing_secret) table.add("signing_secret", *target.signing_secret);
   table.print();
   std::fflush(stdout);
@@ -55,14 +71,20 @@ void print_targets(const admin::api::TargetList& list) {
               fmt::format("{}", fmt::join(each.accounts, ",")), each.address,
               each.format == "minio" ? each.minio_arn : each.arn);
   table.print();
-  if (list.subscriptions.empty()) return;
-  table = {"TARGET", "BUCKET", "PENDING", "OLDEST", "DELIVERED", "REJECTED", "LOST", "STATE"};
-  for (const admin::api::Subscription& each : list.subscriptions)
-    table.add(each.target, each.bucket, each.pending, oldest_event_text(each), each.delivered,
-              each.rejected, each.lost, subscription_state_text(each));
-  fmt::print("\n");
+  print_subscriptions(list);
+}
+
+void print_target(const admin::api::TargetDetails& target, admin::api::TargetList list) {
+  Table table = target_settings_table(target);
+  table.add("type", target.type);
+  if (target.type != "s3") table.add("format", target.format);
+  if (target.batch > 1) table.add("batch", target.batch);
+  if (!target.skip_statuses.empty())
+    table.add("skip-status", fmt::format("{}", fmt::join(target.skip_statuses, ",")));
+  table.add("buckets", target.buckets);
   table.print();
-  if (list.truncated) fmt::print("Further buckets with a more recent backlog are not shown.\n");
+  std::erase_if(list.subscriptions, [&](const auto& each) { return each.target != target.name; });
+  print_subscriptions(list);
 }
 
 void print_target_test(const admin::api::TargetTest& test) {
