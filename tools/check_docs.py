@@ -88,7 +88,7 @@ class Repository:
         self.targets = self.find_targets()
         cli = "\n".join(text for name, text in self.text.items() if name.startswith("src/program/cli/") and "_test" not in name)
         self.command_words = set(re.findall(r'"([a-z][a-z0-9-]*)"', cli))
-        self.options = set(re.findall(r'"(--[a-z0-9-]+)"', cli)) | {"--help", "--version"}
+        self.options = set(re.findall(r'[",](--[a-z0-9-]+)(?=[",])', cli)) | {"--help", "--version"}
         self.options |= {f"--{name}-file" for name in re.findall(r'"([a-z-]+)", &api::TargetSettings', cli)}
         self.keys = self.find_keys()
 

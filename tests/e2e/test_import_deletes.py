@@ -30,7 +30,7 @@ class Deletes(ImportTest):
         self.source.delete(history, "k5", self.source.versions(history)[-1].version_id)
         self.source.delete(history, "k1")
 
-        self.assertIn("--keep-deleted", self.importer.run("finish", "--dry-run", code=1).stderr)
+        self.assertIn("--ignore-deletes", self.importer.run("finish", "--dry-run", code=1).stderr)
         done = self.importer.run("finish", "--accept-lost-settings", code=1)
         for printed in done.stdout, self.importer.run("status").stdout:
             self.assertRegex(printed, r"history: 1 version \(150.* kept here; 1 object hidden")

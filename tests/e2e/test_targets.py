@@ -102,7 +102,7 @@ class OneNode(OneServerTest):
             (2, "is empty", "new", url, "--signing-secret-file", "empty"),
             (2, "whsec_", "new", url, "--signing-secret-file", "word"),
             (2, "account nobody does not exist", "new", url, "--account", "nobody"),
-            (1, "--replace", "app", url),
+            (1, "target set", "app", url),
             (4, "does not exist", "App", "--replace", "--batch", 2),
             (2, "cannot change", "app", f"nats://127.0.0.1:{port}/subject", "--replace"),
             (2, "another host", "app", f"http://localhost:{port}", "--replace"),

@@ -34,6 +34,26 @@ void group_by_task(const Command& root) {
   }
 }
 
+constexpr std::array kReleasedNames = {std::pair{"drive rm", "remove"},
+                                       std::pair{"group rm-user", "remove-user"},
+                                       std::pair{"import rm-minio-files", "remove-minio-files"},
+                                       std::pair{"import set", "limit"},
+                                       std::pair{"job wait", "watch"},
+                                       std::pair{"lifecycle resume", "enable"},
+                                       std::pair{"meta rm", "remove"},
+                                       std::pair{"node rm", "remove"},
+                                       std::pair{"replication set", "limit"},
+                                       std::pair{"target create", "add"}};
+
+void add_released_names(const Command& group) {
+  for (Command command : group.subcommands()) {
+    for (const auto& [words, released] : kReleasedNames) {
+      if (group.name() + " " + command.name() == words) command.released_as(released);
+    }
+    add_released_names(command);
+  }
+}
+
 std::string version_text() {
   const std::string_view build = build_name();
   const std::size_t plus = build.find('+');
@@ -92,10 +112,15 @@ CommandLine program_commands() {
       "    predastore demo           # run a local cluster of three nodes\n"
       "    predastore status         # show cluster health\n"
       "    predastore version\n\n"
+      "Commands select their cluster by --config, --dir, PREDASTORE_DEMO_DIR, PREDASTORE_CONFIG,\n"
+      "PREDASTORE_DIR, ./predastore-demo, the installed node, or your only running server.\n"
+      "PREDASTORE_OPERATOR names the certificate to use. In sizes, GB is 10^9 bytes, and G and\n"
+      "GiB are 2^30. Use --json in scripts, because tables can change.\n\n"
       "Run `predastore help COMMAND` for the options and examples of a command.\n"
       "Exit codes: 0 ok, 1 failed, 2 usage, 3 configuration, 4 not found, 6 unreachable,\n"
       "10 degraded, 11 unavailable, 130 interrupted.");
   group_by_task(root);
+  add_released_names(root);
   root.finish();
   return root;
 }

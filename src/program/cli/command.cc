@@ -7,11 +7,13 @@
 #include <boost/json.hpp>
 #include <cctype>
 #include <list>
+#include <map>
 #include <sstream>
 
 #include "base/text.h"
 #include "cli/exit_codes.h"
 #include "cli/terminal.h"
+#include "config/config.h"
 
 namespace predastore::cli {
 
@@ -33,17 +35,44 @@ std::string command_path(const CLI::App& command) {
   return parent == nullptr ? command.get_name() : command_path(*parent) + " " + command.get_name();
 }
 
+// Omits the aliases of commands and options.
+class HelpFormatter final : public CLI::Formatter {
+ public:
+  std::string make_subcommand(const CLI::App* command) const override {
+    return fmt::format("  {:<{}}{}\n", command->get_name(), get_column_width() - 2,
+                       command->get_description());
+  }
+  std::string make_option_name(const CLI::Option* option, bool /*is_positional*/) const override {
+    if (option->get_snames().empty() || option->get_lnames().empty()) return option->get_name();
+    return fmt::format("-{},{}", option->get_snames().front(), option->get_name());
+  }
+};
+
+// Suggests a command of `group` for the unknown `word`, or else lists the few of a subgroup.
+std::string command_hint(const CLI::App& group, const std::string& word) {
+  const std::map<std::string, std::string> synonyms{{"add", "create"}, {"delete", "rm"},
+                                                    {"remove", "rm"},  {"get", "show"},
+                                                    {"info", "show"},  {"update", "set"}};
+  std::vector<std::string> names;
+  for (const CLI::App* child : group.get_subcommands(nullptr)) {
+    if (!child->get_group().empty()) names.push_back(child->get_name());
+  }
+  auto meant = word.size() < 3 ? std::nullopt : node::did_you_mean(word, names);
+  if (synonyms.contains(word) && std::ranges::count(names, synonyms.at(word)) > 0)
+    meant = synonyms.at(word);
+  if (meant) return fmt::format("\nDid you mean `{} {}`?", command_path(group), *meant);
+  if (group.get_parent() == nullptr && !word.empty()) return {};
+  return fmt::format("\nCommands: {}", fmt::join(names, ", "));
+}
+
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
   while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
   std::string text = error.what();
   if (command->get_require_subcommand_min() > 0) {
-    const std::vector<std::string> unknown = command->remaining();
-    if (!unknown.empty() && !unknown.front().starts_with('-'))
-      text = fmt::format("Unknown command \"{}\"", printable(unknown.front()));
-    std::vector<std::string> names;
-    for (const CLI::App* child : command->get_subcommands(nullptr))
-      names.push_back(child->get_name());
-    text += fmt::format("\nCommands: {}", fmt::join(names, ", "));
+    const std::vector<std::string> rest = command->remaining();
+    const std::string word = rest.empty() || rest.front().starts_with('-') ? "" : rest.front();
+    if (!word.empty()) text = fmt::format("Unknown command \"{}\"", printable(word));
+    text += command_hint(*command, word);
   }
   return fmt::format("{}\nRun `{} --help` for more information.\n", text, command_path(*command));
 }
@@ -74,6 +103,17 @@ void add_common_spellings(CLI::App& parent) {
       command->add_flag_callback("--json", select_json, "Print JSON, as --output json");
     }
     add_common_spellings(*command);
+  }
+}
+
+// An unset shell variable must not select the default cluster. `server` has no default.
+void reject_empty_locations(CLI::App& parent) {
+  for (CLI::App* const command : parent.get_subcommands(nullptr)) {
+    for (const char* name : {"--dir", "--config"}) {
+      CLI::Option* const option = command->get_option_no_throw(name);
+      if (option != nullptr && command->get_name() != "server") Option{option}.non_empty();
+    }
+    reject_empty_locations(*command);
   }
 }
 
@@ -170,6 +210,7 @@ Command Command::group(Text name, Text help) {
 
 void Command::footer(Text text) { node_->app->footer(std::string{text}); }
 void Command::list_under(Text title) { node_->app->group(std::string{title}); }
+void Command::released_as(Text name) { node_->app->alias(std::string{name}); }
 void Command::ignore_flags(Text names) { node_->app->add_flag(std::string{names})->group(""); }
 void Command::set_action(std::function<int()> action) { node_->action = std::move(action); }
 const std::string& Command::name() const { return node_->app->get_name(); }
@@ -284,6 +325,7 @@ CommandLine::CommandLine() : Command(nullptr), root_(std::make_shared<Node>()) {
 
 CommandLine::CommandLine(Text name, Text help, const std::string& version_text) : CommandLine() {
   root_->app->name(std::string{name})->description(std::string{help})->require_subcommand(1);
+  root_->app->formatter(std::make_shared<HelpFormatter>());
   root_->app->failure_message(usage_error_text);
   root_->app->set_version_flag("--version", version_text);
 }
@@ -291,6 +333,7 @@ CommandLine::CommandLine(Text name, Text help, const std::string& version_text) 
 void CommandLine::finish() {
   root_->distribute_examples();
   add_common_spellings(*root_->app);
+  reject_empty_locations(*root_->app);
 }
 
 Result<void> CommandLine::parse(const std::vector<std::string>& words) {

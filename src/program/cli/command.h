@@ -69,6 +69,7 @@ class Command {
   // spaces. A subcommand without examples gets those that invoke it.
   void footer(Text text);
   void list_under(Text title);  // in the parent's help; an empty title hides the command
+  void released_as(Text name);  // a hidden alias
 
   // An object that lives as long as the command line, usually the request.
   template <class T>
@@ -77,6 +78,7 @@ class Command {
   }
 
   // A name without dashes is positional. An empty value sets an optional string; see parsed().
+  // In "--new,--old", the second name is a hidden alias.
   Option option(Text name, auto& field, Text help) { return bind(name, &field, help); }
   template <class T>
   Option option(Text name, std::optional<std::vector<T>>& field, Text help) {
@@ -158,7 +160,7 @@ class CommandLine : public Command {
   CommandLine(Text name, Text help, const std::string& version_text);
 
   // Call it after the last declaration. Distributes the examples, and adds --json to every command
-  // that has --output and the alias `list` to every `ls`.
+  // that has --output and the alias `list` to every `ls`. Rejects an empty --dir or --config.
   void finish();
   // Neither converts nor runs anything. `words` follow the program's name.
   Result<void> parse(const std::vector<std::string>& words);

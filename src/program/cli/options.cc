@@ -269,7 +269,7 @@ void add_cluster_set(Command& cluster) {
   set.on_off("--sweep", request.sweep,
              "Delete orphaned shards. After a metadata recovery, leave this off until you "
              "have verified that no objects are missing");
-  set.flag("--yes", request.accept_loss,
+  set.flag("--accept-loss,--yes", request.accept_loss,
            "Turn the sweep on although the journal has changes that the metadata lacks")
       .needs("--sweep");
   set.option("--upgrade", request.upgrade,

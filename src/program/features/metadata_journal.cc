@@ -107,7 +107,7 @@ Task<Result<void>> check_sweep(journal::Journal* journal, meta::MetaService* met
       fmt::format("history {0} of the journal has changes up to {1} that the metadata lacks. The "
                   "sweep would permanently delete their shards{2}. To see whether they can be "
                   "restored, run `predastore meta restore --from-drives --history {0} --dry-run`. "
-                  "To accept the loss, repeat this command with --yes",
+                  "To accept the loss, repeat this command with --accept-loss",
                   abandoned->history.value(), journal::describe_entry(*abandoned),
                   bytes == 0 ? "" : fmt::format(" ({} orphaned bytes found so far)", bytes)));
 }

@@ -44,7 +44,7 @@ void add_account_limit_commands(Command& accounts) {
   set.value("--quota", request.quota,
             "Limit the total size of its buckets: a size such as 10GB or 1.5TiB, or none")
       .required();
-  AccessCommand{accounts, "disable", "Suspend an account's identities and buckets"}
+  AccessCommand{accounts, "disable", "Disable an account's identities and buckets"}
       .named("The account's name or id")
       .runs(account_set, accounts.state(api::AccountSettings{.enabled = false}), "disabled");
   AccessCommand{accounts, "enable", "Enable a disabled account"}

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "access/policy/context.h"
 #include "admin/api/options.h"
 #include "base/text.h"
 #include "cli/access/access_options.h"
@@ -126,6 +127,18 @@ int policy_set(const AccessArguments& given) {
       "stored policy " + given.name);
 }
 
+int policy_create(const AccessArguments& given) {
+  const auto listed = call_cluster(given.cluster, api::kListPolicies, {given.account});
+  if (listed.exit_code != kExitOk) return listed.exit_code;
+  for (const api::Entity& each : listed.body.entities) {
+    if (access::policy::fold_case(each.name) == access::policy::fold_case(given.name))
+      return fail(kExitFailed,
+                  fmt::format("policy {} already exists. Change it with `predastore policy set`",
+                              each.name));
+  }
+  return policy_set(given);
+}
+
 int policy_explain(const AccessArguments& given, const api::Explain& request) {
   const auto reply = call_cluster(given.cluster, api::kExplain, {given.account}, request);
   const int code = reply.print(given.cluster, [](const api::Explanation& result) {
@@ -214,7 +227,7 @@ void add_group_commands(Command& root) {
   AccessCommand add = groups.add("add-user", "Add users to a group");
   add.runs(change_members, "add", users);
   add.value("USER", users, "The users to add").required();
-  AccessCommand remove = groups.add("remove-user", "Remove users from a group");
+  AccessCommand remove = groups.add("rm-user", "Remove users from a group");
   remove.runs(change_members, "remove", users);
   remove.value("USER", users, "The users to remove").required();
 
@@ -248,7 +261,8 @@ void add_role_commands(Command& root) {
 
 void add_policy_commands(Command& root) {
   EntityCommands policies{root.group("policy", "Manage policies and explain access decisions")};
-  policies.add("set", "Create or replace a managed policy")
+  policies.add("create", "Create a managed policy").with_permissions("FILE").runs(policy_create);
+  policies.add("set", "Set the document of a managed policy, which need not exist yet")
       .with_permissions("FILE")
       .runs(policy_set);
   for (AccessCommand each :
@@ -273,7 +287,7 @@ void add_policy_commands(Command& root) {
   explain.value("RESOURCE", request.resource, "BUCKET, BUCKET/KEY, or '*' for the account")
       .required();
   explain.value("--user", request.user, "Decide for this user");
-  explain.value("--key", request.key, "Decide for this access key id");
+  explain.value("--access-key,--key", request.key, "Decide for this access key id");
   explain.value("--role", request.role, "Decide for a new session of this role");
   explain.flag("--anonymous", request.anonymous, "Decide for an unsigned request");
   explain.list("--context", request.context,
@@ -281,7 +295,7 @@ void add_policy_commands(Command& root) {
   explain.in_account();
   policies.group.footer(
       "EXAMPLES\n"
-      "    predastore policy set reports --read reports/2030\n"
+      "    predastore policy create reports --read reports/2030\n"
       "    predastore policy set custom policy.json\n"
       "    predastore policy attach reports --user alice --group analysts\n"
       "    predastore policy detach reports --user alice\n"

@@ -116,10 +116,10 @@ void add_load(Command& command, ClusterChoice& cluster, Options& options) {
   command.option("--objects", options.objects,
                  "Create this many objects for modes that read or delete");
   command.option(
-      "--requests", options.requests_max,
+      "--count,--requests", options.requests_max,
       "Stop when this many requests have completed after the warm-up, or --duration ends");
   command
-      .option("--rate", options.rate_per_s,
+      .option("--requests-per-second,--rate", options.rate_per_s,
               "Schedule this many requests per second (open loop), and measure latency from the "
               "scheduled time")
       .non_negative();
@@ -146,8 +146,8 @@ void add_load(Command& command, ClusterChoice& cluster, Options& options) {
   command.flag("--sequential", options.is_sequential,
                "Read objects, and the ranges of each, in order instead of at random");
   command.flag("--prepared", options.is_prepared,
-               "Reuse the objects of an earlier run with --keep, and do not delete them");
-  command.flag("--keep", options.keep, "Keep the objects after the run");
+               "Reuse the objects of an earlier run with --keep-objects, and do not delete them");
+  command.flag("--keep-objects,--keep", options.keep, "Keep the objects after the run");
   command.option("--output", cluster.output, "Select the output format")
       .one_of({"table", "json"})
       .shows_default();
@@ -172,8 +172,8 @@ void add_bench_command(Command& root) {
       "EXAMPLES\n"
       "    predastore bench put --dir predastore-demo --size 64MiB --concurrency 8\n"
       "    predastore bench get --endpoint http://127.0.0.1:9000 --size 4KiB --concurrency 64\n"
-      "    predastore bench mixed --size 4KiB:70,1MiB:30 --rate 500 --duration 60s\n"
-      "    predastore bench put --rate 5000 --concurrency 2000 --timeout 1s --each-second\n"
+      "    predastore bench mixed --size 4KiB:70,1MiB:30 --requests-per-second 500\n"
+      "    predastore bench put --duration 60s --concurrency 2000 --timeout 1s --each-second\n"
       "    predastore bench list --objects 100000 --size 0 --output json\n\n"
       "SEE ALSO\n"
       "  predastore demo, docs/reference/performance.md");

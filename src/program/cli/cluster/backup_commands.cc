@@ -255,13 +255,13 @@ void add_schedule(Command& meta) {
   set.option("--region", request.region, "Sign requests for this region").shows_default();
   set.option("--key-file", given.key_file,
              "Read access_key_id and secret_access_key from this TOML file");
-  set.option("--ca", given.ca_file, "Trust the CA in this PEM file for HTTPS");
+  set.option("--ca-file,--ca", given.ca_file, "Trust the CA in this PEM file for HTTPS");
   set.option("--every-hours", request.every_hours, "Set the interval between backups")
       .range(1, 24 * 365)
       .shows_default();
   set.option("--keep", request.keep, "Retain this many backups").range(1, 500).shows_default();
   for (const char* name :
-       {"--bucket", "--prefix", "--region", "--key-file", "--ca", "--every-hours", "--keep"})
+       {"--bucket", "--prefix", "--region", "--key-file", "--ca-file", "--every-hours", "--keep"})
     set[name].needs("--endpoint");
   set.flag("--off", given.is_off, "Disable scheduled backups");
 }

@@ -79,8 +79,8 @@ int watch(const ClusterChoice& cluster, std::uint64_t id) {
 }
 
 int set_rate_limit(const ClusterChoice& cluster,
-                   api::Endpoint<api::RateLimit, api::RateLimit> endpoint,
-                   const std::string& rate) {
+                   api::Endpoint<api::RateLimit, api::RateLimit> endpoint, const std::string& rate,
+                   const std::string& verb) {
   std::string_view size = rate;
   if (size.ends_with("/s")) size.remove_suffix(2);
   const std::optional<std::uint64_t> bytes = parse_size(size);
@@ -92,7 +92,7 @@ int set_rate_limit(const ClusterChoice& cluster,
             rate));
   const auto reply = call_cluster(cluster, endpoint, {}, {static_cast<std::int64_t>(*bytes)});
   // Scripts written for earlier releases parse JSON in every output mode.
-  if (::isatty(STDOUT_FILENO) == 0) return reply.print_json();
+  if (verb == "rate" && ::isatty(STDOUT_FILENO) == 0) return reply.print_json();
   return reply.print(cluster, [&bytes](const api::RateLimit&) {
     if (*bytes == 0)
       fmt::print("removed the rate limit\n");
@@ -110,12 +110,12 @@ void add_jobs(Command& root) {
     command.option("ID", id, "Job id, as shown by `job ls`").required();
     return command;
   };
-  add("watch", "Show the progress of a job until it finishes").runs(watch, id);
+  add("wait", "Wait until a job finishes, and show its progress").runs(watch, id);
   for (ClusterCommand verb :
        {add("pause", "Pause a job"), add("resume", "Resume a paused job"),
         add("cancel", "Cancel a job"), add("retry", "Retry a failed job immediately")})
     verb.sends(api::kChangeJob, print_job, id, verb.name());
-  add_rate_command(job, "Limit the combined transfer rate of all jobs", api::kSetJobRate);
+  add_rate_command(job, "Set the combined rate limit of all jobs", api::kSetJobRate);
   job.footer(
       "After a failover, the new leader resumes all jobs.\n\n"
       "EXAMPLES\n"
@@ -137,7 +137,8 @@ void add_rs(Command& root) {
   auto& request = migrate.state(api::StartJob{.kind = "rs-migrate"});
   migrate.option("BUCKET", request.bucket, "Bucket name");
   const bool& is_all = migrate.flag("--all", "Migrate all buckets");
-  const bool& is_watched = migrate.flag("--watch", "Show the progress until the job finishes");
+  const bool& is_watched =
+      migrate.flag("--wait,--watch", "Wait for the job, and show its progress");
   migrate.runs([&](const ClusterChoice& cluster) {
     if (is_all == !request.bucket.empty())
       return fail(kExitUsage, "specify either a bucket or --all");
@@ -162,9 +163,20 @@ int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& repl
 
 void add_rate_command(Command& group, const char* help,
                       api::Endpoint<api::RateLimit, api::RateLimit> endpoint) {
-  ClusterCommand rate{group, "rate", help};
-  rate.runs(set_rate_limit, rate.state(endpoint),
-            rate.argument("BYTES", "Bytes per second, such as 64MiB; 0 removes the limit"));
+  const auto add = [&](const char* verb, const char* option) {
+    ClusterCommand command{group, verb, help};
+    command.runs(
+        set_rate_limit, command.state(endpoint),
+        command.argument(
+            option,
+            "Transfer at most this many bytes per second, such as 64MiB; 0 removes the limit"),
+        command.name());
+    return command;
+  };
+  add("set", "--rate");
+  ClusterCommand released = add("rate", "BYTES");
+  released.list_under("");
+  released.footer(fmt::format("EXAMPLES\n    {} 64MiB", released.path()));
 }
 
 void add_growth_commands(Command& root) {

@@ -9,7 +9,7 @@ namespace predastore::cli {
 // Prints the job that a command has started, or watches it until it ends. Returns the exit code.
 int report_started_job(const ClusterChoice& cluster, const Reply<api::Job>& reply, bool is_watched);
 
-// The `rate` command, which takes bytes per second.
+// `set --rate BYTES`, and its released form `rate BYTES`.
 void add_rate_command(Command& group, const char* help,
                       api::Endpoint<api::RateLimit, api::RateLimit> endpoint);
 

@@ -62,7 +62,7 @@ void add_heal_commands(Command& root) {
       api::kChangeHeal, print_heal, "start");
   ClusterCommand{heal, "pause", "Pause repair"}.sends(api::kChangeHeal, print_heal, "pause");
   ClusterCommand{heal, "resume", "Resume repair"}.sends(api::kChangeHeal, print_heal, "resume");
-  add_rate_command(heal, "Limit the combined repair rate of all nodes", api::kSetHealRate);
+  add_rate_command(heal, "Set the combined repair rate limit of all nodes", api::kSetHealRate);
   heal.footer(
       "Repair starts automatically. While clients are active, it uses a fifth of each\n"
       "drive's time; see `predastore cluster set --drive-speed`.\n\n"

@@ -82,9 +82,9 @@ void add_lifecycle_commands(Command& root) {
   dry_run.flag("--include-disabled", request.include_disabled,
                "Evaluate disabled rules as if they were enabled");
 
-  ClusterCommand{group, "pause", "Stop lifecycle actions in all buckets"}.sends(
+  ClusterCommand{group, "pause", "Pause lifecycle actions in all buckets"}.sends(
       api::kChangeLifecycle, print_lifecycle, "pause");
-  ClusterCommand{group, "enable", "Resume lifecycle actions after a pause, a restore or a recovery"}
+  ClusterCommand{group, "resume", "Resume lifecycle actions after a pause, a restore or a recovery"}
       .sends(api::kChangeLifecycle, print_lifecycle, "enable");
 
   ClusterCommand test_day{group, "test-day",

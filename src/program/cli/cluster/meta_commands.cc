@@ -85,11 +85,11 @@ void add_meta_commands(Command& root) {
   const auto add_verb = [&](const char* verb, const char* help) {
     ClusterCommand change{meta, verb, help};
     change.sends(api::kChangeMember, print_members, change.argument("NODE", "Node name or id"),
-                 change.name());
+                 change.state<std::string>(change.name() == "rm" ? "remove" : verb));
   };
   add_verb("promote", "Promote a learner that has caught up to a voter");
   add_verb("demote", "Demote a voter to a learner");
-  add_verb("remove", "Remove a node's replica from the Raft group");
+  add_verb("rm", "Remove a node's replica from the Raft group");
   add_verb("transfer", "Transfer leadership to a node");
 
   Command recovery = meta.command(

@@ -88,8 +88,9 @@ void add_bucket_restore_command(Command& bucket) {
   restore.option("--prefix", request.prefix, "Restore only keys with this prefix");
   const bool& is_dry_run = restore.flag(
       "--dry-run", "List the changes and the space that they need, without making them");
-  const bool& is_watched = restore.flag("--watch", "Show the progress until the job finishes");
-  restore["--watch"].excludes("--dry-run");
+  const bool& is_watched =
+      restore.flag("--wait,--watch", "Wait for the job, and show its progress");
+  restore["--wait"].excludes("--dry-run");
   restore.runs([&](const ClusterChoice& cluster) {
     if (!is_bucket_name(name)) return reject_bucket_name(name);
     if (is_dry_run) return print_restore_plan(cluster, name, {request.at, request.prefix});

@@ -105,7 +105,8 @@ void add_node_changes(Command& node) {
   auto& request = node.state<api::ChangeNode>();
   const auto add = [&](const char* verb, const char* help) {
     ClusterCommand change{node, verb, help};
-    change.runs(change_node, change.argument("NAME", "Node name or id"), request, change.name());
+    change.runs(change_node, change.argument("NAME", "Node name or id"), request,
+                change.state<std::string>(change.name() == "rm" ? "remove" : verb));
     return change;
   };
   const auto add_dead_flags = [&](Command& change, const char* help) {
@@ -115,7 +116,7 @@ void add_node_changes(Command& node) {
   };
   ClusterCommand drain = add("drain", "Move all data off a node and stop placing data on it");
   ClusterCommand activate = add("activate", "Cancel a drain and return the node to the ring");
-  ClusterCommand remove = add("remove", "Permanently remove a drained or failed node");
+  ClusterCommand remove = add("rm", "Remove a drained or failed node permanently");
   add_dead_flags(remove, "Confirm that the node has failed permanently");
   ClusterCommand replace =
       add("replace", "Assign a node's ring slot to another node, and drain the old node");
@@ -154,7 +155,7 @@ void add_nodes(Command& root) {
       "    predastore node maintenance n2 on\n"
       "    predastore node drain n2\n"
       "    predastore node activate n2\n"
-      "    predastore node remove n2                # after the drain has finished\n"
+      "    predastore node remove n2                    # after the drain has finished\n"
       "    predastore node remove n3 --dead\n"
       "    predastore node replace n3 --with n4 --dry-run\n\n"
       "SEE ALSO\n"
@@ -240,7 +241,7 @@ void add_ring(Command& root) {
   apply.runs(apply_ring, request);
   apply.option("--sum", request.sum,
                "Apply only if the staged changes have this checksum from `ring show`");
-  apply.option_as<std::uint32_t>("--version", request.version,
+  apply.option_as<std::uint32_t>("--staged-version,--version", request.version,
                                  "Identify the staged changes by version instead of --sum");
   add_consent_options(apply, request);
 

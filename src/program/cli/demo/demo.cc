@@ -369,8 +369,8 @@ void add_demo_subcommands(Command& demo, std::string& directory) {
       .runs(demo_env, directory);
   add_for_node("kill", "Kill a node (SIGKILL)", demo_kill);
   add_for_node("start", "Start a stopped node", demo_start);
-  add_for_node("pause", "Suspend a node (SIGSTOP)", demo_pause);
-  add_for_node("resume", "Resume a suspended node", demo_resume);
+  add_for_node("pause", "Pause a node (SIGSTOP)", demo_pause);
+  add_for_node("resume", "Resume a paused node", demo_resume);
   add_directory(demo.command("stop", "Stop all nodes and keep their data"))
       .runs(demo_stop, directory);
   Command add = add_directory(demo.command("add", "Add a node to the cluster and to its ring"));

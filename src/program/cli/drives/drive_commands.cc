@@ -157,7 +157,7 @@ void add_drive_commands(Command& root) {
       .binary_size();
   send_drive_call({drive, "replace", "Use the disk that is mounted in place of a failed drive"},
                   DriveVerb::replace, "Path of the failed drive");
-  send_drive_call({drive, "remove", "Move all shards to the other drives and release a drive"},
+  send_drive_call({drive, "rm", "Remove a drive after moving its shards to the others"},
                   DriveVerb::remove, "Path of the drive");
   drive.footer(
       "An interrupted removal continues on the server. If the server cannot write its\n"

@@ -226,7 +226,7 @@ void add_watch_command(Command& root) {
   watch.runs(watch_bucket, options);
   watch.option("BUCKET", options.bucket, "Bucket name").required();
   watch.option("--prefix", options.prefix, "Show only keys with this prefix");
-  watch.option("--token-file", options.token_file,
+  watch.option("--position-file,--token-file", options.token_file,
                "Save the position in this file, and resume from it if it exists");
   watch.option("--count", options.count, "Exit after this number of changes").positive();
   watch.option("--output", options.output, "Print a table, or one JSON object per line")
@@ -248,7 +248,7 @@ void add_watch_command(Command& root) {
       "Reconnects and resumes after a failure. Exits with 1 if changes are no longer available.\n\n"
       "EXAMPLES\n"
       "    predastore watch photos\n"
-      "    predastore watch photos --prefix 2026/ --token-file photos.token --output json");
+      "    predastore watch photos --prefix 2026/ --position-file photos.position --json");
 }
 
 }  // namespace predastore::cli

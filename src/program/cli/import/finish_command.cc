@@ -196,7 +196,7 @@ std::string consent_advice(const api::BucketImport& import) {
   return fmt::format(
       "bucket {0} may hold the only copy of {1} that the source has deleted. Review them with "
       "`predastore import deletes {0}`. Then run `import finish {0}` with --accept-deletes to "
-      "remove them, or with --keep-deleted",
+      "remove them, or with --ignore-deletes",
       import.bucket, versions_text(import.deleted_versions, import.deleted_bytes));
 }
 
@@ -305,7 +305,8 @@ void add_import_finish(Command& group) {
   finish.flag("--accept-deletes", request.accept_deletes,
               "Remove all versions that the source has deleted");
   finish
-      .flag("--keep-deleted", request.keep_deleted, "Keep all versions that the source has deleted")
+      .flag("--ignore-deletes,--keep-deleted", request.keep_deleted,
+            "Keep all versions that the source has deleted")
       .excludes("--accept-deletes");
   finish.flag("--accept-lost-settings", request.accept_lost_settings,
               "Accept differences of the kind `setting`, but no failed or skipped object");

@@ -70,13 +70,13 @@ void add_import_controls(Command& group) {
   ImportCommand{group, "pause", "Pause all imports"}.runs(change_imports, "pause");
   ImportCommand{group, "resume", "Resume all imports"}.runs(change_imports, "resume");
 
-  ImportCommand limit{group, "limit", "Show or change the limits of all imports"};
+  ImportCommand limit{group, "set", "Change the limits of all imports"};
   auto& limits = limit.state<api::ImportLimits>();
   limit.runs(import_limit, limits);
   add_import_limits(limit, limits);
 
   ImportCommand cancel{group, "cancel",
-                       "End imports and open their buckets, without deleting anything"};
+                       "Cancel imports and open their buckets, without deleting anything"};
   cancel.runs(import_cancel, cancel.buckets("Local buckets"));
   cancel["BUCKET"].required();
 }
@@ -95,7 +95,7 @@ void add_import_limits(Command& command, api::ImportLimits& limits) {
 
 void add_import_wait(Command& command, bool& waits) {
   command.flag("--wait", waits,
-               "Show the progress until each bucket has completed a new pass. Exit with 1 if "
+               "Wait until each bucket has completed a new pass. Exit with 1 if "
                "versions failed, or the source keeps failing");
 }
 

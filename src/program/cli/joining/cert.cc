@@ -189,7 +189,7 @@ Command add_file_command(Command& cert, const CertOptions& options, const char* 
 
 void add_issuing_commands(Command& cert, CertOptions& options) {
   const auto add_ca_option = [&](Command& command) {
-    command.option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
+    command.option("--ca,--dir", options.directory, "Read ca.pem and ca.key from this directory")
         .shows_default();
   };
   Command node =
@@ -220,7 +220,9 @@ void add_issuing_commands(Command& cert, CertOptions& options) {
               "Certificates in PEM format; the files keep their owner and mode")
       .required();
   add_ca_option(renewal);
-  renewal.option("--days", options.lifetime_days, "Set the validity period, in days from now")
+  renewal
+      .option("--valid-days,--days", options.lifetime_days,
+              "Set the validity period, in days from now")
       .range(1, 36500)
       .shows_default();
 }
@@ -233,7 +235,7 @@ void add_cert_commands(Command& root) {
   auto& options = cert.state<CertOptions>();
   Command ca =
       add_file_command(cert, options, "init", "Create the CA for a manual cluster setup", init);
-  ca.option("--dir", options.directory, "Write ca.pem and ca.key to this directory")
+  ca.option("--ca,--dir", options.directory, "Write ca.pem and ca.key to this directory")
       .shows_default();
   ca.option("--cluster-id", options.cluster_id,
             "Set the cluster id: 32 hexadecimal digits (default: random)");

@@ -213,7 +213,7 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
 }  // namespace
 
 void add_node_add_command(Command& node) {
-  ClusterCommand add{node, "add", "Register a new node and generate its files"};
+  ClusterCommand add{node, "add", "Add a node, and generate its files"};
   auto& options = add.state<NodeAddOptions>();
   add.runs(node_add, options);
   add.option("NAME", options.name, "Name of the new node").required();

@@ -524,8 +524,8 @@ void add_joining_commands(Command& node) {
       .option("--token", options.token_file, "Read the token from this file; - is standard input")
       .required();
   joining
-      .option("--data,--dir", options.directory,
-              "Store the node's files here (alias: --dir). With the default, data is stored in "
+      .option("--dir,--data", options.directory,
+              "Store the node's files here. With the default, data is stored in "
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
   add_start_option(joining, options.is_started);

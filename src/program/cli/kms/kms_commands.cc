@@ -148,7 +148,7 @@ void add_rotation_commands(Command& group) {
       .excludes("--provider")
       .excludes("--vault-key");
   rotate.runs(rotate_master_key, rotation,
-              rotate.flag("--watch", "Show the progress until the job finishes"));
+              rotate.flag("--wait,--watch", "Wait for the job, and show its progress"));
 
   ClusterCommand retire{group, "retire",
                         "Erase an old master key version from the keyrings of all nodes"};

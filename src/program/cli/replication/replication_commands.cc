@@ -261,14 +261,14 @@ void add_replication_commands(Command& root) {
   retry.runs(replication_change, bucket, change, "retry");
   retry.option("--key", change.key, "Check this key, and send it again if necessary");
   retry.flag("--all", change.all, "Do that for every replicated key").excludes("--key");
-  add("pause", "Stop sending; changes stay pending")
+  add("pause", "Pause sending; changes stay pending")
       .runs(replication_change, bucket, change, "pause");
   ClusterCommand resume = add("resume", "Resume sending");
   resume.runs(replication_change, bucket, change, "resume");
   resume.flag("--overwrite", change.overwrite,
               "Allow replication to replace the destination's other objects from now on");
 
-  ClusterCommand limit{group, "limit", "Limit the rate of replication"};
+  ClusterCommand limit{group, "set", "Set the rate limit of replication"};
   limit.runs(
       replication_limit,
       limit.argument("--rate",

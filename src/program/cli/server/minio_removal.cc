@@ -211,7 +211,7 @@ int remove_minio_files(const ClusterChoice& cluster, const MinioRemoval& options
 
 void add_minio_removal(Command& group) {
   Command command = group.command(
-      "remove-minio-files", "Delete MinIO's files from the volumes that this node has converted");
+      "rm-minio-files", "Remove MinIO's files from the volumes that this node has converted");
   auto& cluster = command.state<ClusterChoice>();
   auto& options = command.state<MinioRemoval>();
   command.runs(remove_minio_files, cluster, options);

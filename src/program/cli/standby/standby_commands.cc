@@ -296,8 +296,8 @@ void add_standby_controls(Command& group) {
   set.runs(standby_set, keep_seconds, limits,
            set.flag("--yes", "Confirm a shorter --keep-deleted"));
 
-  ImportCommand{group, "pause", "Stop applying the source's changes"}.runs(standby_pause);
-  ImportCommand resume{group, "resume", "Follow the source again after a pause or a rewind"};
+  ImportCommand{group, "pause", "Pause applying the source's changes"}.runs(standby_pause);
+  ImportCommand resume{group, "resume", "Resume following the source after a pause or a rewind"};
   resume.runs(
       standby_resume,
       resume.flag("--compare", "Also compare all listings, tags and locks, and copy what differs"));

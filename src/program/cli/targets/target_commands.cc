@@ -81,6 +81,15 @@ int reject_unknown_target(const std::string& name) {
               fmt::format("target {} does not exist; see `predastore target ls`", name));
 }
 
+int target_set(const ClusterChoice& cluster, const std::string& name, TargetArguments given) {
+  const auto listed = call_cluster(cluster, api::kListTargets);
+  if (listed.exit_code != kExitOk) return listed.exit_code;
+  if (std::ranges::count(listed.body.targets, name, &api::TargetDetails::name) == 0)
+    return reject_unknown_target(name);
+  given.settings.replace = true;
+  return target_add(cluster, name, given);
+}
+
 int target_show(const ClusterChoice& cluster, const std::string& name) {
   auto reply = call_cluster(cluster, api::kListTargets);
   if (reply.exit_code != kExitOk) return reply.exit_code;
@@ -128,8 +137,6 @@ std::string target_name_error(const std::string& name) {
 
 void add_target_settings(Command& add, TargetArguments& given) {
   add.option("URL", given.settings.url, "The address; its scheme selects the type");
-  add.flag("--replace", given.settings.replace,
-           "Change an existing target. It keeps its backlog and all unspecified settings");
   add.option("--format", given.settings.format, "Select the message format (default: aws)")
       .one_of({"aws", "minio"});
   add.option("--account", given.settings.accounts,
@@ -158,8 +165,7 @@ void add_target_settings(Command& add, TargetArguments& given) {
       .one_of({"user", "password", "token", "ca", "client-cert", "client-key", "skip-status",
                "concurrency", "timeout-seconds"})
       .one_per_use()
-      .comma_separated()
-      .needs("--replace");
+      .comma_separated();
 }
 
 }  // namespace
@@ -172,10 +178,16 @@ void add_target_commands(Command& root) {
     command.option("NAME", name, "The target's name").required().check(target_name_error);
     return command;
   };
-  ClusterCommand add = add_named("add", "Add or change a target");
-  auto& given = add.state<TargetArguments>();
-  add.runs(target_add, name, given);
-  add_target_settings(add, given);
+  auto& given = group.state<TargetArguments>();
+  ClusterCommand create = add_named("create", "Create a target");
+  create.runs(target_add, name, given);
+  add_target_settings(create, given);
+  create.flag("--replace", given.settings.replace, "").hidden();  // the released form of `set`
+  create["--unset"].needs("--replace").hidden();
+  ClusterCommand set =
+      add_named("set", "Change a target; it keeps its backlog and all unspecified settings");
+  set.runs(target_set, name, given);
+  add_target_settings(set, given);
   ClusterCommand test = add_named("test", "Send a test message or test objects to a target");
   auto& tested = test.state<api::TestTarget>();
   test.runs(target_test, name, tested);
@@ -191,8 +203,8 @@ void add_target_commands(Command& root) {
     fmt::print("removed target {}\n", name);
   };
   auto& removal = rm.sends(api::kRemoveTarget, print_removed, name);
-  rm.flag("--force", removal.force,
-          "Also remove its rules from all buckets, and discard its pending events");
+  rm.flag("--yes,--force", removal.force,
+          "Confirm the loss of its rules in all buckets, and of its pending events");
 
   ClusterCommand discard = add_named("discard", "Discard a target's pending events");
   auto& request = discard.sends(api::kDiscardEvents, print_discarded, name);
@@ -200,7 +212,7 @@ void add_target_commands(Command& root) {
   discard.flag("--oldest", request.oldest, "Discard only the oldest event");
   discard.flag("--rules", request.rules, "Also remove the rules that name the target")
       .excludes("--oldest");
-  discard.flag("--force", request.force,
+  discard.flag("--yes,--force", request.force,
                "Confirm the loss. Without it, the command only describes the loss");
   group.footer(
       "A target is a webhook, a broker or an S3 service. A bucket's rules name it by its ARN.\n"

@@ -72,7 +72,7 @@ class EventDiscarder {
       co_return make_error(
           ErrorCode::Conflict,
           fmt::format("target {} is unchanged, because this would permanently delete {}. Pass "
-                      "--force to confirm",
+                      "--yes to confirm",
                       target_, planned_losses_text(losses)));
     for (PlannedLoss& loss : losses) {
       // Not Unavailable, which a client repeats on another node: that would drop a second event.

@@ -125,7 +125,7 @@ Task<Result<api::StoredTarget>> set_target(const TargetCall& call, api::SetTarge
   const bool is_new = plan.find(name) == nullptr;
   if (!is_new && !request.replace)
     co_return make_error(ErrorCode::AlreadyExists,
-                         "target " + name + " already exists. Pass --replace to change it");
+                         "target " + name + " already exists. Use `predastore target set`");
   if (is_new && request.replace && !request.url) co_return unknown_target(name);
   std::optional<std::string> generated;
   if (is_new && lacks_signing_secret(request)) {

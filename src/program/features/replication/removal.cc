@@ -73,7 +73,7 @@ Task<Result<admin::api::DiscardedEvents>> remove_destinations(const admin::Call&
     co_return make_error(
         ErrorCode::Conflict,
         fmt::format("target {} is unchanged, because this would end the replication of {}bucket "
-                    "{}{}, including pending changes. Pass --force to confirm",
+                    "{}{}, including pending changes. Pass --yes to confirm",
                     target, users.front().is_bucket_deleted() ? "deleted " : "",
                     users.front().bucket(),
                     users.size() == 1 ? "" : fmt::format(" and {} more", users.size() - 1)));

@@ -249,7 +249,7 @@ Task<Result<void>> BucketRun::reject_finish() {
   progress_.cutover_limit = progress_.removed() + progress_.marked;
   progress_.finish_error = fmt::format(
       "the source has deleted {} of the imported versions, with {} bytes. Choose --accept-deletes "
-      "or --keep-deleted",
+      "or --ignore-deletes",
       progress_.marked.versions, progress_.marked.bytes);
   advance(PhaseEvent::finish_failed);
   co_return co_await save();
