@@ -152,7 +152,7 @@ class TwoSites(ConsoleTest):
             "FILE": secret,
         }
         page = self.open("replication")
-        words = [values.get(word, word) for word in shown_command(page, "target add")[1:]]
+        words = [values.get(word, word) for word in shown_command(page, "target create")[1:]]
         self.command(*words, "--ca-file", self.remote.ca_file)
         self.command("replication", "limit", "--rate", "1KiB")
         button(page, "Test offsite").click()

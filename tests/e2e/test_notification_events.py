@@ -410,7 +410,7 @@ class MinioFormat(EventTest):
         rules = [rule(MINIO_ARN, prefix="k"), rule("arn:minio:sqs::_:webhook", prefix="other")]
         put_rules(source.boto3(), self.name, *rules)
         importer = Importer(self.cluster, source)
-        advice = "predastore target add _ URL --format minio"
+        advice = "predastore target create _ URL --format minio"
         self.assertIn(advice, str(importer.query("plan", self.name, code=None)))
         importer.run("start", self.name)
         importer.run("finish", self.name, code=1)

@@ -31,9 +31,9 @@ class Switchover(SiteTest):
         there = Standby(second, first.create_key("--standby"))
         back = Standby(first, second.create_key("--standby"))
         there.run("start", "--wait")
-        self.assertIn("target add indexer", there.run("problems").stdout)
+        self.assertIn("target create indexer", there.run("problems").stdout)
         preview = there.run("promote", code=2).stderr
-        self.assertIn("target add indexer", preview)
+        self.assertIn("target create indexer", preview)
         self.assertIn("still accepts writes", preview)
 
         back.run("demote", code=2)

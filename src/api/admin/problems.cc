@@ -135,7 +135,7 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   if (node->is_up) return advise("Replace the node's failed drives.", "drive ls --node {0}");
   if (outage->state == OutageState::rebuilt)
     return advise("Start the node, or remove it if it has failed permanently.",
-                  "node remove {0} --dead --dry-run");
+                  "node rm {0} --dead --dry-run");
   return general;
 }
 

@@ -48,7 +48,7 @@ Result<void> add_config_value(ConfigLine& line, std::string_view key, std::strin
   else if (!value.empty())
     return invalid_config(
         fmt::format("{}: a request cannot read the server's files. Pass certificates to "
-                    "`predastore target add`",
+                    "`predastore target create`",
                     key));
   return {};
 }

@@ -57,7 +57,7 @@ s3::MinioAdminResponse unknown_route(const s3::MinioAdminRequest& request) {
       request.route.find("-remote-target") != std::string::npos)
     return {501,
             "Predastore does not support `mc replicate`. Define the destination with `predastore "
-            "target add`, and the rules with `aws s3api put-bucket-replication`. `predastore "
+            "target create`, and the rules with `aws s3api put-bucket-replication`. `predastore "
             "replication status` shows the progress",
             "NotImplemented"};
   return {

@@ -16,7 +16,7 @@ Task<Result<std::uint64_t>> fetch_orphaned_bytes(meta::SettingsService* meta, In
 // For the output of `meta restore`.
 inline constexpr const char* kPausedWork =
     "The sweep is off: orphaned shards are kept until `predastore cluster set --sweep on`.\n"
-    "Lifecycle rules, if any, are paused until `predastore lifecycle enable`.\n"
+    "Lifecycle rules, if any, are paused until `predastore lifecycle resume`.\n"
     "Replication and a standby, if any, are paused. See their `status` before you resume them.\n"
     "Imports, if any, are paused. Cancel those that had finished, and only then resume the "
     "others.\n";

@@ -15,12 +15,12 @@ std::vector<std::string> warnings_of(const meta::LifecycleStatus& status) {
   if (status.buckets.empty()) return warnings;
   if (status.mode == meta::LifecycleMode::paused) {
     warnings.emplace_back(
-        "lifecycle is paused, so no object expires: run `predastore lifecycle enable` to resume");
+        "lifecycle is paused, so no object expires: run `predastore lifecycle resume` to resume");
   } else if (status.mode == meta::LifecycleMode::paused_by_recovery) {
     warnings.emplace_back(
         "lifecycle is off after a metadata restore or recovery: deleted rules may be back and "
         "recent holds lost. Review them with `predastore lifecycle dry-run BUCKET`, then run "
-        "`predastore lifecycle enable`");
+        "`predastore lifecycle resume`");
   } else if (status.overdue_ms() > meta::kDayMs) {
     warnings.push_back(fmt::format(
         "lifecycle actions are {} hours overdue: see `predastore job ls` for a paused, failed or "

@@ -29,7 +29,7 @@ class BucketReplication(OperationTest):
 
     def test_invalid_rules_change_nothing(self):
         for text, *rules in (
-            ("predastore target add", rule("absent")),
+            ("predastore target create", rule("absent")),
             ("must match arn:aws:s3:::dr/replicas-*", rule("dr")),
             ("must match", rule("dr/private")),
             ("duplicate priority", rule("dr/replicas-a"), rule("dr/replicas-b")),

@@ -114,7 +114,7 @@ export function ChangeNodeDialog({ verb, node, nodes, onClose }: Props) {
       ) : (
         !lacksSpare && <Loading label="Planning" />
       )}
-      <Command words={["predastore", "node", verb, node.name, options]} />
+      <Command words={["predastore", "node", verb === "remove" ? "rm" : verb, node.name, options]} />
     </FormDialog>
   );
 }

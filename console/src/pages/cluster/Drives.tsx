@@ -158,7 +158,7 @@ function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onCl
           ]}
         />
       )}
-      <Command words={["predastore", "drive", verb, path || "PATH", "--node", node.name]} />
+      <Command words={["predastore", "drive", verb === "remove" ? "rm" : verb, path || "PATH", "--node", node.name]} />
     </FormDialog>
   );
 }

@@ -51,7 +51,7 @@ export function ImportDetails({ list, item }: ImportProps) {
       {item.deletes_need_consent && (
         <Notice tone="warning" title="This bucket may hold the only copy of versions that the source has deleted">
           <Command
-            title="Finishing needs --accept-deletes or --keep-deleted. To review the versions, run"
+            title="Finishing needs --accept-deletes or --ignore-deletes. To review the versions, run"
             words={["predastore", "import", "deletes", item.bucket]}
           />
         </Notice>

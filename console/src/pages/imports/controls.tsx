@@ -17,7 +17,7 @@ export function JobButtons({ list, onChange }: { list: ImportList; onChange: () 
           title="Import limits"
           hint="The limit applies to all imports together."
           limits={list.limits}
-          command={["predastore", "import", "limit", "--rate"]}
+          command={["predastore", "import", "set", "--rate"]}
           onSave={(body) => api.put("/v1/imports/limits", { body }).then(onChange)}
         />
       )}

@@ -39,7 +39,7 @@ function NoTargets() {
       <Empty icon="bell" title="No targets">
         <div class="stack">
           <p>Add a webhook or a message broker as a target. Then add a rule in the settings of a bucket.</p>
-          <Command title="Add a target" words={["predastore", "target", "add", "NAME", "URL"]} />
+          <Command title="Add a target" words={["predastore", "target", "create", "NAME", "URL"]} />
         </div>
       </Empty>
     </Card>

@@ -20,7 +20,7 @@ export function Targets() {
   const key = ["--user", "ACCESS_KEY", "--password-file", "FILE"];
   const empty = (
     <Empty icon="globe" title="No S3 targets">
-      <Command title="Add a target" words={["predastore", "target", "add", "NAME", "s3+https://HOST/BUCKET", key]} />
+      <Command title="Add a target" words={["predastore", "target", "create", "NAME", "s3+https://HOST/BUCKET", key]} />
     </Empty>
   );
   return (

@@ -26,7 +26,7 @@ function AllBuckets() {
       title="Replication limits"
       hint="The limit applies to all destinations together."
       limits={overview.data}
-      command={["predastore", "replication", "limit", "--rate"]}
+      command={["predastore", "replication", "set", "--rate"]}
       onSave={(body) => api.put("/v1/replication/rate", { body }).then(overview.reload)}
     />
   );

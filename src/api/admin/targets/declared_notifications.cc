@@ -105,8 +105,9 @@ Result<std::vector<events::Rule>> DeclaredNotifications::plan_rules(
   for (const events::Rule& rule : parsed) {
     const events::Target* target = targets_.find(rule.target);
     if (target == nullptr)
-      return invalid_declaration("target", rule.target,
-                                 "it does not exist. Declare it, or run `predastore target add`");
+      return invalid_declaration(
+          "target", rule.target,
+          "it does not exist. Declare it, or run `predastore target create`");
     if (!events::matches_type(rule, *target))
       return invalid_declaration("target", rule.target, "an s3 target cannot receive events");
     if (!events::allows_account(*target, account_id_))

@@ -32,7 +32,7 @@ Result<void> check_new_url(const events::Target& stored, const events::TargetUrl
   if (before.recipients == url.recipients || !(keeps_token || keeps_password)) return {};
   return invalid_setting(fmt::format(
       "its {0} would be sent to another host or scheme. Specify the {0} again, or remove it with "
-      "`predastore target add {1} --replace --unset {0}`",
+      "`predastore target set {1} --unset {0}`",
       keeps_token ? "token" : "password", stored.name));
 }
 

@@ -49,7 +49,7 @@ S3Result<void> reject_minio_extensions(const AccessRequest& request) {
             : std::ranges::find(kMinioParameters, parameter.name) != kMinioParameters.end();
     if (is_extension && parameter.name.starts_with("replication-"))
       return unsupported_extension(parameter.name,
-                                   "Use `predastore replication` and `predastore target add`.");
+                                   "Use `predastore replication` and `predastore target create`.");
     if (is_extension) return unsupported_extension(parameter.name);
   }
   if ((operation.name == "CreateMultipartUpload" || operation.name == "PostObject") &&

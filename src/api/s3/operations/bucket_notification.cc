@@ -18,7 +18,7 @@ S3Error unusable_destination(const events::Rule& rule) {
                  fmt::format("Unable to validate the following destination configurations: {}. "
                              "Check the ARN, or ask an operator to add this target for the "
                              "bucket's account with "
-                             "`predastore target add`",
+                             "`predastore target create`",
                              rule.arn)}
       .with("ArgumentName1", rule.arn)
       .with("ArgumentValue1", "The target does not exist, or the bucket's account may not use it");

@@ -58,7 +58,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
   }
   if (node.is_up) return shards + " were rebuilt on other nodes. Replace its drives";
   return fmt::format(
-      "{} were rebuilt on other nodes. Start it, or run `predastore node remove {} --dead`", shards,
+      "{} were rebuilt on other nodes. Start it, or run `predastore node rm {} --dead`", shards,
       node.name);
 }
 

@@ -240,7 +240,7 @@ void add_group_commands(Command& root) {
       "    predastore group create analysts --read reports\n"
       "    predastore group set analysts --read reports --read-write scratch\n"
       "    predastore group add-user analysts alice bob\n"
-      "    predastore group remove-user analysts bob\n"
+      "    predastore group rm-user analysts bob\n"
       "    predastore group ls\n"
       "    predastore group show analysts\n"
       "    predastore group rm analysts");

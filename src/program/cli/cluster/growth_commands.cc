@@ -120,12 +120,12 @@ void add_jobs(Command& root) {
       "After a failover, the new leader resumes all jobs.\n\n"
       "EXAMPLES\n"
       "    predastore job ls\n"
-      "    predastore job watch 3\n"
+      "    predastore job wait 3\n"
       "    predastore job pause 3\n"
       "    predastore job resume 3\n"
       "    predastore job cancel 3\n"
       "    predastore job retry 3\n"
-      "    predastore job rate 64MiB");
+      "    predastore job set --rate 64MiB");
 }
 
 // ---- schemes
@@ -150,7 +150,7 @@ void add_rs(Command& root) {
       "overwrite objects during the migration.\n\n"
       "EXAMPLES\n"
       "    predastore bucket set photos --rs 3+2\n"
-      "    predastore rs migrate photos --watch");
+      "    predastore rs migrate photos --wait");
 }
 
 }  // namespace

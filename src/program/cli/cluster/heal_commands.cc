@@ -71,7 +71,7 @@ void add_heal_commands(Command& root) {
       "    predastore heal start\n"
       "    predastore heal pause\n"
       "    predastore heal resume\n"
-      "    predastore heal rate 64MiB\n\n"
+      "    predastore heal set --rate 64MiB\n\n"
       "SEE ALSO\n"
       "  predastore status, predastore job");
 }

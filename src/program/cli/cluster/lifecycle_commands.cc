@@ -99,7 +99,7 @@ void add_lifecycle_commands(Command& root) {
       "    predastore lifecycle status\n"
       "    predastore lifecycle dry-run logs --days 30 --include-disabled\n"
       "    predastore lifecycle pause\n"
-      "    predastore lifecycle enable\n"
+      "    predastore lifecycle resume\n"
       "    predastore lifecycle test-day 10\n\n"
       "SEE ALSO\n"
       "  predastore job, predastore status");

@@ -110,7 +110,7 @@ void add_meta_commands(Command& root) {
       "    predastore meta add n4\n"
       "    predastore meta promote n4\n"
       "    predastore meta demote n2\n"
-      "    predastore meta remove n2\n"
+      "    predastore meta rm n2\n"
       "    predastore meta transfer n1\n"
       "    predastore meta recover --config /etc/predastore/predastore.toml\n"
       "    predastore meta backup /backup/metadata\n"

@@ -52,7 +52,7 @@ void print_completed(const api::TopologyChange& result) {
   else
     fmt::print("the ring is at epoch {}\n", result.epoch.value_or(0));
   print_notes(result);
-  if (result.job) fmt::print("next: predastore job watch {}\n", *result.job);
+  if (result.job) fmt::print("next: predastore job wait {}\n", *result.job);
 }
 
 void add_consent_options(Command& command, api::Consent& consent) {
@@ -155,8 +155,8 @@ void add_nodes(Command& root) {
       "    predastore node maintenance n2 on\n"
       "    predastore node drain n2\n"
       "    predastore node activate n2\n"
-      "    predastore node remove n2                    # after the drain has finished\n"
-      "    predastore node remove n3 --dead\n"
+      "    predastore node rm n2                    # after the drain has finished\n"
+      "    predastore node rm n3 --dead\n"
       "    predastore node replace n3 --with n4 --dry-run\n\n"
       "SEE ALSO\n"
       "  predastore ring, predastore job, predastore demo add");

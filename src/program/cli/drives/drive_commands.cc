@@ -74,7 +74,7 @@ Result<std::string> prepare_local_path(const drives::ConfigFile& file,
   if (const std::string directory = drives::resolved_path(path); !existed)
     fmt::print(stderr,
                "predastore: warning: {0} did not exist and was created on the file system mounted "
-               "at {1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
+               "at {1}. If that is not the intended disk, run `predastore drive rm {0}`\n",
                directory, drives::MountTable::load().mount_point_of(directory).value_or("/"));
   return path;
 }
@@ -167,7 +167,7 @@ void add_drive_commands(Command& root) {
       "    predastore drive ls --node n2\n"
       "    predastore drive add /mnt/d4\n"
       "    predastore drive replace /mnt/d2\n"
-      "    predastore drive remove /mnt/d3");
+      "    predastore drive rm /mnt/d3");
 }
 
 }  // namespace predastore::cli

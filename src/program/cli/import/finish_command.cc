@@ -317,7 +317,7 @@ void add_import_finish(Command& group) {
       "Stop writes to the source first. Prints every difference, and exits with 1 if there is\n"
       "one. Without --force, a bucket with differences stays closed and keeps catching up.\n"
       "Versions that the source has deleted are removed if they are at most 1% of a bucket's\n"
-      "versions and bytes. Above that, choose --accept-deletes or --keep-deleted.");
+      "versions and bytes. Above that, choose --accept-deletes or --ignore-deletes.");
 
   ImportCommand list{group, "differences",
                      "List the differences that the last `import finish` found"};

@@ -139,7 +139,7 @@ void add_import_commands(Command& root) {
       "    predastore import start https://minio.example.org:9000 --rate 200MiB\n"
       "    predastore import start https://minio.example.org:9000 photos logs=old-logs --wait\n"
       "    predastore import status --wait\n"
-      "    predastore import limit --rate 50MiB --requests 8\n"
+      "    predastore import set --rate 50MiB --requests 8\n"
       "    predastore import pause\n"
       "    predastore import resume\n"
       "  From the drives of a stopped MinIO, and from the files in /srv/photos:\n"

@@ -67,7 +67,7 @@ std::string import_remarks_text(const api::BucketImport& import) {
   text += deletes_line(import);
   if (import.deletes_need_consent)
     text += fmt::format(
-        "warning  {0}: `import finish` needs --accept-deletes or --keep-deleted; see `predastore "
+        "warning  {0}: `import finish` needs --accept-deletes or --ignore-deletes; see `predastore "
         "import deletes {0}`\n",
         bucket);
   if (import.follow_emptied)

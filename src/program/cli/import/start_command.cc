@@ -142,7 +142,7 @@ CommandResult<void> import_start(ImportClient& client, const ImportArguments& ar
         "Importing {} from {}. Clients can read here, but cannot write until `import finish`.\n",
         buckets_text(started), printable(source.endpoint));
   if (!client.is_json() && before.limits.bytes_per_second > 0U)
-    fmt::print("Limits of all imports: {}. Change them with `predastore import limit`.\n",
+    fmt::print("Limits of all imports: {}. Change them with `predastore import set`.\n",
                import_limits_text(before));
   if (arguments.waits) return wait_for_import_pass(client, before, started);
   PREDA_TRY(const api::ImportList list, client.list_imports(started));

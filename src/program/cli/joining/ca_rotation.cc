@@ -110,7 +110,7 @@ class CaRotation {
       return make_error(
           ErrorCode::InvalidArgument,
           fmt::format("{}/ca.pem is not a single CA of this cluster. Create one for "
-                      "all nodes with `predastore cert init --dir DIR --cluster-id {}`",
+                      "all nodes with `predastore cert init --ca DIR --cluster-id {}`",
                       options_.ca_directory, to_hex(config_.cluster_id.span())));
     new_ca_ = all[0];
     for (const std::string& ca : crypto::split_certificates(trusted_)) {

@@ -95,7 +95,7 @@ Result<void> init(const CertOptions& options) {
       "note: node certificates can administer the cluster too, unless operator.pem is next to\n"
       "      ca.pem on every node at the first start. To restrict administration later, run\n"
       "      `predastore cluster set --admin operators` as an operator.\n"
-      "next: predastore cert issue --dir {1} --host HOST --out n1\n",
+      "next: predastore cert issue --ca {1} --host HOST --out n1\n",
       to_hex(id.span()), options.directory);
   return {};
 }
@@ -258,11 +258,11 @@ void add_cert_commands(Command& root) {
   details.flag("--json", options.is_json, "Print JSON");
   cert.footer(
       "EXAMPLES\n"
-      "    predastore cert init --dir ca\n"
-      "    predastore cert issue --dir ca --host 10.0.0.1 --host n1.example.org --out n1\n"
-      "    predastore cert operator anna --dir ca\n"
-      "    predastore cert monitor prometheus --dir ca\n"
-      "    predastore cert renew n1.pem anna.pem --dir ca\n"
+      "    predastore cert init --ca ca\n"
+      "    predastore cert issue --ca ca --host 10.0.0.1 --host n1.example.org --out n1\n"
+      "    predastore cert operator anna --ca ca\n"
+      "    predastore cert monitor prometheus --ca ca\n"
+      "    predastore cert renew n1.pem anna.pem --ca ca\n"
       "    predastore cert rotate trust --ca new-ca\n"
       "    predastore cert decrypt /mnt/a/ca.key\n"
       "    predastore cert show n1.pem\n"

@@ -61,7 +61,7 @@ int put_into_ring(const ClusterChoice& cluster, const std::string& name) {
   const api::ApplyRing request{api::Consent{}, staged->sum, staged->version};
   const auto applied = call_cluster(cluster, api::kApplyRing, {}, request);
   if (applied.exit_code != 0) return applied.exit_code;
-  fmt::print("node {} is in the ring, epoch {}\nnext: predastore job watch {} --dir {}\n", name,
+  fmt::print("node {} is in the ring, epoch {}\nnext: predastore job wait {} --dir {}\n", name,
              applied.body.epoch.value_or(0), applied.body.job.value_or(0), cluster.directory);
   return kExitOk;
 }

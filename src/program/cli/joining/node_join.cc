@@ -485,7 +485,7 @@ int node_join(const NodeJoinOptions& options) {
   PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (wall_now_ms() >= token.expires_ms)
-    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node remove "
+    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node rm "
                                          "{} --dead` and create a new token",
                                          time_text(token.expires_ms), token.node.name));
   std::error_code error;

@@ -205,7 +205,7 @@ void add_kms_commands(Command& root) {
       "    predastore kms key create payroll\n"
       "    predastore kms key ls\n"
       "    predastore kms export keyring-2026-01-31\n"
-      "    predastore kms rotate --watch\n"
+      "    predastore kms rotate --wait\n"
       "    predastore kms rotate payroll --provider vault --vault-key payroll\n"
       "    predastore kms retire default 1 --yes\n"
       "    predastore kms reseal\n"

@@ -218,8 +218,8 @@ class CertificatePlanner {
   }
 
   std::string issue_command(const node::NodeEntry& entry) const {
-    return fmt::format("predastore cert issue --dir {} --node-id {:016x} --host {} --out {}",
-                       home(), entry.id.value(), host_of(entry), entry.name);
+    return fmt::format("predastore cert issue --ca {} --node-id {:016x} --host {} --out {}", home(),
+                       entry.id.value(), host_of(entry), entry.name);
   }
   static std::string host_of(const node::NodeEntry& entry) {
     const auto address = parse_host_port(entry.cluster_address);

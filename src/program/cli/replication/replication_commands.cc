@@ -275,7 +275,7 @@ void add_replication_commands(Command& root) {
                      "Send at most this many bytes per second, such as 100MiB; 0 removes the limit",
                      replication_rate_error));
   group.footer(
-      "Define a destination with `predastore target add`, and a bucket's rules with\n"
+      "Define a destination with `predastore target create`, and a bucket's rules with\n"
       "`aws s3api put-bucket-replication`.\n\n"
       "EXAMPLES\n"
       "    predastore replication status\n"
@@ -283,7 +283,7 @@ void add_replication_commands(Command& root) {
       "    predastore replication retry photos --key 2026/beach.jpg\n"
       "    predastore replication pause photos --target offsite\n"
       "    predastore replication resume photos\n"
-      "    predastore replication limit --rate 50MiB");
+      "    predastore replication set --rate 50MiB");
 }
 
 }  // namespace predastore::cli

@@ -217,7 +217,7 @@ void add_minio_removal(Command& group) {
   command.runs(remove_minio_files, cluster, options);
   command.flag("--yes", options.is_confirmed, "Confirm that you will not return to MinIO");
   add_lookup_options(command, cluster);
-  command.footer("EXAMPLES\n    predastore import remove-minio-files --yes");
+  command.footer("EXAMPLES\n    predastore import rm-minio-files --yes");
 }
 
 }  // namespace predastore::cli

@@ -4,7 +4,7 @@
 
 namespace predastore::cli {
 
-// `import remove-minio-files`, the only code that changes MinIO's files.
+// `import rm-minio-files`, the only code that changes MinIO's files.
 void add_minio_removal(Command& group);
 
 }  // namespace predastore::cli

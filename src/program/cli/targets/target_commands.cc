@@ -218,14 +218,15 @@ void add_target_commands(Command& root) {
       "A target is a webhook, a broker or an S3 service. A bucket's rules name it by its ARN.\n"
       "Secrets are read from files; - is standard input.\n\n"
       "EXAMPLES\n"
-      "    predastore target add app https://app.example.com/events\n"
-      "    predastore target add stream kafka://kafka.example.com:9092/uploads\n"
-      "    predastore target add dr s3+https://s3.example.com/copy --user KEY --password-file -\n"
-      "    predastore target add app --replace --token-file token.txt\n"
+      "    predastore target create app https://app.example.com/events\n"
+      "    predastore target create stream kafka://kafka.example.com:9092/uploads\n"
+      "    predastore target create dr s3+https://s3.example.com/copy --user KEY --password-file "
+      "-\n"
+      "    predastore target set app --token-file token.txt\n"
       "    predastore target test app\n"
       "    predastore target ls\n"
       "    predastore target show app\n"
-      "    predastore target discard app --bucket photos --oldest --force\n"
+      "    predastore target discard app --bucket photos --oldest --yes\n"
       "    predastore target rm app");
 }
 

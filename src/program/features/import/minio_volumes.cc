@@ -16,7 +16,7 @@ namespace {
 
 constexpr cluster::Advice kMinioFilesAdvice{
     "minio_files", "Remove the files when you no longer need to return to MinIO.",
-    "import remove-minio-files"};
+    "import rm-minio-files"};
 constexpr cluster::Advice kDataLocationAdvice{"data_location",
                                               "Do not remove the container. Stop it, and copy the "
                                               "data to a persistent volume with `docker cp`."};

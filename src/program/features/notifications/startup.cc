@@ -92,7 +92,7 @@ void keep_jetstream(const events::Target& stored, std::string& url) {
                       {{"target", stored.name},
                        {"advice",
                         "set the JETSTREAM variable to on. For plain NATS, add jetstream=off to "
-                        "the URL with `predastore target add --replace`"}});
+                        "the URL with `predastore target set`"}});
 }
 
 Task<Result<void>> store_minio_target(const Environment& env, meta::SettingsService& meta,

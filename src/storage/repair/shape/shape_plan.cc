@@ -135,7 +135,7 @@ Result<void> replace(const ShapeFacts& facts, const ShapeWish& wish, ShapePlan& 
   plan.change.nodes.push_back({wish.node, state_of(facts, wish.node), to});
   if (!wish.is_dead)
     plan.notes.push_back(
-        fmt::format("when the job is done, run `predastore node remove {}`", old_name));
+        fmt::format("when the job is done, run `predastore node rm {}`", old_name));
   return {};
 }
 

@@ -225,7 +225,7 @@ TEST_F(ImportedSettings, keep_notification_rules_whose_target_allows_the_account
     EXPECT_NE(notes_[1].detail.find(text), std::string::npos) << notes_[1].detail;
     EXPECT_EQ(document("notification").value.has_value(), is_kept);
   };
-  expect_note("`predastore target add hook URL`", false);
+  expect_note("`predastore target create hook URL`", false);
   events::Target hook{.name = "hook", .url = "http://hook.test/", .accounts = {"111122223333"}};
   ASSERT_TRUE(run(events::kTarget.put(service(), hook, soon(), hook.name)));
   expect_note("may not use", false);

@@ -24,7 +24,7 @@ std::string rule_target_problem(const events::Rule& rule,
   const std::string& account = access::owning_account(*translation.identities, translation.owner);
   if (!target) {
     const bool is_first = account == translation.identities->first_account().id;
-    return fmt::format("its target does not exist. Run `predastore target add {} URL{}{}`",
+    return fmt::format("its target does not exist. Run `predastore target create {} URL{}{}`",
                        rule.target, rule.has_minio_arn() ? " --format minio" : "",
                        is_first ? "" : " --account " + account);
   }
@@ -33,7 +33,7 @@ std::string rule_target_problem(const events::Rule& rule,
                        rule.target, name_of(target->type));
   if (events::allows_account(*target, account)) return {};
   return fmt::format(
-      "the bucket's account may not use its target. Run `predastore target add {} --replace "
+      "the bucket's account may not use its target. Run `predastore target set {} "
       "--account {}`, and repeat --account for the target's other accounts",
       rule.target, account);
 }

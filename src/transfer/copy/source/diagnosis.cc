@@ -101,7 +101,7 @@ Error remedy_for(const Request& request, const Response& response) {
   if (is_throttled(response)) {
     return unavailable(
         "The source is throttling requests or is not ready. Check its health, or lower the "
-        "load with `predastore import limit` or `predastore standby set`");
+        "load with `predastore import set` or `predastore standby set`");
   }
   if (!is_retryable(response) && !is_from_s3(response)) return unavailable(kNotS3Remedy);
   return unavailable("Check the source's log");

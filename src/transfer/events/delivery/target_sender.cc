@@ -85,7 +85,7 @@ void TargetSender::configure(Result<std::optional<events::Target>> stored) {
   if (sink_ != nullptr && stored && *stored == target_) return;
   if (const auto old = std::exchange(sink_, nullptr)) old->stop();
   if (!stored || !stored->has_value()) {
-    last_error_ = fmt::format("target {} {}; define it with `predastore target add`", name_,
+    last_error_ = fmt::format("target {} {}; define it with `predastore target create`", name_,
                               stored ? "does not exist" : "cannot be decoded");
     return;
   }

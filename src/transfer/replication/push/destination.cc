@@ -43,10 +43,11 @@ Task<Result<TargetService>> fetch_service(meta::SettingsService& meta,
                                           const meta::pb::ReplicationDestination& destination,
                                           const std::string& account_id, Instant deadline) {
   const auto refusal = [&destination](const char* problem) {
-    return make_error(ErrorCode::Unauthorized,
-                      fmt::format("the target {} {}. Restore it with `predastore target add`, or "
-                                  "put the bucket's replication rules again",
-                                  destination.target(), problem));
+    return make_error(
+        ErrorCode::Unauthorized,
+        fmt::format("the target {} {}. Restore it with `predastore target create`, or "
+                    "put the bucket's replication rules again",
+                    destination.target(), problem));
   };
   PREDA_CO_TRY(const auto target,
                co_await events::kTarget.get(meta, deadline, destination.target()));

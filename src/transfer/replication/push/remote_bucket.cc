@@ -40,7 +40,7 @@ Error rejection_in(const s3client::Response& response) {
     return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
   if (code == "ExpiredToken" || code == "InvalidToken")
     return error(ErrorCode::Unauthorized,
-                 ". Renew the keys and the token with `predastore target add NAME --replace`");
+                 ". Renew the keys and the token with `predastore target set NAME`");
   if (code == "RequestTimeTooSkewed")
     return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
   if (response.status / 100 == 3 || !demanded_region(response).empty()) {

@@ -23,7 +23,7 @@ Result<meta::pb::ReplicationDestination> resolve_destination(
       !events::allows_account(*target, account_id))
     return make_error(ErrorCode::InvalidArgument,
                       fmt::format("the destination {} is not an s3 target of the bucket's account. "
-                                  "An operator can add it with `predastore target add`",
+                                  "An operator can add it with `predastore target create`",
                                   rule.target));
   PREDA_TRY(const events::S3Address address, events::parse_s3_address(target->url));
   if (rule.bucket.empty() ? address.is_prefix : !address.covers(rule.bucket))
