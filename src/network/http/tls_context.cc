@@ -42,10 +42,11 @@ Result<void> use_pair(asio::ssl::context& context, const crypto::CertificatePair
   boost::system::error_code error;
   context.use_certificate_chain(asio::buffer(pair.cert_pem), error);
   if (error) return tls_error("failed to load the certificate: " + error.message());
-  PREDA_CHECK(crypto::check_pair(pair));
+  PREDA_CHECK(crypto::check_private_key(pair.key_pem));
   context.use_private_key(asio::buffer(pair.key_pem), asio::ssl::context::pem, error);
-  if (error) return tls_error("failed to load the private key: " + error.message());
-  return {};
+  if (!error && SSL_CTX_check_private_key(context.native_handle()) == 1) return {};
+  PREDA_CHECK(crypto::check_pair(pair));  // explains a mismatch
+  return tls_error("failed to load the private key: " + error.message());
 }
 
 int select_http11(SSL*, const unsigned char** out, unsigned char* out_size,
