@@ -77,8 +77,8 @@ export function Notifications({ bucket, can }: SettingProps) {
       {canEdit && state.data && targets.length === 0 && (
         <Notice title="No target is available">
           <p>
-            An operator adds a target for the bucket's account with <code>predastore target create</code>. To use it, you
-            need the permission <code>predastore:UseTarget</code>.
+            An operator adds a target for the bucket's account with <code>predastore target create</code>. To use it,
+            you need the permission <code>predastore:UseTarget</code>.
           </p>
         </Notice>
       )}

@@ -80,8 +80,8 @@ function NotReplicated({ bucket, arn }: { bucket: string; arn?: string }) {
       <Empty icon="copy" title="This bucket is not replicated">
         {arn === undefined ? (
           <p>
-            An operator adds an S3 target for the bucket's account with <code>predastore target create</code>. To use it,
-            you need the permission <code>predastore:UseTarget</code>.
+            An operator adds an S3 target for the bucket's account with <code>predastore target create</code>. To use
+            it, you need the permission <code>predastore:UseTarget</code>.
           </p>
         ) : (
           <Command
