@@ -95,13 +95,14 @@ class Https(harness.ClusterTest):
         self.cluster.start(3)
         self.assertIn("AWS_CA_BUNDLE=", self.cluster.demo("env").stdout)
 
-    def test_who_does_not_trust_the_authority_and_who_speaks_plain_http_get_nothing(self):
+    def test_an_untrusted_ca_fails_and_plain_http_is_rejected_with_the_reason(self):
         with self.assertRaises(botocore.exceptions.SSLError):
             self.cluster.boto3(1, verify=str(self.cluster.dir / "ca.pem")).list_buckets()
         plain = http.client.HTTPConnection("127.0.0.1", self.cluster.s3_port, timeout=20)
-        with self.assertRaises((http.client.HTTPException, OSError)):
-            plain.request("GET", "/")
-            plain.getresponse()
+        plain.request("GET", "/")
+        with plain.getresponse() as response:
+            self.assertEqual(response.status, 400)
+            self.assertIn(b"requires HTTPS", response.read())
         self.s3.list_buckets()
 
     def test_a_new_certificate_is_taken_without_a_restart_and_old_connections_go_on(self):

@@ -128,6 +128,11 @@ Task<void> Connection::run() {
     if (!greeted) {
       telemetry::log_debug("rejected a TLS handshake", {{"peer", context_.remote_address},
                                                         {"reason", greeted.error().to_string()}});
+      if (greeted.error().code != ErrorCode::Unsupported) co_return;
+      // A redirect would hide from a client that it sends its requests unencrypted.
+      ParseFailure plain{400, "this port requires HTTPS. Use https:// in the URL"};
+      co_await refuse(std::move(plain));
+      co_await close_gently();
       co_return;
     }
     context_.peer_certificate_pem = stream_->peer_certificate_pem();

@@ -26,7 +26,8 @@ class ByteStream {
  public:
   virtual ~ByteStream() = default;  // closes; no operation may be under way
 
-  // For TLS; at once for plain streams.
+  // For TLS; at once for plain streams. Unsupported: a client sent plain HTTP to a TLS server. The
+  // stream then continues without TLS, only so that the server can reject the request.
   virtual Task<Result<void>> handshake(Instant deadline) = 0;
   // At least one byte; 0 when the peer has ended its side. `into` stays valid until the return.
   virtual Task<Result<std::size_t>> read_some(MutableByteSpan into, Instant deadline) = 0;

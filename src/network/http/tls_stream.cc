@@ -91,6 +91,12 @@ Error tls_failure() {
       std::string("TLS: ") + (reason == nullptr ? "the peer aborted the connection" : reason));
 }
 
+// No TLS record starts with a letter. OpenSSL itself recognizes only some methods.
+bool starts_with_method(const Buffer& received) {
+  const char first = received.text().front();
+  return first >= 'A' && first <= 'Z';
+}
+
 class TlsStream final : public TcpStream {
  public:
   TlsStream(Clock& clock, TcpSocket socket, TlsContext context)
@@ -105,7 +111,7 @@ class TlsStream final : public TcpStream {
   SSL* ssl() { return ssl_.get(); }
 
   Task<Result<void>> handshake(Instant deadline) override {
-    for (;;) {
+    for (bool is_first = true;; is_first = false) {
       ERR_clear_error();
       const int done = SSL_do_handshake(ssl_.get());
       const int reason = done == 1 ? SSL_ERROR_NONE : SSL_get_error(ssl_.get(), done);
@@ -116,10 +122,14 @@ class TlsStream final : public TcpStream {
       if (reason != SSL_ERROR_WANT_READ) co_return error;
       PREDA_CO_CHECK(sent);
       PREDA_CO_CHECK(co_await fill(kReceivedBytes, deadline));
+      is_plain_ =
+          is_first && SSL_is_server(ssl_.get()) == 1 && starts_with_method(memory_.received);
+      if (is_plain_) co_return make_error(ErrorCode::Unsupported, "the client sent plain HTTP");
     }
   }
 
   Task<Result<std::size_t>> read_some(MutableByteSpan into, Instant deadline) override {
+    if (is_plain_) co_return co_await receive(into, deadline);
     for (;;) {
       if (is_closed()) co_return ErrorCode::Cancelled;
       const Result<std::size_t> opened = open(into);
@@ -202,6 +212,11 @@ class TlsStream final : public TcpStream {
 
   // Encrypts some of `rest` and takes it off.
   Result<void> seal(std::span<ByteSpan>& rest, std::size_t max_bytes) {
+    if (is_plain_) {
+      for (const ByteSpan piece : std::exchange(rest, {}))
+        memory_.sealed.insert(memory_.sealed.end(), piece.begin(), piece.end());
+      return {};
+    }
     std::size_t size = 0;
     for (const ByteSpan piece : rest) size += piece.size();
     size = std::min(size, max_bytes);
@@ -260,6 +275,7 @@ class TlsStream final : public TcpStream {
   bool has_ended_ = false;       // the peer has said so
   bool is_more_likely_ = false;  // the last bytes filled their buffer
   bool is_sending_ = false;
+  bool is_plain_ = false;  // see ByteStream::handshake
   Signal sent_;
 };
 

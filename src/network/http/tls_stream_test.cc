@@ -21,15 +21,18 @@ class TlsStreamTest : public ServerTest {
     start(std::move(options));
   }
 
+  TcpSocket open_socket() {
+    TcpSocket socket(host.loop.executor());
+    boost::system::error_code error;
+    socket.connect({boost::asio::ip::make_address("127.0.0.1"), server->port()}, error);
+    EXPECT_FALSE(error) << error.message();
+    return socket;
+  }
   std::unique_ptr<ByteStream> connect() {
     TlsClientOptions options;
     options.ca_pem = authority_->cert_pem();
     options.server_name = "localhost";
-    boost::asio::ip::tcp::socket socket(host.loop.executor());
-    boost::system::error_code error;
-    socket.connect({boost::asio::ip::make_address("127.0.0.1"), server->port()}, error);
-    EXPECT_FALSE(error) << error.message();
-    auto stream = make_tls_client_stream(host.loop.clock(), std::move(socket),
+    auto stream = make_tls_client_stream(host.loop.clock(), open_socket(),
                                          *make_client_context(options), options);
     EXPECT_TRUE(run(stream->handshake(soon())));
     return stream;
@@ -62,6 +65,17 @@ std::string numbers(std::size_t size) {
   for (std::size_t i = 0; text.size() < size; ++i) text += std::to_string(i) + ",";
   text.resize(size);
   return text;
+}
+
+TEST_F(TlsStreamTest, plain_http_gets_one_rejection_with_the_reason) {
+  for (const char* method : {"GET", "DELETE"}) {
+    const auto stream = make_plain_stream(host.loop.clock(), open_socket());
+    const std::string request = std::string{method} + " / HTTP/1.1\r\nHost: a\r\n\r\n";
+    const std::string received = exchange(*stream, {request, request}, 10'000, 1000);
+    EXPECT_TRUE(received.starts_with("HTTP/1.1 400 ")) << received;
+    EXPECT_EQ(received.rfind("HTTP/1.1 "), 0U) << received;
+    EXPECT_NE(received.find("requires HTTPS"), std::string::npos) << received;
+  }
 }
 
 TEST_F(TlsStreamTest, bodies_of_all_sizes_come_back_whole) {

@@ -53,6 +53,11 @@ bool needs_customer_key(const Response& response) {
          has_text(response.error.message, "stored using a form of Server Side Encryption");
 }
 
+bool demands_tls(const Response& response) {
+  return response.status == 400 && has_text(response.body.text(), "HTTPS") &&
+         (!is_from_s3(response) || response.error.code == "BadRequest");
+}
+
 std::string redirect_remedy(const Response& response) {
   const std::string region = reported_region(response);
   if (region.empty())
@@ -88,8 +93,7 @@ Error remedy_for(const Request& request, const Response& response) {
                       fmt::format("The source is in region {0}. Use --region {0}", region));
   }
   if (status / 100 == 3) return unavailable(redirect_remedy(response));
-  if (status == 400 && !is_from_s3(response) && has_text(response.body.text(), "HTTPS"))
-    return unavailable("The source expects TLS. Use https:// in the URL");
+  if (demands_tls(response)) return unavailable("The source expects TLS. Use https:// in the URL");
   if (!response.proxy_hint.empty() && (status == 401 || status == 407))
     return unavailable("Check the user and the password in the URL of the proxy");
   if (status == 401 || status == 403) {
