@@ -14,6 +14,10 @@
 #include "env/environment.h"
 #include "meta/meta_service.h"
 
+namespace predastore::access {
+class KeyUsage;
+}  // namespace predastore::access
+
 namespace predastore::activity {
 class Collector;
 }  // namespace predastore::activity
@@ -38,6 +42,7 @@ struct Services {
   cluster::HealthSurvey& survey;
   cluster::Membership& membership;
   access::AccessKeys& keys;
+  access::KeyUsage& key_usage;
   access::AccessCache& identities;
   activity::Collector& collector;
   cluster::ShardLocator& locator;

@@ -7,6 +7,7 @@
 
 #include "access/identity/record.h"
 #include "access/identity/session_token.h"
+#include "access/rules/keys.h"
 #include "admin/session_access.h"
 #include "base/build_name.h"
 #include "base/host_port.h"
@@ -32,7 +33,10 @@ Backend::Backend(Parts parts, Options options)
 
 Task<Result<std::optional<Session>>> Backend::find_session(const Request& request,
                                                            SessionStore::Staleness staleness) {
-  return sessions_.find(std::string{session_cookie_.find(request.head.headers)}, staleness);
+  std::string cookie{session_cookie_.find(request.head.headers)};
+  auto session = co_await sessions_.find(std::move(cookie), staleness);
+  if (session && session->has_value()) parts_.key_usage.record(*(*session)->identity);
+  co_return session;
 }
 
 Task<Result<Response>> Backend::call_admin(const Request& request, const Session& session,
@@ -103,10 +107,14 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
       .region = options_.region,
       .share_seconds_max = static_cast<std::uint32_t>(share_lifetime_max(*session).count()),
       .node = options_.node_name,
-      .version = std::string{version()}};
+      .version = std::string{version()},
+      .cluster = sessions_.cluster_name().value_or(options_.cluster_tag)};
   if (identity.type == access::Identity::Type::root) user.name = user.type = "root";
   if (identity.session == nullptr) {
     user.access_key_id = identity.access_key_id;
+    const auto key = access::get_key(*session->state, identity.access_key_id);
+    if (key && identity.name == "key-" + identity.access_key_id)
+      user.key_description = (*key)->key().description();
   } else {
     user.name = identity.session->name();
     user.type = "role";

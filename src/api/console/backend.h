@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "access/key_usage.h"
 #include "admin/api/session.h"
 #include "admin/audited_request.h"
 #include "admin/dispatcher.h"
@@ -32,6 +33,7 @@ class Backend {
     Environment env;
     meta::SettingsService& meta;
     access::AccessCache& identities;
+    access::KeyUsage& key_usage;
     admin::Dispatcher& dispatcher;
     admin::AuditHook audit;
   };

@@ -138,6 +138,7 @@ Task<Result<void>> SessionStore::read_view(Instant deadline) {
   const Instant started = time_.now();
   const std::uint64_t ended_here_before = ended_here_count_;
   PREDA_CO_TRY(state_, co_await identities_.state(deadline));
+  PREDA_CO_TRY(cluster_name_, co_await meta::settings::kClusterName.get(meta_, deadline));
   const std::string after;
   PREDA_CO_TRY(const auto page, co_await meta_.list_settings(kEndedSessionMs.key(), after,
                                                              kEndedPageEntries, deadline));

@@ -45,6 +45,9 @@ class SessionStore final : public PeriodicTask {
   // All nodes reject the session within a second.
   Task<Result<void>> end(Session session);
 
+  // As of the last request, so that it remains known during an outage.
+  const std::optional<std::string>& cluster_name() const { return cluster_name_; }
+
  private:
   Task<Result<void>> run_once() override;
   Task<Result<void>> refresh(Instant deadline);
@@ -56,6 +59,7 @@ class SessionStore final : public PeriodicTask {
   Clock& time_;
   meta::SettingsService& meta_;
   access::AccessCache& identities_;
+  std::optional<std::string> cluster_name_;
   access::AccessStatePtr state_;
   std::set<std::string> ended_;  // the first page of the sign-outs
   bool has_more_ended_ = false;

@@ -529,7 +529,7 @@ Task<void> Gateway::answer_error(http::Exchange& exchange, S3Error error, Trace&
     if (name == "ResourceType" && error.code == S3Code::MethodNotAllowed)
       head.headers.add("Allow", allowed_methods(value));
   }
-  if (is_audited_ && !unusable_key_id.empty()) {
+  if (!unusable_key_id.empty()) {
     const auto state = co_await authorizer_.identities().state(services_.env.clock.now() + 1s);
     if (state && has_key(**state, unusable_key_id)) trace.rejected_key_id = unusable_key_id;
   }

@@ -41,6 +41,7 @@ struct RequestReport {
   // For traces. Valid during the call, and absent for a request that could not be parsed.
   const http::Exchange* exchange = nullptr;
   const access::Identity* caller = nullptr;
+  std::string_view rejected_key_id{};  // an existing key that failed to authenticate
   std::string_view request_id{};
   std::string_view bucket{};
   std::string_view key{};

@@ -40,6 +40,7 @@ void Gateway::report(http::Exchange& exchange, const Trace& trace) {
   over.unreported_bytes = trace.exchange->unreported_bytes();
   over.exchange = &exchange;
   over.caller = trace.caller.identity.get();
+  over.rejected_key_id = trace.rejected_key_id;
   over.request_id = trace.request_id;
   over.bucket = trace.bucket;
   over.key = trace.key;

@@ -21,6 +21,7 @@ inline constexpr Setting<std::string> kAdministeredBy{"admin.by"};
 inline constexpr Setting<std::string> kRevokedBy{"admin.revoked."};  // by certificate serial
 inline constexpr Setting<std::string> kBulkTransport{"cluster/bulk_transport"};
 inline constexpr Setting<std::string> kDegradedWrites{"cluster/degraded_writes"};
+inline constexpr Setting<std::string> kClusterName{"cluster/name"};
 // Change it with SettingsService::set_default_encryption().
 inline constexpr Setting<int> kEncryptsByDefault{"cluster/encryption"};
 inline constexpr Setting<std::int64_t> kEndedSessionMs{"console/ended_session/"};  // by session id
@@ -38,6 +39,8 @@ inline constexpr Setting<std::uint64_t> kImportWakeUp{"import/wake_up"};
 // A features::ConversionRecord. Only a cluster created at feature::kDirectoryImport has it.
 inline constexpr Setting<std::string> kMinioConversion{"import/minio_conversion"};
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
+inline constexpr Setting<std::int64_t> kKeyUsedMs{"key_used/"};  // by access key id
+inline constexpr Setting<std::int64_t> kKeyringExportedMs{"kms/exported"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
 inline constexpr Setting<std::string> kSealingProblem{"kms/sealing_problem/"};  // by node

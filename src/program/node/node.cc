@@ -118,6 +118,7 @@ void Node::start_tasks() {
   }
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
+  parts.tasks.start(*parts.key_usage);
   parts.tasks.start(*parts.automatic_growth);
   parts.duties.spawn(find_leader());
   parts.tasks.start(*parts.address_flush);
@@ -262,6 +263,7 @@ Task<Result<void>> Node::open_metadata() {
   parts_->identities = std::make_unique<access::AccessStore>(env_, meta(), config().s3_account_id);
   parts_->access_cache = std::make_unique<access::AccessCache>(env_, *parts_->identities);
   parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
+  parts_->key_usage = std::make_unique<access::KeyUsage>(env_.clock, meta(), *parts_->identities);
   if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
   co_return Result<void>{};

@@ -32,6 +32,10 @@
 #include "rpc/rpc.h"
 #include "shard/drives/drive_set.h"
 
+namespace predastore::access {
+class KeyUsage;
+}  // namespace predastore::access
+
 namespace predastore::activity {
 class Collector;
 }  // namespace predastore::activity
@@ -160,6 +164,7 @@ class Node {
   cluster::Membership& membership();
   cluster::ClusterView& view();
   activity::Collector& collector();
+  access::KeyUsage& key_usage();
   TaskList& tasks();  // stop() stops them and waits for them
   const raft::Copies* copies() const { return options_.copies.get(); }  // may be none
   meta::StateMachine& state();

@@ -232,6 +232,7 @@ admin::Services Node::admin_services() {
           .survey = *parts_->survey,
           .membership = membership(),
           .keys = keys(),
+          .key_usage = key_usage(),
           .identities = access(),
           .collector = collector(),
           .locator = *parts_->locator,
@@ -270,6 +271,7 @@ void Node::open_view() {
 }
 
 activity::Collector& Node::collector() { return *parts_->collector; }
+access::KeyUsage& Node::key_usage() { return *parts_->key_usage; }
 
 void Node::attach_handlers() {
   using Type = rpc::MessageType;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "access/key_usage.h"
 #include "activity/collector.h"
 #include "chunk/chunk_service.h"
 #include "cluster/addresses/address_exchange.h"
@@ -116,6 +117,7 @@ struct Node::Parts {
   std::unique_ptr<access::AccessStore> identities;
   std::unique_ptr<access::AccessCache> access_cache;
   std::unique_ptr<access::AccessKeys> keys;
+  std::unique_ptr<access::KeyUsage> key_usage;
   std::unique_ptr<cluster::Growing> growing;
   std::unique_ptr<cluster::Promotions> promotions;
   std::unique_ptr<cluster::Votes> votes;

@@ -300,8 +300,8 @@ class Process {
     PREDA_TRY(console::Options options, load_console_options(config_));
     options.live_settings = &settings_->live();
     console_ = std::make_unique<console::Backend>(
-        console::Backend::Parts{env_, node_->meta(), node_->access(), admin_api_->dispatcher(),
-                                audit_.admin_hook()},
+        console::Backend::Parts{env_, node_->meta(), node_->access(), node_->key_usage(),
+                                admin_api_->dispatcher(), audit_.admin_hook()},
         std::move(options));
     node_->tasks().start(console_->upkeep());
     return {};

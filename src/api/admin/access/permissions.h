@@ -28,6 +28,9 @@ class PermissionProbe {
   // ends in a slash.
   std::vector<std::string> allowed_actions(const access::BucketAccess& bucket,
                                            std::string_view key) const;
+  bool may(std::string_view action, const access::BucketAccess& bucket) const {
+    return is_allowed({action, bucket});
+  }
 
  private:
   bool is_allowed(const access::BucketAction& action, std::string_view prefix = {}) const;

@@ -52,8 +52,8 @@ struct TracedRequest {
   std::string bucket{};
   std::string key{};
   std::string user{};  // The user or role, `root`, or empty if the request was not authenticated.
-  std::string access_key_id{};
-  std::string client{};  // The address.
+  std::string access_key_id{};  // Also of a rejected request, if the key exists.
+  std::string client{};         // The address.
   std::uint32_t status = 0;
   std::string error{};  // The S3 error code, such as NoSuchKey.
   std::uint64_t duration_us = 0;

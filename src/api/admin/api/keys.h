@@ -21,10 +21,14 @@ struct Key {
   std::optional<std::string> created_by{};  // An ARN, or the holder of a certificate.
   // The ids of the keys, users, roles and providers that led to its creation.
   std::optional<std::vector<std::string>> derived_from{};
+  // The last authenticated request, since 1970. Only in lists, and absent if none is recorded.
+  // Requests to other nodes are included from feature level 22, up to an hour late.
+  std::optional<std::int64_t> last_used_ms{};
 };
 BOOST_DESCRIBE_STRUCT(Key, (),
                       (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
-                       user, expires_ms, has_policy, standby, copied, created_by, derived_from))
+                       user, expires_ms, has_policy, standby, copied, created_by, derived_from,
+                       last_used_ms))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.

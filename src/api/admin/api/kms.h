@@ -45,8 +45,10 @@ struct KmsStatus {
   std::vector<KmsNode> nodes{};
   std::vector<Job> rotations{};  // Those that are running, paused or failed.
   std::vector<std::string> warnings{};
+  // The last export of the keyring, since 1970. Recorded from feature level 22.
+  std::optional<std::int64_t> exported_ms{};
 };
-BOOST_DESCRIBE_STRUCT(KmsStatus, (), (encryption, keys, nodes, rotations, warnings))
+BOOST_DESCRIBE_STRUCT(KmsStatus, (), (encryption, keys, nodes, rotations, warnings, exported_ms))
 
 struct CreateMasterKey {
   std::string name{};  // Required. SSE-S3 uses the key `default`.

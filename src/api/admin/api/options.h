@@ -74,6 +74,7 @@ BOOST_DESCRIBE_STRUCT(SetBucket, (),
                        backlog_limit, when_full))
 
 struct Cluster {
+  std::optional<std::string> name{};  // Shown in the console.
   // One of: operators, nodes. Whose certificates may administer; `nodes` includes operators.
   std::string admin{};
   std::string compression{};           // One of: none, lz4, snappy, zstd. The default for buckets.
@@ -97,13 +98,15 @@ struct Cluster {
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
-                      (admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs,
-                       garbage_epochs, feature_level, new_buckets, minio_clients,
+                      (name, admin, compression, sweep, inline_max_bytes, write_epoch,
+                       commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients,
                        rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
                        degraded_writes, minio_profile))
 
 // At least one field must be present.
 struct SetCluster {
+  // Up to 40 letters, digits, spaces and . _ -. Empty removes the name. From feature level 22.
+  std::optional<std::string> name{};
   std::optional<std::string> compression{};  // One of: none, lz4, snappy, zstd.
   std::optional<bool> reconcile{};  // Makes every node compare its drives with the layouts once.
   std::optional<std::int64_t> inline_max_bytes{};  // From 0 to 65536.
@@ -127,9 +130,9 @@ struct SetCluster {
   std::optional<bool> accept_loss{};
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
-                      (compression, reconcile, inline_max_bytes, sweep, upgrade, admin, new_buckets,
-                       minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport,
-                       encryption, degraded_writes, minio_profile, accept_loss))
+                      (name, compression, reconcile, inline_max_bytes, sweep, upgrade, admin,
+                       new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second,
+                       bulk_transport, encryption, degraded_writes, minio_profile, accept_loss))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -18,12 +18,17 @@ struct BrowsableBucket {
   std::optional<std::uint64_t> noncurrent_versions{};  // Without delete markers.
   std::optional<std::uint64_t> noncurrent_bytes{};
   std::optional<std::uint64_t> delete_markers{};
-  bool is_standby = false;  // The bucket is read-only until the standby is promoted.
+  bool is_standby = false;            // The bucket is read-only until the standby is promoted.
+  std::optional<bool> object_lock{};  // Requires s3:GetBucketObjectLockConfiguration.
+  // Whether it has replication rules. Requires s3:GetReplicationConfiguration.
+  std::optional<bool> has_replication{};
+  // Of incomplete uploads. Requires s3:ListBucketMultipartUploads.
+  std::optional<std::uint64_t> part_bytes{};
 };
 BOOST_DESCRIBE_STRUCT(BrowsableBucket, (),
                       (name, created_ms, can_list, prefixes, versioning, objects, object_bytes,
                        is_importing, is_public, noncurrent_versions, noncurrent_bytes,
-                       delete_markers, is_standby))
+                       delete_markers, is_standby, object_lock, has_replication, part_bytes))
 
 struct BrowsableBuckets {
   // Those that ListBuckets returns to the caller, and those that it may list. Sorted by name.

@@ -79,8 +79,11 @@ struct BucketReplication {
   std::vector<ReplicationDestination> destinations{};
   // At most 1,000 of each state and destination.
   std::vector<UnreplicatedObject> objects{};
+  // The `usable_arns` without those whose only bucket receives the replicas of another bucket.
+  std::vector<std::string> free_arns{};
 };
-BOOST_DESCRIBE_STRUCT(BucketReplication, (), (time_ms, usable_arns, destinations, objects))
+BOOST_DESCRIBE_STRUCT(BucketReplication, (),
+                      (time_ms, usable_arns, destinations, objects, free_arns))
 
 struct ReplicationSelector {
   std::optional<std::string> target{};              // Default: all.

@@ -20,10 +20,13 @@ struct SessionUser {
   std::uint32_t share_seconds_max = 0;
   std::string node{};  // The node that serves this console.
   std::string version{};
+  std::string cluster{};                         // The cluster's name, or else the start of its id.
+  std::optional<std::string> key_description{};  // Only if the user was generated for the key.
 };
 BOOST_DESCRIBE_STRUCT(SessionUser, (),
                       (name, type, arn, account_id, account_name, access_key_id, csrf_token,
-                       expires_ms, actions, s3_url, region, share_seconds_max, node, version))
+                       expires_ms, actions, s3_url, region, share_seconds_max, node, version,
+                       cluster, key_description))
 
 struct SignInProvider {
   std::string id{};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "access/bucket/standby_access.h"
+#include "access/key_usage.h"
 #include "access/rules/accounts.h"
 #include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
@@ -46,12 +47,21 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   return body;
 }
 
+Task<Result<api::KeyList>> with_last_use(const Call& call, api::KeyList list) {
+  PREDA_CO_TRY(const auto times, co_await call.key_usage.fetch(call.deadline()));
+  for (api::Key& key : list.keys) {
+    const auto found = times.find(key.access_key_id);
+    if (found != times.end()) key.last_used_ms = found->second;
+  }
+  co_return list;
+}
+
 Task<Result<api::KeyList>> list_keys(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   api::KeyList list;
   for (const access::Record* record : state->list(access::records::kKeys))
     list.keys.push_back(with_owner(*state, record->key()));
-  co_return list;
+  co_return co_await with_last_use(call, std::move(list));
 }
 
 Task<Result<api::Key>> store_new_key(const Call& call, std::string id, api::ImportKey request) {
@@ -155,7 +165,7 @@ Task<Result<api::KeyList>> list_user_keys(const Call& call) {
   api::KeyList list;
   for (const access::Record* key : access::keys_of(*state, owner->account.id, user->entity().id()))
     list.keys.push_back(with_owner(*state, key->key()));
-  co_return list;
+  co_return co_await with_last_use(call, std::move(list));
 }
 
 Task<Result<api::KeyWithSecret>> create_user_key(const Call& call, api::CreateUserKey request) {

@@ -249,6 +249,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
                     .feature_level = static_cast<std::uint32_t>(state.feature_level),
                     .new_buckets = identities->options().are_new_buckets_open ? "open" : "private",
                     .minio_clients = identities->options().has_minio_clients};
+  PREDA_CO_TRY(body.name, co_await meta::settings::kClusterName.get(call.meta, call.deadline()));
   body.minio_profile = identities->options().has_minio_profile;
   PREDA_CO_TRY(const auto repairs,
                co_await repair::fetch_repair_settings(&call.meta, call.deadline()));
@@ -311,6 +312,18 @@ Task<Result<void>> set_repair_options(const Call& call, const api::SetCluster& r
   co_return Result<void>{};
 }
 
+Task<Result<void>> set_cluster_name(const Call& call, const api::SetCluster& request) {
+  constexpr std::size_t kClusterNameMaxBytes = 40;
+  constexpr std::string_view kAllowed =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 ._-";
+  if (!request.name) co_return Result<void>{};
+  const std::string& name = *request.name;
+  if (name.size() > kClusterNameMaxBytes || name.find_first_not_of(kAllowed) != std::string::npos)
+    co_return invalid_option("a cluster name has up to 40 letters, digits, spaces and . _ -");
+  PREDA_CO_CHECK(co_await require_level(call, feature::kAdministration, "a cluster name"));
+  co_return co_await meta::settings::kClusterName.put(call.meta, name, call.deadline());
+}
+
 // `quic` is stored too, so that a node's initial value cannot replace it.
 Task<Result<void>> set_bulk_transport(const Call& call, std::string transport) {
   const std::string subject = "the transport " + transport;
@@ -367,6 +380,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
     // The gateways of older releases would still acknowledge such writes.
     PREDA_CO_CHECK(co_await require_level(call, feature::kConversion, "rejecting degraded writes"));
   }
+  PREDA_CO_CHECK(co_await set_cluster_name(call, request));
   if (request.encryption.has_value()) {
     PREDA_CO_CHECK(co_await set_encryption(call, *request.encryption));
   }

@@ -13,6 +13,8 @@
 #include "admin/route.h"
 #include "admin/session_access.h"
 #include "env/blocking.h"
+#include "meta/replication.h"
+#include "meta/replication.pb.h"
 
 namespace predastore::admin {
 namespace {
@@ -39,22 +41,33 @@ Task<Result<void>> load_access(const Call* call, std::string name,
   co_return Result<void>{};
 }
 
-void add_usage(api::BrowsableBuckets& list, const std::vector<meta::BucketUse>& uses) {
-  for (api::BrowsableBucket& bucket : list.buckets) {
-    const auto use = std::ranges::lower_bound(uses, bucket.name, {}, &meta::BucketUse::bucket);
-    if (!bucket.can_list || use == uses.end() || use->bucket != bucket.name || use->is_counting)
-      continue;
-    bucket.objects = use->objects;
-    bucket.object_bytes = use->object_bytes;
-    bucket.noncurrent_versions = use->noncurrent_versions;
-    bucket.noncurrent_bytes = use->noncurrent_bytes;
-    bucket.delete_markers = use->delete_markers;
+void add_usage(api::BrowsableBucket& bucket, const std::vector<meta::BucketUse>& uses,
+               bool sees_uploads) {
+  const auto use = std::ranges::lower_bound(uses, bucket.name, {}, &meta::BucketUse::bucket);
+  if (use == uses.end() || use->bucket != bucket.name || use->is_counting) return;
+  bucket.objects = use->objects;
+  bucket.object_bytes = use->object_bytes;
+  bucket.noncurrent_versions = use->noncurrent_versions;
+  bucket.noncurrent_bytes = use->noncurrent_bytes;
+  bucket.delete_markers = use->delete_markers;
+  if (sees_uploads) bucket.part_bytes = use->part_bytes;
+}
+
+Task<Result<std::set<Incarnation>>> fetch_replicated_buckets(const Call& call) {
+  PREDA_CO_TRY(const auto list, co_await meta::fetch_replications(call.meta, call.deadline()));
+  std::set<Incarnation> replicated;
+  for (const meta::pb::Replication& each : list.replications()) {
+    if (!std::ranges::all_of(each.destinations(), &meta::pb::ReplicationDestination::is_removed))
+      replicated.emplace(each.incarnation());
   }
+  co_return replicated;
 }
 
 Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.state(call.deadline()));
   PREDA_CO_TRY(const auto buckets, co_await call.meta.list_buckets(call.deadline()));
+  const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
+  const auto replicated = co_await fetch_replicated_buckets(call);
   const Caller caller = s3_caller(call, *state);
   const PermissionProbe probe{*state, *caller.identity, *caller.context};
   const bool sees_own_buckets = probe.may_list_all_buckets();
@@ -78,11 +91,15 @@ Task<Result<api::BrowsableBuckets>> browse(const Call& call) {
       if (bucket.prefixes.empty() && !(is_own && sees_own_buckets)) continue;
       if (is_own) bucket.is_public = is_bucket_public(*state, *batch[i]);
       bucket.can_list = std::erase(bucket.prefixes, std::string{}) > 0;
+      if (uses && bucket.can_list)
+        add_usage(bucket, *uses, probe.may("s3:ListBucketMultipartUploads", *batch[i]));
+      if (probe.may("s3:GetBucketObjectLockConfiguration", *batch[i]))
+        bucket.object_lock = buckets[first + i].has_object_lock;
+      if (replicated && probe.may("s3:GetReplicationConfiguration", *batch[i]))
+        bucket.has_replication = replicated->contains(batch[i]->incarnation);
       list.buckets.push_back(std::move(bucket));
     }
   }
-  const auto uses = co_await call.meta.bucket_uses(0, call.deadline());
-  if (uses) add_usage(list, *uses);
   co_return list;
 }
 

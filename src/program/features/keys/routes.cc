@@ -85,6 +85,8 @@ Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
   PREDA_CO_TRY(const auto is_on,
                co_await meta::settings::kEncryptsByDefault.get(call.meta, call.deadline()));
   api::KmsStatus status{.encryption = is_on == 1, .keys = std::move(list.keys)};
+  PREDA_CO_TRY(status.exported_ms,
+               co_await meta::settings::kKeyringExportedMs.get(call.meta, call.deadline()));
   for (const kms::NodeKeys& node : report.nodes) status.nodes.push_back(kms_node_body(node));
   std::ranges::sort(status.nodes, {}, &api::KmsNode::name);
   for (const JobRecord& job : jobs) {
@@ -328,7 +330,13 @@ Task<Result<api::KeyringExport>> export_keyring(const KeyCall& call) {
 }
 
 Task<Result<void>> confirm_export(const KeyCall& call, api::ConfirmExport request) {
-  co_return co_await call.feature.keys->mark_exported(std::move(request.key_ids), call.deadline());
+  PREDA_CO_CHECK(
+      co_await call.feature.keys->mark_exported(std::move(request.key_ids), call.deadline()));
+  PREDA_CO_TRY(const bool records_time,
+               co_await call.meta.has_reached(feature::kAdministration, call.deadline()));
+  if (!records_time) co_return Result<void>{};
+  const std::int64_t now_ms = call.env.clock.wall_now().time_since_epoch().count();
+  co_return co_await meta::settings::kKeyringExportedMs.put(call.meta, now_ms, call.deadline());
 }
 
 Task<Result<api::KeyringImport>> import_keyring(const KeyCall& call, api::ImportKeyring request) {

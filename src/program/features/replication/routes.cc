@@ -13,6 +13,7 @@
 #include "admin/http_messages.h"
 #include "base/reason.h"
 #include "events/rules_access.h"
+#include "events/s3_target.h"
 #include "features/replication/health.h"
 #include "meta/client/requests.h"
 #include "replication/push/verify.h"
@@ -142,6 +143,34 @@ Task<Result<void>> add_unreplicated(const ReplicationCall& call, Incarnation inc
   co_return Result<void>{};
 }
 
+bool is_used_by_other_bucket(const events::Target& target, const meta::pb::ReplicationList& list,
+                             Incarnation own) {
+  const auto address = events::parse_s3_address(target.url);
+  if (!address || address->is_prefix) return false;
+  for (const meta::pb::Replication& other : list.replications()) {
+    if (other.incarnation() == own.value()) continue;
+    for (const meta::pb::ReplicationDestination& each : other.destinations()) {
+      if (!each.is_removed() && each.bucket() == address->bucket &&
+          (each.target() == target.name || each.endpoint() == address->endpoint))
+        return true;
+    }
+  }
+  return false;
+}
+
+Task<Result<void>> add_usable_targets(const ReplicationCall& call, const ReplicationViewer& viewer,
+                                      api::BucketReplication& body) {
+  PREDA_CO_TRY(const auto targets, co_await events::kTarget.list(call.meta, call.deadline()));
+  PREDA_CO_TRY(const auto list, co_await meta::fetch_replications(call.meta, call.deadline()));
+  for (const auto& entry : targets) {
+    if (!viewer.may_use(entry.second, call.region)) continue;
+    body.usable_arns.push_back(replication::destination_arn(entry.second));
+    if (!is_used_by_other_bucket(entry.second, list, viewer.bucket.incarnation))
+      body.free_arns.push_back(body.usable_arns.back());
+  }
+  co_return Result<void>{};
+}
+
 // Its deletions can still be pending.
 Task<Result<api::BucketReplication>> describe_deleted_bucket(const ReplicationCall& call) {
   const api::ReplicationSelector all;
@@ -176,11 +205,7 @@ Task<Result<api::BucketReplication>> get_replication(const ReplicationCall& call
                     call.caller.name(), name));
 
   api::BucketReplication body{.time_ms = replication_time_ms(call)};
-  PREDA_CO_TRY(const auto targets, co_await events::kTarget.list(call.meta, call.deadline()));
-  for (const auto& entry : targets) {
-    if (viewer.may_use(entry.second, call.region))
-      body.usable_arns.push_back(replication::destination_arn(entry.second));
-  }
+  PREDA_CO_CHECK(co_await add_usable_targets(call, viewer, body));
   const Incarnation incarnation = viewer.bucket.incarnation;
   meta::pb::ListReplications query;
   query.set_from(incarnation.value());

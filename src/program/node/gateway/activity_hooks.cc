@@ -45,6 +45,7 @@ void ActivityHooks::on_request(const s3::RequestReport& report) const {
   if (!report.reads_feed)
     recorder_.count_request(request_class(report.operation), status, report.duration,
                             report.unreported_bytes);
+  if (report.caller != nullptr) key_usage_.record(*report.caller);
   if (tracer_.is_active()) tracer_.add(trace_record(report));
 }
 
@@ -79,7 +80,10 @@ activity::TraceRecord ActivityHooks::trace_record(const s3::RequestReport& repor
     }
   }
   // A presigned URL whose '?' was escaped arrives as an anonymous request for a long key.
-  if (record.access_key_id.empty()) record.key = s3::redact_credentials(record.key);
+  if (record.access_key_id.empty()) {
+    record.key = s3::redact_credentials(record.key);
+    record.access_key_id = traced_text(report.rejected_key_id, kTracedKeyBytesMax);
+  }
   record.bucket = traced_text(record.bucket, kTracedNameBytesMax);
   record.key = traced_text(record.key, kTracedKeyBytesMax);
   return record;

@@ -89,7 +89,7 @@ Health::Sources S3Service::health_sources() {
 S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
                                access::AccessCache& identities) {
   services.keys = &node_.key_service();
-  const ActivityHooks activity{env_.clock, settings_, node_.collector()};
+  const ActivityHooks activity{env_.clock, settings_, node_.collector(), node_.key_usage()};
   const auto count = [this, activity](const s3::RequestReport& report) {
     metrics_.count(report);
     activity.on_request(report);
