@@ -277,6 +277,8 @@ void add_cluster_set(Command& cluster) {
   set.parsed("--rebuild-after", request.rebuild_after_seconds, parse_rebuild_seconds,
              "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
              "been down for this long, such as 30m or 2h, or never (default: 1h)");
+  set.option("--name", request.name,
+             "Show this name to all users of the console; an empty value removes it");
   set.option("--degraded-writes", request.degraded_writes,
              "If too few nodes are up for a spare shard: protect uses a narrower scheme until "
              "they return, allow writes without redundancy, reject returns 503 (default: "
