@@ -2346,6 +2346,9 @@ components:
         noncurrent_bytes: { type: integer, minimum: 0 }
         delete_markers: { type: integer, minimum: 0 }
         is_standby: { type: boolean, description: "The bucket is read-only until the standby is promoted." }
+        object_lock: { type: boolean }
+        has_replication: { type: boolean }
+        part_bytes: { type: integer }
     BrowsableBuckets:
       type: object
       required: [buckets]
@@ -2444,12 +2447,13 @@ components:
         subscriptions: { type: array, items: { $ref: "#/components/schemas/Subscription" } }
     BucketReplication:
       type: object
-      required: [time_ms, usable_arns, destinations, objects]
+      required: [time_ms, usable_arns, destinations, objects, free_arns]
       properties:
         time_ms: { type: integer, description: "Since 1970." }
         usable_arns: { type: array, items: { type: string }, description: "The destinations that the caller may use in rules. A final `*` stands for any characters." }
         destinations: { type: array, items: { $ref: "#/components/schemas/ReplicationDestination" } }
         objects: { type: array, items: { $ref: "#/components/schemas/UnreplicatedObject" }, description: "At most 1,000 of each state and destination." }
+        free_arns: { type: array, items: { type: string } }
     BucketSettings:
       type: object
       description: "A field that is present replaces the stored value."
@@ -3115,6 +3119,7 @@ components:
         copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
         created_by: { type: string, description: "An ARN, or the holder of a certificate." }
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
+        last_used_ms: { type: integer }
     KeyChange:
       type: object
       required: [key, action, copied_bytes]
@@ -3179,6 +3184,7 @@ components:
         nodes: { type: array, items: { $ref: "#/components/schemas/KmsNode" } }
         rotations: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Those that are running, paused or failed." }
         warnings: { type: array, items: { type: string } }
+        exported_ms: { type: integer }
     LastBackup:
       type: object
       description: "Zero or empty before the first backup."
@@ -3864,7 +3870,7 @@ components:
         roles: { type: array, items: { type: string }, description: "To select from, if several trust the provider's user." }
     SessionUser:
       type: object
-      required: [name, type, arn, account_id, account_name, csrf_token, expires_ms, actions, s3_url, region, share_seconds_max, node, version]
+      required: [name, type, arn, account_id, account_name, csrf_token, expires_ms, actions, s3_url, region, share_seconds_max, node, version, cluster]
       properties:
         name: { type: string }
         type: { type: string, enum: ["root", "user", "role"] }
@@ -3880,6 +3886,8 @@ components:
         share_seconds_max: { type: integer, minimum: 0 }
         node: { type: string, description: "The node that serves this console." }
         version: { type: string }
+        cluster: { type: string }
+        key_description: { type: string }
     SetBackupSchedule:
       type: object
       additionalProperties: false
