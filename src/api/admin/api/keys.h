@@ -23,11 +23,14 @@ struct Key {
   std::optional<std::vector<std::string>> derived_from{};
   std::optional<std::string> policy{};   // The key policy, if `has_policy` is true.
   std::optional<bool> owner_disabled{};  // True if its user or account is disabled.
+  // The last authenticated request, since 1970. Only in lists, and absent if none is recorded.
+  // Requests to other nodes are included from feature level 22, up to an hour late.
+  std::optional<std::int64_t> last_used_ms{};
 };
 BOOST_DESCRIBE_STRUCT(Key, (),
                       (access_key_id, enabled, created_ms, secret_changed_ms, description, account,
                        user, expires_ms, has_policy, standby, copied, created_by, derived_from,
-                       policy, owner_disabled))
+                       policy, owner_disabled, last_used_ms))
 
 struct KeyWithSecret : Key {
   std::string secret_access_key{};  // No other response contains the secret.
