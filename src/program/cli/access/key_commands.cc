@@ -79,6 +79,7 @@ void print_key_details(const api::Key& key) {
   table.add("created by", key.created_by.value_or("-"));
   table.add("secret since (UTC)", time_text(key.secret_changed_ms));
   table.add("expires (UTC)", time_text(key.expires_ms.value_or(0)));
+  table.add("last used (UTC)", key.last_used_ms ? time_text(*key.last_used_ms) : "not recorded");
   table.add("description", key.description);
   table.print();
   if (key.policy) fmt::print("\nkey policy:\n{}\n", printable_json(*key.policy));

@@ -200,7 +200,7 @@ void add_cluster_init_command(Command& cluster) {
   auto& node = init.state<FirstNode>();
   auto& is_started = init.state(true);
   init.runs(cluster_init, node, is_started);
-  init.option("--name", node.name, "Set the node name").shows_default();
+  init.option("--node-name,--name", node.name, "Set the node name").shows_default();
   add_address_options(init, node.address);
   init.parsed(
       "--rs", node.rs, parse_rs,

@@ -122,6 +122,8 @@ Task<Result<void>> send_probe(Environment env, HealthProbe probe) {
   head.target = probe.path;
   Buffer none;
   auto response = co_await client->fetch(std::move(head), std::move(none), kBodyMaxBytes);
+  if (response && response->head.status == 400)
+    response = make_error(ErrorCode::Unavailable, "HTTP 400");
   if (!response && !is_https)
     response.error().detail += ". If the node serves HTTPS, pass its https:// URL";
   if (!response) co_return std::move(response).error();
