@@ -92,7 +92,7 @@ Result<std::string> prepare_local_path(const drives::ConfigFile& file,
   if (const std::string directory = drives::resolved_path(path); !existed)
     fmt::print(stderr,
                "predastore: warning: {0} did not exist and was created on the file system mounted "
-               "at {1}. If that is not the intended disk, run `predastore drive remove {0}`\n",
+               "at {1}. If that is not the intended disk, run `predastore drive rm {0}`\n",
                directory, drives::MountTable::load().mount_point_of(directory).value_or("/"));
   return path;
 }
@@ -179,7 +179,7 @@ void add_drive_commands(Command& root) {
   add.option("--pool", call.pool, "Put the drive into this pool, such as hdd");
   send_drive_call({drive, "replace", "Use the disk that is mounted in place of a failed drive"},
                   DriveVerb::replace, "Path of the failed drive");
-  send_drive_call({drive, "remove", "Move all shards to the other drives and release a drive"},
+  send_drive_call({drive, "rm", "Remove a drive after moving its shards to the others"},
                   DriveVerb::remove, "Path of the drive");
   drive.footer(
       "An interrupted removal continues on the server. If the server cannot write its\n"
@@ -190,7 +190,7 @@ void add_drive_commands(Command& root) {
       "    predastore drive add /mnt/d4\n"
       "    predastore drive add /mnt/hdd1 --pool hdd\n"
       "    predastore drive replace /mnt/d2\n"
-      "    predastore drive remove /mnt/d3");
+      "    predastore drive rm /mnt/d3");
 }
 
 }  // namespace predastore::cli

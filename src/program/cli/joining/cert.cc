@@ -95,7 +95,7 @@ Result<void> init(const CertOptions& options) {
       "note: node certificates can administer the cluster too, unless operator.pem is next to\n"
       "      ca.pem on every node at the first start. To restrict administration later, run\n"
       "      `predastore cluster set --admin operators` as an operator.\n"
-      "next: predastore cert issue --dir {1} --host HOST --out n1\n",
+      "next: predastore cert issue --ca {1} --host HOST --out n1\n",
       to_hex(id.span()), options.directory);
   return {};
 }
@@ -189,7 +189,7 @@ Command add_file_command(Command& cert, const CertOptions& options, const char* 
 
 void add_issuing_commands(Command& cert, CertOptions& options) {
   const auto add_ca_option = [&](Command& command) {
-    command.option("--dir", options.directory, "Read ca.pem and ca.key from this directory")
+    command.option("--ca,--dir", options.directory, "Read ca.pem and ca.key from this directory")
         .shows_default();
   };
   Command node =
@@ -220,7 +220,9 @@ void add_issuing_commands(Command& cert, CertOptions& options) {
               "Certificates in PEM format; the files keep their owner and mode")
       .required();
   add_ca_option(renewal);
-  renewal.option("--days", options.lifetime_days, "Set the validity period, in days from now")
+  renewal
+      .option("--valid-days,--days", options.lifetime_days,
+              "Set the validity period, in days from now")
       .range(1, 36500)
       .shows_default();
 }
@@ -233,7 +235,7 @@ void add_cert_commands(Command& root) {
   auto& options = cert.state<CertOptions>();
   Command ca =
       add_file_command(cert, options, "init", "Create the CA for a manual cluster setup", init);
-  ca.option("--dir", options.directory, "Write ca.pem and ca.key to this directory")
+  ca.option("--ca,--dir", options.directory, "Write ca.pem and ca.key to this directory")
       .shows_default();
   ca.option("--cluster-id", options.cluster_id,
             "Set the cluster id: 32 hexadecimal digits (default: random)");
@@ -245,23 +247,22 @@ void add_cert_commands(Command& root) {
   decrypt.option("FILE", options.file, "Key file in the node's directory, such as ca.key")
       .required();
 
-  ClusterCommand revoke{cert, "revoke",
-                        "Revoke a certificate on all nodes, or list revoked certificates"};
+  ClusterCommand revoke{cert, "revoke", "Revoke a certificate on all nodes"};
   revoke.runs(revoke_certificate,
-              revoke.text("SERIAL",
-                          "Serial number from `cert show`; omit it to list revoked certificates"));
+              revoke.text("SERIAL", "Serial number from `cert ls` or `cert show`"));
 
+  add_cert_list_command(cert);
   Command details = add_file_command(
       cert, options, "show", "Show the holder, serial number and expiry of a certificate", show);
   details.option("FILE", options.file, "Certificate in PEM format").required();
   details.flag("--json", options.is_json, "Print JSON");
   cert.footer(
       "EXAMPLES\n"
-      "    predastore cert init --dir ca\n"
-      "    predastore cert issue --dir ca --host 10.0.0.1 --host n1.example.org --out n1\n"
-      "    predastore cert operator anna --dir ca\n"
-      "    predastore cert monitor prometheus --dir ca\n"
-      "    predastore cert renew n1.pem anna.pem --dir ca\n"
+      "    predastore cert init --ca ca\n"
+      "    predastore cert issue --ca ca --host 10.0.0.1 --host n1.example.org --out n1\n"
+      "    predastore cert operator anna --ca ca\n"
+      "    predastore cert monitor prometheus --ca ca\n"
+      "    predastore cert renew n1.pem anna.pem --ca ca\n"
       "    predastore cert rotate trust --ca new-ca\n"
       "    predastore cert decrypt /mnt/a/ca.key\n"
       "    predastore cert show n1.pem\n"
