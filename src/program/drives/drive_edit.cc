@@ -51,7 +51,7 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
     if (pool && pool->name() != current)
       return make_error(ErrorCode::Conflict,
                         fmt::format("{0} is in pool {1}. To change its pool, empty it with "
-                                    "`predastore drive remove {0}`, and add it again",
+                                    "`predastore drive rm {0}`, and add it again",
                                     call.path, current));
     if (drive->is_leaving)
       return edit_to(file, with_drain(file.text, file.config, drive->directory, false), *drive);
