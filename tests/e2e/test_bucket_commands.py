@@ -52,6 +52,7 @@ class BucketCommands(OneServerTest):
             Bucket="data", LifecycleConfiguration={"Rules": [rule]}
         )
         self.expect_error("lifecycle create data all --expire-days 1", "--yes")
+        self.expect_error("lifecycle create data all --noncurrent-expire-days 1", "--yes")
         self.expect_error("lifecycle create data s3 --abort-upload-days 1", "already exists")
         self.bucket("lifecycle create data old --prefix b/ --expire-days 9")
         self.bucket("lifecycle set data old --expire-days 5")
@@ -63,7 +64,7 @@ class BucketCommands(OneServerTest):
         self.start()
         self.bucket("create copy")
         self.s3.put_object(Bucket="data", Key="key", Body=b"old")
-        self.cli("target", "add", "dr", replication_rules.target_url(self.s3, "copy"))
+        self.cli("target", "create", "dr", replication_rules.target_url(self.s3, "copy"))
         self.bucket("replication create data all --target dr")
         self.wait_for("the replica", lambda: self.s3.list_objects_v2(Bucket="copy")["KeyCount"])
         self.assertIn("target dr, existing on, deletes off", self.bucket("show data"))
@@ -76,8 +77,10 @@ class BucketCommands(OneServerTest):
         self.start(PREDASTORE_APPLY=file)
         self.assertEqual(self.cli("apply", file).stdout, "no changes\n")
         file.write_text(APPLY_FILE.replace("lifecycle.old", "lifecycle.new"))
-        self.assertIn("  remove lifecycle rule old\n", self.cli("apply", file, "--dry-run").stdout)
+        self.assertIn("disable lifecycle rule old\n", self.cli("apply", file, "--dry-run").stdout)
         self.assertEqual(self.lifecycle("logs"), {"old": ({"Prefix": "app/"}, 90)})
+        file.write_text(APPLY_FILE.replace('prefix = "app/"', "all_keys = true"))
+        self.assertIn("change lifecycle rule old from", self.cli("apply", file).stdout)
 
     def test_a_session_must_use_the_s3_api(self):
         self.start()

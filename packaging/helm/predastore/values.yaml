@@ -30,7 +30,7 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 #   apply: |
 #     [buckets.logs]
 #     versioning = true
-#     lifecycle.old = {noncurrent_expire_days = 30, transitions = ["STANDARD_IA:7"]}
+#     lifecycle.old = {prefix = "app/", expire_days = 90, transitions = ["STANDARD_IA:7"]}
 #     replication.all = {target = "offsite"}
 #     [classes.STANDARD_IA]
 #     pool = "hdd"

@@ -119,8 +119,8 @@ struct BucketSettings {
   std::optional<bool> versioning{};                   // False suspends it, if it was enabled.
   std::optional<bool> object_lock{};                  // Enables versioning, and cannot be undone.
   std::optional<std::string> default_retention{};     // Such as governance:30d, or `none`.
-  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // All rules, by id.
-  std::optional<JsonMap<ReplicationRule>> replication{};  // All rules, by id.
+  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // By id. Other rules are disabled.
+  std::optional<JsonMap<ReplicationRule>> replication{};  // By id. Other rules are kept.
   std::optional<std::string> pool{};                      // Of new objects.
   std::optional<std::string> rs{};                        // Of new objects, such as 4+2.
   std::optional<bool> force{};  // Accepts a pool that tolerates fewer node failures.

@@ -14,7 +14,7 @@ BOOST_DESCRIBE_STRUCT(NotificationRule, (), (target, events, prefix, suffix))
 
 // A rule needs at least one action. Without a prefix, tags or sizes, it applies to all objects.
 struct LifecycleRule {
-  std::optional<bool> enabled{};  // The default is true.
+  std::optional<bool> enabled{};  // True for a new rule.
   std::optional<std::string> prefix{};
   std::optional<std::vector<std::string>> tags{};         // Each is KEY=VALUE. All must match.
   std::optional<std::uint64_t> larger_than{};             // In bytes.
@@ -34,8 +34,13 @@ BOOST_DESCRIBE_STRUCT(LifecycleRule, (),
                        expire_date, expire_delete_markers, noncurrent_transitions,
                        noncurrent_expire_days, keep_noncurrent, abort_upload_days))
 
+inline bool has_key_filter(const LifecycleRule& rule) { return rule.prefix || rule.tags; }
+inline bool has_expiry(const LifecycleRule& rule) {
+  return rule.expire_days || rule.expire_date || rule.noncurrent_expire_days;
+}
+
 struct ReplicationRule {
-  std::optional<bool> enabled{};             // The default is true.
+  std::optional<bool> enabled{};             // True for a new rule.
   std::optional<std::string> target{};       // The name of an s3 target. A new rule needs it.
   std::optional<std::string> destination{};  // The bucket, if the target has several.
   std::optional<std::string> prefix{};

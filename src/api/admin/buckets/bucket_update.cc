@@ -32,13 +32,24 @@ void assign_distinct_ids(auto& rules) {
   }
 }
 
-Result<void> replace_rules(std::string_view kind, auto& configuration, const auto& declared) {
-  configuration.rules.clear();
+// Keeps the state, so that a restart does not enable a rule that an operator has disabled.
+auto& reset_rule(auto& configuration, const std::string& id) {
+  const auto stored = find_rule(configuration.rules, id);
+  if (stored == configuration.rules.end()) return add_rule(configuration, id);
+  std::remove_cvref_t<decltype(configuration)> empty;
+  auto fresh = add_rule(empty, id);
+  fresh.is_enabled = stored->is_enabled;
+  if constexpr (requires { fresh.priority; }) fresh.priority = stored->priority;
+  return *stored = std::move(fresh);
+}
+
+Result<void> declare_rules(std::string_view kind, auto& configuration, const auto& declared) {
   for (const auto& [id, settings] : declared) {
     // Validating the rule alone lets the error name it.
     std::remove_cvref_t<decltype(configuration)> alone;
-    Result<void> valid = edit_rule(add_rule(configuration, id), settings);
-    alone.rules = {configuration.rules.back()};
+    auto& rule = reset_rule(configuration, id);
+    Result<void> valid = edit_rule(rule, settings);
+    alone.rules = {rule};
     if (valid) valid = validate_rules(alone);
     if (!valid)
       return rejected_update(fmt::format("{} rule {}: {}", kind, id, valid.error().detail));
@@ -70,9 +81,17 @@ void list_rule_changes(std::string_view kind, const auto& before, const auto& af
   }
   for (const auto& rule : after) {
     const auto old = find_rule(before, rule.id);
-    if (old != before.end() && *old == rule) continue;
-    lines.push_back(
-        fmt::format("{} {} rule {}", old == before.end() ? "create" : "change", kind, rule.id));
+    const std::string name = fmt::format("{} rule {}", kind, rule.id);
+    if (old == before.end()) {
+      lines.push_back("create " + name);
+      continue;
+    }
+    auto previous = *old;
+    if (std::exchange(previous.is_enabled, rule.is_enabled) != rule.is_enabled)
+      lines.push_back((rule.is_enabled ? "enable " : "disable ") + name);
+    if (previous != rule)
+      lines.push_back(fmt::format("change {} from {} to {}", name, encode_json(rule_settings(*old)),
+                                  encode_json(rule_settings(rule))));
   }
 }
 
@@ -136,13 +155,18 @@ Result<void> BucketUpdate::load(const meta::BucketWithDocuments& stored) {
 Result<void> BucketUpdate::declare(const api::BucketSettings& settings) {
   PREDA_CHECK(declare_protection(settings));
   if (settings.lifecycle) {
-    PREDA_CHECK(replace_rules("lifecycle", after_.lifecycle, *settings.lifecycle));
+    // An omitted rule must stop deleting, but it may be an S3 client's, so it is not removed.
+    for (lifecycle::Rule& rule : after_.lifecycle.rules) {
+      const auto has_id = [&rule](const auto& entry) { return entry.first == rule.id; };
+      if (std::ranges::none_of(*settings.lifecycle, has_id)) rule.is_enabled = false;
+    }
+    PREDA_CHECK(declare_rules("lifecycle", after_.lifecycle, *settings.lifecycle));
   }
   if (auto declared = settings.replication) {
     // Default priorities must not collide with explicit ones.
     std::ranges::stable_partition(
         *declared, [](const auto& rule) { return rule.second.priority.has_value(); });
-    PREDA_CHECK(replace_rules("replication", after_.replication, *declared));
+    PREDA_CHECK(declare_rules("replication", after_.replication, *declared));
   }
   return check_combination();
 }
@@ -247,10 +271,6 @@ Task<Result<void>> BucketUpdate::store(meta::MetaService* meta, std::string acco
   PREDA_CO_TRY(const bool can_compare,
                co_await meta->has_reached(feature::kAdministration, deadline));
   if (is_conditional_ && can_compare) expected = document_changes_;
-  const auto replicate = [&] {
-    return replication::install_rules(*meta, old.name, account_id, after_.replication.xml, until,
-                                      expected);
-  };
 
   const Versioning versioning = bucket().versioning;
   if (versioning != old.versioning && versioning == Versioning::enabled) {
@@ -260,8 +280,9 @@ Task<Result<void>> BucketUpdate::store(meta::MetaService* meta, std::string acco
       bucket().default_retention != old.default_retention) {
     PREDA_CO_CHECK(co_await meta->set_bucket_lock(old.name, bucket().default_retention, until));
   }
-  if (changes_replication() && !after_.replication.rules.empty()) {
-    PREDA_CO_CHECK(co_await replicate());
+  if (changes_replication()) {
+    PREDA_CO_CHECK(co_await replication::install_rules(*meta, old.name, account_id,
+                                                       after_.replication.xml, until, expected));
   }
   if (changes_lifecycle()) {
     meta::LifecycleRulesChange change{old.name};
@@ -270,9 +291,6 @@ Task<Result<void>> BucketUpdate::store(meta::MetaService* meta, std::string acco
     change.expected_changes = expected;
     meta::LifecycleClient client{*meta};
     PREDA_CO_CHECK(co_await client.set_rules(std::move(change), until));
-  }
-  if (changes_replication() && after_.replication.rules.empty()) {
-    PREDA_CO_CHECK(co_await replicate());
   }
   if (versioning != old.versioning && versioning == Versioning::suspended) {
     PREDA_CO_CHECK(co_await meta->set_versioning(old.name, versioning, until));

@@ -20,7 +20,7 @@ class BucketUpdate {
   static Task<Result<BucketUpdate>> fetch(meta::MetaService* meta, std::string name,
                                           Instant deadline);
 
-  // Both are pure. Discard the update after an error.
+  // Both are pure. Discard the update after an error. declare() removes no rule.
   Result<void> declare(const api::BucketSettings& settings);
   Result<void> change_rule(std::string_view verb, const api::ChangeBucketRule& request);
 

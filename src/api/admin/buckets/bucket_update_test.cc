@@ -34,6 +34,11 @@ class BucketUpdateTest : public access::AccessFixture {
   Result<void> store(const BucketUpdate& update) {
     return run(update.store(&meta_.service(), account_, soon()));
   }
+  void remove_rule(const api::ChangeBucketRule& request) {
+    BucketUpdate update = fetch().value();
+    ASSERT_TRUE(update.change_rule("remove", request));
+    ASSERT_TRUE(store(update));
+  }
 
   const std::string account_ = "000000000000";
   const std::string complete_ = R"({"object_lock": true, "default_retention": "governance:2d",
@@ -54,10 +59,22 @@ TEST_F(BucketUpdateTest, the_preview_matches_the_changes_and_a_repetition_has_no
   EXPECT_EQ(apply(complete_), expected);
   EXPECT_EQ(apply(R"({"versioning": true})"), Lines{});
   EXPECT_EQ(apply(complete_), Lines{});
-  EXPECT_EQ(apply(R"({"lifecycle": {}})"), Lines{"remove lifecycle rule old"});
-  EXPECT_EQ(fetch()->bucket().lifecycle.generation, 0U);
+  EXPECT_EQ(apply(R"({"lifecycle": {}})"), Lines{"disable lifecycle rule old"});
   EXPECT_TRUE(fetch()->bucket().has_replication);
   expect_error(R"({"object_lock": false})", "cannot be turned off");
+}
+
+TEST_F(BucketUpdateTest, an_omission_neither_removes_nor_enables_a_rule) {
+  apply(complete_);
+  EXPECT_EQ(apply(R"({"lifecycle": {}, "replication": {"b": {"target": "offsite"}}})"),
+            (Lines{"disable lifecycle rule old", "create replication rule b"}));
+  EXPECT_EQ(apply(complete_), Lines{});
+  EXPECT_EQ(fetch()->rules().replication.size(), 2U);
+  const std::string change =
+      R"(change lifecycle rule old from {"enabled":false,"prefix":"a/","tags":["k=v"],)"
+      R"("expire_days":9} to {"enabled":true,"prefix":"a/","expire_days":9})";
+  EXPECT_EQ(apply(R"({"lifecycle": {"old": {"enabled": true, "prefix": "a/", "expire_days": 9}}})"),
+            (Lines{"enable lifecycle rule old", change}));
 }
 
 TEST_F(BucketUpdateTest, invalid_settings_create_no_bucket) {
@@ -77,7 +94,8 @@ TEST_F(BucketUpdateTest, versioning_is_suspended_only_without_replication) {
   ASSERT_EQ(apply(R"({"versioning": true, "replication": {"a": {"target": "offsite"}}})").size(),
             2U);
   expect_error(R"({"versioning": false})", "cannot be suspended");
-  EXPECT_EQ(apply(R"({"versioning": false, "replication": {}})").size(), 2U);
+  remove_rule({"a", {}, api::ReplicationRule{}});
+  EXPECT_EQ(apply(R"({"versioning": false})"), Lines{"suspend versioning"});
   EXPECT_EQ(fetch()->bucket().versioning, Versioning::suspended);
   EXPECT_EQ(apply(complete_).size(), 5U);
   EXPECT_EQ(apply(complete_), Lines{});
@@ -98,7 +116,8 @@ TEST_F(BucketUpdateTest, a_concurrent_edit_does_not_restore_a_removed_rule) {
   BucketUpdate copies = expiry;
   ASSERT_TRUE(expiry.change_rule("create", {"new", api::LifecycleRule{.abort_upload_days = 1}}));
   ASSERT_TRUE(copies.change_rule("create", {"new", {}, api::ReplicationRule{.target = "offsite"}}));
-  apply(R"({"lifecycle": {}, "replication": {}})");
+  remove_rule({"old", api::LifecycleRule{}});
+  EXPECT_EQ(fetch()->bucket().lifecycle.generation, 0U);
   EXPECT_EQ(store(expiry).error().code, ErrorCode::Conflict);
   EXPECT_EQ(store(copies).error().code, ErrorCode::Conflict);
 }

@@ -117,8 +117,9 @@ void add_access_commands(Command& root) {
   apply.footer(
       "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
       "[keys.ID], [targets.NAME], [classes.NAME] and [pools.NAME]. No resource is deleted, and\n"
-      "an invalid file changes nothing. The tables [buckets.NAME.lifecycle.ID] replace all\n"
-      "lifecycle rules of a bucket; the same holds for `replication` and `notifications`.\n\n"
+      "an invalid file changes nothing. If a bucket declares rules of a kind, its other\n"
+      "`lifecycle` rules are disabled, `replication` rules kept, and `notifications` removed.\n"
+      "A disabled rule stays disabled unless it has `enabled = true`.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
       "    predastore apply access.toml");

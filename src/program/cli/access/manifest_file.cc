@@ -327,20 +327,34 @@ std::optional<std::string> read_rule_prefix(ManifestTable& table) {
   return prefix;
 }
 
+std::optional<std::vector<std::string>> read_rule_tags(ManifestTable& table) {
+  auto tags = table.list("tags");
+  if (tags && tags->empty()) table.report("tags", "tags is empty. Omit it to ignore tags");
+  return tags;
+}
+
 wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string& /*id*/) {
-  return {.enabled = table.flag("enabled"),
-          .prefix = read_rule_prefix(table),
-          .tags = table.list("tags"),
-          .larger_than = table.amount("larger_than"),
-          .smaller_than = table.amount("smaller_than"),
-          .transitions = table.list("transitions"),
-          .expire_days = table.number("expire_days"),
-          .expire_date = table.text("expire_date"),
-          .expire_delete_markers = table.flag("expire_delete_markers"),
-          .noncurrent_transitions = table.list("noncurrent_transitions"),
-          .noncurrent_expire_days = table.number("noncurrent_expire_days"),
-          .keep_noncurrent = table.number("keep_noncurrent"),
-          .abort_upload_days = table.number("abort_upload_days")};
+  wire::LifecycleRule rule{.enabled = table.flag("enabled"),
+                           .prefix = read_rule_prefix(table),
+                           .tags = read_rule_tags(table),
+                           .larger_than = table.amount("larger_than"),
+                           .smaller_than = table.amount("smaller_than"),
+                           .transitions = table.list("transitions"),
+                           .expire_days = table.number("expire_days"),
+                           .expire_date = table.text("expire_date"),
+                           .expire_delete_markers = table.flag("expire_delete_markers"),
+                           .noncurrent_transitions = table.list("noncurrent_transitions"),
+                           .noncurrent_expire_days = table.number("noncurrent_expire_days"),
+                           .keep_noncurrent = table.number("keep_noncurrent"),
+                           .abort_upload_days = table.number("abort_upload_days")};
+  const bool selects_all = table.flag("all_keys") == true;
+  if (selects_all && has_key_filter(rule))
+    table.report("all_keys", "all_keys excludes prefix and tags");
+  if (!selects_all && !has_key_filter(rule) && has_expiry(rule))
+    table.report("",
+                 "the rule would expire data anywhere in the bucket. Limit it with prefix or tags, "
+                 "or confirm with all_keys = true");
+  return rule;
 }
 
 wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::string& /*id*/) {
@@ -348,7 +362,7 @@ wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::str
           .target = table.text("target"),
           .destination = table.text("destination"),
           .prefix = read_rule_prefix(table),
-          .tags = table.list("tags"),
+          .tags = read_rule_tags(table),
           .existing = table.flag("existing"),
           .deletes = table.flag("deletes"),
           .kms_objects = table.flag("kms_objects"),

@@ -47,9 +47,6 @@ struct RuleArguments {
   bool is_confirmed = false;
 };
 
-bool has_key_filter(const api::LifecycleRule& rule) { return rule.prefix || rule.tags; }
-bool has_expiry(const api::LifecycleRule& rule) { return rule.expire_days || rule.expire_date; }
-
 // A forgotten filter must not empty the bucket.
 int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given) {
   const auto& rule = given.request.lifecycle;
@@ -64,8 +61,8 @@ int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given)
       return kExitOk;
   }
   return fail(kExitUsage,
-              fmt::format("the rule would expire objects anywhere in bucket {}, including existing "
-                          "ones. Limit it with --prefix or --tag, or confirm with --yes",
+              fmt::format("the rule would expire data anywhere in bucket {}, including existing "
+                          "versions. Limit it with --prefix or --tag, or confirm with --yes",
                           given.bucket));
 }
 
