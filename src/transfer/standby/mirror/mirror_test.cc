@@ -32,12 +32,15 @@ class DirectTransport final : public OriginTransport {
       : clock_(clock), source_(source), responses_(responses) {}
 
   Task<Result<std::string>> send(std::map<std::string, std::string> query) override {
+    query.erase(omitted_parameter);
     PREDA_CO_TRY(std::string body,
                  co_await s3::origin::answer(&source_, std::move(query), true, clock_.now() + 10s));
     responses_.push_back(body);
     co_return body;
   }
   void stop() override {}
+
+  std::string omitted_parameter;
 
  private:
   Clock& clock_;
@@ -241,6 +244,22 @@ TEST_F(Mirror, a_disabled_user_stays_so_after_a_rewind_and_the_promotion) {
   EXPECT_FALSE(may(alice, "s3:GetObject"));
   change(set_alice_enabled(true)).value();
   EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+TEST_F(Mirror, an_older_standby_gets_the_keys_of_a_disabled_user_as_disabled) {
+  auto transport = std::make_unique<DirectTransport>(clock_, source_meta_.service(), responses_);
+  transport->omitted_parameter = "user-states";
+  Origin older{clock_, std::move(transport)};
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const TestKey bob = run(source_.add_user("bob", allow_policy("*")));
+  for (const bool is_enabled : {true, false, true}) {
+    change_source(set_alice_enabled(is_enabled));
+    advance(2s);
+    const Overview seen = overview();
+    run(identities_.update(&older, &seen, {seen.requested_ms, 0})).value();
+    EXPECT_EQ(local()->find("key/" + alice.id)->key().is_enabled(), is_enabled);
+    EXPECT_TRUE(local()->find("key/" + bob.id)->key().is_enabled());
+  }
 }
 
 class MirrorAtLevel21 : public Mirror {

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "access/bucket/withheld.h"
@@ -176,6 +178,9 @@ class Answer {
       request.set_after(query_["after"]);
       PREDA_CO_TRY(found, co_await meta_.fetch(std::move(request), deadline_));
     }
+    if (!query_.contains("user-states")) {
+      PREDA_CO_CHECK(co_await disable_keys_of_disabled_users(&found));
+    }
     IdentityPage page{.generation = found.generation(), .is_last = !found.is_truncated()};
     for (pb::Pair& row : *found.mutable_rows()) {
       // These keys could forge any session, and each cluster issues its own.
@@ -213,6 +218,43 @@ class Answer {
       value = record.SerializeAsString();
     }
     return to_base64(as_bytes(value));
+  }
+
+  // The rewind of an older standby restores a user, but not a key that was disabled later.
+  Task<Result<void>> disable_keys_of_disabled_users(pb::AccessPage* page) {
+    std::optional<std::set<std::string>> users;
+    for (pb::Pair& row : *page->mutable_rows()) {
+      pb::AccessRecord record;
+      if (!record.ParseFromString(row.value())) continue;
+      // The changes do not include the user's keys, so the standby must list everything again.
+      if (query_.contains("since") &&
+          (record.entity().is_disabled() || record.entity().reenabled_ms() != 0))
+        page->set_is_truncated(true);
+      if (record.key().user().empty()) continue;
+      if (!users) {
+        PREDA_CO_TRY(users, co_await fetch_disabled_users());
+      }
+      if (!users->contains(record.key().user())) continue;
+      record.mutable_key()->set_is_enabled(false);
+      row.set_value(record.SerializeAsString());
+    }
+    co_return Result<void>{};
+  }
+
+  Task<Result<std::set<std::string>>> fetch_disabled_users() {
+    std::set<std::string> ids;
+    pb::ListAccess request;
+    request.set_after(std::string{meta::access_records::kind_name(pb::Entity::USER)});
+    for (;;) {
+      PREDA_CO_TRY(const pb::AccessPage found, co_await meta_.fetch(request, deadline_));
+      for (const pb::Pair& row : found.rows()) {
+        pb::AccessRecord record;
+        if (record.ParseFromString(row.value()) && record.entity().is_disabled())
+          ids.insert(record.entity().id());
+        request.set_after(row.key());
+      }
+      if (!found.is_truncated()) co_return ids;
+    }
   }
 
   Task<Result<std::string>> setting(std::string name) {
