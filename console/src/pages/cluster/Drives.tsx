@@ -161,7 +161,15 @@ function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onCl
         />
       )}
       <Command
-        words={["predastore", "drive", verb, path || "PATH", "--node", node.name, ...(pool ? ["--pool", pool] : [])]}
+        words={[
+          "predastore",
+          "drive",
+          verb === "remove" ? "rm" : verb,
+          path || "PATH",
+          "--node",
+          node.name,
+          ...(pool ? ["--pool", pool] : []),
+        ]}
       />
     </FormDialog>
   );

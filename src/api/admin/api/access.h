@@ -47,8 +47,9 @@ struct Entity {
   std::string name{};
   std::string arn{};
   std::int64_t created_ms = 0;
+  std::optional<bool> disabled{};  // True for a disabled user.
 };
-BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms))
+BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms, disabled))
 
 struct EntityList {
   std::vector<Entity> entities{};
@@ -85,9 +86,10 @@ struct UserSettings : GroupSettings {
   std::optional<std::vector<std::string>> groups{};
   std::optional<std::uint64_t> requests_per_second{};  // Per node; 0 is unlimited.
   std::optional<std::uint64_t> bytes_per_second{};     // Per node; 0 is unlimited.
+  std::optional<bool> enabled{};  // False suspends all keys of the user, and ends its sessions.
 };
 BOOST_DESCRIBE_STRUCT(UserSettings, (GroupSettings),
-                      (groups, requests_per_second, bytes_per_second))
+                      (groups, requests_per_second, bytes_per_second, enabled))
 
 struct PolicySettings {
   std::string policy{};  // Required. The JSON document.
@@ -117,8 +119,8 @@ struct BucketSettings {
   std::optional<bool> versioning{};                   // False suspends it, if it was enabled.
   std::optional<bool> object_lock{};                  // Enables versioning, and cannot be undone.
   std::optional<std::string> default_retention{};     // Such as governance:30d, or `none`.
-  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // All rules, by id.
-  std::optional<JsonMap<ReplicationRule>> replication{};  // All rules, by id.
+  std::optional<JsonMap<LifecycleRule>> lifecycle{};  // By id. Other rules are disabled.
+  std::optional<JsonMap<ReplicationRule>> replication{};  // By id. Other rules are kept.
   std::optional<std::string> pool{};                      // Of new objects.
   std::optional<std::string> rs{};                        // Of new objects, such as 4+2.
   std::optional<bool> force{};  // Accepts a pool that tolerates fewer node failures.

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "access/policy/context.h"
 #include "admin/api/options.h"
 #include "base/text.h"
 #include "cli/access/access_options.h"
@@ -16,7 +17,8 @@ namespace {
 void print_entities(const api::EntityList& list) {
   Table table{"NAME", "CREATED (UTC)", "ARN"};
   for (const api::Entity& each : list.entities)
-    table.add(each.name, time_text(each.created_ms), each.arn);
+    table.add(each.name, time_text(each.created_ms), each.arn,
+              each.disabled == true ? "(disabled)" : "");
   table.print();
 }
 
@@ -27,6 +29,7 @@ void print_entity(const api::EntityDetails& entity) {
     if (!text.empty()) table.add(label, text);
   };
   row("arn", {entity.arn});
+  if (entity.disabled == true) row("state", {"disabled"});
   row("policies", entity.policies);
   row("boundary", {entity.boundary});
   row("groups", entity.groups);
@@ -95,6 +98,12 @@ int user_set(const AccessArguments& given, const api::UserSettings& request) {
   return kExitOk;
 }
 
+int user_enable(const AccessArguments& given) {
+  api::UserSettings request;
+  request.enabled = true;
+  return save_entity(given, api::kSetUser, request, "enabled user");
+}
+
 int change_members(const AccessArguments& given, const char* verb,
                    const std::vector<std::string>& users) {
   return given.confirm(call_cluster(given.cluster, api::kChangeGroupMembers,
@@ -116,6 +125,18 @@ int policy_set(const AccessArguments& given) {
   return given.confirm(
       call_cluster(given.cluster, api::kSetPolicy, {given.account, given.name}, {*document}),
       "stored policy " + given.name);
+}
+
+int policy_create(const AccessArguments& given) {
+  const auto listed = call_cluster(given.cluster, api::kListPolicies, {given.account});
+  if (listed.exit_code != kExitOk) return listed.exit_code;
+  for (const api::Entity& each : listed.body.entities) {
+    if (access::policy::fold_case(each.name) == access::policy::fold_case(given.name))
+      return fail(kExitFailed,
+                  fmt::format("policy {} already exists. Change it with `predastore policy set`",
+                              each.name));
+  }
+  return policy_set(given);
 }
 
 int policy_explain(const AccessArguments& given, const api::Explain& request) {
@@ -172,6 +193,14 @@ void add_user_commands(Command& root) {
   users.add_list("List the users", api::kListUsers);
   users.add("show", "Show a user's policies, groups, keys and limits")
       .runs(show_entity, api::kGetUser);
+  AccessCommand disable = users.add("disable", "Disable a user's keys and end its sessions");
+  run_as_user_disable(disable);
+  disable.footer(
+      "Covers service accounts, later keys, presigned URLs, assumed roles and the console.\n"
+      "A standby applies the change when it next reaches this cluster, unless it is paused.\n"
+      "Keys that the user has created for other users are listed; --derived disables them too.");
+  users.add("enable", "Enable a disabled user; its earlier sessions stay invalid")
+      .runs(user_enable);
   run_as_user_rm(users.add("rm", "Remove a user and all its access keys"));
   users.group.footer(
       "A new user has no access key. Create one with `predastore key create --user NAME`.\n\n"
@@ -180,6 +209,8 @@ void add_user_commands(Command& root) {
       "    predastore user set alice --requests-per-second 100 --bytes-per-second 10MiB\n"
       "    predastore user ls\n"
       "    predastore user show alice\n"
+      "    predastore user disable alice\n"
+      "    predastore user enable alice\n"
       "    predastore user rm alice");
 }
 
@@ -196,7 +227,7 @@ void add_group_commands(Command& root) {
   AccessCommand add = groups.add("add-user", "Add users to a group");
   add.runs(change_members, "add", users);
   add.value("USER", users, "The users to add").required();
-  AccessCommand remove = groups.add("remove-user", "Remove users from a group");
+  AccessCommand remove = groups.add("rm-user", "Remove users from a group");
   remove.runs(change_members, "remove", users);
   remove.value("USER", users, "The users to remove").required();
 
@@ -209,7 +240,7 @@ void add_group_commands(Command& root) {
       "    predastore group create analysts --read reports\n"
       "    predastore group set analysts --read reports --read-write scratch\n"
       "    predastore group add-user analysts alice bob\n"
-      "    predastore group remove-user analysts bob\n"
+      "    predastore group rm-user analysts bob\n"
       "    predastore group ls\n"
       "    predastore group show analysts\n"
       "    predastore group rm analysts");
@@ -230,7 +261,8 @@ void add_role_commands(Command& root) {
 
 void add_policy_commands(Command& root) {
   EntityCommands policies{root.group("policy", "Manage policies and explain access decisions")};
-  policies.add("set", "Create or replace a managed policy")
+  policies.add("create", "Create a managed policy").with_permissions("FILE").runs(policy_create);
+  policies.add("set", "Set the document of a managed policy, which need not exist yet")
       .with_permissions("FILE")
       .runs(policy_set);
   for (AccessCommand each :
@@ -255,7 +287,7 @@ void add_policy_commands(Command& root) {
   explain.value("RESOURCE", request.resource, "BUCKET, BUCKET/KEY, or '*' for the account")
       .required();
   explain.value("--user", request.user, "Decide for this user");
-  explain.value("--key", request.key, "Decide for this access key id");
+  explain.value("--access-key,--key", request.key, "Decide for this access key id");
   explain.value("--role", request.role, "Decide for a new session of this role");
   explain.flag("--anonymous", request.anonymous, "Decide for an unsigned request");
   explain.list("--context", request.context,
@@ -263,7 +295,7 @@ void add_policy_commands(Command& root) {
   explain.in_account();
   policies.group.footer(
       "EXAMPLES\n"
-      "    predastore policy set reports --read reports/2030\n"
+      "    predastore policy create reports --read reports/2030\n"
       "    predastore policy set custom policy.json\n"
       "    predastore policy attach reports --user alice --group analysts\n"
       "    predastore policy detach reports --user alice\n"

@@ -32,12 +32,15 @@ class DirectTransport final : public OriginTransport {
       : clock_(clock), source_(source), responses_(responses) {}
 
   Task<Result<std::string>> send(std::map<std::string, std::string> query) override {
+    query.erase(omitted_parameter);
     PREDA_CO_TRY(std::string body,
                  co_await s3::origin::answer(&source_, std::move(query), true, clock_.now() + 10s));
     responses_.push_back(body);
     co_return body;
   }
   void stop() override {}
+
+  std::string omitted_parameter;
 
  private:
   Clock& clock_;
@@ -48,7 +51,7 @@ class DirectTransport final : public OriginTransport {
 // The fixture's own cluster is the standby.
 class Mirror : public access::AccessFixture {
  protected:
-  Mirror() {
+  explicit Mirror(FeatureLevel level = kBuildFeatureLevel) : AccessFixture(level) {
     run(source_meta_.open());
     context_.bucket_rs = [] { return RsConfig{2, 1}; };
   }
@@ -215,6 +218,64 @@ TEST_F(Mirror, a_key_that_the_operator_disables_stays_so_until_the_standby_resum
   EXPECT_THAT(noted(), ElementsAre("key/" + alice.id));
   run(rewind_identities(context_, after_ms, 0)).value();
   EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+access::Edit set_alice_enabled(bool is_enabled) {
+  return [is_enabled](access::Transaction& txn) -> Result<void> {
+    Entity user =
+        access::get_entity(txn.state(), Entity::USER, kTestAccount, "alice").value()->entity();
+    PREDA_CHECK(access::set_user_enabled(txn, user, is_enabled));
+    PREDA_CHECK(access::save_entity(txn, user));
+    return {};
+  };
+}
+
+TEST_F(Mirror, a_disabled_user_stays_so_after_a_rewind_and_the_promotion) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const std::int64_t before_ms = follow();
+  ASSERT_TRUE(may(alice, "s3:GetObject"));
+  change_source(set_alice_enabled(false));
+  follow();
+  EXPECT_TRUE(noted().empty());
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  run(rewind_identities(context_, 0, before_ms)).value();
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  run(promote_identities(context_, before_ms)).value();
+  EXPECT_FALSE(may(alice, "s3:GetObject"));
+  change(set_alice_enabled(true)).value();
+  EXPECT_TRUE(may(alice, "s3:GetObject"));
+}
+
+TEST_F(Mirror, an_older_standby_gets_the_keys_of_a_disabled_user_as_disabled) {
+  auto transport = std::make_unique<DirectTransport>(clock_, source_meta_.service(), responses_);
+  transport->omitted_parameter = "user-states";
+  Origin older{clock_, std::move(transport)};
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  const TestKey bob = run(source_.add_user("bob", allow_policy("*")));
+  for (const bool is_enabled : {true, false, true}) {
+    change_source(set_alice_enabled(is_enabled));
+    advance(2s);
+    const Overview seen = overview();
+    run(identities_.update(&older, &seen, {seen.requested_ms, 0})).value();
+    EXPECT_EQ(local()->find("key/" + alice.id)->key().is_enabled(), is_enabled);
+    EXPECT_TRUE(local()->find("key/" + bob.id)->key().is_enabled());
+  }
+}
+
+class MirrorAtLevel21 : public Mirror {
+ protected:
+  MirrorAtLevel21() : Mirror(FeatureLevel::twenty_first) {}
+};
+
+TEST_F(MirrorAtLevel21, omits_a_user_only_while_it_is_disabled) {
+  const TestKey alice = run(source_.add_user("alice", allow_policy("*")));
+  for (const bool is_enabled : {true, false, true}) {
+    change_source(set_alice_enabled(is_enabled));
+    follow();
+    EXPECT_EQ(local()->find("key/" + alice.id) != nullptr, is_enabled);
+    EXPECT_EQ(may(alice, "s3:GetObject"), is_enabled);
+  }
+  EXPECT_EQ(change(set_alice_enabled(false)).error().code, ErrorCode::Unsupported);
 }
 
 TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_promotion) {
