@@ -41,7 +41,7 @@ class OneMachine(PooledMachineTest):
         for name, pool in [("STANDARD", "ssd"), ("STANDARD_IA", "hdd")]:
             self.s3.put_object(Bucket="data", Key=name, Body=BODY, StorageClass=name)
             harness.wait_for(f"{name} is in {pool}", lambda: self.pools_of("data", name) == {pool})
-        self.cli("pool", "set", "hdd", "--new-buckets")
+        self.cli("pool", "set", "hdd", "--for-new-buckets")
         self.assertEqual(self.query("bucket", "create", "cold")["pool"], "hdd")
         self.assertNotIn("pool", self.query("class", "rm", "STANDARD_IA"))
 

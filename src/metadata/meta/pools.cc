@@ -33,7 +33,7 @@ Result<void> check_pool_is_unused(const Pools& pools, Pool pool) {
   if (!pools.rings.empty() && pools.of_new_buckets == pool)
     return make_error(ErrorCode::Conflict,
                       fmt::format("the pool {} takes new buckets, but would have no drives. Run "
-                                  "`predastore pool set POOL --new-buckets` for another pool",
+                                  "`predastore pool set POOL --for-new-buckets` for another pool",
                                   pool.name()));
   for (const auto& [source, target] : pools.overflow) {
     if (target != pool) continue;

@@ -102,7 +102,7 @@ function PoolDialog({ stored, pools, onClose }: { stored: Settings; pools: strin
   const [fields, setFields] = useState({ overflow: stored.overflow ?? "none", new_buckets: false, force: false });
   const bind = bindFields(fields, setFields);
   const targets = ["none", ...pools.filter((each) => each !== name)];
-  const flags = [fields.new_buckets && "--new-buckets", fields.force && "--force"];
+  const flags = [fields.new_buckets && "--for-new-buckets", fields.force && "--force"];
   const submit = async (): Promise<void> => {
     await api.post("/v1/pools/{name}", { path: { name }, body: fields });
     toast(`Pool ${name} saved`);

@@ -56,7 +56,7 @@ void add_pool_commands(Command& root) {
   set.option("--overflow", request.overflow,
              "Write to this other pool while the pool is full, and move the data back later. With "
              "none (default), such writes fail with status 507");
-  set.flag("--new-buckets", request.new_buckets, "Create new buckets in this pool");
+  set.flag("--for-new-buckets", request.new_buckets, "Create new buckets in this pool");
   set.parsed("--drive-speed", request.drive_bytes_per_second, parse_pool_speed,
              "Specify the bytes per second of one drive, such as 2GiB, for repair and jobs. With "
              "none (default), the speed of `cluster set` applies");
