@@ -291,7 +291,6 @@ Task<void> ClusterView::read_schemes(ClusterReport* report, Instant deadline) {
   if (topology) {
     report->stored_schemes = topology->schemes;
     report->chunk_count = topology->layout_count;
-    report->chunks = topology->pools.chunks;
   } else {
     report->unverified.emplace_back("failed to read the erasure coding schemes in use");
     co_return;

@@ -29,8 +29,8 @@ std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, Degraded
 
 // Balancing fits the weights to the stored data, which may not have the scheme of new buckets.
 RsConfig most_stored_scheme(const ClusterReport& part, Pool pool) {
-  if (!part.chunks.contains(pool)) return part.rs;
-  const auto& counts = part.chunks.at(pool);
+  if (!part.state || !part.state->pools.chunks.contains(pool)) return part.rs;
+  const auto& counts = part.state->pools.chunks.at(pool);
   const auto most = std::ranges::max_element(counts, {}, [](const auto& of) { return of.second; });
   return most == counts.end() ? part.rs : most->first;
 }

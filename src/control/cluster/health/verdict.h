@@ -139,7 +139,6 @@ struct ClusterReport {
   std::vector<meta::RepairItem> waiting;         // the start of the repair queue
   std::set<RsConfig> stored_schemes;             // of existing chunks
   std::uint64_t chunk_count = 0;
-  std::map<Pool, std::map<RsConfig, std::uint64_t>> chunks;  // `state` has these only with pools
   // Checks that could not be completed. With any of them, nothing may fail.
   std::vector<std::string> unverified;
   // Other checks that could not run: the failure of each, by its subject.
