@@ -71,7 +71,7 @@ persistence:
   # Further drives of each pod, mounted at /drives/NAME. For example:
   #   - {name: hdd1, size: 4Ti, storageClass: slow, pool: hdd}
   volumes: []
-  removedVolumes: []  # names of volumes that `predastore drive remove` has emptied in every pod
+  removedVolumes: []  # names of volumes that `predastore drive rm` has emptied in every pod
 
 resources:
   requests:

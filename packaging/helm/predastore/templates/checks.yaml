@@ -12,7 +12,7 @@
 {{- range lookup "v1" "Pod" .Release.Namespace (printf "%s-0" $name) | dig "spec" "volumes" list }}
   {{- $volume := trimPrefix "drive-" .name }}
   {{- if and (eq (dig "persistentVolumeClaim" "claimName" "" .) (printf "drive-%s-%s-0" $volume $name)) (not (has $volume $known)) }}
-    {{- fail (printf "the volume %s may hold data. Run `predastore drive remove /drives/%s` in every pod, then list it in persistence.removedVolumes." $volume $volume) }}
+    {{- fail (printf "the volume %s may hold data. Run `predastore drive rm /drives/%s` in every pod, then list it in persistence.removedVolumes." $volume $volume) }}
   {{- end }}
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
