@@ -4,6 +4,7 @@
 #include "admin/api/options.h"
 #include "admin/api/topology.h"
 #include "cluster/topology/node_rooms.h"
+#include "meta/settings.h"
 #include "ring/testing/sized_ring.h"
 #include "sim/testing/api_cluster.h"
 #include "sim/testing/object_cluster.h"
@@ -162,6 +163,34 @@ TEST_F(Balancing, an_upgraded_cluster_waits_for_its_operator_and_for_all_nodes) 
   settle();
   EXPECT_EQ(state().ring.epoch, RingEpoch{2});
   EXPECT_TRUE(keeps_ring());
+}
+
+TEST_F(Balancing, a_refit_waits_for_maintenance_and_for_a_staged_ring) {
+  using meta::settings::kMaintenance;
+  found({2, 2, 1, 1}, 4);
+  const std::string id = meta::settings::id_of(cluster_->node_of(3));
+  ASSERT_TRUE(run(kMaintenance.put(meta(), 1, soon(), id)));
+  EXPECT_TRUE(keeps_ring());
+  ASSERT_TRUE(call_admin(door(), admin::api::kAssignNode, {.node = "n1", .weight = 150}));
+  ASSERT_TRUE(run(kMaintenance.clear(meta(), soon(), id)));
+  EXPECT_TRUE(keeps_ring());
+  ASSERT_TRUE(call_admin(door(), admin::api::kRevertRing, {}));
+  settle();
+  EXPECT_EQ(state().ring.epoch, RingEpoch{2});
+}
+
+TEST_F(Balancing, a_refit_waits_for_a_day_after_the_last) {
+  using meta::settings::kLastRefitMs;
+  found({2, 2, 1, 1}, 4);
+  const std::string pool = Pool{}.name();
+  const std::int64_t now_ms =
+      cluster_->life(gateway_)->host.clock.wall_now().time_since_epoch().count();
+  ASSERT_TRUE(run(kLastRefitMs.put(meta(), now_ms - (24h - 1min) / 1ms, soon(), pool)));
+  write(8);
+  EXPECT_TRUE(keeps_ring());
+  settle();
+  EXPECT_EQ(state().ring.epoch, RingEpoch{2});
+  EXPECT_GT(run(kLastRefitMs.get(meta(), soon(), pool)).value().value(), now_ms);
 }
 
 TEST_F(Balancing, a_weight_stays_pinned_until_it_is_released) {

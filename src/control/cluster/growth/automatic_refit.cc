@@ -7,6 +7,7 @@
 #include "cluster/topology/node_rooms.h"
 #include "cluster/topology/ring_fitter.h"
 #include "cluster/topology/staged_ring.h"
+#include "repair/healing/repair_settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::cluster {
@@ -19,12 +20,6 @@ bool are_holders_healthy(const RingRecord& ring, const ClusterReport& report,
   return std::ranges::all_of(ring.slots, [&](const RingSlot& slot) {
     const auto node = std::ranges::find(report.nodes, slot.node, &NodeReport::id);
     return slot.weight == 0 || (sizes.contains(slot.node) && node->is_drive_good);
-  });
-}
-
-bool has_nearly_full_node(const ClusterReport& report) {
-  return std::ranges::any_of(free_rooms(report), [](const auto& node) {
-    return std::ranges::max(node.second, {}, &ring::DriveRoom::ample_bytes).ample_bytes == 0;
   });
 }
 
@@ -54,13 +49,13 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   const std::string pool = ring.pool.name();
   RefitTimer& timer = timers_[ring.pool];
   const ring::Rooms sizes = empty_rooms(drives);
-  const bool is_urgent = has_nearly_full_node(drives);
+  const bool is_urgent = has_nearly_full_holder(ring, free_rooms(drives));
   if (!timer.is_due(ring.epoch, sizes, is_urgent, env_.clock.now())) co_return false;
   if (is_stopping() || !are_holders_healthy(ring, drives, sizes)) co_return false;
   const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
   PREDA_CO_TRY(const auto last_ms, co_await kLastRefitMs.get(meta_, deadline(), pool));
   if (!is_urgent && last_ms && std::abs(now_ms - *last_ms) < 24h / 1ms) co_return false;
-  PREDA_CO_TRY(const bool may_move, co_await may_move_data(is_urgent));
+  PREDA_CO_TRY(const bool may_move, co_await may_move_data(ring, is_urgent));
   if (!may_move) co_return false;
 
   const RingFitter fitter{env_, view_};
@@ -72,7 +67,7 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
     co_return false;
   }
   // An operator may have acted during the fit.
-  PREDA_CO_TRY(const bool may_still_move, co_await may_move_data(is_urgent));
+  PREDA_CO_TRY(const bool may_still_move, co_await may_move_data(ring, is_urgent));
   PREDA_CO_TRY(const bool is_still_on, co_await fitter.is_enabled());
   if (!may_still_move || !is_still_on) co_return false;
   meta::ShapeChange change;
@@ -92,17 +87,17 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   co_return true;
 }
 
-// A new ring would discard a staged one, and resume a paused rebalance. Pending repairs do not
-// delay an urgent refit, because they may be waiting for space.
-Task<Result<bool>> AutomaticRefit::may_move_data(bool is_urgent) {
+// A new ring would discard a staged one. Pending repairs do not delay an urgent refit, because
+// they may be waiting for space.
+Task<Result<bool>> AutomaticRefit::may_move_data(const RingRecord& ring, bool is_urgent) {
   PREDA_CO_TRY(const RingView current, co_await fetch_ring(env_.clock, meta_));
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline()));
   PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline()));
-  const bool is_moving = std::ranges::any_of(jobs, [is_urgent](const JobRecord& job) {
-    return is_active(job.state) &&
-           (job.kind == JobKind::rebalance || (job.kind == JobKind::rs_migrate && !is_urgent));
-  });
-  co_return !current.staged && !is_moving && !state.is_heal_paused &&
+  PREDA_CO_TRY(const auto settings, co_await repair::fetch_repair_settings(&meta_, deadline()));
+  for (const RingSlot& slot : ring.slots) {
+    if (settings.maintenance.contains(slot.node)) co_return false;
+  }
+  co_return !current.staged && jobs_allow_refit(jobs, is_urgent) && !state.is_heal_paused &&
       state.unsettled_nodes.empty() && (is_urgent || state.repair_pending == 0);
 }
 

@@ -23,7 +23,7 @@ class AutomaticRefit final : public PeriodicTask {
   Task<Result<void>> run_once() override;
   // True if it has changed the ring.
   Task<Result<bool>> refit(const meta::Topology& topology, RingRecord ring, ClusterReport drives);
-  Task<Result<bool>> may_move_data(bool is_urgent);
+  Task<Result<bool>> may_move_data(const RingRecord& ring, bool is_urgent);
   Instant deadline() const { return env_.clock.now() + 10s; }
 
   Environment env_;

@@ -26,6 +26,25 @@ bool RefitTimer::is_due(RingEpoch epoch, const ring::Rooms& sizes, bool is_urgen
          (is_urgent || now >= growth_settled_at_);
 }
 
+bool has_nearly_full_holder(const RingRecord& ring, const ring::Rooms& free) {
+  const auto is_low = [](const ring::DriveRoom& drive) { return drive.ample_bytes == 0; };
+  return std::ranges::any_of(ring.slots, [&](const RingSlot& slot) {
+    return slot.weight > 0 && free.contains(slot.node) &&
+           std::ranges::all_of(free.at(slot.node), is_low);
+  });
+}
+
+bool jobs_allow_refit(const std::vector<JobRecord>& jobs, bool is_urgent) {
+  bool is_cancelled = false;
+  for (const JobRecord& job : jobs) {
+    if (job.kind == JobKind::rs_migrate && is_active(job.state) && !is_urgent) return false;
+    if (job.kind != JobKind::rebalance) continue;
+    if (is_active(job.state)) return false;
+    is_cancelled = job.state == JobState::cancelled;
+  }
+  return !is_cancelled;
+}
+
 RingRecord refitted(const RingRecord& ring, const ring::Rooms& sizes,
                     const std::vector<RsConfig>& schemes) {
   const RingRecord fitted = ring::fit_weights(ring, ring, sizes, schemes.front());

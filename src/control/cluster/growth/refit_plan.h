@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "env/clock.h"
+#include "model/job.h"
 #include "ring/fit.h"
 
 // The decisions of an automatic refit. Pure.
@@ -26,6 +27,12 @@ class RefitTimer {
   Instant loss_settled_at_{};
   Instant fit_again_at_{};
 };
+
+bool has_nearly_full_holder(const RingRecord& ring, const ring::Rooms& free);
+
+// A new ring would restart a rebalance that an operator has paused or cancelled. `jobs` is in
+// order of ids.
+bool jobs_allow_refit(const std::vector<JobRecord>& jobs, bool is_urgent);
 
 // Fits `ring` for the first scheme, unless that harms another. Otherwise two schemes with similar
 // amounts of data could move it back and forth.

@@ -25,6 +25,27 @@ TEST(RefitTimer, waits_until_changed_sizes_have_settled) {
   EXPECT_TRUE(is_due(8, 13min, true));
 }
 
+TEST(Refit, a_full_node_outside_the_ring_is_not_urgent) {
+  SizedRing ring = SizedRing{}.with({1, 1, 1, 0});
+  EXPECT_TRUE(has_nearly_full_holder(ring.record, ring.sizes));
+  ring.record.slots.pop_back();
+  EXPECT_FALSE(has_nearly_full_holder(ring.record, ring.sizes));
+}
+
+TEST(Refit, a_paused_or_cancelled_rebalance_is_not_restarted) {
+  JobRecord job;
+  job.kind = JobKind::rebalance;
+  for (const JobState state : {JobState::running, JobState::paused, JobState::cancelled}) {
+    job.state = state;
+    EXPECT_FALSE(jobs_allow_refit({job}, true));
+  }
+  JobRecord later = job;
+  for (const JobState state : {JobState::done, JobState::failed}) {
+    later.state = state;
+    EXPECT_TRUE(jobs_allow_refit({job, later}, false));
+  }
+}
+
 TEST(Refit, two_main_schemes_do_not_take_turns) {
   const SizedRing ring = SizedRing{}.with({1, 1, 1, 3, 3}).fitted();
   const RsConfig mirror{1, 1};
