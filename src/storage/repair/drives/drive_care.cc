@@ -35,7 +35,7 @@ class DriveCare::Shards final : public OwnShards {
   Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
     if (may_sweep_ && !may_sweep_())
       co_return make_error(ErrorCode::Unavailable, "the drives must be scanned first");
-    co_return co_await drives_.remove_everywhere(std::move(removals), deadline);
+    co_return co_await drives_.remove(std::move(removals), deadline);
   }
   bool is_whole() const override { return drives_.is_whole(); }
   Task<ShortDriveId> drive_of(ShardKey key, WriteId write_id, Instant deadline) override {

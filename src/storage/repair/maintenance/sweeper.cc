@@ -95,7 +95,7 @@ Task<Result<std::size_t>> Sweeper::sweep_page(std::vector<shard::ShardInfo> page
       ++status_.unnamed_young;
       continue;
     }
-    removals.push_back({info.key, info.stamp.generation, info.stamp.write_id});
+    removals.push_back({info.key, info.stamp.generation, info.stamp.write_id, info.pool});
     bytes += info.logical_size_bytes;
   }
   if (removals.empty()) co_return std::size_t{0};

@@ -66,8 +66,8 @@ TEST_F(DrivePools, a_request_uses_only_the_drives_of_its_pool) {
   const auto drives = machine_.set->drives();
   EXPECT_FALSE(machine_.run(machine_.set->copy(
       key_of(0), WriteId{1}, drives[machine_.drive_of(0)].id, drives[0].id, {}, machine_.soon())));
-  ASSERT_TRUE(
-      machine_.run(machine_.set->remove_everywhere({{key_of(0), Generation{1}}}, machine_.soon())));
+  ASSERT_TRUE(machine_.run(
+      machine_.set->remove({{key_of(0), Generation{1}, WriteId{}, hdd_}}, machine_.soon())));
   const auto left = machine_.run(machine_.set->inventory(std::nullopt, 100)).value();
   EXPECT_EQ(std::ranges::count(left, hdd_, &ShardInfo::pool), 19);
 }

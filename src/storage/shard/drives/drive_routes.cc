@@ -391,15 +391,6 @@ Task<void> DriveSet::remove_from(Drive* drive, std::vector<ShardRemoval> removal
   }
 }
 
-Task<Result<void>> DriveSet::remove_everywhere(std::vector<ShardRemoval> removals,
-                                               Instant deadline) {
-  std::vector<ShardRemoval> all;
-  for (const Pool pool : pools()) {
-    for (const ShardRemoval& removal : removals) all.emplace_back(removal).pool = pool;
-  }
-  return remove(std::move(all), deadline);
-}
-
 Task<Result<void>> DriveSet::remove(std::vector<ShardRemoval> removals, Instant deadline) {
   SetInFlight in_flight{in_flight_, idle_};
   if (closed_) co_return make_error(ErrorCode::Unavailable, "the drives are closed");

@@ -148,8 +148,6 @@ class DriveSet final : public LocalShards {
   // From every drive of the pool. Unavailable when one that is out of order may hold one of them;
   // those on the others are removed all the same.
   Task<Result<void>> remove(std::vector<ShardRemoval> removals, Instant deadline) override;
-  // The same, from the drives of all pools.
-  Task<Result<void>> remove_everywhere(std::vector<ShardRemoval> removals, Instant deadline);
   PoolReads* pool_reads() override { return pool_reads_.is_divided() ? &pool_reads_ : nullptr; }
   Task<Result<std::vector<ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                  std::size_t count_max) override;
