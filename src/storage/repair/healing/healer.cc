@@ -206,7 +206,7 @@ std::vector<NodeId> Healer::destinations_of(const PendingChunk& chunk,
 // After a drive failure, all nodes of the cluster write to one.
 bool Healer::is_any_saturated(const std::vector<NodeId>& destinations, Pool pool) const {
   return std::ranges::any_of(destinations, [this, pool](NodeId node) {
-    return receiving_.count(node) >= budget_.transfers_max(node, pool, kReceivingMin);
+    return receiving_.count({node, pool}) >= budget_.transfers_max(node, pool, kReceivingMin);
   });
 }
 
@@ -246,7 +246,7 @@ Task<std::size_t> Healer::work_off() {
     }
     if (!worker || is_stopping()) break;
     ++busy_[*worker];
-    receiving_.insert(destinations.begin(), destinations.end());
+    for (const NodeId node : destinations) receiving_.emplace(node, layout.pool);
     co_await pace(*chunk, &order);
     tasks.spawn(
         work_on(*std::move(chunk), std::move(order), *worker, std::move(destinations), &repaired));
@@ -261,7 +261,8 @@ Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
   const auto answer =
       co_await nodes_.repair(worker, order, env_.clock.now() + options_.chunk_timeout);
   if (--busy_[worker] == 0) busy_.erase(worker);
-  for (const NodeId node : destinations) receiving_.erase(receiving_.find(node));
+  for (const NodeId node : destinations)
+    receiving_.erase(receiving_.find({node, chunk.item.layout.pool}));
   worker_freed_.notify_all();
   if (answer && answer->outcome == RepairOutcome::repaired) {
     const Instant now = env_.clock.now();

@@ -95,8 +95,8 @@ class Healer final : public PeriodicTask {
   jobs::Throttle throttle_;
   DriveBudget budget_;
   Signal worker_freed_;
-  std::map<NodeId, std::size_t> busy_;  // chunks that a node repairs now
-  std::multiset<NodeId> receiving_;     // a node for each shard that is being written to it
+  std::map<NodeId, std::size_t> busy_;                // chunks that a node repairs now
+  std::multiset<std::pair<NodeId, Pool>> receiving_;  // one for each shard being written
   meta::ClusterState cluster_;
   Instant settings_read_;
   std::optional<Instant> began_;  // since when there is something to heal

@@ -80,7 +80,8 @@ class Repairer {
   Duration rest_after(Duration took) const;
   Task<void> run_reports();
   using Holder = std::pair<NodeId, Pool>;  // the drives of a node in one pool
-                                           // What one holder is to remove, of all items.
+
+  // What one holder is to remove, of all items.
   struct NodeShare {
     std::vector<shard::ShardRemoval> removals;
     std::vector<std::uint64_t> items;

@@ -184,7 +184,7 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
       if (!planned) continue;
       if (full_destination(*planned)) planned->uses.clear();  // it will not use the budget
       PREDA_CO_CHECK(co_await wait_for_turn(pass, &*planned));
-      pass->busy.insert(planned->nodes.begin(), planned->nodes.end());
+      for (const NodeId node : planned->nodes) pass->busy.emplace(node, planned->layout.pool);
       tasks->spawn(run_move(pass, *std::move(planned)));
     }
     progress.cursor = std::move(cursor);
@@ -262,7 +262,7 @@ void Rebalancer::assign(Plan& plan, const Pass& pass) {
 // Waits for free slots, for the rate limit and for the budget. `plan` is the caller's.
 Task<Result<void>> Rebalancer::wait_for_turn(Pass* pass, const Plan* plan) {
   const auto is_saturated = [this, pass, plan](NodeId node) {
-    return pass->busy.count(node) >=
+    return pass->busy.count({node, plan->layout.pool}) >=
            budget_.transfers_max(node, plan->layout.pool, options_.at_once);
   };
   PREDA_CO_CHECK(co_await pass->control->step(0));
@@ -290,7 +290,7 @@ Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
   Result<void> moved = co_await try_move(pass, &plan);
   if (!moved)
     moved = co_await check_for_damage(&meta_, plan.layout, moved.error(), call_deadline());
-  for (const NodeId node : plan.nodes) pass->busy.erase(pass->busy.find(node));
+  for (const NodeId node : plan.nodes) pass->busy.erase(pass->busy.find({node, plan.layout.pool}));
   move_ended_.notify_all();
   JobProgress& progress = pass->control->progress();
   if (moved) progress.items_done += plan.moves.size();

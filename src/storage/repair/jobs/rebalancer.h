@@ -63,7 +63,7 @@ class Rebalancer {
     bool is_distributed = false;
     bool has_rate_limit = false;
     std::map<ObjectId, Error> damaged_ids;
-    std::multiset<NodeId> busy;  // Plan::nodes of the moves in flight
+    std::multiset<std::pair<NodeId, Pool>> busy;  // Plan::nodes of the moves in flight
   };
   struct Plan {
     ChunkLayout layout;
