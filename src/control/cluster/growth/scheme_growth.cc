@@ -4,6 +4,7 @@
 
 #include "cluster/growth/automatic_growth_plan.h"
 #include "cluster/topology/pool_follower.h"
+#include "jobs/job_pass.h"
 #include "meta/administration.h"
 #include "model/rs_scheme.h"
 #include "telemetry/log.h"
@@ -116,12 +117,15 @@ Task<Result<void>> SchemeGrowth::yield_to_conversion(Instant deadline) {
   PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline));
   const std::pair seen{state.conversion_sequence, state.conversion_pending};
   bool is_busy = std::exchange(conversions_seen_, seen) != seen;
-  if (!is_busy && state.conversion_pending > 0) {
+  if (state.conversion_pending > 0) {
     // A damaged object stays in the queue.
     PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline));
     const auto last =
         std::ranges::find(jobs.rbegin(), jobs.rend(), JobKind::conversion, &JobRecord::kind);
-    is_busy = last == jobs.rend() || last->state != JobState::failed;
+    is_busy = is_busy || last == jobs.rend() || last->state != JobState::failed;
+    // So does data that has overflowed, for as long as its pool is full.
+    if (!state.pools.overflow.empty() && last != jobs.rend() && jobs::is_waiting(last->progress))
+      is_busy = false;
   }
   if (is_busy) migrate_again_at_ = env_.clock.now() + kAfterConversion;
   co_return Result<void>{};
