@@ -1,6 +1,7 @@
 // Data on SSDs (the pool `default`) and HDDs (rule 47 of docs/invariants.md).
 #include <gmock/gmock.h>
 
+#include "digest/crc.h"
 #include "lifecycle/rules.h"
 #include "meta/settings.h"
 #include "repair/healing/repair_settings.h"
@@ -29,6 +30,15 @@ class TwoPools : public ObjectCluster {
     std::vector<ChunkLayout> found = layouts();
     std::erase_if(found, [pool](const ChunkLayout& layout) { return layout.pool != pool; });
     return found;
+  }
+  Task<Result<void>> leave_orphan(shard::PooledKey key, shard::ShardStamp stamp) {
+    PREDA_CO_TRY(auto writer, co_await node(0).drives().begin(key, stamp, RoleSet{}, soon()));
+    std::vector<shard::Segment> segments(1);
+    segments[0].stored = Buffer::copy_of("orphan");
+    segments[0].logical_size_bytes = static_cast<std::uint32_t>(segments[0].stored.size());
+    segments[0].crc32 = digest::crc32(segments[0].stored);
+    PREDA_CO_CHECK(co_await writer->append(std::move(segments), soon()));
+    co_return co_await writer->commit(soon());
   }
   void expect_complete() {
     EXPECT_TRUE(holds_within(3min, [this] { return count_absent_from_pool() == 0; }));
@@ -180,6 +190,54 @@ TEST_F(TwoPools, a_node_without_working_hdds_is_rebuilt_elsewhere_in_that_pool_o
   EXPECT_FALSE(settings.pool_outages.contains(Pool{}));
   EXPECT_TRUE(layouts_in(Pool{}) == on_ssds);
   expect_complete();
+}
+
+TEST_F(TwoPools, failed_hdds_stop_neither_repair_nor_garbage_collection_on_ssds) {
+  start_with_pools(5);
+  put_each_form("cold", "key");
+  const std::vector<Stored> cold = std::exchange(stored_, {});
+  put_each_form("hot", "key");
+  const std::size_t shard_count = count_shards_in(Pool{});
+  // Node 4 and node 5 have no other drive, so they never give up their HDD.
+  for (std::size_t i = 0; i < cluster_->size(); ++i) fail_pool(i, hdd_pool());
+  ASSERT_FALSE(put("cold", "failed"));
+  const auto count_on_ssds = [this] {
+    std::ptrdiff_t count = 0;
+    for (std::size_t i = 0; i < 3; ++i)
+      count += std::ranges::count(shards_on(i), Pool{}, &shard::ShardInfo::pool);
+    return static_cast<std::size_t>(count);
+  };
+  const auto erase = [this](const Stored& version) {
+    meta::VersionToDelete entry;
+    entry.key = version.name.key;
+    entry.version_id = version.name.version_id;
+    ASSERT_TRUE(run(meta().delete_versions(version.name.bucket, {entry}, soon())));
+  };
+  erase(cold.front());
+  pass(2 * tunables_.drive_give_up_after);
+  replace_drive(1);
+  cluster_->start(1);
+  pass(5s);
+  EXPECT_TRUE(holds_within(3min, [&] { return count_on_ssds() == shard_count; }));
+  EXPECT_EQ(count_unreadable(), 0U);
+
+  for (const Stored& version : stored_) erase(version);
+  EXPECT_TRUE(holds_within(3min, [&] { return count_on_ssds() == 0; }));
+}
+
+TEST_F(TwoPools, the_sweep_deletes_an_orphan_in_its_own_pool) {
+  tunables_.sweep_interval = 2s;
+  tunables_.limits.write_epochs = 5;
+  start_with_pools(1);
+  put_each_form("hot", "key");
+  const ChunkLayout layout = layouts().front();
+  // An abandoned attempt in another pool has the key of a live shard.
+  const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{0}};
+  const shard::ShardStamp stamp{WriteId{7}, Generation{1}, state().write_epoch, Incarnation{1}};
+  ASSERT_TRUE(run(leave_orphan({key, hdd_pool()}, stamp)));
+  ASSERT_EQ(count_shards_in(hdd_pool()), 1U);
+  EXPECT_TRUE(holds_within(2min, [this] { return count_shards_in(hdd_pool()) == 0; }));
+  EXPECT_EQ(count_absent_from_pool(), 0U);
 }
 
 TEST_F(TwoPools, a_drain_moves_shards_within_their_pool) {
