@@ -53,11 +53,6 @@ bool needs_customer_key(const Response& response) {
          has_text(response.error.message, "stored using a form of Server Side Encryption");
 }
 
-bool demands_tls(const Response& response) {
-  return response.status == 400 && has_text(response.body.text(), "HTTPS") &&
-         (!is_from_s3(response) || response.error.code == "BadRequest");
-}
-
 std::string redirect_remedy(const Response& response) {
   const std::string region = reported_region(response);
   if (region.empty())
@@ -142,6 +137,12 @@ bool is_delete_marker(const Response& response) {
 bool is_unimplemented(const Response& response) {
   return response.error.code.ends_with("NotImplemented") ||
          (response.status == 501 && is_from_s3(response));
+}
+
+bool demands_tls(const Response& response) {
+  if (response.status != 400) return false;
+  if (!is_from_s3(response)) return has_text(response.body.text(), "HTTPS");
+  return response.error.code == "BadRequest" && has_text(response.error.message, "HTTPS");
 }
 
 bool is_unreadable(const Response& response) {

@@ -14,6 +14,7 @@ bool is_absent(const Response& response);  // NoSuchKey or NoSuchVersion
 bool is_delete_marker(const Response& response);
 bool is_unimplemented(const Response& response);
 bool is_unreadable(const Response& response);  // SSE-C or archived
+bool demands_tls(const Response& response);    // a TLS port received plain HTTP
 
 Error error_of_response(const Request& request, const Response& response);
 // For a successful response with the wrong content.

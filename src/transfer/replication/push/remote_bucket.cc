@@ -34,6 +34,8 @@ Error rejection_in(const s3client::Response& response) {
     return error(ErrorCode::NoSpace, ". The destination is full: free space or raise its quota");
   if (is_unsupported(response)) return error(ErrorCode::Unsupported);
   if (is_retryable(response) || response.status >= 500) return error(ErrorCode::Unavailable);
+  if (s3source::demands_tls(response))  // says nothing about the object or its headers
+    return error(ErrorCode::Unavailable, ". The target's port needs s3+https");
   if (code == "NoSuchBucket")
     return error(ErrorCode::NotFound, ". Check the bucket's name, or create it at the destination");
   if (code == "InvalidStorageClass")

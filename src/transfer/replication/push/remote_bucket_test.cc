@@ -66,6 +66,15 @@ TEST_F(ScriptedDestination, a_failed_head_reports_its_cause) {
   EXPECT_THAT(head().error().detail, ::testing::HasSubstr("the bucket is in eu-west-1"));
 }
 
+TEST_F(ScriptedDestination, a_port_that_requires_tls_is_an_outage) {
+  script_ = [](const auto&) {
+    return Reply{400, {}, "<Error><Code>BadRequest</Code><Message>use HTTPS</Message></Error>"};
+  };
+  const Error error = head().error();
+  EXPECT_EQ(error.code, ErrorCode::Unavailable);
+  EXPECT_THAT(error.detail, ::testing::HasSubstr("s3+https"));
+}
+
 TEST_F(ScriptedDestination, only_an_unsupported_header_counts_as_rejected) {
   const auto support_after = [this](const char* bucket, unsigned status, std::string message) {
     script_ = [=](const auto&) {
