@@ -118,7 +118,7 @@ void Node::start_tasks() {
   }
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
-  parts.tasks.start(*parts.key_usage);
+  parts.tasks.start(*parts.key_usage, !is_read_only());
   parts.tasks.start(*parts.automatic_growth);
   parts.duties.spawn(find_leader());
   parts.tasks.start(*parts.address_flush);

@@ -15,6 +15,12 @@ using meta::settings::kKeyUsedMs;
 constexpr std::int64_t kUsageWriteIntervalMs = 1h / 1ms;
 constexpr Duration kUsageTimeout = 2s;  // a shutdown waits for the request in flight
 
+// False for a removed key, also if a later key has its id.
+bool is_use_of_current_key(const AccessState& state, const std::string& id, std::int64_t used_ms) {
+  const Result<const Record*> key = get_key(state, id);
+  return key && used_ms >= (*key)->key().created_ms();
+}
+
 }  // namespace
 
 KeyUsage::KeyUsage(Clock& clock, meta::SettingsService& meta, AccessStore& identities)
@@ -35,6 +41,10 @@ Task<Result<KeyUsage::Times>> KeyUsage::fetch(Instant deadline) {
   const Times local = unstored();  // first, because a flush may run during the read
   PREDA_CO_TRY(Times times, co_await fetch_stored(deadline));
   for (const auto& [id, used_ms] : local) times[id] = std::max(times[id], used_ms);
+  PREDA_CO_TRY(const AccessStatePtr state, co_await identities_.latest(deadline));
+  std::erase_if(times, [&state](const auto& entry) {
+    return !is_use_of_current_key(*state, entry.first, entry.second);
+  });
   co_return times;
 }
 
@@ -44,7 +54,6 @@ Task<Result<void>> KeyUsage::flush() {
   const Instant deadline = time_.now() + kUsageTimeout;
   PREDA_CO_TRY(const bool is_supported,
                co_await meta_.has_reached(feature::kAdministration, deadline));
-  if (!is_supported) co_return Result<void>{};
   // The keys are read last, so that a new key does not look removed.
   PREDA_CO_TRY(const Times stored, co_await fetch_stored(deadline));
   PREDA_CO_TRY(const AccessStatePtr state, co_await identities_.latest(deadline));
@@ -52,8 +61,9 @@ Task<Result<void>> KeyUsage::flush() {
     const auto found = stored.find(id);
     std::int64_t stored_ms = found == stored.end() ? 0 : found->second;
     if (stored_ms > now_ms() + kUsageWriteIntervalMs) stored_ms = 0;  // from a wrong clock
-    if (used_ms > stored_ms && get_key(*state, id)) {
-      if (now_ms() - stored_ms < kUsageWriteIntervalMs) continue;
+    if (!is_use_of_current_key(*state, id, stored_ms)) stored_ms = 0;
+    if (used_ms > stored_ms && is_use_of_current_key(*state, id, used_ms)) {
+      if (!is_supported || now_ms() - stored_ms < kUsageWriteIntervalMs) continue;
       const Result<void> replaced = co_await replace(id, stored, used_ms);
       if (!replaced && replaced.error().code == ErrorCode::Conflict) continue;  // by another node
       if (!replaced) co_return replaced;

@@ -55,7 +55,26 @@ TEST_F(KeyUsageTest, times_of_removed_keys_and_of_wrong_clocks_are_dropped) {
   store(key_.id, 2 * used_ms);
   store("REMOVED", used_ms);
   flush(first_);
-  EXPECT_EQ(run(second_.fetch(soon())).value(), (KeyUsage::Times{{key_.id, used_ms}}));
+  EXPECT_EQ(last_use(second_), used_ms);
+  EXPECT_EQ(run(meta::settings::kKeyUsedMs.list(meta_.service(), soon())).value().size(), 1U);
+}
+
+TEST_F(KeyUsageTest, a_new_key_does_not_inherit_the_use_of_its_id) {
+  use(first_);
+  flush(first_);
+  advance(1min);
+  ASSERT_TRUE(change([this](Transaction& each) { return delete_key(each, key_.id); }));
+  ASSERT_TRUE(change([this](Transaction& each) -> Result<void> {
+    pb::AccessKey key = generate_key().value();
+    key.set_id(key_.id);
+    key.set_account(kTestAccount);
+    PREDA_CHECK(create_key(each, key));
+    return {};
+  }));
+  EXPECT_EQ(last_use(second_), 0);
+  const std::int64_t used_ms = use(first_);
+  flush(first_);
+  EXPECT_EQ(last_use(second_), used_ms);
 }
 
 TEST_F(KeyUsageTest, a_session_counts_for_its_key_and_an_anonymous_caller_for_none) {
