@@ -113,7 +113,8 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
   if (identity.session == nullptr) {
     user.access_key_id = identity.access_key_id;
     const auto key = access::get_key(*session->state, identity.access_key_id);
-    if (key && identity.name == "key-" + identity.access_key_id)
+    const access::Record* owner = key ? session->state->find_by_id((*key)->key().user()) : nullptr;
+    if (owner != nullptr && owner->entity().is_implicit())
       user.key_description = (*key)->key().description();
   } else {
     user.name = identity.session->name();
