@@ -85,6 +85,8 @@ Task<Assessment> assess_health(const Services* services, PolicySurvey* policies,
   start_pending_checks(attempts, results, clock.now() + kCheckTimeout);
   health.report = co_await services->survey.fetch(request);
   (void)co_await attempts.join();
+  if (may_have_weak_class(health.report))
+    results.push_back({{"storage classes", std::bind_front(check_class_parity, &services->meta)}});
   // The first attempt fails immediately during an election.
   TaskGroup retries{services->env.executor, clock};
   if (health.report.state) start_pending_checks(retries, results, clock.now() + kCheckRetryTimeout);

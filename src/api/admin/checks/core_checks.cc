@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/topology/pool_follower.h"
 #include "env/utc.h"
 #include "jobs/job_pass.h"
 #include "model/job_kinds.h"
@@ -17,6 +18,9 @@ constexpr std::chrono::days kS3ExpiryNotice{14};
 
 constexpr cluster::Advice kJobAdvice{"job_stalled", "Correct the cause, or cancel the job.",
                                      "job ls"};
+constexpr cluster::Advice kWeakClassAdvice{
+    "class_parity_reduced",
+    "Extend the pool of the class, or accept less parity with `class set NAME --rs`.", "class ls"};
 constexpr cluster::Advice kNodeCertificateAdvice{
     "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
 constexpr cluster::Advice kS3CertificateAdvice{"s3_certificate",
@@ -84,6 +88,32 @@ Task<Result<FeatureHealth>> check_jobs(meta::MetaService* meta, Instant deadline
                      name_of(job.kind),
                      waits ? "is waiting" : "has failed, and is retried until you cancel it")});
   }
+  co_return health;
+}
+
+bool may_have_weak_class(const cluster::ClusterReport& report) {
+  if (!report.state) return false;
+  std::size_t parity = 0;
+  for (const meta::Selection& each : report.selections)
+    parity = std::max<std::size_t>(parity, each.rs.parity_shards);
+  return std::ranges::any_of(report.selections, [&](const meta::Selection& each) {
+    const RingRecord* const ring = report.state->ring_of(each.pool);
+    return ring != nullptr && meta::place_count(*ring) <= parity;
+  });
+}
+
+Task<Result<FeatureHealth>> check_class_parity(meta::MetaService* meta, Instant deadline) {
+  PREDA_CO_TRY(const auto topology, co_await meta->topology(deadline));
+  FeatureHealth health;
+  const auto inherits_scheme = [](const auto& each) { return each.pool && !each.rs; };
+  if (std::ranges::none_of(topology.classes, inherits_scheme)) co_return health;
+  PREDA_CO_TRY(const auto buckets, co_await meta->list_buckets(deadline));
+  for (const auto& [name, bucket] : cluster::weakened_classes(topology, buckets))
+    health.findings.push_back(
+        {{.advice = &kWeakClassAdvice, .resource = name},
+         fmt::format("new objects of storage class {} get fewer parity shards than bucket {} "
+                     "specifies, because the pool of the class is too small",
+                     name, bucket)});
   co_return health;
 }
 

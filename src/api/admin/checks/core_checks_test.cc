@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "cluster/testing/reports.h"
+#include "env/no_files.h"
+#include "env/testing/fakes.h"
+#include "meta/testing/test_meta.h"
 
 namespace predastore::admin {
 namespace {
@@ -39,6 +42,47 @@ TEST(CertificateCheck, an_s3_certificate_is_a_warning_before_expiry_and_an_error
   EXPECT_EQ(severity_of({.s3_ends_ms = 20 * kDayMs}), "none");
   EXPECT_EQ(severity_of({.s3_ends_ms = 2 * kDayMs}), "warning");
   EXPECT_EQ(severity_of({.s3_ends_ms = 1}), "error");
+}
+
+TEST(ClassCheck, runs_only_if_a_selected_pool_is_too_small_for_some_parity) {
+  const Pool hdd = Pool::parse("hdd").value();
+  cluster::ClusterReport report = cluster::three_nodes();
+  add_drives(report, Pool{}, {100, 100, 100});
+  add_drives(report, hdd, {100, 100});
+  report.selections = {{Pool{}, {1, 2}}};
+  EXPECT_FALSE(may_have_weak_class(report));
+  report.selections.insert({hdd, {1, 1}});
+  EXPECT_TRUE(may_have_weak_class(report));
+  report.selections = {{Pool{}, {2, 1}}, {hdd, {1, 1}}};
+  EXPECT_FALSE(may_have_weak_class(report));
+}
+
+TEST(ClassCheck, warns_until_the_class_has_its_own_scheme) {
+  fakes::TestWorld world;
+  NoFiles files;
+  meta::TestMeta metadata{world.env(files)};
+  world.run(metadata.open());
+  meta::MetaService& service = metadata.service();
+  const Instant deadline = world.clock.now() + 1min;
+  RingRecord small = world.run(service.topology(deadline)).value().ring;
+  small.slots.resize(2);
+  small.pool = Pool::parse("hdd").value();
+  small.epoch = RingEpoch{};
+  ASSERT_TRUE(world.run(service.new_ring(small.epoch, small, deadline)));
+  StorageClass cold{.name = "STANDARD_IA", .pool = small.pool};
+  ASSERT_TRUE(world.run(service.set_storage_class({cold, true, false, true}, deadline)));
+  BucketRecord bucket;
+  bucket.name = "photos";
+  bucket.rs = {1, 2};
+  ASSERT_TRUE(world.run(service.create_bucket(bucket, deadline)));
+
+  const auto findings = world.run(check_class_parity(&service, deadline)).value().findings;
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings[0].cause.resource, "STANDARD_IA");
+  EXPECT_TRUE(findings[0].is_warning);
+  cold.rs = RsConfig{1, 1};
+  ASSERT_TRUE(world.run(service.set_storage_class({cold, true, false, true}, deadline)));
+  EXPECT_TRUE(world.run(check_class_parity(&service, deadline)).value().findings.empty());
 }
 
 }  // namespace
