@@ -1,20 +1,50 @@
 #include "cluster/health/space_survey.h"
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
+#include <memory>
 
 #include "chunk/chunk_service.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/node_rooms.h"
+#include "env/sync.h"
 #include "meta/settings.h"
 #include "ring/fit.h"
 
 namespace predastore::cluster {
 namespace {
 
-// A small model takes milliseconds, and must not wait for threads that a hung disk may occupy.
+// A small model takes only milliseconds.
 constexpr std::size_t kInlineModelNodesMax = 8;
 constexpr Duration kGainLifetimePerNode = 10s;
+constexpr Duration kModelTimeout = 500ms;
+constexpr Duration kFitTimeout = 4s;
+
+// Like run_blocking(), but a hung disk that occupies all threads must not block the status.
+// `work` owns its inputs, because it may run after the deadline.
+template <class T>
+Task<std::optional<T>> compute_until(Environment env, std::function<T()> work, Instant deadline) {
+  struct Slot {
+    T value{};
+    std::atomic<bool> is_filled = false;
+  };
+  if (env.clock.now() >= deadline) co_return std::nullopt;
+  const auto slot = std::make_shared<Slot>();
+  const auto finished = std::make_shared<Signal>(env.clock);
+  env.blocking.submit(
+      env.executor,
+      [slot, compute = std::move(work)] {
+        slot->value = compute();
+        slot->is_filled = true;
+      },
+      [waiter = std::weak_ptr{finished}] {
+        if (const auto signal = waiter.lock()) signal->notify_all();
+      });
+  (void)co_await finished->wait_until(deadline);
+  if (!slot->is_filled) co_return std::nullopt;
+  co_return slot->value;
+}
 
 // The shards that a write stores if only `places` nodes or drives work; see chunk::WritePlan.
 std::optional<RsConfig> written_scheme(RsConfig rs, std::size_t places, DegradedWrites policy) {
@@ -64,15 +94,18 @@ Task<void> SpaceSurvey::read_settings(Instant deadline) {
 Task<void> SpaceSurvey::measure(ClusterReport* report) {
   report->is_balancing_undecided = !balancing_;
   const std::vector<ClusterReport> parts = pool_reports(*report);
+  const Instant deadline = env_.clock.now() + kModelTimeout;
   for (const ClusterReport& part : parts) {
     if (!part.state) continue;
     const RingRecord& record = part.state->ring;
+    std::optional<ring::Capacity> capacity;
+    if (record.slots.size() > kInlineModelNodesMax) {
+      std::function<ring::Capacity()> model =
+          std::bind_front(writable_space, part, degraded_writes_);
+      capacity = co_await compute_until(env_, std::move(model), deadline);
+    }
     PoolSpace& space = report->space[record.pool];
-    const auto model = std::bind_front(writable_space, std::cref(part), degraded_writes_);
-    if (record.slots.size() <= kInlineModelNodesMax)
-      space.capacity = model();
-    else
-      space.capacity = co_await run_blocking(env_.blocking, model);
+    space.capacity = capacity ? *capacity : writable_space(part, degraded_writes_);
     if (balancing_ != 1) space.balancing_gain_bytes = co_await balancing_gain(&part, record);
   }
 }
@@ -90,12 +123,13 @@ Task<std::uint64_t> SpaceSurvey::balancing_gain(const ClusterReport* part, RingR
   Gain& gain = gains_[record.pool];
   if (gain.epoch == record.epoch && env_.clock.now() < gain.expires_at) co_return gain.bytes;
   // Concurrent requests get the previous figure instead of starting more fits.
+  if (gain.epoch != record.epoch) gain.bytes = 0;
   gain.epoch = record.epoch;
   gain.expires_at = env_.clock.now() + kGainLifetimePerNode * std::ssize(sizes);
-  const auto fit = std::bind_front(ring::refit_gain_bytes, record, sizes, rs);
-  const std::uint64_t bytes = co_await run_blocking(env_.blocking, fit);
-  gain.bytes = bytes;
-  co_return bytes;
+  std::function<std::uint64_t()> fit = std::bind_front(ring::refit_gain_bytes, record, sizes, rs);
+  const auto bytes = co_await compute_until(env_, std::move(fit), env_.clock.now() + kFitTimeout);
+  if (bytes && gain.epoch == record.epoch) gain.bytes = *bytes;
+  co_return gain.bytes;
 }
 
 }  // namespace predastore::cluster
