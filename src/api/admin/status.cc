@@ -100,7 +100,8 @@ std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::Clus
   return left;
 }
 
-api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report) {
+api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::ClusterReport& report,
+                            const std::vector<cluster::ClusterReport>& parts) {
   api::NodeStatus body{.id = fmt::format("{:016x}", node.id.value()),
                        .name = node.name,
                        .state = node.is_up ? "up" : "down",
@@ -127,9 +128,13 @@ api::NodeStatus node_status(const cluster::NodeReport& node, const cluster::Clus
   if (!node.is_up) body.problem = node.problem;
   if (!node.is_up && is_behind_broken_link(report, node)) body.running = true;
   if (cluster::is_in_maintenance(report, node.id)) body.maintenance = true;
-  if (const repair::Outage* outage = cluster::outage_of(report, node))
-    body.rebuild_state = std::string{name_of(cluster::rebuild_state_of(report, *outage))};
-  body.rebuild_in_seconds = cluster::seconds_until_rebuild(report, node);
+  if (const repair::Outage* outage = cluster::outage_of(report, node)) {
+    repair::Outage worst = *outage;
+    for (const cluster::ClusterReport& part : parts) worst.state = rebuild_state_of(part, worst);
+    body.rebuild_state = std::string{name_of(worst.state)};
+    if (worst.state == repair::OutageState::waiting)
+      body.rebuild_in_seconds = cluster::seconds_until_rebuild(report, node);
+  }
   if (report.clones.contains(node.id)) body.clone = report.clones.at(node.id);
   if (!report.state) return body;
   const std::vector<RingSlot>& slots = report.state->ring.slots;
@@ -201,8 +206,9 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
                    .nodes_up = verdict.nodes_up,
                    .problems = problems_of(report, verdict),
                    .capacity = pool_capacity(report)};
+  const std::vector<cluster::ClusterReport> parts = pool_reports(report);
   for (const cluster::NodeReport& node : report.nodes) {
-    body.nodes.push_back(node_status(node, report));
+    body.nodes.push_back(node_status(node, report, parts));
     if (report.leader == node.id) body.leader = node.name;
   }
   for (const cluster::TaskReport& task : report.tasks)
@@ -212,7 +218,6 @@ api::Status status_body(const cluster::ClusterReport& report, const cluster::Ver
   if (report.lifecycle && !report.lifecycle->buckets.empty())
     body.lifecycle = lifecycle_overview(*report.lifecycle);
   if (!report.state) return body;
-  const std::vector<cluster::ClusterReport> parts = pool_reports(report);
   if (has_pools(report)) describe_pools(report, parts, verdict, body);
   body.file_system_failures_left = limit_by_file_systems(parts, verdict, body.may_fail);
   for (const cluster::ClusterReport& part : parts) {

@@ -99,11 +99,10 @@ bool has_too_few_nodes(const ClusterReport& part) {
 }  // namespace
 
 // Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
+// With pools, only the report of a pool shows that.
 repair::OutageState rebuild_state_of(const ClusterReport& report, const repair::Outage& outage) {
-  const bool is_short =
-      outage.state == repair::OutageState::waiting &&
-      (has_pools(report) ? std::ranges::any_of(pool_reports(report), has_too_few_nodes)
-                         : has_too_few_nodes(report));
+  const bool is_short = outage.state == repair::OutageState::waiting && !has_pools(report) &&
+                        has_too_few_nodes(report);
   return is_short ? repair::OutageState::too_few_nodes : outage.state;
 }
 
