@@ -162,7 +162,7 @@ def new_page(viewport=DESKTOP, dark=False, **options):
                                      reduced_motion="reduce", **options)
     context.set_default_timeout(TIMEOUT_MS)
     if os.environ.get("PREDASTORE_LOCAL_PAGE"):
-        context.route(re.compile(r"^http://127[^?]*/(assets/[^?]+|(\?.*)?)$"), serve_local_build)
+        context.route(re.compile(r"^https?://127[^?]*/(assets/[^?]+|(\?.*)?)$"), serve_local_build)
     return context.new_page()
 
 

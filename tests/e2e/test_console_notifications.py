@@ -137,7 +137,7 @@ class Notifications(ConsoleTest):
         receiver.status = 413
         self.s3.put_object(Bucket=bucket, Key="rejected")
         page = self.open("notifications")
-        target = rows(page, "Targets")
+        target = rows(page, "Targets").first
         backlog = target.locator("[data-label=Backlog]")
         expect(target).to_contain_text("1 rejected")
         receiver.status = 503
@@ -149,6 +149,8 @@ class Notifications(ConsoleTest):
             expect(target).to_contain_text(text)
         expect(backlog).to_have_text("2")
         expect(target.locator("[data-label='Oldest event']")).not_to_have_text("–")
+        expect(rows(page, "Targets").last).to_contain_text(f"Bucket {bucket}")
+        expect(page.get_by_text("HTTP 503")).to_have_count(1)
         review(page, "notifications-targets")
         button(page, "Test billing").click()
         expect(page.locator(".toast")).to_contain_text("HTTP 503")
@@ -165,6 +167,19 @@ class Notifications(ConsoleTest):
         expect(backlog).to_have_text("0")
         expect(target).to_contain_text("OK")
         expect(target).to_contain_text("1 lost")
+
+    def test_a_webhook_is_added_and_its_secret_is_shown(self) -> None:
+        receiver, page = self.enterContext(Receiver()), self.open("notifications")
+        button(page, "Add target").click()
+        field(page, "Name").fill("added")
+        field(page, "URL").fill(receiver.url)
+        review(page, "add-webhook")
+        button(page.get_by_role("dialog"), "Add target").click()
+        expect(page.locator("dialog pre")).to_contain_text("whsec_")
+        self.addCleanup(self.command, "target", "rm", "added", "--force")
+        confirm(page, "Close")
+        button(page, "Test added").click()
+        expect(page.get_by_text("accepted a test event")).to_be_visible()
 
     def test_a_user_sees_only_permitted_targets_and_no_address(self) -> None:
         self.target("allowed")

@@ -177,6 +177,7 @@ class Pages(ConsoleTest):
         review(page, "user")
 
         button(page, f"Disable {key['AccessKeyId']}").click()
+        confirm(page, "Disable access key")
         expect(button(page, f"Enable {key['AccessKeyId']}")).to_be_visible()
         self.assertEqual(access()[1], "403 InvalidAccessKeyId")
         button(page, "Delete user").click()

@@ -2,6 +2,7 @@
 """The console's Standby and Replication pages, with two real sites."""
 
 import json
+import pathlib
 import shlex
 from typing import Any
 
@@ -10,6 +11,7 @@ from console_browser import (
     ConsoleTest,
     button,
     confirm,
+    console_url,
     expect,
     fact,
     field,
@@ -63,6 +65,9 @@ class TwoSites(ConsoleTest):
         cls.standby.run("start", "--rate", "1KiB")
         cls.standby.wait("the bucket is created", lambda status: status["buckets"])
 
+    def rules(self, bucket: str) -> Any:
+        return self.s3.get_bucket_replication(Bucket=bucket)["ReplicationConfiguration"]["Rules"]
+
     def raise_limit(self, page: Any) -> list[str]:
         """Returns the arguments of the equivalent command."""
         button(page, "Limits").click()
@@ -106,6 +111,7 @@ class TwoSites(ConsoleTest):
         button(page, "Resume standby").click()
         expect(fact(page, "Complete until")).to_contain_text("Except 1 skipped version")
         expect(table(page, "Buckets")).to_contain_text("Following")
+        expect(page.locator(".cluster-name")).to_contain_text("Standby")
         review(page, "standby")
         link(page, "photos").click()
         expect(table(page, "Problems")).to_contain_text(SHOWN_KEY)
@@ -115,6 +121,17 @@ class TwoSites(ConsoleTest):
         expect(fact(page, "Last verification")).to_have_text("1 difference")
         expect(page.get_by_role("main").locator("img")).to_have_count(0)
         review(page, "standby-bucket")
+
+    def test_2_the_source_lists_its_standby_and_offers_a_ca_file(self) -> None:
+        url = console_url(self.other.config(1)).replace("http:", "https:")
+        key = self.remote.access_key, self.remote.secret_key
+        page = self.open_url(url, "standby", key, ignore_https_errors=True)
+        expect(table(page, "Standbys")).to_contain_text("ago")
+        expect(page.get_by_text("This cluster is not a standby")).to_have_count(0)
+        review(page, "standby-source")
+        go(page, "connect")
+        field(page, "CA file").fill("/etc/ca.pem")
+        expect(page.get_by_role("tabpanel")).to_contain_text("ca_bundle = /etc/ca.pem")
 
     def test_3_an_error_a_rewind_and_the_promotion_are_shown(self) -> None:
         before = self.standby.catch_up()
@@ -126,6 +143,7 @@ class TwoSites(ConsoleTest):
         self.other.run("key", "disable", self.standby.source.access_key, "--dir", self.other.dir)
         expect(page.get_by_role("alert")).to_contain_text("The standby cannot continue")
         expect(table(page, "Buckets")).to_contain_text("Failing")
+        expect(page.get_by_role("alert")).to_contain_text("continueThe source does not know")
         review(page, "standby-error")
 
         self.standby.run("rewind", "--to", iso(before))
@@ -141,28 +159,31 @@ class TwoSites(ConsoleTest):
         expect(page.get_by_text("old.txt")).to_be_visible()
         expect(button(page, "Upload files")).to_be_visible()
 
-    def test_4_replication_is_set_up_with_the_commands_of_the_page(self) -> None:
+    def test_4_replication_is_set_up_on_the_page(self) -> None:
         self.remote.create_bucket("copy")
-        secret = self.cluster.base / "secret"
-        secret.write_text(self.remote.secret_key)
-        values = {
-            "NAME": "offsite",
-            "s3+https://HOST/BUCKET": f"s3+{self.remote.endpoint}/copy",
-            "ACCESS_KEY": self.remote.access_key,
-            "FILE": secret,
-        }
         page = self.open("replication")
-        words = [values.get(word, word) for word in shown_command(page, "target add")[1:]]
-        self.command(*words, "--ca-file", self.remote.ca_file)
+        button(page, "Add target").click()
+        for label, value in {
+            "Name": "offsite",
+            "URL": f"{self.remote.endpoint}/copy",
+            "Access key ID": self.remote.access_key,
+            "Secret access key": self.remote.secret_key,
+            "CA certificate (optional)": pathlib.Path(self.remote.ca_file).read_text(),
+        }.items():
+            field(page, label).fill(value)
+        review(page, "add-s3-target")
+        confirm(page, "Add target")
         self.command("replication", "limit", "--rate", "1KiB")
         button(page, "Test offsite").click()
         expect(page.get_by_text("Target offsite accepted a test request")).to_be_visible()
         go(page, "notifications")
         expect(page.get_by_text("No targets")).to_be_visible()
         go(page, "buckets/photos/settings?tab=replication")
-        rules = json.loads(shown_command(page, "put-bucket-replication")[-1])
-        review(page, "replication-none")
-        self.s3.put_bucket_replication(Bucket="photos", ReplicationConfiguration=rules)
+        button(page, "Add rule").click()
+        rules = json.loads(shown_command(page, "put-bucket-replication")[-1])["Rules"]
+        review(page, "replication-rule")
+        confirm(page, "Save rule")
+        self.assertEqual(self.rules("photos"), rules)
         destinations = table(page, "Destinations")
         expect(destinations).to_contain_text("Copying")
 
@@ -209,6 +230,44 @@ class TwoSites(ConsoleTest):
         expect(destinations.get_by_role("button")).to_have_count(0)
         expect(page.get_by_role("main")).not_to_contain_text(f":{self.other.s3_port}")
         review(page, "replication-owner")
+
+    def test_7_a_used_destination_is_offered_only_after_its_rule_is_deleted(self) -> None:
+        page = self.open(f"buckets/{self.bucket('plain')}/settings?tab=replication")
+        expect(page.get_by_text("already receives the replicas of another")).to_be_visible()
+        expect(button(page, "Add rule")).to_have_count(0)
+        go(page, "buckets")
+        expect(table(page, "Buckets").get_by_text("Replication")).to_have_count(1)
+        go(page, "replication/photos")
+        button(page, "Delete rule 1").click()
+        confirm(page, "Delete rule")
+        go(page, "buckets/plain/settings?tab=replication")
+        expect(page.get_by_role("tabpanel").get_by_text("Add rule")).to_be_visible()
+
+    def test_8_an_edit_keeps_the_meaning_of_old_rules_and_deletions_name_the_replicas(self) -> None:
+        destination = {"Bucket": "arn:aws:s3:::offsite", "StorageClass": "STANDARD_IA"}
+        old = [{"Status": "Enabled", "Prefix": name, "Destination": destination} for name in "ab"]
+        configuration = {"Role": "", "Rules": old}
+        self.s3.put_bucket_replication(Bucket="plain", ReplicationConfiguration=configuration)
+        self.s3.put_object(Bucket="plain", Key="b")
+        page = self.open("buckets/plain/settings?tab=replication")
+        button(page, "Edit rule 1").click()
+        field(page, "Send deletions").uncheck()
+        confirm(page, "Save rule")
+        self.assertEqual(
+            [
+                (rule["Filter"], rule["DeleteMarkerReplication"]["Status"], rule["Destination"])
+                for rule in self.rules("plain")
+            ],
+            [({"Prefix": "a"}, "Disabled", destination), ({"Prefix": "b"}, "Enabled", destination)],
+        )
+        review(page, "replication-rules")
+        button(page, "Empty bucket").click()
+        expect(page.get_by_role("dialog")).to_contain_text("sends deletions to offsite")
+        review(page, "empty-replicated-bucket")
+        confirm(page, "Cancel")
+        go(page, "buckets/plain?key=b")
+        button(page, "Delete").click()
+        expect(page.get_by_role("dialog")).to_contain_text("sends deletions to offsite")
 
 
 if __name__ == "__main__":

@@ -7,6 +7,15 @@ export type Status = Schema<"Status">;
 /** The state of the cluster if it is not healthy, for the menu and the tab title. */
 export const clusterAlert = new Store<Status["state"] | undefined>(undefined);
 
+/** For parts of the page that do not poll. The menu keeps it current. */
+export const latestStatus = new Store<Status | undefined>(undefined);
+
+/** These warnings put no data at risk. Every other code, including a new one, counts as a risk. */
+const ADVISORY_CODES = ["ca_rotation", "minio_files", "node_unused", "tcp_fallback"];
+
+export const isRisk = ({ code, severity }: Schema<"Problem">): boolean =>
+  severity !== "warning" || !ADVISORY_CODES.includes(code);
+
 /** The last status in which every node with data reported its drives. */
 export const lastCompleteStatus = new Store<{ status: Status; loadedMs: number } | undefined>(undefined);
 
@@ -17,6 +26,7 @@ export function missingNodes({ nodes }: Status): string[] {
 
 async function fetchStatus(signal: AbortSignal): Promise<Status> {
   const status = await api.get("/v1/status", { signal });
+  latestStatus.set(status);
   const alert = status.state === "healthy" ? undefined : status.state;
   if (alert !== clusterAlert.get()) clusterAlert.set(alert);
   if (status.leader !== null && missingNodes(status).length === 0)

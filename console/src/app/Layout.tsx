@@ -1,7 +1,7 @@
 import { Fragment, type ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { can, currentUser, signOut } from "../api/session";
-import { clusterAlert, useStatus } from "../api/status";
+import { clusterAlert, isRisk, latestStatus, useStatus } from "../api/status";
 import { Badge, Button, Icon, Name, stateTone, toastError, TONE_ICONS, type IconName } from "../components";
 import { href, useRoute } from "../lib/router";
 import { useStore } from "../lib/store";
@@ -49,6 +49,7 @@ export function Layout({ sections, current, children }: Props) {
           >
             <Icon name={menuIsOpen ? "close" : "menu"} size={20} />
           </button>
+          <ClusterName />
         </div>
         <div class="sidebar-menu">
           <Navigation sections={sections} current={current} onSelect={() => setMenuIsOpen(false)} />
@@ -66,18 +67,50 @@ export function Layout({ sections, current, children }: Props) {
 }
 
 function Navigation({ sections, current, onSelect }: Omit<Props, "children"> & { onSelect: () => void }) {
+  const risks = useStore(latestStatus)?.problems.filter(isRisk) ?? [];
   return (
     <nav class="navigation" aria-label="Main">
-      {sections.map(({ id, icon, label, group }, index) => (
-        <Fragment key={id}>
-          {group !== sections[index - 1]?.group && <p class="navigation-group">{group}</p>}
-          <a href={href([id])} aria-current={id === current?.id ? "page" : undefined} onClick={onSelect}>
-            <Icon name={icon} size={18} />
-            {label}
-          </a>
-        </Fragment>
-      ))}
+      {sections.map(({ id, icon, label, group, problems }, index) => {
+        const worst = risks.find(({ code }) => problems?.test(code));
+        const tone = worst?.severity === "warning" ? "warning" : "danger";
+        return (
+          <Fragment key={id}>
+            {group !== sections[index - 1]?.group && <p class="navigation-group">{group}</p>}
+            <a
+              href={href([id])}
+              title={worst && "Needs attention"}
+              aria-current={id === current?.id ? "page" : undefined}
+              onClick={onSelect}
+            >
+              <Icon name={icon} size={18} />
+              {label}
+              {worst && (
+                <span class={`navigation-mark tone-${tone}`}>
+                  <Icon name={TONE_ICONS[tone]} />
+                </span>
+              )}
+            </a>
+          </Fragment>
+        );
+      })}
     </nav>
+  );
+}
+
+/** Distinguishes the consoles of two sites. */
+function ClusterName() {
+  const isStandby = useStore(latestStatus)?.standby !== undefined;
+  return (
+    <p class="cluster-name row">
+      <span class="hint" title="Set with: predastore cluster set --name NAME">
+        Cluster {currentUser().cluster}
+      </span>
+      {isStandby && (
+        <Badge tone="info" icon="history">
+          Standby
+        </Badge>
+      )}
+    </p>
   );
 }
 
@@ -87,7 +120,13 @@ const STATUS_POLL_MS = 15_000;
 function StatusMark({ polls }: { polls: boolean }) {
   const { error } = useStatus({ isEnabled: polls, pollMs: STATUS_POLL_MS });
   const alert = useStore(clusterAlert);
-  useEffect(() => () => clusterAlert.set(undefined), []);
+  useEffect(
+    () => () => {
+      clusterAlert.set(undefined);
+      latestStatus.set(undefined);
+    },
+    [],
+  );
   if (!alert && !error) return null;
   const tone = alert && !error ? stateTone(alert) : "neutral";
   return (
@@ -133,7 +172,7 @@ function Account() {
       </span>
       <div class="grow" title={user.arn}>
         <p class="strong">
-          <Name value={user.name} />
+          <Name value={user.key_description || user.name} />
         </p>
         {user.account_name !== "root" && (
           <p class="hint">

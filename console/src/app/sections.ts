@@ -28,6 +28,8 @@ export interface Section {
   group?: string;
   /** The page calls `useStatus`, so the menu does not have to. */
   pollsStatus?: boolean;
+  /** The codes of the problems that mark its entry in the menu. */
+  problems?: RegExp;
 }
 
 const needs = (action: string) => () => can(action);
@@ -47,14 +49,24 @@ export const SECTIONS: Section[] = [
       label: "Imports",
       icon: "download",
       Page: ImportsPage,
+      problems: /^import$/,
       isOffered: needs("predastore:ListImports"),
     },
-    { id: "standby", label: "Standby", icon: "history", Page: StandbyPage, isOffered: needs("predastore:GetStandby") },
+    {
+      id: "standby",
+      label: "Standby",
+      icon: "history",
+      Page: StandbyPage,
+      problems: /standby/,
+      pollsStatus: true,
+      isOffered: needs("predastore:GetStandby"),
+    },
     {
       id: "replication",
       label: "Replication",
       icon: "copy",
       Page: ReplicationPage,
+      problems: /^replication_/,
       isOffered: needs("predastore:ListReplication"),
     },
     {
@@ -62,6 +74,7 @@ export const SECTIONS: Section[] = [
       label: "Notifications",
       icon: "bell",
       Page: NotificationsPage,
+      problems: /^notifications_/,
       isOffered: needs("predastore:ListTargets"),
     },
     { id: "connect", label: "Connect", icon: "plug", Page: ConnectPage },
@@ -74,8 +87,23 @@ export const SECTIONS: Section[] = [
   ),
   ...group(
     "Cluster",
-    { id: "cluster", label: "Cluster", icon: "server", Page: ClusterPage, isOffered: hasStatus, pollsStatus: true },
-    { id: "jobs", label: "Jobs", icon: "jobs", Page: JobsPage, isOffered: needs("predastore:ListJobs") },
+    {
+      id: "cluster",
+      label: "Cluster",
+      icon: "server",
+      Page: ClusterPage,
+      problems: /^(node_|drive_|scrub_|link_down)/,
+      isOffered: hasStatus,
+      pollsStatus: true,
+    },
+    {
+      id: "jobs",
+      label: "Jobs",
+      icon: "jobs",
+      Page: JobsPage,
+      problems: /^job_/,
+      isOffered: needs("predastore:ListJobs"),
+    },
     {
       id: "requests",
       label: "Live requests",
@@ -88,6 +116,7 @@ export const SECTIONS: Section[] = [
       label: "Encryption",
       icon: "lock",
       Page: EncryptionPage,
+      problems: /^(key_|keyring_|sealing_|secret_)/,
       isOffered: needs("predastore:GetKmsStatus"),
     },
   ),

@@ -14,7 +14,20 @@ export const TONE_ICONS: Record<Tone, IconName> = {
 
 const STATES: Record<Exclude<Tone, "neutral">, string[]> = {
   success: ["healthy", "up", "ok", "done", "active", "enabled"],
-  warning: ["degraded", "draining", "near_full", "full", "paused", "waiting", "leaving", "maintenance", "suspended"],
+  warning: [
+    "degraded",
+    "draining",
+    "near_full",
+    "full",
+    "paused",
+    "waiting",
+    "leaving",
+    "maintenance",
+    "suspended",
+    "suspect",
+    "unreliable",
+    "had_damage",
+  ],
   danger: ["unavailable", "down", "failed", "missing", "damaged", "expired"],
   info: ["joining", "rebuilding", "running", "repairing"],
 };

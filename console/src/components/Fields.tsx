@@ -41,7 +41,7 @@ export function Field({ children, ...props }: FrameProps & { children: (control:
 
 type InputProps = Pick<
   InputHTMLAttributes,
-  "placeholder" | "required" | "autofocus" | "autocomplete" | "name" | "min" | "max" | "maxLength" | "readOnly"
+  "placeholder" | "required" | "autofocus" | "autocomplete" | "name" | "min" | "max" | "step" | "maxLength" | "readOnly"
 > & { type?: "text" | "password" | "number" | "search" | "date" | "datetime-local"; suggestions?: string[] };
 
 export function TextField(props: FieldProps<string> & InputProps) {

@@ -83,3 +83,8 @@ export function sentence(message: string): string {
   const start = /^[a-z]+[ :,]/.test(text) ? capitalize(text) : text;
   return /[.?!]$/.test(start) ? start : `${start}.`;
 }
+
+/** "5 min ago", by the browser's clock. */
+export function formatAge(ms: number): string {
+  return `${formatDuration((Date.now() - ms) / 1000)} ago`;
+}

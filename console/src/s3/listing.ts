@@ -99,3 +99,27 @@ export async function listVersionsOf(
   const entries = page.entries.filter((entry) => entry.key === key);
   return entries.length < page.entries.length ? { entries } : page;
 }
+
+export interface PointInTime {
+  bucket: string;
+  prefix: string;
+  atMs: number;
+}
+
+/** A page of the versions that were current at a time. Only the last page can be empty. */
+export async function listAtTime({ bucket, prefix, atMs }: PointInTime, cursor?: Cursor, signal?: AbortSignal) {
+  const rows: Version[] = [];
+  let next = cursor;
+  do {
+    const page = await listPage({ bucket, prefix, hasFolders: false, hasVersions: true }, next, signal);
+    let decidedKey: string | undefined;
+    for (const entry of page.entries) {
+      if (entry.kind === "folder" || entry.key === decidedKey || entry.modifiedMs > atMs) continue;
+      decidedKey = entry.key;
+      if (entry.kind === "object") rows.push(entry);
+    }
+    // Without a version marker, the next page skips the older versions of the key.
+    next = page.next && page.next["key-marker"] === decidedKey ? { "key-marker": decidedKey } : page.next;
+  } while (next && rows.length === 0);
+  return { rows, next };
+}

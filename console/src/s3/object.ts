@@ -118,3 +118,18 @@ export async function getTags(id: ObjectId): Promise<Tag[]> {
 export async function putTags(id: ObjectId, tags: Tag[]): Promise<void> {
   await request({ ...target(id, { tagging: "" }), method: "PUT", body: toXml("Tagging", { TagSet: { Tag: tags } }) });
 }
+
+/** Without members, it removes the retention. */
+export interface Retention {
+  Mode?: string;
+  RetainUntilDate?: string;
+}
+
+export async function putRetention(id: ObjectId, retention: Retention, bypassesGovernance: boolean): Promise<void> {
+  const headers = bypassesGovernance ? { "x-amz-bypass-governance-retention": "true" } : undefined;
+  await request({ ...target(id, { retention: "" }), method: "PUT", headers, body: toXml("Retention", retention) });
+}
+
+export async function putLegalHold(id: ObjectId, status: "ON" | "OFF"): Promise<void> {
+  await request({ ...target(id, { "legal-hold": "" }), method: "PUT", body: toXml("LegalHold", { Status: status }) });
+}

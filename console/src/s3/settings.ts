@@ -70,7 +70,24 @@ export interface BucketEncryption {
   Rules?: EncryptionRule[];
 }
 
+interface Switch {
+  Status: "Enabled" | "Disabled";
+}
+
+export interface ReplicationRule extends Switch {
+  ID?: string;
+  Priority?: number;
+  /** The form that preceded `Filter`. */
+  Prefix?: string;
+  Filter?: { Prefix?: string; Tag?: Tag; And?: { Prefix?: string; Tags?: Tag[] } };
+  SourceSelectionCriteria?: { SseKmsEncryptedObjects?: Switch };
+  DeleteMarkerReplication?: Switch;
+  ExistingObjectReplication?: Switch;
+  Destination: { Bucket: string };
+}
+
 interface Settings {
+  replication: { Role?: string; Rules?: ReplicationRule[] };
   versioning: Versioning;
   "object-lock": ObjectLock;
   lifecycle: { Rules?: LifecycleRule[] };
@@ -80,6 +97,7 @@ interface Settings {
 }
 
 const ROOTS: Record<keyof Settings, string> = {
+  replication: "ReplicationConfiguration",
   versioning: "VersioningConfiguration",
   "object-lock": "ObjectLockConfiguration",
   lifecycle: "LifecycleConfiguration",
@@ -126,7 +144,7 @@ export async function putSetting<Name extends keyof Settings>(
 
 export async function deleteSetting(
   bucket: string,
-  name: "lifecycle" | "cors" | "policy" | "encryption",
+  name: "lifecycle" | "cors" | "policy" | "encryption" | "replication",
 ): Promise<void> {
   await request({ method: "DELETE", bucket, query: { [name]: "" } });
 }

@@ -57,13 +57,14 @@ const PLURALS = new Map([
   ["FilterRule", "FilterRules"],
   ["LifecycleConfiguration/Rule", "Rules"],
   ["NoncurrentVersionTransition", "NoncurrentVersionTransitions"],
+  ["ReplicationConfiguration/Rule", "Rules"],
   ["ServerSideEncryptionConfiguration/Rule", "Rules"],
   ["Transition", "Transitions"],
 ]);
 const SINGULARS = new Map([...PLURALS].map(([path, plural]) => [plural, path.replace(/.*\//, "")]));
-const NUMBER = /^(\w*Days\w*|Years|MaxAgeSeconds|NewerNoncurrentVersions|ObjectSize\w+)$/;
+const NUMBER = /^(\w*Days\w*|Years|Minutes|Priority|MaxAgeSeconds|NewerNoncurrentVersions|ObjectSize\w+)$/;
 const BOOLEAN = /^(BucketKeyEnabled|ExpiredObjectDeleteMarker|\w+Public(Acls|Policy|Buckets))$/;
-const STRUCTURE = /^(Filter|Expiration|\w+Configuration)$/;
+const STRUCTURE = /^(Filter|And|SourceSelectionCriteria|Expiration|\w+Configuration)$/;
 
 /** Converts a document to the JSON of the AWS CLI. */
 export function toJson(element: Element): unknown {

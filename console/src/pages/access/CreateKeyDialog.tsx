@@ -16,7 +16,7 @@ import {
   type CreatedKey,
   type Key,
 } from "./accessKeys";
-import { describeLimit, grantPolicy } from "./grants";
+import { describeLimit, grantPolicy, STANDBY_POLICY } from "./grants";
 import { createKey, iamCommand } from "./iam";
 import { NewKeyDialog } from "./NewKeyDialog";
 
@@ -27,6 +27,7 @@ interface Props {
   user?: string;
   /** The key whose settings the new key starts with. */
   model?: Key;
+  onCreate?: (key: CreatedKey) => void;
   onClose: () => void;
 }
 
@@ -41,6 +42,7 @@ export function CreateKeyDialog(props: Props) {
   const onCreate = (key: CreatedKey): void => {
     hasKey.current = true;
     setCreated(key);
+    props.onCreate?.(key);
   };
   const onClose = (): void => {
     if (!hasKey.current) props.onClose();
@@ -56,7 +58,7 @@ const LIFETIMES_DAYS = [1, 7, 30, 90, 365];
 interface Values {
   description: string;
   /** `same` keeps the limit of the model. `unlimited` and `root` set no key policy. */
-  access: "read" | "read-write" | "same" | "unlimited" | "root";
+  access: "read" | "read-write" | "same" | "unlimited" | "root" | "standby";
   buckets: string[];
   /** `never`, `same`, `date`, or a number of days. */
   expiry: string;
@@ -69,7 +71,8 @@ const isGenerated = (user: string | undefined): boolean => user === undefined ||
 function initialValues({ buckets = [], user, model }: Props): Values {
   const { description = "", expiresMs = 0, hasLimit = false } = model?.details ?? {};
   let access: Values["access"] = isGenerated(user) && !model ? "read" : "unlimited";
-  if (model && hasLimit) access = canReadLimit(model) ? "same" : "read";
+  if (model?.details?.isStandby) access = "standby";
+  else if (model && hasLimit) access = canReadLimit(model) ? "same" : "read";
   else if (model && user === undefined) access = "root";
   // The successor of an expired key needs a new date, so that it does not become permanent by default.
   const expiry = model && isExpired(model) ? "date" : expiresMs ? "same" : "never";
@@ -94,6 +97,7 @@ function keyCommand(values: Values, { user, model }: Props): Words {
     ["predastore", "key", "create"],
     user !== undefined && ["--user", user],
     access === "root" && "--root",
+    access === "standby" && "--standby",
     access === "same" && ["--policy", "policy.json"],
     usesBuckets(values) && buckets.map((bucket) => [`--${access}`, bucket]),
     expiry !== "never" && ["--expires", Number(expiry) ? `${expiry}d` : date],
@@ -112,7 +116,9 @@ function KeyForm(props: FormProps) {
     const scopes = buckets.map((bucket) => `${bucket}/*`);
     let policy = usesBuckets(values) ? JSON.stringify(grantPolicy(scopes, access === "read-write")) : undefined;
     if (model && access === "same") policy = await fetchLimit(model);
-    onCreate(await createKeyWith({ description, user, root: access === "root" || undefined, policy, expires_ms }));
+    if (access === "standby") policy = STANDBY_POLICY;
+    const root = access === "root" || access === "standby" || undefined;
+    onCreate(await createKeyWith({ description, user, root, policy, expires_ms }));
   };
   const expiries = [
     { value: "never", label: "Never" },
@@ -163,7 +169,11 @@ function AccessField({ user, model, ...bound }: Pick<Props, "user" | "model"> & 
     { value: "unlimited", label: user === undefined ? "Full access to S3" : "All permissions of the user" },
   ];
   if (canKeep) options.unshift({ value: "same", label: "Keep the limit" });
-  if (user === undefined) options.push({ value: "root", label: "Root: S3, users and the cluster" });
+  if (user === undefined)
+    options.push(
+      { value: "root", label: "Root: S3, users and the cluster" },
+      { value: "standby", label: "Standby: copy this cluster" },
+    );
   const withinUser = user === undefined ? "" : " The user's policies must allow this too.";
   const hints = {
     read: `List and download objects.${withinUser}`,
@@ -171,11 +181,15 @@ function AccessField({ user, model, ...bound }: Pick<Props, "user" | "model"> & 
     same: limit && <Name value={describeLimit(limit)} />,
     unlimited: undefined,
     root: undefined,
+    standby: "For predastore standby start at the other site.",
   };
   return (
     <>
       <Select label="Access" options={options} hint={hints[bound.value]} {...bound} />
-      {limited && bound.value !== "same" && (
+      {bound.value === "standby" && (
+        <Notice tone="warning">This key can read every bucket and the secrets of all keys, in all accounts.</Notice>
+      )}
+      {limited && bound.value !== (limited.details?.isStandby ? "standby" : "same") && (
         <Notice tone="warning">
           The new key does not keep the limit of <code>{limited.id}</code>.
         </Notice>

@@ -4,6 +4,7 @@ import { Checkbox, Command, FormDialog, Name, toast } from "../../components";
 import { navigate, useRoute } from "../../lib/router";
 import { isKeyUser, type Key } from "./accessKeys";
 import { accountOption, deleteEntity, iam, iamCommand, listKeys } from "./iam";
+import { KeyUse } from "./KeyUse";
 import { entityListHref } from "./shared";
 
 interface Props {
@@ -38,6 +39,7 @@ export function DeleteKeyDialog({ accessKey: { id, user, details }, isLast, onCl
         Clients, sessions and share links that use <code>{id}</code> stop working. This cannot be undone. Buckets and
         objects are kept.
       </p>
+      <KeyUse details={details} />
       {generatedUser !== undefined && (
         <Checkbox
           label={`Also delete the user ${generatedUser}`}

@@ -17,7 +17,7 @@ import {
   toastError,
   type Column,
 } from "../../components";
-import { formatTime } from "../../lib/format";
+import { formatAge, formatTime } from "../../lib/format";
 import { useAction, useLoad, type Resource } from "../../lib/hooks";
 import {
   canCreateLimitedKey,
@@ -35,8 +35,9 @@ import {
 } from "./accessKeys";
 import { CreateKeyDialog } from "./CreateKeyDialog";
 import { DeleteKeyDialog } from "./DeleteKeyDialog";
-import { describeLimit } from "./grants";
+import { describeLimit, STANDBY_ACCESS } from "./grants";
 import { iam } from "./iam";
+import { DisableKeyDialog, LAST_USE_HINT } from "./KeyUse";
 import { NewKeyDialog } from "./NewKeyDialog";
 import { TestKeyDialog } from "./PolicyTester";
 import { entityHref, SearchableTable } from "./shared";
@@ -153,6 +154,12 @@ const KEY_COLUMN: Column<Key> = {
         <Name value={id} />
       </code>
       {createdMs > 0 && <p class="hint">Created {formatTime(createdMs).slice(0, 10)}</p>}
+      {details && (
+        <p class="hint" title={LAST_USE_HINT}>
+          {details.lastUsedMs === undefined ? "No use recorded" : `Last used ${formatAge(details.lastUsedMs)}`}
+        </p>
+      )}
+      {details?.isCopied && <Badge tone="info">Copied from the source</Badge>}
     </div>
   ),
 };
@@ -162,7 +169,7 @@ const OWNER_COLUMN: Column<Key> = {
   cell: ({ user }) => {
     if (user === undefined) return "Root user";
     // The generated name only repeats a key's id.
-    const name = isKeyUser(user) ? `${user.slice(0, 10)}…` : user;
+    const name = isKeyUser(user) ? "Generated user" : user;
     return (
       <div class="key-owner" title={user}>
         {can("iam:ListUsers") ? <NameLink value={name} href={entityHref("User", user)} /> : <Name value={name} />}
@@ -187,6 +194,13 @@ function Limit({ accessKey: key }: { accessKey: Key }) {
   const policy = useLoad(key.details?.hasLimit && canReadLimit(key) ? () => fetchLimit(key) : null, [key.id]).data;
   const [isOpen, setIsOpen] = useState(false);
   if (!key.details) return UNKNOWN;
+  if (key.details.isStandby)
+    return (
+      <>
+        <Badge tone="warning">Standby key</Badge>
+        <p class="hint">{STANDBY_ACCESS}</p>
+      </>
+    );
   if (!key.details.hasLimit) return <>No limit</>;
   if (policy === undefined) return <>Limited by a key policy</>;
   return (
@@ -204,16 +218,17 @@ function Limit({ accessKey: key }: { accessKey: Key }) {
   );
 }
 
-type Verb = "Test" | "Replace" | "Delete";
+type Verb = "Test" | "Replace" | "Disable" | "Delete";
+
+async function setActive({ id, user }: Key, isActive: boolean): Promise<void> {
+  await iam("UpdateAccessKey", { UserName: user, AccessKeyId: id, Status: isActive ? "Active" : "Inactive" });
+  toast(`${isActive ? "Enabled" : "Disabled"} ${id}`);
+}
 
 /** The column with the buttons of each key, and the dialog that they have opened. */
 function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
   const [open, setOpen] = useState<{ verb: Verb; key: Key }>();
-  const toggle = useAction(({ id, user, isActive }: Key) =>
-    iam("UpdateAccessKey", { UserName: user, AccessKeyId: id, Status: isActive ? "Inactive" : "Active" })
-      .then(() => toast(`${isActive ? "Disabled" : "Enabled"} ${id}`), toastError)
-      .then(onChange),
-  );
+  const enable = useAction((key: Key) => setActive(key, true).catch(toastError).then(onChange));
   const cell = (key: Key) => {
     const button = (verb: string, onClick: () => void) => (
       <Button small label={`${verb} ${key.id}`} onClick={onClick}>
@@ -229,7 +244,7 @@ function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
     return (
       <>
         {isInUse && <Badge tone="info">This session</Badge>}
-        {mayToggle && button(key.isActive ? "Disable" : "Enable", () => toggle.run(key))}
+        {mayToggle && (key.isActive ? button("Disable", opener("Disable")) : button("Enable", () => enable.run(key)))}
         {can("predastore:Explain") && button("Test", opener("Test"))}
         {may("iam:CreateAccessKey") && button("Replace", opener("Replace"))}
         {!isInUse && may("iam:DeleteAccessKey") && (
@@ -247,6 +262,9 @@ function useKeyActions(keys: Resource<Key[]>, onChange: () => void) {
     <>
       {open?.verb === "Test" && <TestKeyDialog id={open.key.id} onClose={onClose} />}
       {open?.verb === "Replace" && <CreateKeyDialog user={open.key.user} model={open.key} onClose={onClose} />}
+      {open?.verb === "Disable" && (
+        <DisableKeyDialog accessKey={open.key} onSubmit={() => setActive(open.key, false)} onClose={onClose} />
+      )}
       {open?.verb === "Delete" && <DeleteKeyDialog accessKey={open.key} isLast={isLast} onClose={onClose} />}
     </>
   );

@@ -23,6 +23,7 @@ import {
 import { formatCount, formatTime, plural } from "../../lib/format";
 import { useAction, useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
+import { isKeyUser } from "./accessKeys";
 import {
   accountOption,
   createPolicy,
@@ -43,7 +44,7 @@ const PARENTS = [{ label: "Policies", href: href(["policies"]) }];
 const COLUMNS: Column<Policy>[] = [
   { header: "Name", cell: ({ name, arn }) => <NameLink value={name} href={policyHref(arn)} /> },
   { header: "Type", cell: (policy) => <TypeBadge policy={policy} /> },
-  { header: "Attachments", kind: "number", cell: ({ attachments }) => formatCount(attachments) },
+  { header: "Attachments", kind: "number", cell: (policy) => <Attachments policy={policy} /> },
   { header: "Created", cell: ({ created, isBuiltIn }) => (isBuiltIn ? "–" : formatTime(created)) },
 ];
 
@@ -77,6 +78,23 @@ function PolicyList() {
     </Page>
   );
 }
+
+const KEY_USER_POLICY = "arn:aws:iam::aws:policy/AmazonS3FullAccess";
+
+/** Generated users are counted separately, because their keys can have much narrower limits. */
+function Attachments({ policy: { arn, attachments } }: { policy: Policy }) {
+  const mayHaveKeyUsers = arn === KEY_USER_POLICY && attachments > 0;
+  const holders = useLoad(mayHaveKeyUsers ? (signal) => listPolicyHolders(arn, signal) : null, [arn]).data;
+  const generated = holders?.filter(isGeneratedHolder).length ?? 0;
+  return (
+    <>
+      {formatCount((holders?.length ?? attachments) - generated)}
+      {generated > 0 && <p class="hint">+ {plural(generated, "generated user")}</p>}
+    </>
+  );
+}
+
+const isGeneratedHolder = ({ kind, name }: { kind: string; name: string }) => kind === "User" && isKeyUser(name);
 
 function TypeBadge({ policy }: { policy: Policy }) {
   return policy.isBuiltIn ? <Badge icon="lock">Built-in</Badge> : <Badge tone="info">Custom</Badge>;
@@ -262,7 +280,11 @@ function Holders({ arn }: { arn: string }) {
             cell: ({ kind, name }) =>
               kind === "Role" ? <Name value={name} /> : <NameLink value={name} href={entityHref(kind, name)} />,
           },
-          { header: "Type", cell: ({ kind }) => kind },
+          {
+            header: "Type",
+            cell: (holder) =>
+              isGeneratedHolder(holder) ? "Generated user; any limit of its key applies" : holder.kind,
+          },
         ]}
         empty="The policy is not attached. Attach it on the page of a user or group."
       />

@@ -21,7 +21,7 @@ import {
 import { formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate, useRoute } from "../../lib/router";
-import { isKeyUser } from "./accessKeys";
+import { canListAllKeys, isKeyUser, listAccountKeys } from "./accessKeys";
 import { EntityPage } from "./EntityPage";
 import { createKey, iam, iamCommand, listEntities, listPolicies, type Entity, type Kind, type NewKey } from "./iam";
 import { NewKeyDialog } from "./NewKeyDialog";
@@ -64,7 +64,9 @@ function EntityList({ kind }: { kind: Kind }) {
       actions={create}
     >
       <Tabs label="Kind" tabs={TABS} value={kind} onChange={(id) => navigate(entityListHref(id), { replace: true })}>
-        <Loaded resource={entities}>{(rows) => <EntityTable key={kind} kind={kind} rows={rows} />}</Loaded>
+        <Loaded resource={entities}>
+          {(rows) => (kind === "User" ? <UserTable users={rows} /> : <EntityTable kind={kind} rows={rows} />)}
+        </Loaded>
       </Tabs>
       {isCreating && <CreateDialog kind={kind} onCreate={onCreate} onClose={close} />}
       {secret && !isCreating && (
@@ -74,7 +76,28 @@ function EntityList({ kind }: { kind: Kind }) {
   );
 }
 
-function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
+/** A generated user only stands for its key, which the page Access keys lists. */
+function UserTable({ users }: { users: Entity[] }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const keys = useLoad(showsAll && canListAllKeys() ? listAccountKeys : null, []).data ?? [];
+  const named = users.filter(({ name }) => !isKeyUser(name));
+  const descriptions = new Map(keys.map(({ user = "", details }) => [user, details?.description]));
+  return (
+    <div class="stack">
+      <EntityTable kind="User" rows={showsAll ? users : named} descriptions={descriptions} />
+      {named.length < users.length && (
+        <Checkbox
+          label={`Show users that were generated for access keys (${users.length - named.length})`}
+          value={showsAll}
+          onChange={setShowsAll}
+        />
+      )}
+    </div>
+  );
+}
+
+function EntityTable(props: { kind: Kind; rows: Entity[]; descriptions?: Map<string, string | undefined> }) {
+  const { kind, rows, descriptions } = props;
   if (rows.length === 0) {
     return (
       <Card flush>
@@ -92,7 +115,12 @@ function EntityTable({ kind, rows }: { kind: Kind; rows: Entity[] }) {
       cell: ({ name }) => (
         <div class="row">
           <NameLink value={name} href={entityHref(kind, name)} />
-          {kind === "User" && isKeyUser(name) && <Badge icon="key">Created for a key</Badge>}
+          {kind === "User" && isKeyUser(name) && (
+            <>
+              <Badge icon="key">Created for a key</Badge>
+              <Name value={descriptions?.get(name) ?? ""} />
+            </>
+          )}
         </div>
       ),
     },

@@ -11,7 +11,14 @@ export interface Key {
   isActive: boolean;
   createdMs: number;
   /** Undefined if the session may not read them. An `expiresMs` of 0 is never. */
-  details?: { description: string; expiresMs: number; hasLimit: boolean };
+  details?: {
+    description: string;
+    expiresMs: number;
+    hasLimit: boolean;
+    isStandby: boolean;
+    isCopied: boolean;
+    lastUsedMs?: number;
+  };
 }
 
 export type KeySettings = Pick<Schema<"CreateKey">, "description" | "user" | "root" | "policy" | "expires_ms">;
@@ -29,7 +36,14 @@ export const isKeyUser = (user: string | undefined): boolean => /^key-PS[A-Z0-9]
 export const ownUser = (): string | undefined => (currentUser().type === "root" ? undefined : currentUser().name);
 
 function toKey(key: Schema<"Key">): Key {
-  const details = { description: key.description, expiresMs: key.expires_ms ?? 0, hasLimit: key.has_policy ?? false };
+  const details = {
+    description: key.description,
+    expiresMs: key.expires_ms ?? 0,
+    hasLimit: key.has_policy ?? false,
+    isStandby: key.standby ?? false,
+    isCopied: key.copied ?? false,
+    lastUsedMs: key.last_used_ms,
+  };
   return { id: key.access_key_id, user: key.user, isActive: key.enabled, createdMs: key.created_ms, details };
 }
 

@@ -79,6 +79,7 @@ function parseGrants(document: string): Grants | undefined {
 
 /** For example, "Read and write: backups; Read: photos, home/ann/*". */
 export function describeLimit(policy: string): string {
+  if (policy === STANDBY_POLICY) return STANDBY_ACCESS;
   const grants = parseGrants(policy);
   if (!grants) return "Custom policy";
   const { read, write } = grants;
@@ -93,3 +94,10 @@ export function describeLimit(policy: string): string {
     .map(([label, scopes]) => `${label}: ${scopes.map(name).join(", ")}`)
     .join("; ");
 }
+
+/** With this policy, a root key is a standby key. */
+export const STANDBY_POLICY = JSON.stringify({
+  Version: "2012-10-17",
+  Statement: { Effect: "Allow", Action: "predastore:ReadForStandby", Resource: "*" },
+});
+export const STANDBY_ACCESS = "Reads all buckets and all secret keys";

@@ -17,6 +17,7 @@ import {
 } from "../../components";
 import { formatBytes, formatCount, formatTime, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
+import { href } from "../../lib/router";
 import { listingHref } from "../objects/location";
 import { CreateBucketDialog } from "./CreateBucketDialog";
 import { PublicBadge } from "./PublicBadge";
@@ -36,6 +37,8 @@ function BucketName({ bucket }: { bucket: Bucket }) {
       <div class="row">
         {link("")}
         {bucket.is_public && <PublicBadge />}
+        {bucket.object_lock && <Badge icon="lock">Object Lock</Badge>}
+        {bucket.has_replication && <Badge icon="copy">Replication</Badge>}
         {bucket.is_importing && <Badge tone="info">Importing</Badge>}
         {bucket.is_standby && <Badge tone="info">Standby</Badge>}
       </div>
@@ -53,13 +56,14 @@ function summaryOf({ objects, object_bytes: bytes, versioning, ...bucket }: Buck
     bucket.noncurrent_versions
       ? `${formatBytes(bucket.noncurrent_bytes ?? 0)} noncurrent`
       : versioning !== "off" && `versioning ${versioning}`,
+    bucket.part_bytes && `${formatBytes(bucket.part_bytes)} incomplete`,
   ]
     .filter(Boolean)
     .join(" · ");
 }
 
 function BucketSize({ bucket }: { bucket: Bucket }) {
-  const { name, object_bytes: bytes, noncurrent_versions: versions = 0 } = bucket;
+  const { name, object_bytes: bytes, noncurrent_versions: versions = 0, part_bytes: partBytes = 0 } = bucket;
   if (bytes === undefined) return <Unknown />;
   return (
     <>
@@ -71,6 +75,11 @@ function BucketSize({ bucket }: { bucket: Bucket }) {
           title={`${plural(versions, "noncurrent version")}. Show deleted objects.`}
         >
           + {formatBytes(bucket.noncurrent_bytes ?? 0)} noncurrent
+        </a>
+      )}
+      {partBytes > 0 && (
+        <a class="noncurrent-size" href={href(["buckets", name, "settings"], { tab: "uploads" })}>
+          + {formatBytes(partBytes)} incomplete uploads
         </a>
       )}
     </>

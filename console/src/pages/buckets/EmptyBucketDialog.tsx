@@ -1,9 +1,12 @@
 import { useState } from "preact/hooks";
 import { Dialog, Notice, TextField } from "../../components";
 import { useLoad } from "../../lib/hooks";
+import { href } from "../../lib/router";
+import { listUploads } from "../../s3/incomplete";
 import type { VersioningState } from "../../s3/survey";
 import { canDeleteVersions } from "../objects/DeleteDialog";
 import { DeletionButtons, DeletionStatus, useDeletion } from "../objects/deletion";
+import { ReplicaNotice, useReplicationRules } from "../replication/ReplicaNotice";
 import { type BucketContents, fetchContents } from "./bucketContents";
 import type { Can } from "./usePermissions";
 
@@ -21,14 +24,17 @@ export function EmptyBucketDialog(props: { bucket: string; onChange: () => void;
   const { bucket, onClose } = props;
   const [typed, setTyped] = useState("");
   const { data: contents, reload } = useLoad((signal) => fetchContents(bucket, signal), [bucket]);
+  const hasUploads = Boolean(useLoad((signal) => listUploads(bucket, undefined, signal), [bucket]).data?.rows.length);
+  const rules = useReplicationRules(bucket);
+  const entries = [{ kind: "folder", key: "" } as const];
   const deletion = useDeletion({
     ...props,
-    entries: [{ kind: "folder", key: "" }],
+    entries,
     versioning: contents?.versioning,
     allVersions: contents?.versioning !== "off",
     onOutdated: reload,
   });
-  const isConfirmed = typed === bucket && contents?.isEmpty === false;
+  const isConfirmed = typed === bucket && contents?.isEmpty === false && rules !== undefined;
   const footer = <DeletionButtons deletion={deletion} label="Empty bucket" disabled={!isConfirmed} onClose={onClose} />;
   return (
     <Dialog title={`Empty bucket ${bucket}?`} footer={footer} onSubmit={deletion.run} onClose={onClose}>
@@ -36,11 +42,24 @@ export function EmptyBucketDialog(props: { bucket: string; onChange: () => void;
         {!contents ? (
           <p class="hint">Counting the contents…</p>
         ) : contents.isEmpty ? (
-          <Notice>The bucket is already empty.</Notice>
+          <Notice>The bucket has no objects.</Notice>
         ) : (
           <Notice tone="warning">{describe(contents)}</Notice>
         )}
       </div>
+      {contents?.isEmpty === false && ["off", "unknown"].includes(contents.versioning) && (
+        <ReplicaNotice {...{ rules, entries }} />
+      )}
+      {hasUploads && (
+        <Notice>
+          <p>
+            The bucket has incomplete uploads.{" "}
+            <a href={href(["buckets", bucket, "settings"], { tab: "uploads" })} onClick={onClose}>
+              Review and abort them
+            </a>
+          </p>
+        </Notice>
+      )}
       <p>
         The bucket keeps its settings, its incomplete uploads, and versions that Object Lock protects. Closing this
         dialog stops the deletion.

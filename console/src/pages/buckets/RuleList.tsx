@@ -1,4 +1,4 @@
-// A setting that is a list of rules: lifecycle, CORS and notifications. Every change stores the complete list.
+// A setting that is a list of rules: lifecycle, CORS, notifications, replication. Every change stores the complete list.
 import type { FunctionComponent } from "preact";
 import { useState } from "preact/hooks";
 import {
@@ -39,7 +39,7 @@ export interface ConfirmationProps<Rule> {
 /** How one kind of rule is stored, listed and edited. `Stored` is the setting, and `Fields` the state of the form. */
 export interface RuleKind<Rule, Fields, Stored extends { rules: Rule[] }> {
   /** The S3 sub-resource that is deleted with the last rule. Without it, an empty list is stored. */
-  setting?: "lifecycle" | "cors";
+  setting?: "lifecycle" | "cors" | "replication";
   /** In the middle of a sentence: "lifecycle". */
   name: string;
   title: string;

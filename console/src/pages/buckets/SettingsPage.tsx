@@ -9,6 +9,7 @@ import { Cors } from "./Cors";
 import { DeleteBucketDialog } from "./DeleteBucketDialog";
 import { EmptyBucketDialog, canEmpty } from "./EmptyBucketDialog";
 import { Encryption } from "./Encryption";
+import { IncompleteUploads } from "./IncompleteUploads";
 import { Lifecycle } from "./Lifecycle";
 import { Notifications } from "./Notifications";
 import { Protection } from "./Protection";
@@ -34,10 +35,12 @@ const TABS = [
   { id: "cors", label: "CORS", actions: ["s3:GetBucketCORS"], Content: Cors },
   { id: "notifications", label: "Notifications", actions: ["s3:GetBucketNotification"], Content: Notifications },
   { id: "replication", label: "Replication", actions: ["s3:GetReplicationConfiguration"], Content: BucketReplication },
+  { id: "uploads", label: "Uploads", actions: ["s3:ListBucketMultipartUploads"], Content: IncompleteUploads },
 ];
 
 export function hasSettings(can: Can): boolean {
-  return can("s3:DeleteBucket") || TABS.some(({ actions }) => actions.every(can));
+  // Most keys that can upload may list uploads. They reach that tab from the list of buckets.
+  return can("s3:DeleteBucket") || TABS.some(({ id, actions }) => id !== "uploads" && actions.every(can));
 }
 
 export function SettingsPage({ bucket }: { bucket: string }) {

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { can } from "../../api/session";
+import { latestStatus } from "../../api/status";
 import {
   Button,
   Card,
@@ -18,12 +19,19 @@ import {
   type Column,
 } from "../../components";
 import { formatBytes, formatCount } from "../../lib/format";
+import { useScrubColumns, VerifyButton } from "./scrub";
 import { percentOf, usageTone, type Drive, type Node } from "./status";
 
 type Change = { verb: "add" | "replace" | "remove"; drive?: Drive };
 
 export function driveState(drive: Drive): string {
-  return drive.leaving && drive.state !== "failed" ? "draining" : drive.state;
+  if (drive.leaving && drive.state !== "failed") return "draining";
+  if (drive.state !== "ok") return drive.state;
+  const { nodes = [], problems = [], muted = [] } = latestStatus.get() ?? {};
+  const node = nodes.find(({ drives }) => drives.some(({ id }) => id === drive.id))?.name;
+  const own = [...problems, ...muted].filter((problem) => problem.node === node && problem.drive === drive.place);
+  const reported = ["suspect", "unreliable"].find((state) => own.some(({ code }) => code === `drive_${state}`));
+  return reported ?? (drive.damage_count > 0 ? "had_damage" : "ok");
 }
 
 const isRelative = ({ place }: Drive): boolean => !place.startsWith("/");
@@ -64,11 +72,13 @@ const COLUMNS: Column<Drive>[] = [
     },
   },
   { header: "I/O errors", kind: "number", cell: (drive) => formatCount(drive.error_count) },
-  { header: "Damaged shards", kind: "number", cell: (drive) => formatCount(drive.damage_count) },
+  // Each read of a damaged shard counts. The scrub counts the shards.
+  { header: "Checksum errors", kind: "number", cell: (drive) => formatCount(drive.damage_count) },
 ];
 
 export function Drives({ node, onChange }: { node: Node; onChange: () => void }) {
   const [change, setChange] = useState<Change>();
+  const columns = [...COLUMNS, ...useScrubColumns(node)];
   const canChange = can("predastore:ChangeDrives") && node.state === "up";
   const button = (label: string, target: Change) => (
     <Button small onClick={() => setChange(target)}>
@@ -92,11 +102,20 @@ export function Drives({ node, onChange }: { node: Node; onChange: () => void })
     onChange();
   };
   return (
-    <Card title="Drives" flush actions={canChange && button("Add drive", { verb: "add" })}>
+    <Card
+      title="Drives"
+      flush
+      actions={
+        <>
+          <VerifyButton node={node} />
+          {canChange && button("Add drive", { verb: "add" })}
+        </>
+      }
+    >
       {node.drives.length > 0 ? (
         <Table
           label="Drives"
-          columns={canChange ? [...COLUMNS, actions] : COLUMNS}
+          columns={canChange ? [...columns, actions] : columns}
           rows={node.drives}
           rowKey={(drive) => drive.place}
         />

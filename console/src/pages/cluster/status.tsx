@@ -1,5 +1,5 @@
 import type { Schema } from "../../api/client";
-import type { Status } from "../../api/status";
+import { isRisk, type Status } from "../../api/status";
 import { CodeBlock, Icon, Message, Notice, TONE_ICONS, type Tone } from "../../components";
 import { formatClock, formatTime, plural, sentence } from "../../lib/format";
 import type { Resource } from "../../lib/hooks";
@@ -35,20 +35,22 @@ interface ProblemsProps {
   linkNodes?: boolean;
 }
 
-const ERRORS_SHOWN_MAX = 4;
+const NODE_REPEATS_SHOWN = 2;
 
-/** A large cluster can have a warning for each node, so only the first errors are expanded. */
+/** Every kind of problem is visible. A large cluster can repeat one for each node, so only those repeats collapse. */
 export function Problems({ problems, linkNodes }: ProblemsProps) {
-  const errors = problems.filter(({ severity }) => severity !== "warning").length;
-  const first = Math.min(errors, ERRORS_SHOWN_MAX);
-  const shown = problems.length - first > 1 ? first : problems.length;
-  const rest = problems.slice(shown);
+  const counts = new Map<string, number>();
+  const rest = problems.filter(({ code, node }) => {
+    const earlier = counts.get(code) ?? 0;
+    counts.set(code, earlier + 1);
+    return node !== undefined && earlier >= NODE_REPEATS_SHOWN;
+  });
   return (
     <div class="problem-groups">
-      {shown > 0 && <ProblemList problems={problems.slice(0, shown)} linkNodes={linkNodes} />}
+      <ProblemList problems={problems.filter((problem) => !rest.includes(problem))} linkNodes={linkNodes} />
       {rest.length > 0 && (
         <details>
-          <summary>{plural(rest.length, errors > shown ? "more problem" : "warning")}</summary>
+          <summary>The same on other nodes or drives ({rest.length})</summary>
           <ProblemList problems={rest} linkNodes={linkNodes} />
         </details>
       )}
@@ -67,14 +69,12 @@ export function MutedProblems({ problems }: ProblemsProps) {
   );
 }
 
-/** This warning means that one failure can destroy data. */
-const isRisk = (code: string): boolean => code === "shared_file_system";
-
 function ProblemList({ problems, linkNodes }: ProblemsProps) {
   return (
     <ul class="plain-list problems" aria-label="Problems">
-      {problems.map(({ code, severity, text, next_step, command, node, muted_until_ms: mutedUntil }, index) => {
-        const tone = severity === "critical" ? "danger" : severity !== "warning" || isRisk(code) ? "warning" : "info";
+      {problems.map((problem, index) => {
+        const { severity, text, next_step, command, node, muted_until_ms: mutedUntil } = problem;
+        const tone = severity === "critical" ? "danger" : isRisk(problem) ? "warning" : "info";
         return (
           <li key={index} class={`tone-${tone}`}>
             <Icon name={TONE_ICONS[tone]} size={18} />

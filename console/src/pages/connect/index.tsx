@@ -1,10 +1,14 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { currentUser } from "../../api/session";
-import { Card, CodeBlock, CopyButton, EndpointNote, Name, Page, Tabs, TextField } from "../../components";
+import { Button, Card, CodeBlock, CopyButton, EndpointNote, Name, Page, Tabs, TextField } from "../../components";
 import { useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
+import { canCreateLimitedKey } from "../access/accessKeys";
+import { CreateKeyDialog } from "../access/CreateKeyDialog";
 import { CLIENTS, SECRET_PLACEHOLDER, type Target } from "./snippets";
+
+const CA_HINT = "For a self-signed certificate or a private CA: the absolute path of its PEM file on the client.";
 
 export function ConnectPage() {
   const user = currentUser();
@@ -12,16 +16,24 @@ export function ConnectPage() {
   const buckets = useLoad((signal) => api.get("/v1/browse", { signal }), []).data?.buckets.map(({ name }) => name);
   const [bucket, setBucket] = useState("");
   const [keyId, setKeyId] = useState("");
-  const defaults = { bucket: buckets?.[0] ?? "my-bucket", keyId: user.access_key_id ?? "YOUR_ACCESS_KEY_ID" };
+  const [caFile, setCaFile] = useState("");
+  // Applications should not get a root key.
+  const ownKeyId = user.type === "root" ? undefined : user.access_key_id;
+  const defaults = { bucket: buckets?.[0] ?? "my-bucket", keyId: ownKeyId ?? "YOUR_ACCESS_KEY_ID" };
   const target: Target = {
     endpoint: user.s3_url,
     region: user.region,
     accessKeyId: keyId.trim() || defaults.keyId,
     bucket: bucket.trim() || defaults.bucket,
+    caFile: caFile.trim(),
   };
   const client = CLIENTS.find(({ id }) => id === query.get("client")) ?? CLIENTS[0];
   return (
-    <Page title="Connect" description="Configuration for S3 clients and SDKs, ready to copy.">
+    <Page
+      title="Connect"
+      description="Configuration for S3 clients and SDKs, ready to copy."
+      actions={canCreateLimitedKey() && <LimitedKeyButton bucket={target.bucket} onCreate={setKeyId} />}
+    >
       <div class="columns">
         <Setting label="Endpoint" value={target.endpoint} />
         <Setting label="Region" value={target.region} />
@@ -44,6 +56,9 @@ export function ConnectPage() {
               onChange={setBucket}
             />
             <TextField label="Access key" placeholder={defaults.keyId} value={keyId} onChange={setKeyId} />
+            {user.s3_url.startsWith("https:") && (
+              <TextField label="CA file" hint={CA_HINT} value={caFile} onChange={setCaFile} />
+            )}
           </div>
           {client?.steps(target).map(({ title, text }, index) => (
             <CodeBlock key={title} title={`${index + 1}. ${title}`} text={text} />
@@ -55,6 +70,20 @@ export function ConnectPage() {
         </Tabs>
       </Card>
     </Page>
+  );
+}
+
+function LimitedKeyButton({ bucket, onCreate }: { bucket: string; onCreate: (id: string) => void }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <Button variant="primary" icon="key" onClick={() => setOpen(true)}>
+        Create a limited key
+      </Button>
+      {isOpen && (
+        <CreateKeyDialog buckets={[bucket]} onCreate={({ id }) => onCreate(id)} onClose={() => setOpen(false)} />
+      )}
+    </>
   );
 }
 

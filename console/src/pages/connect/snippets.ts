@@ -5,6 +5,8 @@ export interface Target {
   region: string;
   accessKeyId: string;
   bucket: string;
+  /** Empty if the client trusts the certificate already. */
+  caFile: string;
 }
 
 export interface Client {
@@ -18,21 +20,26 @@ export const SECRET_PLACEHOLDER = "YOUR_SECRET_ACCESS_KEY";
 /** A JSON string is also a valid string literal in Python, JavaScript, Go and Java. */
 const literal = (text: string): string => JSON.stringify(text);
 
-function credentials({ accessKeyId }: Target) {
-  return {
-    title: "Set the credentials",
-    text: `export AWS_ACCESS_KEY_ID=${shellQuote(accessKeyId)}\nexport AWS_SECRET_ACCESS_KEY=${SECRET_PLACEHOLDER}`,
-  };
+/** `caVariable` is the variable from which the client reads the path of a CA. */
+function credentials({ accessKeyId, caFile }: Target, caVariable?: string) {
+  const variables = [`AWS_ACCESS_KEY_ID=${shellQuote(accessKeyId)}`, `AWS_SECRET_ACCESS_KEY=${SECRET_PLACEHOLDER}`];
+  if (caFile && caVariable) variables.push(`${caVariable}=${shellQuote(caFile)}`);
+  return { title: "Set the credentials", text: variables.map((variable) => `export ${variable}`).join("\n") };
 }
 
-const awsCli: Client["steps"] = ({ endpoint, region, accessKeyId, bucket }) => [
+function javaTrustStore({ caFile }: Target) {
+  const text = shellCommand(["keytool", "-importcert", "-cacerts", "-alias", "predastore", "-file", caFile]);
+  return caFile ? [{ title: "Add the CA to Java's trust store", text }] : [];
+}
+
+const awsCli: Client["steps"] = ({ endpoint, region, accessKeyId, bucket, caFile }) => [
   {
     title: "Add to ~/.aws/config",
     text: `[profile predastore]
 endpoint_url = ${endpoint}
 region = ${region}
 aws_access_key_id = ${accessKeyId}
-aws_secret_access_key = ${SECRET_PLACEHOLDER}`,
+aws_secret_access_key = ${SECRET_PLACEHOLDER}${caFile && `\nca_bundle = ${caFile}`}`,
   },
   {
     title: "List the bucket (AWS CLI 2.13 and later do not need --endpoint-url)",
@@ -41,7 +48,7 @@ aws_secret_access_key = ${SECRET_PLACEHOLDER}`,
 ];
 
 const python: Client["steps"] = (target) => [
-  credentials(target),
+  credentials(target, "AWS_CA_BUNDLE"),
   {
     title: "List the bucket with boto3",
     text: `import boto3
@@ -53,7 +60,7 @@ for item in s3.list_objects_v2(Bucket=${literal(target.bucket)}).get("Contents",
 ];
 
 const javascript: Client["steps"] = (target) => [
-  credentials(target),
+  credentials(target, "NODE_EXTRA_CA_CERTS"),
   {
     title: "List the bucket with the AWS SDK for JavaScript v3",
     text: `import { ListObjectsV2Command, S3Client } from "@aws-sdk/client-s3";
@@ -69,7 +76,7 @@ for (const item of page.Contents ?? []) console.log(item.Key);`,
 ];
 
 const go: Client["steps"] = (target) => [
-  credentials(target),
+  credentials(target, "AWS_CA_BUNDLE"),
   {
     title: "Create a client with the AWS SDK for Go v2",
     text: `cfg, err := config.LoadDefaultConfig(ctx, config.WithRegion(${literal(target.region)}))
@@ -85,6 +92,7 @@ client := s3.NewFromConfig(cfg, func(o *s3.Options) {
 
 const java: Client["steps"] = (target) => [
   credentials(target),
+  ...javaTrustStore(target),
   {
     title: "Create a client with the AWS SDK for Java 2.x",
     text: `S3Client s3 = S3Client.builder()
@@ -95,7 +103,7 @@ const java: Client["steps"] = (target) => [
   },
 ];
 
-const rclone: Client["steps"] = ({ endpoint, region, accessKeyId, bucket }) => [
+const rclone: Client["steps"] = ({ endpoint, region, accessKeyId, bucket, caFile }) => [
   {
     title: "Add to ~/.config/rclone/rclone.conf",
     text: `[predastore]
@@ -108,8 +116,13 @@ secret_access_key = ${SECRET_PLACEHOLDER}
 # For keys that may not create buckets. Remove it to use rclone mkdir.
 no_check_bucket = true`,
   },
-  { title: "List the bucket", text: shellCommand(["rclone", "ls", `predastore:${bucket}`]) },
+  {
+    title: "List the bucket",
+    text: shellCommand(["rclone", caFile !== "" && ["--ca-cert", caFile], "ls", `predastore:${bucket}`]),
+  },
 ];
+
+const resticCommand = ({ caFile }: Target) => shellCommand(["restic", caFile !== "" && ["--cacert", caFile]]);
 
 const restic: Client["steps"] = (target) => [
   credentials(target),
@@ -117,8 +130,8 @@ const restic: Client["steps"] = (target) => [
     title: "Create a repository and back up the current directory",
     text: `export AWS_DEFAULT_REGION=${shellQuote(target.region)}
 export RESTIC_REPOSITORY=${shellQuote(`s3:${target.endpoint}/${target.bucket}/restic`)}
-restic init
-restic backup .`,
+${resticCommand(target)} init
+${resticCommand(target)} backup .`,
   },
 ];
 

@@ -1,8 +1,10 @@
 import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
+import { latestStatus } from "../../api/status";
 import { Button, Card, ErrorNotice, Facts, Loaded, Name, Notice, Progress, StateBadge } from "../../components";
 import { formatBytes, formatCount, formatDuration, formatPercent, formatRate, plural } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
+import { useStore } from "../../lib/store";
 
 type Heal = Schema<"Heal">;
 
@@ -33,19 +35,44 @@ export function RepairCard() {
       }
     >
       <Loaded resource={heal}>{(data) => <RepairProgress heal={data} />}</Loaded>
+      <DownNodes />
       <ErrorNotice error={change.error ?? (heal.data && heal.error)} />
     </Card>
+  );
+}
+
+const REBUILD_STATES: Record<NonNullable<Schema<"NodeStatus">["rebuild_state"]>, string> = {
+  waiting: "are not rebuilt yet, because it may return",
+  disabled: "are not rebuilt, because automatic rebuilds are disabled",
+  maintenance: "are not rebuilt during its maintenance",
+  too_many_down: "are not rebuilt, because too many nodes are down",
+  too_few_nodes: "are not rebuilt, because too few nodes remain",
+  no_space: "are not rebuilt, because the other nodes lack space",
+  rebuilding: "are being rebuilt on other nodes",
+  incomplete: "were only partly rebuilt on other nodes",
+  rebuilt: "were rebuilt on other nodes",
+};
+
+/** An empty queue does not mean that all shards are available. */
+function DownNodes() {
+  const nodes = useStore(latestStatus)?.nodes.filter((node) => node.state === "down" && !node.unused) ?? [];
+  if (nodes.length === 0) return null;
+  return (
+    <Notice tone="warning">
+      {nodes.map(({ name, rebuild_state: state }) => (
+        <p key={name}>
+          The shards of the offline node {name} {state ? REBUILD_STATES[state] : "are unavailable"}.
+        </p>
+      ))}
+    </Notice>
   );
 }
 
 function RepairProgress({ heal }: { heal: Heal }) {
   if (heal.state === "unknown") return <p class="muted">A new leader is loading the repair queue.</p>;
   if (heal.chunks_left === 0) {
-    const next =
-      heal.state === "paused"
-        ? "Missing shards are not rebuilt until you resume."
-        : "Missing shards are rebuilt automatically.";
-    return <p class="muted">No chunks are queued for repair. {next}</p>;
+    const note = heal.state === "paused" && " Missing shards are not rebuilt until you resume.";
+    return <p class="muted">No chunks are queued for repair.{note}</p>;
   }
   return (
     <>

@@ -6,7 +6,7 @@ import { Timestamp } from "../../components/Timestamp";
 import { formatCount, formatDuration } from "../../lib/format";
 
 export type Subscription = Schema<"TargetList">["subscriptions"][number];
-type Delivery = Schema<"DeliveryState"> & Partial<Subscription>;
+type Delivery = Schema<"DeliveryState"> & Partial<Subscription> & { repeatsError?: boolean };
 
 /** A target that is merely too slow reports no error. */
 const DELAYED_MS = 60_000;
@@ -61,12 +61,12 @@ function State({ row }: { row: Delivery }) {
         <Health row={row} />
         {row.full && <Badge tone="danger">Backlog full</Badge>}
       </div>
-      {row.last_error && (
+      {row.last_error && !row.repeatsError && (
         <p class="hint">
           <Message text={row.last_error} />
         </p>
       )}
-      {row.failing_since_ms !== undefined && (
+      {row.failing_since_ms !== undefined && !row.repeatsError && (
         <p class="hint">
           Since <Timestamp ms={row.failing_since_ms} />
         </p>

@@ -4,11 +4,14 @@ import { Card, type Column, Command, Empty, ErrorNotice, Loaded, Name, NameLink,
 import { formatCount } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href } from "../../lib/router";
-import { DELIVERY_COLUMNS, type Subscription, SUBSCRIPTION_COLUMNS } from "./delivery";
+import { AddTargetButton } from "./AddTarget";
+import { DELIVERY_COLUMNS, type Subscription } from "./delivery";
 import { TARGET_COLUMN, TEST_COLUMN } from "./targets";
 
 type TargetList = Schema<"TargetList">;
 type TargetRow = TargetList["targets"][number] & Schema<"DeliveryState">;
+type BucketRow = Subscription & { repeatsError?: boolean; lacksTarget?: boolean };
+type Row = TargetRow | BucketRow;
 
 /** S3 targets receive no events, and are on the Replication page. */
 async function fetchEventTargets(signal: AbortSignal): Promise<TargetList> {
@@ -19,15 +22,14 @@ async function fetchEventTargets(signal: AbortSignal): Promise<TargetList> {
 export function NotificationsPage() {
   const targets = useLoad(fetchEventTargets, [], { pollMs: POLL_MS });
   return (
-    <Page title="Notifications" description="The webhooks and message brokers that receive the events of buckets.">
+    <Page
+      title="Notifications"
+      description="The webhooks and message brokers that receive the events of buckets."
+      actions={<AddTargetButton />}
+    >
       <ErrorNotice error={targets.data && targets.error} />
       <Loaded resource={targets}>
-        {(list) => (
-          <>
-            {list.targets.length > 0 ? <Targets list={list} /> : <NoTargets />}
-            {list.targets.length + list.subscriptions.length > 0 && <Subscriptions list={list} />}
-          </>
-        )}
+        {(list) => (list.targets.length + list.subscriptions.length > 0 ? <Targets list={list} /> : <NoTargets />)}
       </Loaded>
     </Page>
   );
@@ -46,51 +48,60 @@ function NoTargets() {
   );
 }
 
+/** Each target, followed by its buckets. */
+function nestedRows({ targets, subscriptions }: TargetList): Row[] {
+  // The server sorts by age, which would move the rows of busy buckets with each poll.
+  const sorted = [...subscriptions].sort(
+    (a, b) => Number(!a.last_error) - Number(!b.last_error) || a.bucket.localeCompare(b.bucket),
+  );
+  const orphans = sorted.filter((row) => !targets.some(({ name }) => name === row.target));
+  return [
+    ...orphans.map((row) => ({ ...row, lacksTarget: true })),
+    ...targets.flatMap((target) => [
+      { ...target, ...target.delivery },
+      ...sorted
+        .filter((row) => row.target === target.name)
+        .map((row) => ({ ...row, repeatsError: row.last_error === target.delivery.last_error })),
+    ]),
+  ];
+}
+
 function Targets({ list }: { list: TargetList }) {
-  const columns: Column<TargetRow>[] = [TARGET_COLUMN, ...DELIVERY_COLUMNS];
-  if (can("predastore:TestTarget")) columns.push(TEST_COLUMN);
-  const rows = list.targets.map((target) => ({ ...target, ...target.delivery }));
+  const columns: Column<Row>[] = [
+    {
+      header: "Target or bucket",
+      cell: (row) => ("bucket" in row ? <BucketName row={row} /> : TARGET_COLUMN.cell(row)),
+    },
+    ...DELIVERY_COLUMNS,
+  ];
+  if (can("predastore:TestTarget"))
+    columns.push({ ...TEST_COLUMN, cell: (row) => "name" in row && TEST_COLUMN.cell(row) });
+  const rows = nestedRows(list);
+  const count = list.subscriptions.length;
   return (
-    <Card flush title="Targets">
-      <Table label="Targets" {...{ columns, rows }} rowKey={({ name }) => name} />
+    <Card
+      flush
+      title="Targets"
+      description={list.truncated && `Only the ${formatCount(count)} oldest backlogs are listed.`}
+    >
+      <Table label="Targets" {...{ columns, rows }} rowKey={(row) => ("name" in row ? row.name : rows.indexOf(row))} />
+      {count === 0 && <p class="table-note">No bucket has a notification rule. Add one in the bucket's settings.</p>}
     </Card>
   );
 }
 
-const BUCKET_COLUMN: Column<Subscription> = {
-  header: "Bucket",
-  cell: ({ bucket, bucket_deleted: isDeleted }) =>
-    isDeleted ? (
-      <Name value={bucket} />
-    ) : (
-      <NameLink value={bucket} href={href(["buckets", bucket, "settings"], { tab: "notifications" })} />
-    ),
-};
-
-function Subscriptions({ list: { subscriptions, truncated } }: { list: TargetList }) {
-  // The server sorts by age, which would move the rows of busy buckets with each poll.
-  const rows = [...subscriptions].sort(
-    (a, b) =>
-      Number(!a.last_error) - Number(!b.last_error) ||
-      a.bucket.localeCompare(b.bucket) ||
-      a.target.localeCompare(b.target),
-  );
+function BucketName({ row }: { row: BucketRow }) {
+  const { bucket, bucket_deleted: isDeleted } = row;
   return (
-    <Card
-      flush
-      title="Buckets"
-      description={truncated && `Only the ${formatCount(rows.length)} oldest backlogs are listed.`}
-    >
-      {rows.length > 0 ? (
-        <Table
-          label="Buckets"
-          columns={[BUCKET_COLUMN, ...SUBSCRIPTION_COLUMNS]}
-          rows={rows}
-          rowKey={(row) => rows.indexOf(row)}
-        />
+    <div class="nested-bucket">
+      <span class="muted">Bucket</span>{" "}
+      {isDeleted ? (
+        <Name value={bucket} />
       ) : (
-        <p class="table-note">No bucket has a notification rule. Add one in the bucket's settings.</p>
+        <NameLink value={bucket} href={href(["buckets", bucket, "settings"], { tab: "notifications" })} />
       )}
-    </Card>
+      {!row.has_rules && <p class="hint">{isDeleted ? "Bucket deleted" : "Rules deleted"}</p>}
+      {row.lacksTarget && <p class="hint">Target {row.target} not found</p>}
+    </div>
   );
 }

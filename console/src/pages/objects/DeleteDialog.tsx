@@ -4,6 +4,7 @@ import { formatCount, plural } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { type Selection, isCurrent, survey } from "../../s3/survey";
 import type { Can } from "../buckets/usePermissions";
+import { ReplicaNotice, useReplicationRules } from "../replication/ReplicaNotice";
 import { consequenceOfDeleting } from "./consequences";
 import { DeletionButtons, DeletionStatus, useDeletion } from "./deletion";
 
@@ -36,9 +37,10 @@ export function DeleteDialog(props: Props) {
   const [allVersions, setAllVersions] = useState(hasOnlyMarkers);
   const { data: state, reload } = useLoad((signal) => survey(bucket, entries, signal), [bucket]);
   const deletion = useDeletion({ ...props, allVersions, versioning: state?.versioning, onOutdated: reload });
-  const consequence = state && consequenceOfDeleting(state, allVersions);
+  const rules = useReplicationRules(bucket);
+  const consequence = state && rules && consequenceOfDeleting(state, allVersions);
   const label = allVersions ? "Delete permanently" : "Delete";
-  const footer = <DeletionButtons {...{ deletion, label, onClose }} disabled={!state} />;
+  const footer = <DeletionButtons {...{ deletion, label, onClose }} disabled={!consequence} />;
   const total = state?.isComplete ? state.found?.filter((each) => allVersions || isCurrent(each)).length : undefined;
   return (
     <Dialog title={titleOf(entries)} footer={footer} onSubmit={deletion.run} onClose={onClose}>
@@ -53,6 +55,7 @@ export function DeleteDialog(props: Props) {
               <p>{consequence.text}</p>
             </Notice>
           </div>
+          {(!allVersions || state.versioning === "unknown") && <ReplicaNotice {...{ rules, entries }} />}
           {props.canDeleteVersions && state.versioning !== "off" && (
             <Checkbox
               label="Delete all versions permanently"

@@ -195,6 +195,11 @@ function FolderToolbar({ location, listing, selected, can, canListVersions, onDe
           Delete
         </Button>
       )}
+      {canListVersions && selected.length === 0 && (
+        <Button icon="history" href={href(["buckets", bucket, "history"], { prefix: folder || undefined })}>
+          History
+        </Button>
+      )}
       <Button icon="refresh" label="Refresh" onClick={listing.reload} />
     </Toolbar>
   );

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import {
   Badge,
@@ -26,6 +27,7 @@ import { type ReadOnlyCause, ReadOnlyNotice, withoutBlockedActions } from "../bu
 import { DeleteDialog, canDeleteVersions } from "./DeleteDialog";
 import { downloadObject } from "./download";
 import { type Location, baseName, listingHref, objectHref, parentsOf } from "./location";
+import { LockButtons } from "./ObjectLock";
 import { Placement } from "./Placement";
 import { Preview } from "./Preview";
 import { ShareDialog } from "./ShareDialog";
@@ -36,6 +38,7 @@ interface Props {
   id: ObjectId;
   location: Location;
   mayHaveVersions: boolean;
+  mayHaveLock: boolean;
   isPublic: boolean;
   readOnly?: ReadOnlyCause;
   tab: string | null;
@@ -172,13 +175,18 @@ function ObjectTabs(props: Props & { can: Can; head: Resource<ObjectInfo> }) {
         )}
         {current === "placement" && <Placement key={id.versionId} id={id} />}
       </Tabs>
-      {head.data && <Details id={id} info={head.data} isPublic={props.isPublic} />}
+      {head.data && (
+        <Details id={id} info={head.data} isPublic={props.isPublic}>
+          {props.mayHaveLock && <LockButtons {...{ id, can }} info={head.data} onChange={head.reload} />}
+        </Details>
+      )}
       {exists && current !== "preview" && <ErrorNotice error={head.error} />}
     </div>
   );
 }
 
-function Details({ id, info, isPublic }: { id: ObjectId; info: ObjectInfo; isPublic: boolean }) {
+function Details(props: { id: ObjectId; info: ObjectInfo; isPublic: boolean; children: ComponentChildren }) {
+  const { id, info, isPublic } = props;
   const { retention, metadata } = info;
   return (
     <div class="object-details stack">
@@ -213,6 +221,7 @@ function Details({ id, info, isPublic }: { id: ObjectId; info: ObjectInfo; isPub
             info.expiresMs !== undefined && ["Expires by lifecycle rule", formatTime(info.expiresMs)],
           ]}
         />
+        {props.children}
       </Card>
       {isPublic && !id.versionId && (
         <Card title="Public URL">

@@ -49,7 +49,7 @@ export function ShareDialog({ id, onClose }: { id: ObjectId; onClose: () => void
     <>
       <Button onClick={onClose}>Close</Button>
       {/* The validity of a link starts when it is created, so an open dialog may need a new one. */}
-      <Button onClick={link.reload}>Create link</Button>
+      <Button onClick={link.reload}>Renew link</Button>
       <Button type="submit" variant="primary" icon={isCopied ? "check" : "copy"} disabled={!link.data}>
         {isCopied ? "Copied" : "Copy link"}
       </Button>

@@ -86,5 +86,15 @@ export function Objects({ bucket }: { bucket: string }) {
   const common = { location, mayHaveVersions, isPublic, readOnly: readOnlyCause(summary) };
   if (key === undefined) return <FolderPage {...common} {...{ listing, position }} />;
   const id = { bucket, key, versionId: query.get("version") ?? undefined };
-  return <ObjectPage key={key} {...common} id={id} tab={query.get("tab")} onChange={listing.reload} />;
+  const mayHaveLock = summary?.object_lock ?? mayHaveVersions;
+  return (
+    <ObjectPage
+      key={key}
+      {...common}
+      mayHaveLock={mayHaveLock}
+      id={id}
+      tab={query.get("tab")}
+      onChange={listing.reload}
+    />
+  );
 }

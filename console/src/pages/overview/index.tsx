@@ -1,12 +1,13 @@
 import { can } from "../../api/session";
-import { useStatus, type Status } from "../../api/status";
+import { isRisk, type Status, useStatus } from "../../api/status";
 import { Button, Card, Icon, Loaded, Message, Page, stateTone, TONE_ICONS } from "../../components";
-import { capitalize } from "../../lib/format";
+import { capitalize, plural } from "../../lib/format";
 import { href } from "../../lib/router";
 import { MutedProblems, Problems, StaleNotice } from "../cluster/status";
 import { RepairCard } from "../jobs/RepairCard";
 import { Activity } from "./Activity";
 import "./overview.css";
+import { Protection } from "./Protection";
 import { Totals } from "./Totals";
 
 export function OverviewPage() {
@@ -21,6 +22,7 @@ export function OverviewPage() {
             {data.repair_pending > 0 && can("predastore:GetHeal") && <RepairCard />}
             {data.objects === 0 && data.state !== "unavailable" && <GetStarted />}
             <Totals status={data} />
+            <Protection status={data} isStale={status.error !== undefined} />
             {can("predastore:GetActivity") && <Activity />}
           </>
         )}
@@ -30,7 +32,8 @@ export function OverviewPage() {
 }
 
 function Health({ status, isStale }: { status: Status; isStale: boolean }) {
-  const tone = isStale ? "neutral" : stateTone(status.state);
+  const risks = status.state === "healthy" ? status.problems.filter(isRisk).length : 0;
+  const tone = isStale ? "neutral" : risks > 0 ? "warning" : stateTone(status.state);
   const hasQuorum = !status.problems.some(({ code }) => code === "no_quorum");
   const reads = status.readable ? "All data is readable." : "Some data cannot be read.";
   return (
@@ -41,7 +44,10 @@ function Health({ status, isStale }: { status: Status; isStale: boolean }) {
         </span>
         <div class="grow" role="status">
           <h2>{isStale ? `Last known state: ${status.state}` : capitalize(status.state)}</h2>
-          <p class="muted">{hasQuorum ? reads : "The cluster serves no requests."}</p>
+          <p class="muted">
+            {hasQuorum ? reads : "The cluster serves no requests."}
+            {risks > 0 && ` ${plural(risks, "warning needs", "warnings need")} attention.`}
+          </p>
         </div>
         {status.state !== "unavailable" && <FaultTolerance status={status} />}
       </div>

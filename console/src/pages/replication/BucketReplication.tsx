@@ -6,19 +6,19 @@ import {
   Card,
   type Column,
   Command,
-  Empty,
   Loaded,
   Message,
   Name,
-  Pager,
   OutdatedNotice,
+  Pager,
   Table,
   VersionName,
 } from "../../components";
 import { capitalize, formatCount } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
-import { s3api } from "../buckets/commands";
+import type { Can } from "../buckets/usePermissions";
 import { destinationName, DestinationTable } from "./destinations";
+import { Rules } from "./Rules";
 
 const PAGE_ROWS = 100;
 
@@ -33,7 +33,7 @@ const COLUMNS: Column<Schema<"UnreplicatedObject">>[] = [
 ];
 
 /** A page for operators, and a tab of the bucket's settings for its owner. */
-export function BucketReplication({ bucket }: { bucket: string }) {
+export function BucketReplication({ bucket, can: canOnBucket }: { bucket: string; can: Can }) {
   const state = useLoad(
     (signal) => api.get("/v1/replication/buckets/{bucket}", { path: { bucket }, signal }),
     [bucket],
@@ -41,61 +41,26 @@ export function BucketReplication({ bucket }: { bucket: string }) {
   );
   return (
     <Loaded resource={state}>
-      {(data) =>
-        data.destinations.length === 0 ? (
-          <NotReplicated bucket={bucket} arn={data.usable_arns[0]} />
-        ) : (
-          <>
-            <OutdatedNotice resource={state} />
-            <Card flush title="Destinations">
+      {(data) => (
+        <>
+          <OutdatedNotice resource={state} />
+          <Card flush title="Destinations">
+            {data.destinations.length > 0 ? (
               <DestinationTable rows={data.destinations} onChange={state.reload} />
-            </Card>
-            {data.objects.length > 0 && <UnreplicatedObjects {...data} />}
-            <Command title="Show the rules" words={s3api("get-bucket-replication", bucket)} />
-            {can("predastore:VerifyReplication") && (
-              <Command title="Compare both sides" words={["predastore", "replication", "verify", bucket]} />
+            ) : (
+              <p class="table-note">This bucket is not replicated.</p>
             )}
-          </>
-        )
-      }
+          </Card>
+          {data.objects.length > 0 && <UnreplicatedObjects {...data} />}
+          {canOnBucket("s3:GetReplicationConfiguration") && (
+            <Rules bucket={bucket} state={data} canEdit={canOnBucket("s3:PutReplicationConfiguration")} />
+          )}
+          {data.destinations.length > 0 && can("predastore:VerifyReplication") && (
+            <Command title="Compare both sides" words={["predastore", "replication", "verify", bucket]} />
+          )}
+        </>
+      )}
     </Loaded>
-  );
-}
-
-function configurationFor(arn: string): string {
-  const rule = {
-    Status: "Enabled",
-    Priority: 1,
-    Filter: { Prefix: "" },
-    DeleteMarkerReplication: { Status: "Disabled" },
-    ExistingObjectReplication: { Status: "Enabled" },
-    Destination: { Bucket: arn },
-  };
-  return JSON.stringify({ Role: "", Rules: [rule] });
-}
-
-function NotReplicated({ bucket, arn }: { bucket: string; arn?: string }) {
-  return (
-    <Card flush>
-      <Empty icon="copy" title="This bucket is not replicated">
-        {arn === undefined ? (
-          <p>
-            An operator adds an S3 target for the bucket's account with <code>predastore target add</code>. To use it,
-            you need the permission <code>predastore:UseTarget</code>.
-          </p>
-        ) : (
-          <Command
-            title="To replicate all objects, but no deletes, run"
-            words={s3api(
-              "put-bucket-replication",
-              bucket,
-              "--replication-configuration",
-              configurationFor(arn.replace(/\*$/, bucket)),
-            )}
-          />
-        )}
-      </Empty>
-    </Card>
   );
 }
 

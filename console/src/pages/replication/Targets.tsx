@@ -2,6 +2,7 @@ import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
 import { Card, type Column, Command, Empty, LoadedTable, Name } from "../../components";
 import { POLL_MS, useLoad } from "../../lib/hooks";
+import { AddTargetButton } from "../notifications/AddTarget";
 import { TARGET_COLUMN, TEST_COLUMN } from "../notifications/targets";
 
 const COLUMNS: Column<Schema<"TargetDetails">>[] = [
@@ -24,7 +25,7 @@ export function Targets() {
     </Empty>
   );
   return (
-    <Card flush title="Targets">
+    <Card flush title="Targets" actions={<AddTargetButton isS3 />}>
       <LoadedTable label="Targets" resource={targets} {...{ columns, empty }} rowKey={({ name }) => name} />
     </Card>
   );

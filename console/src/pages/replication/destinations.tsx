@@ -38,7 +38,7 @@ const STATES: Record<Destination["state"], [label: string, tone: Tone]> = {
 };
 
 const OMISSIONS: Partial<Record<string, string>> = {
-  not_sent: "Existing objects were not sent. To send them, enable ExistingObjectReplication in the rule.",
+  not_sent: "Existing objects were not sent. To send them, select “Copy existing objects” in the rule.",
   unmatched: "No enabled rule selects an existing object. A prefix is literal text, without wildcards.",
 };
 

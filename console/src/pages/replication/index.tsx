@@ -4,6 +4,7 @@ import { Card, LimitsButton, Loaded, Page, OutdatedNotice } from "../../componen
 import { formatCount, formatRate } from "../../lib/format";
 import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href, useRoute } from "../../lib/router";
+import { CANNOT, usePermissions } from "../buckets/usePermissions";
 import { BucketReplication } from "./BucketReplication";
 import { type Destination, destinationName, DestinationTable } from "./destinations";
 import { Targets } from "./Targets";
@@ -11,10 +12,14 @@ import { Targets } from "./Targets";
 /** `#/replication` and `#/replication/BUCKET`. */
 export function ReplicationPage() {
   const [, bucket] = useRoute().path;
-  if (bucket === undefined) return <AllBuckets />;
+  return bucket === undefined ? <AllBuckets /> : <OneBucket key={bucket} bucket={bucket} />;
+}
+
+function OneBucket({ bucket }: { bucket: string }) {
+  const permissions = usePermissions(bucket);
   return (
     <Page title={bucket} parents={[{ label: "Replication", href: href(["replication"]) }]}>
-      <BucketReplication bucket={bucket} />
+      <BucketReplication bucket={bucket} can={permissions.data ?? CANNOT} />
     </Page>
   );
 }
@@ -58,7 +63,7 @@ function Destinations({ overview, onChange }: { overview: Schema<"ReplicationOve
       {rows.length > 0 ? (
         <DestinationTable showsBucket {...{ rows, onChange }} />
       ) : (
-        <p class="table-note">No bucket is replicated. The settings of a bucket show how to add a rule.</p>
+        <p class="table-note">No bucket is replicated. Add a rule in the settings of a bucket.</p>
       )}
     </Card>
   );

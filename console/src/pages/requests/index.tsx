@@ -189,7 +189,17 @@ function Requests({ requests }: { requests: Request[] }) {
         </div>
       ),
     },
-    { header: "User", cell: ({ user }) => (user ? <Name value={user} /> : <span class="muted">anonymous</span>) },
+    {
+      header: "User",
+      cell: (request) => (
+        <>
+          <Name value={request.user || request.access_key_id || "anonymous"} />
+          <p class="hint">
+            <Name value={request.client} />
+          </p>
+        </>
+      ),
+    },
     { header: "Node", cell: (request) => request.node },
     { header: "Size", kind: "number", cell: (request) => formatBytes(request.received_bytes + request.sent_bytes) },
     { header: "Duration", kind: "number", cell: (request) => formatLatency(request.duration_us / 1000) },
@@ -221,7 +231,7 @@ function RequestDialog({ request, onClose }: { request: Request; onClose: () => 
           ["Status", <StatusBadge request={request} />],
           ["Finished", formatTime(request.time_ms) + formatClock(request.time_ms).slice(5)],
           ["Duration", formatLatency(request.duration_us / 1000)],
-          ["User", <Name value={request.user || "anonymous"} />],
+          ["User", <Name value={request.user || (request.access_key_id ? "Not authenticated" : "anonymous")} />],
           request.access_key_id !== "" && [
             "Access key",
             <code>

@@ -1,20 +1,9 @@
 import { useState } from "preact/hooks";
-import {
-  Badge,
-  Button,
-  Card,
-  type Column,
-  Command,
-  Facts,
-  Message,
-  NameLink,
-  Notice,
-  Table,
-  Toolbar,
-} from "../../components";
+import { Badge, Button, Card, type Column, Command, Facts, NameLink, Notice, Table, Toolbar } from "../../components";
 import { formatBytes, formatCount, plural } from "../../lib/format";
 import { href } from "../../lib/router";
 import { ConfigurationProblems, Differences, ObjectProblems } from "./problems";
+import { SourceError } from "./SourceError";
 import {
   type BucketProps,
   CompleteUntil,
@@ -93,12 +82,12 @@ export function BucketDetails({ standby, item }: BucketProps) {
     <>
       {item.error && item.error !== standby.error && (
         <Notice tone="danger" title="The copy of this bucket cannot continue">
-          <Message text={item.error} />
+          <SourceError text={item.error} />
         </Notice>
       )}
       {verification?.error && (
         <Notice tone="danger" title="The last verification could not compare both sides">
-          <Message text={verification.error} />
+          <SourceError text={verification.error} />
         </Notice>
       )}
       <Card title="Copy" actions={open}>

@@ -4,6 +4,7 @@ import { can } from "../../api/session";
 import { Button, Command, FormDialog, LimitsButton, Message, Notice, Select, toastError } from "../../components";
 import { Timestamp } from "../../components/Timestamp";
 import { useAction } from "../../lib/hooks";
+import { SourceError } from "./SourceError";
 import { hasEnded, isRunning, type Standby } from "./state";
 
 interface Props {
@@ -78,7 +79,7 @@ export function StandbyNotices({ standby }: { standby: Standby }) {
     <>
       {error && (
         <Notice tone="danger" title="The standby cannot continue">
-          <Message text={error} />
+          <SourceError text={error} />
         </Notice>
       )}
       {state === "paused" && (

@@ -1,4 +1,6 @@
 import { api } from "../../api/client";
+import { can } from "../../api/session";
+import { useStatus } from "../../api/status";
 import { Card, Command, Empty, Facts, Loaded, Name, Page, OutdatedNotice } from "../../components";
 import { Timestamp } from "../../components/Timestamp";
 import { formatCount, formatDuration, formatRate } from "../../lib/format";
@@ -6,13 +8,18 @@ import { POLL_MS, useLoad } from "../../lib/hooks";
 import { href, useRoute } from "../../lib/router";
 import { BucketDetails, BucketTable } from "./buckets";
 import { StandbyButtons, StandbyNotices } from "./controls";
+import { Followers } from "./Followers";
 import { ConfigurationProblems } from "./problems";
 import { CompleteUntil, formatVersions, hasEnded, isRunning, type Standby, StandbyBadge } from "./state";
+
+const CONTACT_POLL_MS = 5000;
 
 /** `#/standby` and `#/standby/BUCKET`. */
 export function StandbyPage() {
   const [, bucket] = useRoute().path;
   const status = useLoad((signal) => api.get("/v1/standby", { signal }), [], { pollMs: POLL_MS });
+  const cluster = useStatus({ isEnabled: can("predastore:GetStatus"), pollMs: CONTACT_POLL_MS });
+  const contacts = bucket === undefined ? (cluster.data?.standbys ?? []) : [];
   const isDemoted = status.data?.state === "demoted";
   const standby = isDemoted || status.data?.state === "none" ? undefined : status.data;
   const item = standby?.buckets.find((each) => each.bucket === bucket);
@@ -35,10 +42,12 @@ export function StandbyPage() {
     >
       <OutdatedNotice resource={status} />
       {standby && <StandbyNotices standby={standby} />}
+      {contacts.length > 0 && <Followers contacts={contacts} />}
       <Loaded resource={status}>
         {() => {
           if (isDemoted) return <Demoted />;
-          if (!standby) return <NoStandby />;
+          if (!standby && !can("predastore:GetStatus")) return <NoStandby />;
+          if (!standby) return <Loaded resource={cluster}>{() => contacts.length === 0 && <NoStandby />}</Loaded>;
           if (bucket === undefined) return <AllBuckets standby={standby} />;
           if (item) return <BucketDetails key={bucket} {...{ standby, item }} />;
           return (
@@ -86,10 +95,7 @@ function AllBuckets({ standby }: { standby: Standby }) {
   const isActive = !hasEnded(standby);
   return (
     <>
-      <Card
-        title="Copy"
-        description={isActive && "Each key has the source's state of the complete time, or a later one."}
-      >
+      <Card title="Copy" description={isActive && "All changes up to the time under “Complete until” are copied."}>
         <Facts
           items={[
             ["Complete until", <CompleteUntil standby={standby} />],

@@ -1,0 +1,118 @@
+// Whether the data is verified, and whether a second copy exists. A row needs the permission of its own route.
+import type { ComponentChildren } from "preact";
+import { api, type Schema } from "../../api/client";
+import { can } from "../../api/session";
+import type { Status } from "../../api/status";
+import { Badge, Card, Facts, type Tone, TONE_ICONS } from "../../components";
+import { capitalize, formatAge, formatDuration, plural } from "../../lib/format";
+import { useLoad } from "../../lib/hooks";
+import { contactTone } from "../standby/Followers";
+
+type Summary = [tone: Tone, label: string, detail: string];
+
+const PROTECTION_POLL_MS = 15_000;
+
+export function Protection({ status, isStale }: { status: Status; isStale: boolean }) {
+  const scrub = useSummary("GetScrub", (signal) => api.get("/v1/scrub", { signal }).then(scrubSummary));
+  const backup = useSummary("GetBackupSchedule", (signal) =>
+    api.get("/v1/meta/backup/schedule", { signal }).then(backupSummary),
+  );
+  const keyring = useSummary("GetKmsStatus", (signal) => api.get("/v1/kms", { signal }).then(keyringSummary));
+  const replication = useSummary("ListReplication", (signal) =>
+    api.get("/v1/replication", { signal }).then(replicationSummary),
+  );
+  const codes = [...status.problems, ...status.muted].map(({ code }) => code);
+  // The server decides what is overdue, so no row is green while it reports a problem.
+  const item = (title: string, summary: Summary | undefined, problem: RegExp): [string, ComponentChildren] | false => {
+    if (!summary) return false;
+    const isDisputed = summary[0] === "success" && codes.some((code) => problem.test(code));
+    const [tone, label] = isDisputed ? (["warning", "Needs attention"] as const) : summary;
+    return [title, <State summary={[isStale ? "neutral" : tone, label, summary[2]]} />];
+  };
+  return (
+    <Card title="Protection">
+      <Facts
+        items={[
+          item("Scrub", scrub, /^(scrub_|drive_suspect|data_damaged)/),
+          item("Metadata journal", journalSummary(status), /^metadata_journal/),
+          item("Metadata backup", backup, /^metadata_backup/),
+          item("Keyring export", keyring, /^keyring_export/),
+          item("Standby", standbySummary(status), /standby/),
+          item("Replication", replication, /^replication_/),
+        ]}
+      />
+    </Card>
+  );
+}
+
+function State({ summary: [tone, label, detail] }: { summary: Summary }) {
+  return (
+    <>
+      <Badge tone={tone} icon={TONE_ICONS[tone]}>
+        {label}
+      </Badge>
+      <p class="hint">{detail}</p>
+    </>
+  );
+}
+
+function useSummary(action: string, load: (signal: AbortSignal) => Promise<Summary>): Summary | undefined {
+  const isAllowed = can(`predastore:${action}`);
+  const { data, error } = useLoad(isAllowed ? load : null, [], { pollMs: PROTECTION_POLL_MS });
+  if (!isAllowed) return undefined;
+  return error ? ["neutral", "Unknown", "Failed to load"] : (data ?? ["neutral", "Loading", ""]);
+}
+
+function scrubSummary({ drives, unreachable_nodes: unreachable }: Schema<"ScrubList">): Summary {
+  const passes = drives.flatMap(({ scrub }) => scrub?.last_pass ?? []);
+  const damaged = drives.filter(({ scrub }) => scrub?.suspect || scrub?.last_pass?.findings).length;
+  if (damaged > 0) return ["warning", "Damage found", `On ${plural(damaged, "drive")}`];
+  if (unreachable.length > 0) return ["neutral", "Unknown", `${plural(unreachable.length, "node")} down`];
+  if (passes.length < Math.max(drives.length, 1))
+    return ["neutral", "Not complete", `${passes.length} of ${plural(drives.length, "drive")} verified`];
+  const oldest = Math.max(...passes.map((pass) => pass.age_seconds));
+  return ["success", "Verified", `Oldest result ${formatDuration(oldest)} ago`];
+}
+
+function journalSummary({ journal }: Status): Summary {
+  if (!journal) return ["neutral", "Unknown", "The leader has not reported"];
+  if (journal.recovery_point_ms === undefined) return ["warning", "Not complete", "No checkpoint yet"];
+  return ["success", "On the drives", `Recovery point ${formatAge(journal.recovery_point_ms)}`];
+}
+
+function backupSummary({ schedule, last }: Schema<"BackupState">): Summary {
+  const age = last.made_ms > 0 ? `Last backup ${formatAge(last.made_ms)}` : "No backup recorded";
+  if (!schedule) return ["neutral", "Not scheduled", age];
+  return last.problem ? ["danger", "Failing", age] : [last.made_ms > 0 ? "success" : "info", "Scheduled", age];
+}
+
+function keyringSummary({ keys, exported_ms: exportedMs }: Schema<"KmsStatus">): Summary {
+  const versions = keys
+    .flatMap((key) => key.versions)
+    .filter(({ provider, state }) => provider === "keyring" && state !== "retired");
+  if (versions.length === 0) return ["neutral", "No keys", "The keyring has no master key"];
+  const missing = versions.filter(({ exported }) => !exported).length;
+  if (missing > 0) return ["warning", "Not exported", `${plural(missing, "key version")} without an export`];
+  return ["success", "Exported", exportedMs === undefined ? "Time not recorded" : formatAge(exportedMs)];
+}
+
+function standbySummary({ standby, standbys, leader }: Status): Summary {
+  const age = (ms?: number) => (ms === undefined ? "No complete copy" : `Complete as of ${formatAge(ms)}`);
+  if (standby)
+    return [contactTone(standby), capitalize(standby.state), `This cluster. ${age(standby.complete_until_ms)}`];
+  const worst = standbys.find((each) => contactTone(each) !== "success") ?? standbys[0];
+  if (worst) return [contactTone(worst), capitalize(worst.state), age(worst.complete_until_ms)];
+  return leader === null
+    ? ["neutral", "Unknown", "No metadata leader"]
+    : ["neutral", "None", "No standby has reported"];
+}
+
+function replicationSummary({ destinations }: Schema<"ReplicationOverview">): Summary {
+  if (destinations.length === 0) return ["neutral", "None", "No bucket has a rule"];
+  const buckets = new Set(destinations.map(({ bucket }) => bucket)).size;
+  const lagMs = Math.max(...destinations.map((each) => each.lag_ms));
+  const detail = `${plural(buckets, "bucket")}, lag ${formatDuration(lagMs / 1000)}`;
+  const tones = { failing: "danger", paused: "warning", incomplete: "warning", copying: "info" } as const;
+  const worst = Object.entries(tones).find(([state]) => destinations.some((each) => each.state === state));
+  return worst ? [worst[1], capitalize(worst[0]), detail] : ["success", "Current", detail];
+}
