@@ -14,14 +14,10 @@ endif()
 # Builds all unit test programs and fuzzers. tests_NAME builds those of one folder.
 add_custom_target(unit_tests ALL)
 
-# As of the last configuration; in one file, so that nothing else is compiled anew with each commit or release.
-execute_process(COMMAND git rev-parse --short=10 HEAD WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE commit
-                OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-if(commit)
-  set(commit "+${commit}")
-endif()
+# Only one file depends on the version, so that a commit recompiles nothing else.
+include(${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 set_source_files_properties(${CMAKE_CURRENT_SOURCE_DIR}/common/base/build_name.cc PROPERTIES COMPILE_DEFINITIONS
-                            "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit}\"")
+                            "PREDASTORE_VERSION=\"${PROJECT_VERSION}\";PREDASTORE_COMMIT=\"${commit_suffix}\"")
 set_source_files_properties(
   metadata/raft/log/log_golden_test.cc storage/shard/store/shard_golden_test.cc storage/shard/drives/drive_identity_test.cc
   storage/object/encryption_vectors_test.cc control/cluster/members/golden_replica_test.cc control/cluster/message_golden_test.cc
@@ -96,8 +92,8 @@ predastore_folder(s3 READS_TIMES USES standby replication events kms access life
                   digest base
                   LINKS Boost::json library::pugixml PkgConfig::ZLIB)
 predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
-predastore_folder(admin COLD USES events cluster activity kms access lifecycle repair jobs shard meta s3wire http model crypto
-                  telemetry env base
+predastore_folder(admin COLD USES replication events cluster activity kms access lifecycle repair jobs shard meta s3wire http ring model
+                  crypto telemetry env base
                   LINKS Boost::json library::prometheus-cpp)
 predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access s3wire model crypto env base
                   LINKS Boost::json OpenSSL::Crypto PkgConfig::ARGON2)

@@ -9,7 +9,7 @@ confirmScaleDown: 0
 forceUpgradeRevision: 0
 
 image:
-  # No public image exists. Push your build to a registry, or load it into the nodes under this name.
+  # For your own build, name its registry, or load it into the nodes under this name.
   repository: localhost/predastore
   tag: ""  # default: the chart version
   pullPolicy: IfNotPresent
@@ -26,9 +26,16 @@ auth:
 buckets: []  # created if they are missing
 region: us-east-1
 domains: []  # BUCKET.DOMAIN addresses a bucket
-# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY).
+# The text of a TOML file that each node applies when it starts (PREDASTORE_APPLY). For example:
+#   apply: |
+#     [buckets.logs]
+#     versioning = true
+#     lifecycle.old = {prefix = "app/", expire_days = 90, transitions = ["STANDARD_IA:7"]}
+#     replication.all = {target = "offsite"}
+#     [classes.STANDARD_IA]
+#     pool = "hdd"
 apply: ""
-# Notification targets, by name. See docs/reference/targets.md. For example:
+# Notification and replication targets, by name. See docs/reference/targets.md. For example:
 #   app:
 #     url: https://app.example.com/events
 #     secrets:
@@ -60,6 +67,11 @@ encryption:
 persistence:
   size: 20Gi
   storageClass: ""  # default: the cluster's default class
+  pool: ""  # of this first volume, which also holds the metadata; default: `default`
+  # Further drives of each pod, mounted at /drives/NAME. For example:
+  #   - {name: hdd1, size: 4Ti, storageClass: slow, pool: hdd}
+  volumes: []
+  removedVolumes: []  # names of volumes that `predastore drive rm` has emptied in every pod
 
 resources:
   requests:

@@ -123,19 +123,18 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
   const auto node = std::ranges::find(report.nodes, name, &cluster::NodeReport::name);
   if (node == report.nodes.end()) return general;
   const repair::Outage* const outage = cluster::outage_of(report, *node);
-  if (outage == nullptr) return general;
   const auto advise = [&general](const char* next_step, const char* command) {
     return Advice{general.code, next_step, command};
   };
-  if (outage->state == OutageState::rebuilding) {
+  if (outage != nullptr && outage->state == OutageState::rebuilding) {
     if (report.state && report.state->is_heal_paused)
       return advise("Resume the repair to rebuild the node's shards.", "heal resume");
     return advise("Follow the rebuild of the node's shards.", "heal status");
   }
   if (node->is_up) return advise("Replace the node's failed drives.", "drive ls --node {0}");
-  if (outage->state == OutageState::rebuilt)
+  if (outage != nullptr && outage->state == OutageState::rebuilt)
     return advise("Start the node, or remove it if it has failed permanently.",
-                  "node remove {0} --dead --dry-run");
+                  "node rm {0} --dead --dry-run");
   return general;
 }
 
@@ -153,6 +152,15 @@ std::string resource_of(const cluster::ProblemCause& cause) {
   if (!cause.resource.empty()) return cause.resource;
   if (cause.node.empty()) return "cluster";
   return cause.drive.empty() ? cause.node : cause.node + ":" + cause.drive;
+}
+
+// A new drive relieves only the drives of its pool.
+std::string pool_option(const cluster::ClusterReport& report, const cluster::ProblemCause& cause) {
+  const auto node = std::ranges::find(report.nodes, cause.node, &cluster::NodeReport::name);
+  if (node == report.nodes.end()) return {};
+  const auto drive = std::ranges::find(node->drives, cause.drive, &shard::DriveInfo::place);
+  if (drive == node->drives.end() || drive->pool.is_default()) return {};
+  return " --pool " + drive->pool.name();
 }
 
 api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Verdict& verdict,
@@ -179,6 +187,8 @@ api::Problem problem_of(const cluster::ClusterReport& report, const cluster::Ver
     problem.command =
         "predastore " + fmt::format(fmt::runtime(advice.command), shell_word(cause.node), drive);
   }
+  if (problem.command && problem.command->starts_with("predastore drive add"))
+    *problem.command += pool_option(report, cause);
   if (cause.kind == ProblemKind::node_down) {
     problem.command = "systemctl status predastore";
     // A replacement needs a quorum, and would discard the only shards of unreadable data.

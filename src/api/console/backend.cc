@@ -107,7 +107,7 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
       .region = options_.region,
       .share_seconds_max = static_cast<std::uint32_t>(share_lifetime_max(*session).count()),
       .node = options_.node_name,
-      .version = std::string{version()},
+      .version = std::string{build_name()},
       .cluster = sessions_.cluster_name().value_or(options_.cluster_tag)};
   if (identity.type == access::Identity::Type::root) user.name = user.type = "root";
   if (identity.session == nullptr) {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "drives/drive_sections.h"
 #include "drives/drive_upkeep.h"
+#include "meta/drive_removal.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
 #include "telemetry/log.h"
@@ -66,6 +67,41 @@ Result<void> check_no_suspect_stays(const std::vector<shard::DriveInfo>& drives,
                   leaver->place, suspect->place));
 }
 
+std::set<RsConfig> schemes_in(Pool pool, const meta::Topology& topology,
+                              const std::vector<BucketRecord>& buckets) {
+  const meta::Pools& pools = topology.pools;
+  std::set<RsConfig> schemes;
+  if (!topology.has_pools()) schemes = topology.schemes;
+  if (pools.chunks.contains(pool)) {
+    for (const auto& [scheme, count] : pools.chunks.at(pool)) schemes.insert(scheme);
+  }
+  for (const auto& [selection, user] :
+       meta::selections_of(topology.ring, pools, buckets, topology.classes)) {
+    if (selection.pool == pool) schemes.insert(selection.rs);
+  }
+  return schemes;
+}
+
+// An edited configuration file can name a pool too.
+Task<Result<void>> check_pools_enabled(meta::MetaService* meta,
+                                       std::vector<shard::DriveInfo> drives,
+                                       std::vector<shard::DrivePart> wanted, Instant deadline) {
+  if (!std::ranges::all_of(drives, &Pool::is_default, &shard::DriveInfo::pool))
+    co_return Result<void>{};
+  for (const shard::DrivePart& part : wanted) {
+    if (part.at.pool.value_or(Pool{}).is_default() ||
+        std::ranges::count(drives, part.at.directory, &shard::DriveInfo::directory) > 0)
+      continue;
+    PREDA_CO_TRY(const bool is_enabled, co_await meta->has_reached(feature::kPools, deadline));
+    if (is_enabled) break;
+    co_return make_error(ErrorCode::Conflict,
+                         fmt::format("cannot add {} to a pool yet. Finalize the cluster upgrade, "
+                                     "or delete the drive from the configuration file",
+                                     part.at.place));
+  }
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 DriveManager::DriveManager(Environment env, Parts parts)
@@ -101,9 +137,12 @@ Task<Result<admin::api::DriveList>> DriveManager::execute(admin::DriveCall call)
 
 admin::api::DriveList DriveManager::list() const {
   admin::api::DriveList all;
-  for (const shard::DriveInfo& drive : parts_.drives.drives()) {
+  const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
+  const bool has_pools = !std::ranges::all_of(drives, &Pool::is_default, &shard::DriveInfo::pool);
+  for (const shard::DriveInfo& drive : drives) {
     admin::api::Drive& one = all.drives.emplace_back();
     one.place = drive.place;
+    if (has_pools) one.pool = drive.pool.name();
     one.id = to_hex(drive.id.span());
     one.state = shard::name_of(drive.state);
     one.problem = drive.problem;
@@ -168,7 +207,7 @@ Task<Result<void>> DriveManager::finish_removal(admin::api::Drive drive) {
   if (!drained_.contains(drive.place))
     co_return make_error(ErrorCode::Conflict,
                          "the drive was unusable when the node started. Mount it and restart the "
-                         "node, or repeat `predastore drive remove` to discard its shards");
+                         "node, or repeat `predastore drive rm` to discard its shards");
   const admin::DriveCall call{DriveVerb::remove, drive.place};
   PREDA_CO_CHECK(co_await change(std::move(file), call));
   co_return Result<void>{};
@@ -198,6 +237,9 @@ Task<Result<std::string>> DriveManager::change(ConfigFile file, admin::DriveCall
 Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::string replaced) {
   PREDA_CO_CHECK(check_metadata_stays(parts_.config, edit.after.config));
   PREDA_CO_CHECK(check_no_suspect_stays(parts_.drives.drives(), drive_parts_of(edit.after.config)));
+  PREDA_CO_CHECK(co_await check_pools_enabled(&parts_.meta, parts_.drives.drives(),
+                                              drive_parts_of(edit.after.config),
+                                              env_.clock.now() + kDriveStepTimeout));
   PREDA_CO_CHECK(co_await check_enough_drives(edit.after.config));
   PREDA_CO_CHECK(co_await store_file(edit.before, edit.after));
   shard::DriveSet& drives = parts_.drives;
@@ -221,38 +263,49 @@ Task<Result<void>> DriveManager::commit(DriveVerb verb, DriveEdit edit, std::str
   co_return changed;
 }
 
-// Chunks with several shards on this node need as many drives. Otherwise new chunks would lack a
-// shard as soon as the drain starts.
+// Without enough drives in its pool, new chunks would lack a shard as soon as a drain starts.
 Task<Result<void>> DriveManager::check_enough_drives(node::Config wanted) {
   const std::vector<shard::DriveInfo> drives = parts_.drives.drives();
-  std::size_t staying = 0;
-  bool is_any_new = false;
+  std::map<Pool, std::size_t> staying;
+  std::set<Pool> shrinking;
   for (const shard::DrivePart& part : drive_parts_of(wanted)) {
     const auto now = std::ranges::find(drives, part.at.directory, &shard::DriveInfo::directory);
-    const bool works = now == drives.end() || now->state != shard::DriveState::failed;
-    if (!part.is_leaving && works) ++staying;
-    is_any_new =
-        is_any_new || (part.is_leaving && works && now != drives.end() && !now->is_leaving);
+    const bool is_new = now == drives.end();
+    if (!is_new && now->state == shard::DriveState::failed) continue;
+    const Pool pool = is_new ? part.at.pool.value_or(Pool{}) : now->pool;
+    if (!part.is_leaving) ++staying[pool];
+    if (part.is_leaving && !is_new && !now->is_leaving) shrinking.insert(pool);
   }
-  if (!is_any_new) co_return Result<void>{};
   const Instant deadline = env_.clock.now() + kDriveStepTimeout;
+  for (const Pool pool : shrinking) {
+    PREDA_CO_CHECK(co_await check_pool(pool, staying[pool], deadline));
+  }
+  co_return Result<void>{};
+}
+
+// Chunks with several shards on this node need as many drives. If the node leaves the pool, the
+// other nodes take its shards.
+Task<Result<void>> DriveManager::check_pool(Pool pool, std::size_t staying, Instant deadline) {
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
+  if (topology.has_pools()) {
+    PREDA_CO_CHECK(co_await meta::check_drive_removal(&parts_.meta, parts_.config.node_id, pool,
+                                                      staying, deadline));
+  }
+  const RingRecord* const record = topology.ring_of(pool);
+  if (record == nullptr || (topology.has_pools() && staying == 0)) co_return Result<void>{};
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
                co_await parts_.meta.list_buckets(deadline));
-  PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(topology.ring));
-  std::set<RsConfig> schemes = topology.schemes;
-  for (const BucketRecord& bucket : buckets) schemes.insert(bucket.rs);
-  for (const StorageClass& each : topology.classes) {
-    if (each.rs) schemes.insert(*each.rs);
-  }
-  schemes.insert(parts_.bucket_rs());
+  PREDA_CO_TRY(const ring::Ring ring, ring::Ring::make(*record));
+  std::set<RsConfig> schemes = schemes_in(pool, topology, buckets);
+  if (pool == topology.pools.of_new_buckets) schemes.insert(parts_.bucket_rs());
   for (const RsConfig scheme : schemes) {
     const std::size_t needed = std::max<std::size_t>(1, ring.shards_on_one_node(scheme.width()));
     if (staying >= needed) continue;
     co_return make_error(
         ErrorCode::Conflict,
-        fmt::format("chunks of {} need {} drives here, and {} would be left. Add a drive first",
-                    to_text(scheme), needed, staying));
+        fmt::format("chunks of {}{} need {} drives here, and {} would be left. Add a drive first",
+                    to_text(scheme), topology.has_pools() ? " in pool " + pool.name() : "", needed,
+                    staying));
   }
   co_return Result<void>{};
 }

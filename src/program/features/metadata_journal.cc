@@ -16,12 +16,13 @@ std::vector<journal::LocalDrive> journal_drives(shard::DriveSet* drives) {
   for (const shard::DriveInfo& drive : drives->drives()) {
     const std::shared_ptr<DriveAccess> access = drives->access_of(drive.id);
     const bool hangs = access && access->waiting() > shard::kHangsAfter;
-    const journal::DriveReport report{.id = shard::short_id(drive.id).value(),
-                                      .place = drive.place,
-                                      .capacity_bytes = drive.status.capacity_bytes,
-                                      .is_leaving = drive.is_leaving,
-                                      .is_near_full = drive.state == shard::DriveState::near_full,
-                                      .is_full = drive.state == shard::DriveState::full};
+    journal::DriveReport report{.id = shard::short_id(drive.id).value(),
+                                .place = drive.place,
+                                .capacity_bytes = drive.status.capacity_bytes,
+                                .is_leaving = drive.is_leaving,
+                                .is_near_full = drive.state == shard::DriveState::near_full,
+                                .is_full = drive.state == shard::DriveState::full};
+    if (!drive.pool.is_default()) report.pool = drive.pool.name();
     all.push_back(
         {report, drive.directory, access, drive.state != shard::DriveState::failed && !hangs});
   }
@@ -107,7 +108,7 @@ Task<Result<void>> check_sweep(journal::Journal* journal, meta::MetaService* met
       fmt::format("history {0} of the journal has changes up to {1} that the metadata lacks. The "
                   "sweep would permanently delete their shards{2}. To see whether they can be "
                   "restored, run `predastore meta restore --from-drives --history {0} --dry-run`. "
-                  "To accept the loss, repeat this command with --yes",
+                  "To accept the loss, repeat this command with --accept-loss",
                   abandoned->history.value(), journal::describe_entry(*abandoned),
                   bytes == 0 ? "" : fmt::format(" ({} orphaned bytes found so far)", bytes)));
 }

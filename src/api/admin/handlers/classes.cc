@@ -1,11 +1,10 @@
 #include "admin/api/classes.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 
+#include "admin/buckets/declared_storage.h"
 #include "admin/route.h"
+#include "cluster/topology/pool_choice.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
 #include "model/storage_class.h"
@@ -19,18 +18,8 @@ api::StorageClass class_body(std::string_view name, const std::vector<StorageCla
   const StorageClass settings = found == configured.end() ? StorageClass{} : *found;
   return {.name = std::string{name},
           .rs = settings.rs ? to_text(*settings.rs) : "default",
-          .compression = std::string{name_of(settings.compression)}};
-}
-
-Result<void> check_configurable(const std::string& name) {
-  if (name == kStandardClass)
-    return make_error(ErrorCode::InvalidArgument,
-                      "STANDARD always uses the settings of the bucket; change them with "
-                      "`predastore bucket set`");
-  if (is_storage_class(name)) return {};
-  return make_error(ErrorCode::InvalidArgument,
-                    fmt::format("\"{}\" is not a supported storage class; use one of {}", name,
-                                fmt::join(std::span{kStorageClassNames}.subspan(1), ", ")));
+          .compression = std::string{name_of(settings.compression)},
+          .pool = settings.pool ? std::optional{settings.pool->name()} : std::nullopt};
 }
 
 Task<Result<api::StorageClassList>> list_classes(const Call& call) {
@@ -43,20 +32,15 @@ Task<Result<api::StorageClassList>> list_classes(const Call& call) {
 
 Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass request) {
   const std::string& name = call.parameters[0];
-  PREDA_CO_CHECK(check_configurable(name));
-  meta::StorageClassChange change{.settings = {.name = name},
-                                  .sets_rs = request.rs.has_value(),
-                                  .sets_compression = request.compression.has_value()};
-  if (!change.sets_rs && !change.sets_compression)
+  PREDA_CO_TRY(meta::StorageClassChange change, parse_class_change(name, request));
+  if (!change.sets_rs && !change.sets_compression && !request.pool)
     co_return make_error(ErrorCode::InvalidArgument, "the request specifies no setting to change");
-  if (request.rs && *request.rs != "default") {
-    PREDA_CO_TRY(change.settings.rs, parse_rs(*request.rs));
+  if (request.pool == "none") {  // no class has a pool below that level
+    PREDA_CO_TRY(change.sets_pool,
+                 co_await call.meta.has_reached(feature::kPools, call.deadline()));
   }
-  const auto compression = parse_compression(request.compression.value_or("default"));
-  if (!compression)
-    co_return make_error(ErrorCode::InvalidArgument,
-                         "\"compression\" must be none, lz4, snappy, zstd or default");
-  change.settings.compression = *compression;
+  const cluster::PoolChooser chooser{call.env, call.view, request.force == true};
+  PREDA_CO_CHECK(co_await cluster::check_class_choice(chooser, change));
   PREDA_CO_CHECK(co_await call.meta.set_storage_class(std::move(change), call.deadline()));
   PREDA_CO_TRY(const meta::Topology topology, co_await call.meta.topology(call.deadline()));
   api::StorageClass body = class_body(name, topology.classes);
@@ -66,7 +50,7 @@ Task<Result<api::StorageClass>> set_class(const Call& call, api::SetStorageClass
 }
 
 Task<Result<api::StorageClass>> reset_class(const Call& call) {
-  return set_class(call, {.rs = "default", .compression = "default"});
+  return set_class(call, {.rs = "default", .compression = "default", .pool = "none"});
 }
 
 }  // namespace
@@ -76,10 +60,11 @@ std::span<const Route> class_routes() {
   static constexpr std::array kRoutes{
       route<list_classes>(api::kListClasses, Audience::nodes, "predastore:ListStorageClasses",
                           "List the storage classes."),
-      route<set_class>(api::kSetClass, Audience::operators, "predastore:SetStorageClass",
-                       "Set the scheme or compression of a storage class. All nodes apply the "
-                       "change to new objects within a second.",
-                       kGated),
+      route<set_class>(
+          api::kSetClass, Audience::operators, "predastore:SetStorageClass",
+          "Set the scheme, pool or compression of a storage class. All nodes apply the "
+          "change to new objects within a second.",
+          kGated),
       route<reset_class>(api::kResetClass, Audience::operators, "predastore:ResetStorageClass",
                          "Make a storage class use the settings of each bucket.", kGated),
   };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/health/node_status.h"
+#include "cluster/health/pool_report.h"
 #include "cluster/members/large_cluster.h"
 #include "model/limits.h"
 #include "model/rs_scheme.h"
@@ -26,7 +27,7 @@ constexpr std::size_t kRefilledDrivesMax = 32;  // see DriveBudget::transfers_ma
 std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
   using repair::OutageState;
-  const std::string shards = "the shards of node " + node.name;
+  const std::string shards = "the shards of node " + node.name + in_pool(report);
   const std::string remedy = node.is_up ? "Replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
   switch (rebuild_state_of(report, outage)) {
@@ -57,8 +58,9 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
     case OutageState::rebuilt: break;
   }
   if (node.is_up) return shards + " were rebuilt on other nodes. Replace its drives";
+  if (report.pool) return shards + " were rebuilt on other nodes";  // other pools may need it
   return fmt::format(
-      "{} were rebuilt on other nodes. Start it, or run `predastore node remove {} --dead`", shards,
+      "{} were rebuilt on other nodes. Start it, or run `predastore node rm {} --dead`", shards,
       node.name);
 }
 
@@ -83,18 +85,25 @@ double refill_seconds(double bytes, double shard_bytes, std::size_t drives, doub
   return bytes / shard_bytes * shard_seconds / streams;
 }
 
+bool has_too_few_nodes(const ClusterReport& part) {
+  repair::RingNodes nodes;
+  for (const NodeReport& node : part.nodes) {
+    if (!node.may_hold_data) continue;
+    ++nodes.total;
+    if (node.is_up && outage_of(part, node) == nullptr) ++nodes.up;
+  }
+  if (part.pool && (!part.is_used || nodes.up == nodes.total)) return false;
+  return part.shards_on_one_node == 1 && !can_rebuild_any(part.rs, nodes);
+}
+
 }  // namespace
 
 // Narrowed chunks fit on the remaining nodes, so the leader waits although the others do not.
 repair::OutageState rebuild_state_of(const ClusterReport& report, const repair::Outage& outage) {
-  repair::RingNodes nodes;
-  for (const NodeReport& node : report.nodes) {
-    if (!node.may_hold_data) continue;
-    ++nodes.total;
-    if (node.is_up && outage_of(report, node) == nullptr) ++nodes.up;
-  }
-  const bool is_short = outage.state == repair::OutageState::waiting &&
-                        report.shards_on_one_node == 1 && !can_rebuild_any(report.rs, nodes);
+  const bool is_short =
+      outage.state == repair::OutageState::waiting &&
+      (has_pools(report) ? std::ranges::any_of(pool_reports(report), has_too_few_nodes)
+                         : has_too_few_nodes(report));
   return is_short ? repair::OutageState::too_few_nodes : outage.state;
 }
 
@@ -179,17 +188,24 @@ std::optional<std::string> migration_advice(const ClusterReport& report) {
       to_text(*weak), to_text(report.rs));
 }
 
-void explain_outages(const ClusterReport& report, Verdict& verdict) {
-  for (const NodeReport& node : report.nodes) {
+void explain_outages(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                     Verdict& verdict) {
+  for (std::size_t i = 0; i < report.nodes.size(); ++i) {
+    const NodeReport& node = report.nodes[i];
     if (is_in_maintenance(report, node.id)) {
       verdict.add_warning(
           {ProblemKind::node_maintenance, node.name},
           fmt::format("node {0} is in maintenance mode: its shards are not rebuilt on other nodes "
                       "while it is down. End this with `predastore node maintenance {0} off`",
                       node.name));
-    } else if (const repair::Outage* outage = outage_of(report, node)) {
-      verdict.add_warning({ProblemKind::node_rebuild, node.name},
-                          outage_text(report, node, *outage));
+      continue;
+    }
+    for (const ClusterReport& part : parts) {
+      const NodeReport& member = part.nodes[i];
+      const repair::Outage* const outage = outage_of(part, member);
+      if (outage != nullptr && part.is_used)
+        verdict.add_warning({ProblemKind::node_rebuild, node.name},
+                            outage_text(part, member, *outage));
     }
   }
 }

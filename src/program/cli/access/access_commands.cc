@@ -44,7 +44,7 @@ void add_account_limit_commands(Command& accounts) {
   set.value("--quota", request.quota,
             "Limit the total size of its buckets: a size such as 10GB or 1.5TiB, or none")
       .required();
-  AccessCommand{accounts, "disable", "Suspend an account's identities and buckets"}
+  AccessCommand{accounts, "disable", "Disable an account's identities and buckets"}
       .named("The account's name or id")
       .runs(account_set, accounts.state(api::AccountSettings{.enabled = false}), "disabled");
   AccessCommand{accounts, "enable", "Enable a disabled account"}
@@ -71,9 +71,12 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
                      "`enabled = true` if the key is disabled\n",
                      id);
         if (applied.changes.empty()) fmt::print("no changes\n");
-        for (const api::AppliedChange& change : applied.changes)
+        for (const api::AppliedChange& change : applied.changes) {
           fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",
                      change.kind, change.name);
+          for (const std::string& detail : change.details.value_or(std::vector<std::string>{}))
+            fmt::print("  {}\n", detail);
+        }
       });
 }
 
@@ -113,8 +116,10 @@ void add_access_commands(Command& root) {
   apply.in_account();
   apply.footer(
       "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
-      "[keys.ID] and [targets.NAME]. Nothing is deleted, and an invalid file changes "
-      "nothing.\n\n"
+      "[keys.ID], [targets.NAME], [classes.NAME] and [pools.NAME]. No resource is deleted, and\n"
+      "an invalid file changes nothing. If a bucket declares rules of a kind, its other\n"
+      "`lifecycle` rules are disabled, `replication` rules kept, and `notifications` removed.\n"
+      "A disabled rule stays disabled unless it has `enabled = true`.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
       "    predastore apply access.toml");

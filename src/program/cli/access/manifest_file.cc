@@ -11,6 +11,8 @@
 #include "access/access_keys.h"
 #include "access/policy/parse.h"
 #include "access/rules/validation.h"
+#include "admin/buckets/bucket_update.h"
+#include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
 #include "base/parse.h"
 #include "base/text.h"
@@ -120,6 +122,14 @@ class ManifestTable {
       entries.emplace_back(name, read(entry, name));
     });
     return entries;
+  }
+
+  template <class Settings>
+  std::optional<JsonMap<Settings>> optional_section(const char* key,
+                                                    Settings (*read)(ManifestTable&,
+                                                                     const std::string&)) {
+    JsonMap<Settings> entries = section(key, read);
+    return has(key) ? std::optional{std::move(entries)} : std::nullopt;
   }
 
   // An unquoted dot in the name of an entry turns the rest of the name into a nested table.
@@ -305,10 +315,60 @@ wire::NotificationRule read_notification(ManifestTable& table, const std::string
 }
 
 std::optional<JsonMap<wire::NotificationRule>> read_notifications(ManifestTable& table) {
-  auto rules = table.section("notifications", read_notification);
-  if (!table.has("notifications")) return std::nullopt;
-  table.accept("notifications", admin::declared_rules(rules, "", ""));
+  auto rules = table.optional_section("notifications", read_notification);
+  if (rules) table.accept("notifications", admin::declared_rules(*rules, "", ""));
   return rules;
+}
+
+// An unset variable of a template must not extend a rule to the whole bucket.
+std::optional<std::string> read_rule_prefix(ManifestTable& table) {
+  auto prefix = table.text("prefix");
+  if (prefix == "") table.report("prefix", "prefix is empty. Omit it to select all keys");
+  return prefix;
+}
+
+std::optional<std::vector<std::string>> read_rule_tags(ManifestTable& table) {
+  auto tags = table.list("tags");
+  if (tags && tags->empty()) table.report("tags", "tags is empty. Omit it to ignore tags");
+  return tags;
+}
+
+wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string& /*id*/) {
+  wire::LifecycleRule rule{.enabled = table.flag("enabled"),
+                           .prefix = read_rule_prefix(table),
+                           .tags = read_rule_tags(table),
+                           .larger_than = table.amount("larger_than"),
+                           .smaller_than = table.amount("smaller_than"),
+                           .transitions = table.list("transitions"),
+                           .expire_days = table.number("expire_days"),
+                           .expire_date = table.text("expire_date"),
+                           .expire_delete_markers = table.flag("expire_delete_markers"),
+                           .noncurrent_transitions = table.list("noncurrent_transitions"),
+                           .noncurrent_expire_days = table.number("noncurrent_expire_days"),
+                           .keep_noncurrent = table.number("keep_noncurrent"),
+                           .abort_upload_days = table.number("abort_upload_days")};
+  const bool selects_all = table.flag("all_keys") == true;
+  if (selects_all && has_key_filter(rule))
+    table.report("all_keys", "all_keys excludes prefix and tags");
+  if (!selects_all && !has_key_filter(rule) && has_expiry(rule))
+    table.report("",
+                 "the rule would expire data anywhere in the bucket. Limit it with prefix or tags, "
+                 "or confirm with all_keys = true");
+  return rule;
+}
+
+wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::string& /*id*/) {
+  return {.enabled = table.flag("enabled"),
+          .target = table.text("target"),
+          .destination = table.text("destination"),
+          .prefix = read_rule_prefix(table),
+          .tags = read_rule_tags(table),
+          .existing = table.flag("existing"),
+          .deletes = table.flag("deletes"),
+          .kms_objects = table.flag("kms_objects"),
+          .storage_class = table.text("storage_class"),
+          .kms_key = table.text("kms_key"),
+          .priority = table.number("priority")};
 }
 
 wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
@@ -324,9 +384,36 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
       read_notifications(table),
       table.text("keep_changes"),
       table.text("backlog_limit"),
-      table.text("when_full")};
+      table.text("when_full"),
+      table.flag("versioning"),
+      table.flag("object_lock"),
+      table.text("default_retention"),
+      table.optional_section("lifecycle", read_lifecycle_rule),
+      table.optional_section("replication", read_replication_rule),
+      table.text("pool"),
+      table.text("rs"),
+      table.flag("force")};
+  table.accept("", admin::parse_bucket_storage(name, bucket));
+  table.accept("", admin::BucketUpdate{BucketRecord{}}.declare(bucket));
   table.accept("", admin::declared_feed_settings(bucket));
   return bucket;
+}
+
+wire::SetStorageClass read_class(ManifestTable& table, const std::string& name) {
+  wire::SetStorageClass settings{table.text("rs"), table.text("compression"), table.text("pool"),
+                                 table.flag("force")};
+  table.accept("", admin::parse_class_change(name, settings));
+  return settings;
+}
+
+wire::PoolRequest read_pool(ManifestTable& table, const std::string& name) {
+  const std::optional<bool> takes_new_buckets = table.flag("new_buckets");
+  if (takes_new_buckets == false)
+    table.report("new_buckets", "set new_buckets = true for another pool instead");
+  wire::PoolRequest settings{table.text("overflow"), takes_new_buckets == true,
+                             table.flag("force") == true};
+  table.accept("", admin::parse_pool_change(name, settings));
+  return settings;
 }
 
 toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& check) {
@@ -372,6 +459,8 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
   // Older servers reject the field, even if it is empty.
   if (auto targets = root.section("targets", read_target); !targets.empty())
     manifest.targets = std::move(targets);
+  manifest.classes = root.optional_section("classes", read_class);
+  manifest.pools = root.optional_section("pools", read_pool);
   root.reject_unknown_keys(false);
   if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
     root.report("", "the file and its policies exceed 2 MiB. Split it");

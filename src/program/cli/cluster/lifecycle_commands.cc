@@ -82,9 +82,9 @@ void add_lifecycle_commands(Command& root) {
   dry_run.flag("--include-disabled", request.include_disabled,
                "Evaluate disabled rules as if they were enabled");
 
-  ClusterCommand{group, "pause", "Stop lifecycle actions in all buckets"}.sends(
+  ClusterCommand{group, "pause", "Pause lifecycle actions in all buckets"}.sends(
       api::kChangeLifecycle, print_lifecycle, "pause");
-  ClusterCommand{group, "enable", "Resume lifecycle actions after a pause, a restore or a recovery"}
+  ClusterCommand{group, "resume", "Resume lifecycle actions after a pause, a restore or a recovery"}
       .sends(api::kChangeLifecycle, print_lifecycle, "enable");
 
   ClusterCommand test_day{group, "test-day",
@@ -94,12 +94,12 @@ void add_lifecycle_commands(Command& root) {
       .range(1, 86'400)
       .required();
   group.footer(
-      "Clients set the rules through the S3 API. Actions fall due at midnight UTC.\n\n"
+      "`bucket lifecycle` or the S3 API sets the rules. Actions fall due at midnight UTC.\n\n"
       "EXAMPLES\n"
       "    predastore lifecycle status\n"
       "    predastore lifecycle dry-run logs --days 30 --include-disabled\n"
       "    predastore lifecycle pause\n"
-      "    predastore lifecycle enable\n"
+      "    predastore lifecycle resume\n"
       "    predastore lifecycle test-day 10\n\n"
       "SEE ALSO\n"
       "  predastore job, predastore status");

@@ -52,7 +52,7 @@ void print_completed(const api::TopologyChange& result) {
   else
     fmt::print("the ring is at epoch {}\n", result.epoch.value_or(0));
   print_notes(result);
-  if (result.job) fmt::print("next: predastore job watch {}\n", *result.job);
+  if (result.job) fmt::print("next: predastore job wait {}\n", *result.job);
 }
 
 void add_consent_options(Command& command, api::Consent& consent) {
@@ -105,7 +105,8 @@ void add_node_changes(Command& node) {
   auto& request = node.state<api::ChangeNode>();
   const auto add = [&](const char* verb, const char* help) {
     ClusterCommand change{node, verb, help};
-    change.runs(change_node, change.argument("NAME", "Node name or id"), request, change.name());
+    change.runs(change_node, change.argument("NAME", "Node name or id"), request,
+                change.state<std::string>(change.name() == "rm" ? "remove" : verb));
     return change;
   };
   const auto add_dead_flags = [&](Command& change, const char* help) {
@@ -115,7 +116,7 @@ void add_node_changes(Command& node) {
   };
   ClusterCommand drain = add("drain", "Move all data off a node and stop placing data on it");
   ClusterCommand activate = add("activate", "Cancel a drain and return the node to the ring");
-  ClusterCommand remove = add("remove", "Permanently remove a drained or failed node");
+  ClusterCommand remove = add("rm", "Remove a drained or failed node permanently");
   add_dead_flags(remove, "Confirm that the node has failed permanently");
   ClusterCommand replace =
       add("replace", "Assign a node's ring slot to another node, and drain the old node");
@@ -128,6 +129,7 @@ void add_node_changes(Command& node) {
 void add_nodes(Command& root) {
   Command node = root.group("node", "Add, replace and decommission nodes");
   ClusterCommand{node, "ls", "List the nodes"}.sends(api::kListNodes, print_node_list);
+  add_node_show_command(node);
   add_node_add_command(node);
   add_joining_commands(node);
 
@@ -153,8 +155,8 @@ void add_nodes(Command& root) {
       "    predastore node maintenance n2 on\n"
       "    predastore node drain n2\n"
       "    predastore node activate n2\n"
-      "    predastore node remove n2                # after the drain has finished\n"
-      "    predastore node remove n3 --dead\n"
+      "    predastore node rm n2                    # after the drain has finished\n"
+      "    predastore node rm n3 --dead\n"
       "    predastore node replace n3 --with n4 --dry-run\n\n"
       "SEE ALSO\n"
       "  predastore ring, predastore job, predastore demo add");
@@ -166,7 +168,7 @@ void print_slots(const api::Ring& ring) {
   Table table;
   for (const api::Slot& slot : ring.slots)
     table.add("", fmt::format("slot {}", slot.slot), slot.name,
-              fmt::format("weight {}", slot.weight),
+              fmt::format("weight {}{}", slot.weight, slot.pinned == true ? " (pinned)" : ""),
               "zone " + (slot.zone.empty() ? "-" : slot.zone));
   table.print();
 }
@@ -183,12 +185,19 @@ void print_preview(const api::RingPreview& preview, bool is_staged) {
 }
 
 void print_ring(bool is_dry_run, const api::RingState& ring) {
-  fmt::print("epoch {}\n", ring.current.epoch);
+  fmt::print("{}epoch {}\n", ring.pools ? "pool default, " : "", ring.current.epoch);
   print_slots(ring.current);
   if (ring.staged) {
     fmt::print("{} version {}, sum {}\n", is_dry_run ? "would be staged as" : "staged as",
                ring.staged->version, ring.staged->sum);
     print_slots(*ring.staged);
+  }
+  if (ring.pools) {
+    for (const auto& [name, each] : *ring.pools) {
+      fmt::print("pool {}, {}\n", name,
+                 ring.staged ? "after the change" : fmt::format("epoch {}", each.epoch));
+      print_slots(each);
+    }
   }
   print_preview(ring.preview, ring.staged.has_value());
   if (ring.staged && !is_dry_run)
@@ -226,7 +235,8 @@ void add_ring(Command& root) {
   assign.option("NODE", change.node, "Node name or id").required();
   assign.option_as<std::optional<std::uint32_t>>(
       "--weight", change.weight,
-      "Set the node's relative share of data (default: unchanged; 100 for a new node)");
+      "Pin the node's relative weight, from 1 to 1000 (default: fitted to its capacity)");
+  assign.flag("--auto-weight", change.auto_weight, "Unpin the weight, and fit it to the capacity");
   // An empty value removes the zone.
   assign.option_as<std::string>(
       "--zone", change.zone,
@@ -239,7 +249,7 @@ void add_ring(Command& root) {
   apply.runs(apply_ring, request);
   apply.option("--sum", request.sum,
                "Apply only if the staged changes have this checksum from `ring show`");
-  apply.option_as<std::uint32_t>("--version", request.version,
+  apply.option_as<std::uint32_t>("--staged-version,--version", request.version,
                                  "Identify the staged changes by version instead of --sum");
   add_consent_options(apply, request);
 
@@ -248,7 +258,7 @@ void add_ring(Command& root) {
   ring.footer(
       "EXAMPLES\n"
       "    predastore ring show\n"
-      "    predastore ring assign n4 --weight 200 --zone east\n"
+      "    predastore ring assign n4 --zone east\n"
       "    predastore ring apply --sum 5f0c21d9a4be\n"
       "    predastore ring revert\n"
       "    predastore ring rebalance\n\n"

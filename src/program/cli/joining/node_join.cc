@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <iostream>
 #include <iterator>
+#include <thread>
 
 #include "admin/api/options.h"
 #include "base/text.h"
@@ -48,11 +49,13 @@ struct NodeJoinOptions {
   std::string directory = kInstalledDirectory;  // to make; of this machine's node
   bool is_started = true;
   std::string drives_of;  // configuration of a removed node whose drives it takes, or empty
+  std::vector<std::string> pools;
 };
 
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kMillisecondsAnHour = 3'600'000;
+constexpr int kAnnouncementWaitSeconds = 60;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kMachineBytes = 16;
 constexpr const char* kClaimFile = "/joining";  // "<token> <machine>", as long as it has not joined
@@ -78,10 +81,29 @@ std::string authority_of(const node::Config& like, const std::string& named) {
   return named.empty() ? fs::path{like.ca_file}.parent_path().string() : named;
 }
 
-bool is_on_loopback(const node::Config& config) {
-  return config.cluster_address.starts_with("127.") ||
-         config.cluster_address.starts_with("localhost:") ||
-         config.cluster_address.starts_with("[::1]");
+bool is_on_loopback(const auto& node) {
+  return node.cluster_address.starts_with("127.") ||
+         node.cluster_address.starts_with("localhost:") ||
+         node.cluster_address.starts_with("[::1]");
+}
+
+// A node that has restarted with --host registers its address some seconds later.
+Reply<api::NodeList> fetch_announced_nodes(const ClusterChoice& cluster, const node::Config& like) {
+  const auto own = std::ranges::find(like.nodes, like.node_id, &node::NodeEntry::id);
+  const auto is_outdated = [&](const api::RegisteredNode& listed) {
+    return own != like.nodes.end() && !is_on_loopback(*own) && is_on_loopback(listed) &&
+           listed.id == fmt::format("{:016x}", own->id.value());
+  };
+  for (int seconds = 0; seconds < kAnnouncementWaitSeconds; ++seconds) {
+    auto reply = call_cluster(cluster, api::kListNodes);
+    if (std::ranges::none_of(reply.body.nodes, is_outdated)) return reply;
+    if (seconds == 0)
+      fmt::print(stderr, "waiting for node {} to register its new address\n", own->name);
+    std::this_thread::sleep_for(1s);
+  }
+  return {{fail(kExitFailed, fmt::format("cannot create a token: node {} has not registered its "
+                                         "address {}. Restart it, and check `predastore node ls`",
+                                         own->name, own->cluster_address))}};
 }
 
 // The new node and its peers connect to each other at the addresses in the token.
@@ -263,7 +285,8 @@ void remove_attempt(const std::string& directory, bool is_ours) {
 // the cluster has let it in. The machine's number first: it is what may not be lost once the
 // cluster has heard of it.
 Result<void> write_attempt(const std::string& directory, const JoinToken& token,
-                           const std::string& machine, const std::optional<OldDrives>& old) {
+                           const std::string& machine, const std::optional<OldDrives>& old,
+                           const PoolOptions& pools) {
   std::error_code error;
   if (!fs::exists(directory, error)) {
     fs::create_directories(directory, error);
@@ -291,9 +314,10 @@ Result<void> write_attempt(const std::string& directory, const JoinToken& token,
     files.root_key = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n",
                                  token.root_key.access_key_id, token.root_key.secret_access_key);
   files.config_name = kConfigLater;
-  if (old) files.drives = old->drives;
+  files.drives = old ? old->drives : pools.sections(files.data_dir);
   PREDA_CHECK(write_node_files(directory, files));
   PREDA_CHECK(give_to_service(directory));
+  PREDA_CHECK(prepare_pool_drives(pools, directory));
   return sync_directory(directory);
 }
 
@@ -331,16 +355,17 @@ Result<void> take_identity(const std::string& directory, const JoinToken& token,
 // The configuration is there when the cluster has written down that this machine is the node. That
 // comes last, when everything else is on the disk: only a change of a name is left to fail.
 Result<void> join(const JoinToken& token, const std::string& directory,
-                  const std::optional<OldDrives>& old) {
+                  const std::optional<OldDrives>& old, const PoolOptions& pools) {
   if (!old) {
     PREDA_CHECK(check_no_orphaned_drive(directory));
   }
   PREDA_CHECK(check_directory(directory));
+  PREDA_CHECK(check_pool_drives(pools, directory));
   PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
   std::error_code error;
   const bool is_ours = !fs::exists(directory, error);
   const std::string machine = machine_of(directory, token);
-  const Result<void> written = write_attempt(directory, token, machine, old);
+  const Result<void> written = write_attempt(directory, token, machine, old, pools);
   if (!written) {
     remove_attempt(directory, is_ours);
     return written;
@@ -424,7 +449,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
                 fmt::format("the cluster listens only on {}, which {} cannot reach. Restart its "
                             "node with `predastore server DIR --host ADDRESS`",
                             like.cluster_address, options.address.host));
-  const auto answer = call_cluster(cluster, api::kListNodes);
+  const auto answer = fetch_announced_nodes(cluster, like);
   if (answer.exit_code != 0) return answer.exit_code;
   const auto settings = call_cluster(cluster, api::kGetCluster);
   if (settings.exit_code != 0) return settings.exit_code;
@@ -459,12 +484,13 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
 // Makes the node's directory from the token, once the cluster has written down that this machine
 // (and no other one) has joined with it. Can be repeated when an answer was lost.
 int node_join(const NodeJoinOptions& options) {
+  PREDA_TRY_EXIT(kExitUsage, const auto pools, PoolOptions::parse(options.pools));
   const auto text = read_token(options.token_file);
   if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
   PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (wall_now_ms() >= token.expires_ms)
-    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node remove "
+    return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node rm "
                                          "{} --dead` and create a new token",
                                          time_text(token.expires_ms), token.node.name));
   std::error_code error;
@@ -472,7 +498,7 @@ int node_join(const NodeJoinOptions& options) {
   while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
   const auto old = old_drives(options.drives_of, token);
   if (!old) return fail(exit_code_for(old.error().code), old.error().detail);
-  const auto joined = join(token, directory, *old);
+  const auto joined = join(token, directory, *old, pools);
   if (!joined) return fail(exit_code_for(joined.error().code), joined.error().detail);
   // It is of no use any more. Not what only looks like a file, such as /dev/stdin.
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
@@ -503,13 +529,16 @@ void add_joining_commands(Command& node) {
       .option("--token", options.token_file, "Read the token from this file; - is standard input")
       .required();
   joining
-      .option("--data,--dir", options.directory,
-              "Store the node's files here (alias: --dir). With the default, data is stored in "
+      .option("--dir,--data", options.directory,
+              "Store the node's files here. With the default, data is stored in "
               "/var/lib/predastore and the systemd service is started")
       .shows_default();
   add_start_option(joining, options.is_started);
-  joining.option("--drives-of", options.drives_of,
-                 "Reuse the drives of the removed node with this configuration file");
+  add_pool_option(joining, options.pools);
+  joining
+      .option("--drives-of", options.drives_of,
+              "Reuse the drives of the removed node with this configuration file")
+      .excludes("--pool");
   add_adopt_command(node);
 }
 

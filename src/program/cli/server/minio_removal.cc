@@ -211,13 +211,13 @@ int remove_minio_files(const ClusterChoice& cluster, const MinioRemoval& options
 
 void add_minio_removal(Command& group) {
   Command command = group.command(
-      "remove-minio-files", "Delete MinIO's files from the volumes that this node has converted");
+      "rm-minio-files", "Remove MinIO's files from the volumes that this node has converted");
   auto& cluster = command.state<ClusterChoice>();
   auto& options = command.state<MinioRemoval>();
   command.runs(remove_minio_files, cluster, options);
   command.flag("--yes", options.is_confirmed, "Confirm that you will not return to MinIO");
   add_lookup_options(command, cluster);
-  command.footer("EXAMPLES\n    predastore import remove-minio-files --yes");
+  command.footer("EXAMPLES\n    predastore import rm-minio-files --yes");
 }
 
 }  // namespace predastore::cli

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "cli/access/policy_warnings.h"
+#include "cli/bench/options.h"
 #include "cli/commands.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
@@ -45,6 +46,7 @@ void add_server_flags(Command& server, ServerFlags& flags) {
   server.option("DIR", flags.directories,
                 "Store the node here, and initialize it on first start. Further directories are "
                 "further drives; disk{1...4} is expanded");
+  add_pool_option(server, flags.pools);
   server.option("--config", flags.config_file, "Use this TOML file instead of DIR");
   server.option("--listen", flags.listen,
                 "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
@@ -91,6 +93,7 @@ void add_server_command(Command& root) {
       "    PREDASTORE_BUCKETS                                       buckets: NAME[:public],...\n"
       "    PREDASTORE_REGION, PREDASTORE_DOMAINS                    s3.region, s3.domains\n"
       "    PREDASTORE_DIR, PREDASTORE_LISTEN, PREDASTORE_HOST       DIR, --listen, --host\n"
+      "    PREDASTORE_POOLS                                         --pool: NAME[=DIR],...\n"
       "    PREDASTORE_TLS_CERTIFICATE_FILE, PREDASTORE_TLS_KEY_FILE serve HTTPS\n"
       "    PREDASTORE_TRUSTED_PROXIES                               s3.trusted_proxies\n"
       "    PREDASTORE_ENCRYPTION                                    on or off, for all buckets\n"
@@ -103,6 +106,7 @@ void add_server_command(Command& root) {
       "EXAMPLES\n"
       "    predastore server ./s3                    # prints credentials on first start\n"
       "    predastore server /mnt/a /mnt/b /mnt/c    # tolerates one drive failure\n"
+      "    predastore server /mnt/ssd{1...3} --pool hdd=/mnt/hdd{1...6}\n"
       "    predastore server --config /etc/predastore/predastore.toml\n\n"
       "SEE ALSO\n  predastore cluster init, predastore config check, predastore demo");
 }
@@ -118,7 +122,13 @@ void add_health_command(Command& root) {
       .flag("--ready", options.checks_ready,
             "Also check that the node has caught up since its start")
       .excludes("--live");
-  health.option("--wait", options.wait_seconds, "Retry for up to this many seconds");
+  const auto parse_wait = [](const std::string& text) {
+    return bench::parse_duration_up_to(text, std::chrono::seconds{UINT32_MAX});
+  };
+  health
+      .parsed("--wait", options.wait, parse_wait,
+              "Wait up to this long for the check to pass, such as 90 or 5m")
+      .value_name("SECONDS");
   health.flag("--json", options.is_json, "Print JSON");
   health.option("--ca-file", options.ca_file, "Trust this CA for HTTPS");
   health.option("--config", options.config_file, "Check the node with this TOML file");

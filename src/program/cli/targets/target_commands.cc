@@ -76,6 +76,30 @@ int target_add(const ClusterChoice& cluster, const std::string& name,
       .print(cluster, print_stored_target);
 }
 
+int reject_unknown_target(const std::string& name) {
+  return fail(kExitNotFound,
+              fmt::format("target {} does not exist; see `predastore target ls`", name));
+}
+
+int target_set(const ClusterChoice& cluster, const std::string& name, TargetArguments given) {
+  const auto listed = call_cluster(cluster, api::kListTargets);
+  if (listed.exit_code != kExitOk) return listed.exit_code;
+  if (std::ranges::count(listed.body.targets, name, &api::TargetDetails::name) == 0)
+    return reject_unknown_target(name);
+  given.settings.replace = true;
+  return target_add(cluster, name, given);
+}
+
+int target_show(const ClusterChoice& cluster, const std::string& name) {
+  auto reply = call_cluster(cluster, api::kListTargets);
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  const std::vector<api::TargetDetails>& targets = reply.body.targets;
+  const auto target = std::ranges::find(targets, name, &api::TargetDetails::name);
+  if (target == targets.end()) return reject_unknown_target(name);
+  reply.json = reply.item_json("targets", target - targets.begin());
+  return reply.print(cluster, [&](const api::TargetList& list) { print_target(*target, list); });
+}
+
 // The other nodes return 503, so the request moves on until it reaches the leader.
 std::optional<RawReply> test_at_leader(const ClusterChoice& cluster, const std::string& name,
                                        api::TestTarget request) {
@@ -113,8 +137,6 @@ std::string target_name_error(const std::string& name) {
 
 void add_target_settings(Command& add, TargetArguments& given) {
   add.option("URL", given.settings.url, "The address; its scheme selects the type");
-  add.flag("--replace", given.settings.replace,
-           "Change an existing target. It keeps its backlog and all unspecified settings");
   add.option("--format", given.settings.format, "Select the message format (default: aws)")
       .one_of({"aws", "minio"});
   add.option("--account", given.settings.accounts,
@@ -143,8 +165,7 @@ void add_target_settings(Command& add, TargetArguments& given) {
       .one_of({"user", "password", "token", "ca", "client-cert", "client-key", "skip-status",
                "concurrency", "timeout-seconds"})
       .one_per_use()
-      .comma_separated()
-      .needs("--replace");
+      .comma_separated();
 }
 
 }  // namespace
@@ -157,16 +178,24 @@ void add_target_commands(Command& root) {
     command.option("NAME", name, "The target's name").required().check(target_name_error);
     return command;
   };
-  ClusterCommand add = add_named("add", "Add or change a target");
-  auto& given = add.state<TargetArguments>();
-  add.runs(target_add, name, given);
-  add_target_settings(add, given);
+  auto& given = group.state<TargetArguments>();
+  ClusterCommand create = add_named("create", "Create a target");
+  create.runs(target_add, name, given);
+  add_target_settings(create, given);
+  create.flag("--replace", given.settings.replace, "").hidden();  // the released form of `set`
+  create["--unset"].needs("--replace").hidden();
+  ClusterCommand set =
+      add_named("set", "Change a target; it keeps its backlog and all unspecified settings");
+  set.runs(target_set, name, given);
+  add_target_settings(set, given);
   ClusterCommand test = add_named("test", "Send a test message or test objects to a target");
   auto& tested = test.state<api::TestTarget>();
   test.runs(target_test, name, tested);
   test.option("--bucket", tested.bucket, "Copy to this bucket, if an s3 target covers several");
   ClusterCommand{group, "ls", "List the targets and their backlogs"}.sends(api::kListTargets,
                                                                            print_targets);
+  add_named("show", "Show a target's settings and backlog, without secrets")
+      .runs(target_show, name);
 
   ClusterCommand rm = add_named("rm", "Remove a target");
   const auto print_removed = [&name](const api::DiscardedEvents& discarded) {
@@ -174,8 +203,8 @@ void add_target_commands(Command& root) {
     fmt::print("removed target {}\n", name);
   };
   auto& removal = rm.sends(api::kRemoveTarget, print_removed, name);
-  rm.flag("--force", removal.force,
-          "Also remove its rules from all buckets, and discard its pending events");
+  rm.flag("--yes,--force", removal.force,
+          "Confirm the loss of its rules in all buckets, and of its pending events");
 
   ClusterCommand discard = add_named("discard", "Discard a target's pending events");
   auto& request = discard.sends(api::kDiscardEvents, print_discarded, name);
@@ -183,19 +212,21 @@ void add_target_commands(Command& root) {
   discard.flag("--oldest", request.oldest, "Discard only the oldest event");
   discard.flag("--rules", request.rules, "Also remove the rules that name the target")
       .excludes("--oldest");
-  discard.flag("--force", request.force,
+  discard.flag("--yes,--force", request.force,
                "Confirm the loss. Without it, the command only describes the loss");
   group.footer(
       "A target is a webhook, a broker or an S3 service. A bucket's rules name it by its ARN.\n"
       "Secrets are read from files; - is standard input.\n\n"
       "EXAMPLES\n"
-      "    predastore target add app https://app.example.com/events\n"
-      "    predastore target add stream kafka://kafka.example.com:9092/uploads\n"
-      "    predastore target add dr s3+https://s3.example.com/copy --user KEY --password-file -\n"
-      "    predastore target add app --replace --token-file token.txt\n"
+      "    predastore target create app https://app.example.com/events\n"
+      "    predastore target create stream kafka://kafka.example.com:9092/uploads\n"
+      "    predastore target create dr s3+https://s3.example.com/copy --user KEY --password-file "
+      "-\n"
+      "    predastore target set app --token-file token.txt\n"
       "    predastore target test app\n"
       "    predastore target ls\n"
-      "    predastore target discard app --bucket photos --oldest --force\n"
+      "    predastore target show app\n"
+      "    predastore target discard app --bucket photos --oldest --yes\n"
       "    predastore target rm app");
 }
 

@@ -27,22 +27,26 @@ LoopShards::LoopShards(Environment env, Way way, std::unique_ptr<net::Transport>
 
 template <class T, class Call>
 Task<Result<T>> LoopShards::ask(NodeId node, Call call) {
-  if (is_direct(node)) {
-    Result<T> done = co_await call(direct_->shards);
-    if (done || done.error().code != ErrorCode::Unavailable || is_overload(done.error()))
-      co_return std::move(done);
+  if (!is_direct(node)) co_return co_await call(at_home_);
+  Result<T> done = co_await call(direct_->shards);
+  if (done || done.error().code != ErrorCode::Unavailable || is_overload(done.error()))
+    co_return std::move(done);
+  // The failed drives of one pool must not send the requests of the others through the home loop.
+  if (direct_->shards.has_pools(node)) {
+    probe_if_due(node);
+  } else {
     peers_[node].is_reachable = false;
   }
-  co_return co_await call(at_home_);
+  Result<T> retried = co_await call(at_home_);
+  if (retried && direct_->shards.has_pools(node)) peers_[node].is_reachable = false;
+  co_return std::move(retried);
 }
 
-Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node, ShardKey key,
-                                                                     shard::ShardStamp stamp,
-                                                                     RoleSet apart,
-                                                                     Instant deadline) {
+Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(
+    NodeId node, shard::PooledKey key, shard::ShardStamp stamp, RoleSet apart, Instant deadline) {
   if (node == self_) return own_.begin(key, stamp, apart, deadline);
   // Retrying a failed node on both paths would wait for two timeouts.
-  if (health_ != nullptr && !health_->is_good(node, chunk::NodeUse::write))
+  if (health_ != nullptr && !health_->of(key.pool).is_good(node, chunk::NodeUse::write))
     return at_home_.create(node, key, stamp, apart, deadline);
   const auto call = [=](shard::ShardService& shards) {
     return shards.create(node, key, stamp, apart, deadline);
@@ -50,7 +54,7 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> LoopShards::create(NodeId node
   return ask<std::unique_ptr<shard::ShardWriter>>(node, call);
 }
 
-Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKey key,
+Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, shard::PooledKey key,
                                                             WriteId write_id, SegmentIndex first,
                                                             std::uint16_t count, Instant deadline) {
   if (node == self_) return own_.fetch(key, write_id, first, count, deadline);
@@ -60,15 +64,14 @@ Task<Result<std::vector<shard::Segment>>> LoopShards::fetch(NodeId node, ShardKe
   return ask<std::vector<shard::Segment>>(node, call);
 }
 
-Task<Result<std::vector<shard::Segment>>> LoopShards::fetch_relayed(NodeId node, ShardKey key,
-                                                                    WriteId write_id,
-                                                                    SegmentIndex first,
-                                                                    std::uint16_t count,
-                                                                    Instant deadline) {
+Task<Result<std::vector<shard::Segment>>> LoopShards::fetch_relayed(
+    NodeId node, shard::PooledKey key, WriteId write_id, SegmentIndex first, std::uint16_t count,
+    Instant deadline) {
   return at_home_.fetch_relayed(node, key, write_id, first, count, deadline);
 }
 
-Task<Result<shard::ShardInfo>> LoopShards::stat(NodeId node, ShardKey key, Instant deadline) {
+Task<Result<shard::ShardInfo>> LoopShards::stat(NodeId node, shard::PooledKey key,
+                                                Instant deadline) {
   const auto call = [=](shard::ShardService& shards) { return shards.stat(node, key, deadline); };
   return ask<shard::ShardInfo>(node, call);
 }
@@ -100,13 +103,17 @@ void LoopShards::set_address(NodeId node, const std::string& address) {
 bool LoopShards::is_direct(NodeId node) {
   const auto found = peers_.find(node);
   if (found == peers_.end() || !is_open_()) return false;
-  Peer& peer = found->second;
-  if (peer.is_reachable) return true;
+  if (found->second.is_reachable) return true;
+  probe_if_due(node);
+  return false;
+}
+
+void LoopShards::probe_if_due(NodeId node) {
+  Peer& peer = peers_[node];
   if (!is_stopping_ && env_.clock.now() >= peer.probe_at) {
     peer.probe_at = kNever;
     tasks_.spawn(probe(node));
   }
-  return false;
 }
 
 Task<void> LoopShards::probe(NodeId node) {

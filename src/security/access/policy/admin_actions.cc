@@ -7,8 +7,8 @@ namespace {
 
 // clang-format off
 constexpr auto kAdminActionsOnBuckets = std::to_array<std::string_view>({
-    "CancelImport", "FinishImport", "GetBucket", "GetImport", "GetObjectPlacement", "PlanRestore",
-    "RestoreBucket", "SetBucket",
+    "CancelImport", "ChangeBucketRule", "FinishImport", "GetBucket", "GetImport",
+    "GetObjectPlacement", "PlanRestore", "RemoveBucket", "RestoreBucket", "SetBucket",
 });
 constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "Apply", "ApplyRing", "Browse", "ChangeDrives", "ChangeGroupMembers", "ChangeHeal",
@@ -22,6 +22,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "ImportKeyring", "JoinNode", "ListAccounts", "ListBuckets", "ListDrives", "ListGroups",
     "ListImports", "ListJobs", "ListKeys", "ListMasterKeys", "ListMembers", "ListNodes",
     "ListPolicies", "ListReplication", "ListRevokedCertificates", "ListRoles", "ListStorageClasses",
+    "ListPools", "SetPool",
     "ListTargets", "ListUserKeys", "ListUsers", "MuteHealthCheck", "PlanImport", "PlanLifecycle",
     "PromoteStandby", "PutNode", "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy",
     "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResetStorageClass", "RetireMasterKey",

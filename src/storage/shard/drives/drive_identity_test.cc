@@ -76,11 +76,11 @@ TEST(DriveIdentity, every_change_of_a_byte_and_every_shorter_file_is_refused) {
 
 TEST(DriveIdentity, another_version_is_refused_by_name) {
   std::string text = encode_drive_identity(sample_identity());
-  text.replace(text.find(" 1\n"), 3, " 2\n");
+  text.replace(text.find(" 1\n"), 3, " 9\n");
   const auto back = decode_drive_identity(text);
   ASSERT_FALSE(back.has_value());
   EXPECT_EQ(back.error().code, ErrorCode::Unsupported);
-  EXPECT_THAT(back.error().detail, HasSubstr("predastore drive 2"));
+  EXPECT_THAT(back.error().detail, HasSubstr("predastore drive 9"));
 }
 
 // Builds that know of no copies must not go on without them.
@@ -389,6 +389,23 @@ TEST_F(DriveClaimTest, a_start_can_be_cut_off_anywhere) {
     const auto unreconciled = crashed.set->unreconciled();
     EXPECT_EQ(std::ranges::count(unreconciled, crashed.set->drives()[1].id), 1) << point;
   }
+}
+
+TEST(DriveIdentity, the_versions_with_pools_are_written_and_read_to_the_byte) {
+  const auto round_trip = [](const char* name, auto decode, auto encode) {
+    std::ifstream file(std::string{PREDASTORE_SOURCE_DIR} + "/tests/golden/" + name);
+    const std::string text{std::istreambuf_iterator<char>{file}, {}};
+    auto value = decode(text).value();
+    EXPECT_EQ(encode(value), text);
+    return value;
+  };
+  const auto identity = round_trip("drive_v2.id", decode_drive_identity, encode_drive_identity);
+  const auto list = round_trip("drives_v3.list", decode_drive_list, encode_drive_list);
+  const auto map = round_trip("drives_v2.map", decode_drive_map, encode_drive_map);
+  EXPECT_EQ(identity.pool.name(), "hdd");
+  EXPECT_EQ(list.drives.at(0).pool, identity.pool);
+  EXPECT_TRUE(list.has_copies);
+  EXPECT_EQ(map.pool_of(identity.drive), identity.pool);
 }
 
 }  // namespace
