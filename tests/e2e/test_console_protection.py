@@ -2,6 +2,7 @@
 """What the console reports about the protection of data, and its locks, restores and keys."""
 
 import datetime
+import random
 
 import harness
 from console_browser import button, confirm, expect, fact, field, go, link, review
@@ -37,14 +38,13 @@ class Protection(StorageTest):
         expect(fact(page, "Keyring export")).to_contain_text("ago")
         expect(page.locator(".cluster-name")).to_have_text("Cluster Berlin 1")
 
-    def test_drives_are_verified_on_request(self):
-        page = self.open("cluster/n1")
-        button(page, "Verify now").click()
-        expect(page.locator(".toast")).to_contain_text("Started a scrub")
-        expect(rows(page, "Drives")).to_contain_text(["ago: no damage"] * 3)
-        review(page, "node-scrub")
-        go(page, "overview")
-        expect(fact(page, "Scrub")).to_contain_text("Verified")
+    def test_a_disabled_user_and_its_key_are_labelled(self):
+        key, _ = self.user("former", {"Action": "s3:*", "Resource": "*"})
+        self.command("user", "disable", "former")
+        page = self.open("users")
+        expect(rows(page, "Users").filter(has_text="former")).to_contain_text("Disabled")
+        go(page, "keys")
+        expect(rows(page, "Access keys").filter(has_text=key)).to_contain_text("Owner disabled")
 
     def test_incomplete_uploads_are_shown_and_aborted(self):
         upload = {"Bucket": self.bucket("parts"), "Key": "a+b 100%/ü"}
@@ -190,6 +190,25 @@ class Protection(StorageTest):
         # An unknown id may be a secret in the wrong field.
         expect(rejected.filter(has_not_text=key).first).to_contain_text("anonymous")
         review(page, "requests-rejected")
+
+
+class DamagedDrive(StorageTest):
+    cluster_class = Machine
+
+    def test_verify_now_finds_the_damage_and_the_drive_is_no_longer_ok(self):
+        self.put(self.bucket("data"), {"a": random.Random(1).randbytes(2 * harness.MIB)})
+        for path in self.cluster.drives[1].glob("shards/*"):
+            with path.open("r+b") as file:
+                file.seek(100_000)
+                file.write(b"damage")
+        page = self.open("cluster/n1")
+        button(page, "Verify now").click()
+        drive = rows(page, "Drives").filter(has_text="disk2")
+        expect(drive).to_contain_text("ago: 1 damaged shard")
+        expect(drive.locator(".badge.tone-warning")).to_be_visible()
+        review(page, "node-scrub")
+        go(page, "overview")
+        expect(fact(page, "Scrub")).to_contain_text("Damage found")
 
 
 if __name__ == "__main__":

@@ -186,9 +186,15 @@ const DETAIL_COLUMNS: Column<Key>[] = [
   },
   {
     header: "State",
-    cell: (key) => <StateBadge state={isExpired(key) ? "expired" : key.isActive ? "enabled" : "disabled"} />,
+    cell: (key) => <StateBadge state={stateOf(key)} />,
   },
 ];
+
+function stateOf(key: Key): string {
+  if (isExpired(key)) return "expired";
+  if (!key.isActive) return "disabled";
+  return key.details?.isOwnerDisabled ? "owner_disabled" : "enabled";
+}
 
 function Limit({ accessKey: key }: { accessKey: Key }) {
   const policy = useLoad(key.details?.hasLimit && canReadLimit(key) ? () => fetchLimit(key) : null, [key.id]).data;

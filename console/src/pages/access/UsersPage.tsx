@@ -1,5 +1,6 @@
 import { useRef, useState } from "preact/hooks";
-import { can } from "../../api/session";
+import { api } from "../../api/client";
+import { can, currentUser } from "../../api/session";
 import {
   Badge,
   Button,
@@ -96,8 +97,16 @@ function UserTable({ users }: { users: Entity[] }) {
   );
 }
 
+/** IAM has no such state. */
+async function listDisabledUsers(signal: AbortSignal): Promise<Set<string>> {
+  const path = { account: currentUser().account_id };
+  const { entities } = await api.get("/v1/accounts/{account}/users", { path, signal });
+  return new Set(entities.filter(({ disabled }) => disabled).map(({ name }) => name));
+}
+
 function EntityTable(props: { kind: Kind; rows: Entity[]; descriptions?: Map<string, string | undefined> }) {
   const { kind, rows, descriptions } = props;
+  const disabled = useLoad(kind === "User" && can("predastore:ListUsers") ? listDisabledUsers : null, []).data;
   if (rows.length === 0) {
     return (
       <Card flush>
@@ -115,6 +124,7 @@ function EntityTable(props: { kind: Kind; rows: Entity[]; descriptions?: Map<str
       cell: ({ name }) => (
         <div class="row">
           <NameLink value={name} href={entityHref(kind, name)} />
+          {disabled?.has(name) && <Badge tone="warning">Disabled</Badge>}
           {kind === "User" && isKeyUser(name) && (
             <>
               <Badge icon="key">Created for a key</Badge>

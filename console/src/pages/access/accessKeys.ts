@@ -17,6 +17,7 @@ export interface Key {
     hasLimit: boolean;
     isStandby: boolean;
     isCopied: boolean;
+    isOwnerDisabled: boolean;
     lastUsedMs?: number;
   };
 }
@@ -42,6 +43,7 @@ function toKey(key: Schema<"Key">): Key {
     hasLimit: key.has_policy ?? false,
     isStandby: key.standby ?? false,
     isCopied: key.copied ?? false,
+    isOwnerDisabled: key.owner_disabled ?? false,
     lastUsedMs: key.last_used_ms,
   };
   return { id: key.access_key_id, user: key.user, isActive: key.enabled, createdMs: key.created_ms, details };

@@ -101,7 +101,7 @@ function TargetDialog(props: { isS3: boolean; onAdd: (signingSecret?: string) =>
       )}
       <TextArea label="CA certificate (optional)" rows={3} hint="PEM, for a private CA." {...bind("ca")} />
       <p class="hint">
-        For client certificates and delivery settings, use <code>predastore target add</code>.
+        For client certificates and delivery settings, use <code>predastore target create</code>.
       </p>
     </FormDialog>
   );
