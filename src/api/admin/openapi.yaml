@@ -657,7 +657,7 @@ paths:
         default: { $ref: "#/components/responses/Error" }
     post:
       operationId: setBucket
-      summary: "Change a bucket's storage options or public access"
+      summary: "Change a bucket's storage options, protection or public access"
       description: "All nodes apply the change within a second."
       x-audience: operators
       x-action: predastore:SetBucket
@@ -669,6 +669,18 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Bucket" } } }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      operationId: removeBucket
+      summary: "Remove an empty bucket, and abort its incomplete uploads"
+      x-audience: operators
+      x-action: predastore:RemoveBucket
+      x-sessions: never
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      responses:
+        "204":
+          description: Success
         default: { $ref: "#/components/responses/Error" }
   /v1/buckets/{name}/placement:
     post:
@@ -719,6 +731,24 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RestorePlan" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/buckets/{name}/rules/{verb}:
+    post:
+      operationId: changeBucketRule
+      summary: "Create, change or remove one lifecycle or replication rule"
+      x-audience: operators
+      x-action: predastore:ChangeBucketRule
+      x-sessions: never
+      x-feature-level: 8
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+        - { name: verb, in: path, required: true, schema: { type: string, enum: [create, set, remove] } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ChangeBucketRule" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/BucketRules" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/certificates:
     get:
       operationId: listRevokedCertificates
@@ -729,6 +759,17 @@ paths:
         "200":
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/RevokedCertificates" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/certificates/nodes:
+    get:
+      operationId: listRevokedCertificates2
+      summary: "List the certificates that the nodes use, and the revoked ones"
+      x-audience: nodes
+      x-action: predastore:ListRevokedCertificates
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/CertificateList" } } }
         default: { $ref: "#/components/responses/Error" }
   /v1/certificates/{serial}/revoke:
     post:
@@ -760,7 +801,7 @@ paths:
   /v1/classes/{name}:
     post:
       operationId: setStorageClass
-      summary: "Set the scheme or compression of a storage class"
+      summary: "Set the scheme, pool or compression of a storage class"
       description: "All nodes apply the change to new objects within a second."
       x-audience: operators
       x-action: predastore:SetStorageClass
@@ -1664,6 +1705,34 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/PolicyValidation" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/pools:
+    get:
+      operationId: listPools
+      summary: "List the pools"
+      x-audience: nodes
+      x-action: predastore:ListPools
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/PoolList" } } }
+        default: { $ref: "#/components/responses/Error" }
+  /v1/pools/{name}:
+    post:
+      operationId: setPool
+      summary: "Change the settings of a pool"
+      description: "All nodes apply the change within a second."
+      x-audience: operators
+      x-action: predastore:SetPool
+      x-feature-level: 22
+      parameters:
+        - { name: name, in: path, required: true, schema: { type: string } }
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/PoolRequest" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/PoolList" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/replication:
     get:
       operationId: listReplication
@@ -2281,13 +2350,15 @@ components:
       properties:
         path: { type: string, description: "The absolute path of an empty directory." }
         capacity_bytes: { type: integer, minimum: 0, description: "0 uses the entire file system." }
+        pool: { type: string, description: "Labels the drive. Requires feature level 22." }
     AppliedChange:
       type: object
       required: [action, kind, name]
       properties:
         action: { type: string, enum: ["create", "update"] }
-        kind: { type: string, enum: ["bucket", "group", "key", "policy", "target", "user"] }
+        kind: { type: string, enum: ["bucket", "class", "group", "key", "policy", "pool", "target", "user"] }
         name: { type: string }
+        details: { type: array, items: { type: string }, description: "Such as `remove lifecycle rule old`." }
     AppliedChanges:
       type: object
       required: [changes]
@@ -2307,10 +2378,11 @@ components:
       required: [node]
       properties:
         node: { type: string, description: "A name or an id." }
-        weight: { type: integer, minimum: 0, description: "From 1 to 1000. Unchanged if absent." }
+        weight: { type: integer, minimum: 0, description: "From 1 to 1000; pins the weight. Unchanged if absent." }
         zone: { type: string, description: "Unchanged if absent." }
         remove: { type: boolean }
         dry_run: { type: boolean, description: "Return the result without staging it." }
+        auto_weight: { type: boolean, description: "Unpin the weight. Requires balancing." }
     BackupScheduleOrNull:
       type: [object, "null"]
       required: [endpoint, region, bucket, prefix, access_key_id, ca_pem, every_hours, keep]
@@ -2346,9 +2418,9 @@ components:
         noncurrent_bytes: { type: integer, minimum: 0 }
         delete_markers: { type: integer, minimum: 0 }
         is_standby: { type: boolean, description: "The bucket is read-only until the standby is promoted." }
-        object_lock: { type: boolean }
-        has_replication: { type: boolean }
-        part_bytes: { type: integer }
+        object_lock: { type: boolean, description: "Requires s3:GetBucketObjectLockConfiguration." }
+        has_replication: { type: boolean, description: "Whether it has replication rules. Requires s3:GetReplicationConfiguration." }
+        part_bytes: { type: integer, minimum: 0, description: "Of incomplete uploads. Requires s3:ListBucketMultipartUploads." }
     BrowsableBuckets:
       type: object
       required: [buckets]
@@ -2382,6 +2454,8 @@ components:
         keep_changes_seconds: { type: integer, minimum: 0, description: "How long the change feed keeps all changes; 0 is off. Absent in lists." }
         backlog_limit_bytes: { type: integer, minimum: 0, description: "For kept changes and undelivered events; 0 is the default. Absent in lists." }
         when_full: { type: string, enum: ["drop", "refuse"], description: "Absent in lists." }
+        rules: { $ref: "#/components/schemas/BucketRules", description: "Absent in lists, and for console sessions." }
+        pool: { type: string, description: "Of new objects. Absent in a cluster with one pool." }
     BucketImport:
       type: object
       required: [bucket, endpoint, source_bucket, phase, active, follow_emptied, started_ms, updated_ms, pass_started_ms, pass, last_pass_started_ms, caught_up_ms, versions_copied, versions_removed, bytes_copied, bytes_per_second, problems, error, pending_finish_id, finish_id, finish_error, difference_count, difference_pages, accepted_settings, deleted_versions, deleted_bytes, hidden_objects, bytes_removed, deletes_need_consent, finish_lacked_consent, removal_pending, removal_error, all_buckets]
@@ -2453,7 +2527,15 @@ components:
         usable_arns: { type: array, items: { type: string }, description: "The destinations that the caller may use in rules. A final `*` stands for any characters." }
         destinations: { type: array, items: { $ref: "#/components/schemas/ReplicationDestination" } }
         objects: { type: array, items: { $ref: "#/components/schemas/UnreplicatedObject" }, description: "At most 1,000 of each state and destination." }
-        free_arns: { type: array, items: { type: string } }
+        free_arns: { type: array, items: { type: string }, description: "The `usable_arns` without those whose only bucket receives the replicas of another bucket." }
+    BucketRules:
+      type: object
+      description: "By id."
+      required: [lifecycle, notifications, replication]
+      properties:
+        lifecycle: { type: object, additionalProperties: { $ref: "#/components/schemas/LifecycleRule" } }
+        notifications: { type: object, additionalProperties: { $ref: "#/components/schemas/NotificationRule" } }
+        replication: { type: object, additionalProperties: { $ref: "#/components/schemas/ReplicationRule" } }
     BucketSettings:
       type: object
       description: "A field that is present replaces the stored value."
@@ -2465,6 +2547,14 @@ components:
         keep_changes: { type: string, description: "Such as 7d, or `off`." }
         backlog_limit: { type: string, description: "Such as 1GiB, or `default`." }
         when_full: { type: string, enum: ["drop", "refuse"] }
+        versioning: { type: boolean, description: "False suspends it, if it was enabled." }
+        object_lock: { type: boolean, description: "Enables versioning, and cannot be undone." }
+        default_retention: { type: string, description: "Such as governance:30d, or `none`." }
+        lifecycle: { type: object, additionalProperties: { $ref: "#/components/schemas/LifecycleRule" }, description: "By id. Other rules are disabled." }
+        replication: { type: object, additionalProperties: { $ref: "#/components/schemas/ReplicationRule" }, description: "By id. Other rules are kept." }
+        pool: { type: string, description: "Of new objects." }
+        rs: { type: string, description: "Of new objects, such as 4+2." }
+        force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
     Capacity:
       type: object
       description: "Of the nodes that are up and store data. Drives on one file system count its free space once."
@@ -2473,7 +2563,28 @@ components:
         raw_bytes: { type: integer, minimum: 0 }
         raw_used_bytes: { type: integer, minimum: 0 }
         usable_bytes: { type: integer, minimum: 0, description: "An estimate of `raw_bytes` without parity and reserved space, with the default scheme." }
-        usable_free_bytes: { type: integer, minimum: 0 }
+        usable_free_bytes: { type: integer, minimum: 0, description: "With ideal placement on equal nodes." }
+        writable_bytes: { type: integer, minimum: 0, description: "The size of the objects that can still be written, given the ring, the zones and the free space of each node. For a cluster with pools, the sum of those in use. Absent without a quorum." }
+        stranded_bytes: { type: integer, minimum: 0, description: "The size of the objects that would fit into the space that then remains free." }
+        reclaimable_bytes: { type: integer, minimum: 0, description: "Raw space that compaction frees when writes need it. It counts as writable." }
+        limiting_node: { type: string, description: "The node that fills first. A cluster with pools has one for each pool instead." }
+        balancing_gain_bytes: { type: integer, minimum: 0, description: "How much more the nodes would store with balancing. Absent if it is enabled or gains nothing." }
+        pinned_nodes: { type: array, items: { type: string }, description: "The nodes whose weights balancing does not change. Absent if there are none." }
+    CertificateList:
+      type: object
+      required: [revoked, nodes]
+      properties:
+        revoked: { type: array, items: { $ref: "#/components/schemas/RevokedCertificate" }, description: "Sorted by serial number." }
+        nodes: { type: array, items: { $ref: "#/components/schemas/NodeCertificates" } }
+    ChangeBucketRule:
+      type: object
+      description: "Has either `lifecycle` or `replication`. The verb `set` changes only the fields that are present."
+      additionalProperties: false
+      required: [id]
+      properties:
+        id: { type: string }
+        lifecycle: { $ref: "#/components/schemas/LifecycleRule" }
+        replication: { $ref: "#/components/schemas/ReplicationRule" }
     ChangeNode:
       type: object
       properties:
@@ -2509,8 +2620,9 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile, balancing]
       properties:
+        name: { type: string, description: "Shown in the console." }
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"], description: "The default for buckets." }
         sweep: { type: boolean, description: "Whether orphaned shards are deleted." }
@@ -2527,6 +2639,7 @@ components:
         encryption: { type: boolean, description: "Whether new objects are encrypted in all buckets." }
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
+        balancing: { type: boolean, description: "Whether node weights are fitted to capacity automatically." }
     CompletedScrub:
       type: object
       required: [age_seconds, findings]
@@ -2651,6 +2764,7 @@ components:
         removal_error: { type: string, description: "Why its removal has not finished." }
         scrub: { $ref: "#/components/schemas/Scrub", description: "Absent while the drive is offline." }
         journal_wait: { type: string, description: "Why the metadata journal still needs it." }
+        pool: { type: string, description: "Absent if all drives of the node are in the default pool." }
     DriveList:
       type: object
       required: [drives]
@@ -2688,6 +2802,7 @@ components:
         leaving: { type: boolean, description: "Its shards are moving to the other drives." }
         rebuilt_per_cent: { type: integer, minimum: 0, description: "The progress of an index rebuild." }
         problem: { type: string }
+        pool: { type: string, description: "Absent in a cluster without pools." }
     Entity:
       type: object
       description: "A user, group, role or managed policy."
@@ -2696,6 +2811,7 @@ components:
         name: { type: string }
         arn: { type: string }
         created_ms: { type: integer }
+        disabled: { type: boolean, description: "True for a disabled user." }
     EntityDetails:
       type: object
       description: "Fields that do not apply to the kind of entity are empty."
@@ -2704,6 +2820,7 @@ components:
         name: { type: string }
         arn: { type: string }
         created_ms: { type: integer }
+        disabled: { type: boolean, description: "True for a disabled user." }
         policies: { type: array, items: { type: string }, description: "The attached managed policies." }
         inline_policies: { type: object, additionalProperties: { type: string }, description: "Documents by name." }
         boundary: { type: string, description: "The managed policy that limits the permissions." }
@@ -2938,6 +3055,7 @@ components:
         root_user: { type: string, description: "MinIO's root user. Without it, its service accounts are skipped." }
         dry_run: { type: boolean, description: "Report the result without changing anything." }
         directories: { $ref: "#/components/schemas/ImportDirectories", description: "MinIO's drives, instead of `archive`." }
+        restore: { type: array, items: { type: string }, description: "Users and keys to import although they were removed from this cluster, by their names in MinIO." }
     ImportKey:
       type: object
       additionalProperties: false
@@ -3119,7 +3237,9 @@ components:
         copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
         created_by: { type: string, description: "An ARN, or the holder of a certificate." }
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
-        last_used_ms: { type: integer }
+        policy: { type: string, description: "The key policy, if `has_policy` is true." }
+        owner_disabled: { type: boolean, description: "True if its user or account is disabled." }
+        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
     KeyChange:
       type: object
       required: [key, action, copied_bytes]
@@ -3150,13 +3270,17 @@ components:
         copied: { type: boolean, description: "True for a key of the standby's source, until the promotion." }
         created_by: { type: string, description: "An ARN, or the holder of a certificate." }
         derived_from: { type: array, items: { type: string }, description: "The ids of the keys, users, roles and providers that led to its creation." }
+        policy: { type: string, description: "The key policy, if `has_policy` is true." }
+        owner_disabled: { type: boolean, description: "True if its user or account is disabled." }
+        last_used_ms: { type: integer, description: "The last authenticated request, since 1970. Only in lists, and absent if none is recorded. Requests to other nodes are included from feature level 22, up to an hour late." }
         secret_access_key: { type: string, description: "No other response contains the secret." }
     KeyringExport:
       type: object
-      required: [keyring, key_ids]
+      required: [keyring, key_ids, missing_sealing_keys]
       properties:
         keyring: { type: string, description: "The file, in Base64. It contains the master keys in plaintext." }
         key_ids: { type: array, items: { type: string } }
+        missing_sealing_keys: { type: array, items: { type: string }, description: "The ids of sealing keys that the file lacks, because no reachable node has them." }
     KeyringImport:
       type: object
       required: [added, present, retired]
@@ -3184,7 +3308,7 @@ components:
         nodes: { type: array, items: { $ref: "#/components/schemas/KmsNode" } }
         rotations: { type: array, items: { $ref: "#/components/schemas/Job" }, description: "Those that are running, paused or failed." }
         warnings: { type: array, items: { type: string } }
-        exported_ms: { type: integer }
+        exported_ms: { type: integer, description: "The last export of the keyring, since 1970. Recorded from feature level 22." }
     LastBackup:
       type: object
       description: "Zero or empty before the first backup."
@@ -3257,6 +3381,24 @@ components:
         removed_bytes: { type: integer, minimum: 0, description: "Would be deleted permanently." }
         actions: { type: array, items: { $ref: "#/components/schemas/LifecycleAction" } }
         next_after: { type: string, description: "Absent on the last page." }
+    LifecycleRule:
+      type: object
+      description: "A rule needs at least one action. Without a prefix, tags or sizes, it applies to all objects."
+      additionalProperties: false
+      properties:
+        enabled: { type: boolean, description: "True for a new rule." }
+        prefix: { type: string }
+        tags: { type: array, items: { type: string }, description: "Each is KEY=VALUE. All must match." }
+        larger_than: { type: integer, minimum: 0, description: "In bytes." }
+        smaller_than: { type: integer, minimum: 0, description: "In bytes." }
+        transitions: { type: array, items: { type: string }, description: "Each is CLASS:DAYS or CLASS:YYYY-MM-DD." }
+        expire_days: { type: integer, minimum: 0 }
+        expire_date: { type: string, description: "YYYY-MM-DD." }
+        expire_delete_markers: { type: boolean, description: "Those that are the only version of their key." }
+        noncurrent_transitions: { type: array, items: { type: string }, description: "Each is CLASS:DAYS, or CLASS:DAYS:COUNT to spare the newest COUNT noncurrent versions." }
+        noncurrent_expire_days: { type: integer, minimum: 0 }
+        keep_noncurrent: { type: integer, minimum: 0, description: "The number of versions that do not expire." }
+        abort_upload_days: { type: integer, minimum: 0 }
     LifecycleTotals:
       type: object
       description: "Totals since the cluster was created."
@@ -3290,6 +3432,8 @@ components:
         buckets: { type: object, additionalProperties: { $ref: "#/components/schemas/BucketSettings" } }
         dry_run: { type: boolean, description: "Validates and reports the changes without applying them." }
         targets: { type: object, additionalProperties: { $ref: "#/components/schemas/TargetSettings" }, description: "A new webhook needs `signing_secret`, which is empty for unsigned requests." }
+        classes: { type: object, additionalProperties: { $ref: "#/components/schemas/SetStorageClass" } }
+        pools: { type: object, additionalProperties: { $ref: "#/components/schemas/PoolRequest" }, description: "Their drives must exist." }
     MasterKey:
       type: object
       required: [name, versions]
@@ -3376,6 +3520,15 @@ components:
         code: { type: string }
         resource: { type: string, description: "By default, all that have the problem now." }
         seconds: { type: integer, description: "Up to 365 days." }
+    NodeCertificates:
+      type: object
+      description: "The optional fields are absent if the node has not responded."
+      required: [node]
+      properties:
+        node: { type: string, description: "Its name." }
+        serial: { type: string }
+        expires_ms: { type: integer, description: "Since 1970." }
+        s3_expires_ms: { type: integer, description: "Also absent without HTTPS." }
     NodeList:
       type: object
       required: [nodes]
@@ -3422,6 +3575,7 @@ components:
         membership: { type: string, enum: ["active", "draining", "spare"], description: "`spare`: the node is not in the ring, such as before it joins." }
         bulk_unencrypted: { type: boolean, description: "Present if the node transfers shard data without encryption, also while it is `mixed`." }
         quic_loss_permille: { type: integer, minimum: 0, description: "The share of recent QUIC packets that the node retransmitted. Absent below 5." }
+        running: { type: boolean, description: "Present if the node is `down` for the responding node, but other nodes reach it." }
     NotificationRule:
       type: object
       additionalProperties: false
@@ -3534,6 +3688,49 @@ components:
       properties:
         valid: { type: boolean, description: "There is no error." }
         findings: { type: array, items: { $ref: "#/components/schemas/PolicyFinding" }, description: "The first error, or else the warnings." }
+    PoolInfo:
+      type: object
+      required: [name, nodes, drives, placement, raw_bytes, raw_used_bytes, schemes, new_buckets, buckets, classes, drive_bytes_per_second]
+      properties:
+        name: { type: string }
+        nodes: { type: integer, minimum: 0, description: "In the pool's ring." }
+        drives: { type: integer, minimum: 0, description: "This and the bytes include only nodes that are up." }
+        placement: { type: string, enum: ["node", "drive"], description: "Each shard of a chunk is on a different one." }
+        raw_bytes: { type: integer, minimum: 0 }
+        raw_used_bytes: { type: integer, minimum: 0 }
+        schemes: { type: array, items: { type: string }, description: "Of stored and new objects, as DATA+PARITY." }
+        overflow: { type: string, description: "The pool that takes writes while this one is full." }
+        new_buckets: { type: boolean, description: "Whether new buckets start in this pool." }
+        buckets: { type: integer, minimum: 0, description: "The buckets that select this pool." }
+        classes: { type: array, items: { type: string }, description: "The storage classes that select this pool." }
+        drive_bytes_per_second: { type: integer, minimum: 0, description: "The speed that repair and jobs assume." }
+    PoolList:
+      type: object
+      required: [pools]
+      properties:
+        pools: { type: array, items: { $ref: "#/components/schemas/PoolInfo" }, description: "Those with drives: `default`, and then by name." }
+    PoolRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        overflow: { type: string, description: "A pool, or `none`." }
+        new_buckets: { type: boolean, description: "Makes new buckets start in this pool." }
+        force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
+        drive_bytes_per_second: { type: integer, minimum: 0, description: "Of one drive; at least 1 MiB. With 0, the setting of the cluster applies." }
+    PoolStatus:
+      type: object
+      required: [name, state, in_use, full, rs, failures_left, drive_failures_left, may_fail, capacity]
+      properties:
+        name: { type: string }
+        state: { type: string, enum: ["healthy", "degraded", "unavailable"] }
+        in_use: { type: boolean, description: "False if the pool is empty and nothing writes to it. It then does not limit what may fail." }
+        full: { type: boolean }
+        overflows_to: { type: string, description: "The pool that takes new data while this is full." }
+        rs: { type: string, description: "The scheme that `capacity` assumes." }
+        failures_left: { type: integer, minimum: 0 }
+        drive_failures_left: { type: integer, minimum: 0 }
+        may_fail: { type: string }
+        capacity: { $ref: "#/components/schemas/Capacity" }
     Problem:
       type: object
       description: "One entry of `reasons` or `warnings`, with advice."
@@ -3546,7 +3743,7 @@ components:
         command: { type: string, description: "For a shell. Words in upper case are placeholders." }
         node: { type: string, description: "The name of the affected node." }
         drive: { type: string, description: "The path of the affected drive." }
-        resource: { type: string, description: "What is affected: NODE, NODE:DRIVE, the name of a bucket, target or check, or `cluster`." }
+        resource: { type: string, description: "What is affected: NODE, NODE:DRIVE, the name of a bucket, pool, target or check, or `cluster`." }
         muted_until_ms: { type: integer, description: "Since 1970. Only in `muted`." }
     PromoteStandby:
       type: object
@@ -3683,6 +3880,21 @@ components:
       required: [bytes_per_second]
       properties:
         bytes_per_second: { type: integer, minimum: 0, description: "Of the cluster. 0: no limit." }
+    ReplicationRule:
+      type: object
+      additionalProperties: false
+      properties:
+        enabled: { type: boolean, description: "True for a new rule." }
+        target: { type: string, description: "The name of an s3 target. A new rule needs it." }
+        destination: { type: string, description: "The bucket, if the target has several." }
+        prefix: { type: string }
+        tags: { type: array, items: { type: string }, description: "Each is KEY=VALUE. All must match." }
+        existing: { type: boolean, description: "Whether older objects are sent. The default is true." }
+        deletes: { type: boolean, description: "Whether deletions are sent. The default is false." }
+        kms_objects: { type: boolean, description: "Whether SSE-KMS objects are sent. The default is true." }
+        storage_class: { type: string, description: "Of the replicas." }
+        kms_key: { type: string, description: "Of the replicas." }
+        priority: { type: integer, minimum: 0, description: "The highest applies. The default is above all." }
     ReplicationScan:
       type: object
       description: "A walk over a bucket that queues existing objects, or changes that did not fit into the queue."
@@ -3773,6 +3985,7 @@ components:
         user: { type: string, description: "A user to remove." }
         role: { type: string, description: "A role whose current sessions to revoke." }
         account: { type: string, description: "Of the user or role; the first account by default." }
+        keep_user: { type: boolean, description: "Disables `user` instead of removing it." }
     RevokedCertificate:
       type: object
       required: [serial, revoked_by]
@@ -3818,6 +4031,7 @@ components:
         epochs: { type: array, items: { $ref: "#/components/schemas/EpochUse" } }
         staged: { $ref: "#/components/schemas/StagedRing" }
         preview: { $ref: "#/components/schemas/RingPreview" }
+        pools: { type: object, additionalProperties: { $ref: "#/components/schemas/Ring" }, description: "The rings of the pools other than `default`, after the staged change. Absent with one pool." }
     RotateMasterKey:
       type: object
       additionalProperties: false
@@ -3886,8 +4100,8 @@ components:
         share_seconds_max: { type: integer, minimum: 0 }
         node: { type: string, description: "The node that serves this console." }
         version: { type: string }
-        cluster: { type: string }
-        key_description: { type: string }
+        cluster: { type: string, description: "The cluster's name, or else the start of its id." }
+        key_description: { type: string, description: "Only if the user was generated for the key." }
     SetBackupSchedule:
       type: object
       additionalProperties: false
@@ -3915,11 +4129,17 @@ components:
         keep_changes: { type: string, description: "Such as 7d, at least 10m, or `off`." }
         backlog_limit: { type: string, description: "Such as 1GiB, at least 64KiB, or `default`." }
         when_full: { type: string, enum: ["drop", "refuse"], description: "At the backlog limit, drop the oldest events or refuse writes." }
+        versioning: { type: boolean, description: "False suspends it, if it was enabled." }
+        object_lock: { type: boolean, description: "Enables versioning, and cannot be undone." }
+        default_retention: { type: string, description: "Such as governance:30d, or `none`." }
+        pool: { type: string, description: "Of new objects. A migration moves the existing ones." }
+        force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
     SetCluster:
       type: object
       description: "At least one field must be present."
       additionalProperties: false
       properties:
+        name: { type: string, description: "Up to 40 letters, digits, spaces and . _ -. Empty removes the name. From feature level 22." }
         compression: { type: string, enum: ["none", "lz4", "snappy", "zstd"] }
         reconcile: { type: boolean, description: "Makes every node compare its drives with the layouts once." }
         inline_max_bytes: { type: integer, description: "From 0 to 65536." }
@@ -3935,6 +4155,7 @@ components:
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"] }
         minio_profile: { type: boolean, description: "From feature level 14." }
         accept_loss: { type: boolean, description: "Turns the sweep on although the journal has changes that the metadata lacks." }
+        balancing: { type: boolean, description: "Turning it on may move data. From feature level 22." }
     SetSharedSettings:
       type: object
       additionalProperties: false
@@ -3948,6 +4169,8 @@ components:
       properties:
         rs: { type: string, description: "Such as 3+2, or `default`. Rejected if the ring is too small." }
         compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"] }
+        pool: { type: string, description: "A pool, or `none` for that of the bucket." }
+        force: { type: boolean, description: "Accepts a pool that tolerates fewer node failures." }
     SetTarget:
       type: object
       additionalProperties: false
@@ -4024,6 +4247,7 @@ components:
         name: { type: string }
         weight: { type: integer, minimum: 0 }
         zone: { type: string }
+        pinned: { type: boolean, description: "True if an operator set the weight. Balancing keeps it." }
     SourceBucketList:
       type: object
       required: [buckets]
@@ -4236,6 +4460,7 @@ components:
         standby: { $ref: "#/components/schemas/StandbyRole", description: "Present while this cluster is a standby." }
         standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
         minio_files: { $ref: "#/components/schemas/MinioFiles", description: "Only those of the responding node." }
+        pools: { type: array, items: { $ref: "#/components/schemas/PoolStatus" }, description: "Absent in a cluster without pools, and without a quorum." }
     StorageClass:
       type: object
       required: [name, rs, compression]
@@ -4243,6 +4468,7 @@ components:
         name: { type: string }
         rs: { type: string, description: "DATA+PARITY, or `default` for the scheme of the bucket." }
         compression: { type: string, enum: ["default", "none", "lz4", "snappy", "zstd"], description: "The default is the compression of the bucket." }
+        pool: { type: string, description: "Absent for the pool of the bucket." }
     StorageClassList:
       type: object
       required: [classes]
@@ -4420,7 +4646,7 @@ components:
         bucket: { type: string }
         key: { type: string }
         user: { type: string, description: "The user or role, `root`, or empty if the request was not authenticated." }
-        access_key_id: { type: string }
+        access_key_id: { type: string, description: "Also of a rejected request, if the key exists." }
         client: { type: string, description: "The address." }
         status: { type: integer, minimum: 0 }
         error: { type: string, description: "The S3 error code, such as NoSuchKey." }
@@ -4481,6 +4707,7 @@ components:
         groups: { type: array, items: { type: string } }
         requests_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
         bytes_per_second: { type: integer, minimum: 0, description: "Per node; 0 is unlimited." }
+        enabled: { type: boolean, description: "False suspends all keys of the user, and ends its sessions." }
     VerifyReplication:
       type: object
       description: "Must select one destination."
