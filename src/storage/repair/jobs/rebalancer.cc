@@ -58,6 +58,16 @@ Rebalancer::Rebalancer(Environment env, RebalanceOptions options, meta::MetaServ
       move_ended_(env.clock) {}
 
 Task<Result<void>> Rebalancer::run(jobs::JobControl* control) {
+  if (control->progress().items_done > 0) {
+    // A previous leader may have relieved any node.
+    const auto cluster = co_await meta_.cluster_state(call_deadline());
+    if (cluster && cluster->garbage_pending > 0) {
+      for (const RingRecord& each : cluster->rings()) {
+        for (const RingSlot& slot : each.slots)
+          relieved_at_[{slot.node, each.pool}] = env_.clock.now();
+      }
+    }
+  }
   std::optional<meta::RingSettlement> seen;
   const auto pass = [this, control, &seen] { return one_pass(control, &seen); };
   for (;;) {
@@ -368,7 +378,7 @@ bool Rebalancer::expects_room(const Plan& plan) const {
 Result<void> Rebalancer::take_room(const Plan& plan) {
   if (const auto full = full_destination(plan))
     return make_error(ErrorCode::NoSpace, "node " + telemetry::node_name(*full) +
-                                              " is too full: lower its weight, or add capacity");
+                                              " is too full: add capacity, or delete objects");
   for (const ShardMove& move : plan.moves) {
     if (!move.is_missing)
       (void)chunks_.health(plan.layout.pool)

@@ -189,6 +189,22 @@ TEST_F(RebalanceTest, moves_to_a_full_node_wait_for_the_space_that_other_moves_f
   expect_placed(30);
 }
 
+TEST_F(RebalanceTest, a_resumed_job_waits_for_the_space_that_its_earlier_moves_free) {
+  put_all(10);
+  put_all(10);  // leaves garbage, as moves do
+  apply(with(4));
+  chunks_.health().set_room_for_moves(NodeId{4}, 0);
+  jobs::JobControl control = claimed();
+  control.progress().items_done = 1;
+  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
+  tasks.spawn(rebalancer_.run(&control));
+  for (int i = 0; i < 120; ++i) cluster_.advance(1s);
+  EXPECT_TRUE(jobs::is_waiting(control.progress())) << control.progress().detail;
+  chunks_.health().set_room_for_moves(NodeId{4}, 100 * kSize);
+  ASSERT_TRUE(run(tasks.join()));
+  expect_placed(10);
+}
+
 TEST_F(RebalanceTest, a_node_is_emptied_by_drain) {
   put_all(20);
   apply(with(4));
