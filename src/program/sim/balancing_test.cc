@@ -1,7 +1,9 @@
 // Nodes of unequal sizes, filled by a client and changed through the admin API.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "admin/api/options.h"
+#include "admin/api/status.h"
 #include "admin/api/topology.h"
 #include "cluster/topology/node_rooms.h"
 #include "meta/settings.h"
@@ -73,6 +75,43 @@ class Balancing : public ObjectCluster {
   bool keeps_ring() {
     const RingEpoch epoch = state().ring.epoch;
     return !holds_within(30s, [&] { return state().ring.epoch != epoch; });
+  }
+  std::string postponement() {
+    const auto problems = call_admin(door(), admin::api::kGetStatus).value().problems;
+    const auto found =
+        std::ranges::find(problems, "balancing_postponed", &admin::api::Problem::code);
+    return found == problems.end() ? "" : found->text;
+  }
+  void expect_postponed(const std::string& cause) {
+    EXPECT_TRUE(keeps_ring());
+    EXPECT_THAT(postponement(), ::testing::HasSubstr(cause));
+  }
+  void expect_refit_despite_repairs(Pool healthy, Pool failed) {
+    tunables_.drive_pools = {{Pool{}, hdd_pool()}};
+    found({2, 2, 1, 1}, 4);
+    set_balancing(false);
+    ASSERT_TRUE(holds_within(60s, [this] { return state().has_pools(); }));
+    settle();
+    meta::ShapeChange change;
+    change.from = state().ring.epoch;
+    RingRecord equal = *state().ring_of(healthy);
+    for (RingSlot& slot : equal.slots) {
+      slot.weight = 200;
+      slot.weight_source = WeightSource::fitted;
+    }
+    (healthy.is_default() ? change.ring.emplace() : change.pool_rings.emplace_back()) = equal;
+    ASSERT_TRUE(run(meta().change_shape(change, soon())));
+    settle();
+    create_bucket("healthy", {2, 1}, healthy);
+    create_bucket("failed", {2, 2}, failed);
+    put_each_form("healthy", "key");
+    fail_pool(3, failed);
+    put_each_form("failed", "key");
+    const RingEpoch epoch = state().ring_of(healthy)->epoch;
+    set_balancing(true);
+    ASSERT_TRUE(holds_within(60s, [&] { return state().ring_of(healthy)->epoch != epoch; }));
+    EXPECT_GT(state().repair_pending, 0U);
+    EXPECT_EQ(count_unreadable(), 0U);
   }
 
   // Stops at the first rejection.
@@ -170,12 +209,13 @@ TEST_F(Balancing, a_refit_waits_for_maintenance_and_for_a_staged_ring) {
   found({2, 2, 1, 1}, 4);
   const std::string id = meta::settings::id_of(cluster_->node_of(3));
   ASSERT_TRUE(run(kMaintenance.put(meta(), 1, soon(), id)));
-  EXPECT_TRUE(keeps_ring());
+  expect_postponed("node n4 is in maintenance mode");
   ASSERT_TRUE(call_admin(door(), admin::api::kAssignNode, {.node = "n1", .weight = 150}));
   ASSERT_TRUE(run(kMaintenance.clear(meta(), soon(), id)));
-  EXPECT_TRUE(keeps_ring());
+  expect_postponed("a ring change is staged");
   ASSERT_TRUE(call_admin(door(), admin::api::kRevertRing, {}));
   settle();
+  EXPECT_EQ(postponement(), "");
   EXPECT_EQ(state().ring.epoch, RingEpoch{2});
 }
 
@@ -187,10 +227,18 @@ TEST_F(Balancing, a_refit_waits_for_a_day_after_the_last) {
       cluster_->life(gateway_)->host.clock.wall_now().time_since_epoch().count();
   ASSERT_TRUE(run(kLastRefitMs.put(meta(), now_ms - (24h - 1min) / 1ms, soon(), pool)));
   write(8);
-  EXPECT_TRUE(keeps_ring());
+  expect_postponed("at most daily");
   settle();
   EXPECT_EQ(state().ring.epoch, RingEpoch{2});
   EXPECT_GT(run(kLastRefitMs.get(meta(), soon(), pool)).value().value(), now_ms);
+}
+
+TEST_F(Balancing, repairs_of_another_pool_do_not_delay_the_default_pool) {
+  expect_refit_despite_repairs(Pool{}, hdd_pool());
+}
+
+TEST_F(Balancing, repairs_of_the_default_pool_do_not_delay_another) {
+  expect_refit_despite_repairs(hdd_pool(), Pool{});
 }
 
 TEST_F(Balancing, a_weight_stays_pinned_until_it_is_released) {

@@ -4,10 +4,10 @@
 #include <functional>
 #include <utility>
 
+#include "cluster/growth/refit_obstacle.h"
 #include "cluster/topology/node_rooms.h"
 #include "cluster/topology/ring_fitter.h"
-#include "cluster/topology/staged_ring.h"
-#include "repair/healing/repair_settings.h"
+#include "meta/settings.h"
 #include "telemetry/log.h"
 
 namespace predastore::cluster {
@@ -52,9 +52,6 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   const bool is_urgent = has_nearly_full_holder(ring, free_rooms(drives));
   if (!timer.is_due(ring.epoch, sizes, is_urgent, env_.clock.now())) co_return false;
   if (is_stopping() || !are_holders_healthy(ring, drives, sizes)) co_return false;
-  const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
-  PREDA_CO_TRY(const auto last_ms, co_await kLastRefitMs.get(meta_, deadline(), pool));
-  if (!is_urgent && last_ms && std::abs(now_ms - *last_ms) < 24h / 1ms) co_return false;
   PREDA_CO_TRY(const bool may_move, co_await may_move_data(ring, is_urgent));
   if (!may_move) co_return false;
 
@@ -83,22 +80,16 @@ Task<Result<bool>> AutomaticRefit::refit(const meta::Topology& topology, RingRec
   telemetry::log_info("fitted the ring weights to the node sizes", {{"job", job.id.value()}});
   // The first data may have another scheme, and an empty ring has moved nothing.
   if (!topology.pools.chunks.contains(ring.pool)) co_return true;
+  const std::int64_t now_ms = env_.clock.wall_now().time_since_epoch().count();
   PREDA_CO_CHECK(co_await kLastRefitMs.put(meta_, now_ms, deadline(), pool));
   co_return true;
 }
 
-// A new ring would discard a staged one. Pending repairs do not delay an urgent refit, because
-// they may be waiting for space.
 Task<Result<bool>> AutomaticRefit::may_move_data(const RingRecord& ring, bool is_urgent) {
-  PREDA_CO_TRY(const RingView current, co_await fetch_ring(env_.clock, meta_));
-  PREDA_CO_TRY(const meta::ClusterState state, co_await meta_.cluster_state(deadline()));
-  PREDA_CO_TRY(const std::vector<JobRecord> jobs, co_await meta_.jobs(deadline()));
-  PREDA_CO_TRY(const auto settings, co_await repair::fetch_repair_settings(&meta_, deadline()));
-  for (const RingSlot& slot : ring.slots) {
-    if (settings.maintenance.contains(slot.node)) co_return false;
-  }
-  co_return !current.staged && jobs_allow_refit(jobs, is_urgent) && !state.is_heal_paused &&
-      state.unsettled_nodes.empty() && (is_urgent || state.repair_pending == 0);
+  const WallTime now = env_.clock.wall_now();
+  PREDA_CO_TRY(const std::string obstacle,
+               co_await fetch_refit_obstacle(&meta_, ring, is_urgent, now, deadline()));
+  co_return obstacle.empty();
 }
 
 }  // namespace predastore::cluster

@@ -1,11 +1,16 @@
 #include "cluster/health/space_survey.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
 
+#include "base/size_text.h"
 #include "chunk/chunk_service.h"
+#include "cluster/growth/refit_obstacle.h"
+#include "cluster/growth/refit_plan.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/topology/node_rooms.h"
 #include "env/sync.h"
@@ -20,6 +25,7 @@ constexpr std::size_t kInlineModelNodesMax = 8;
 constexpr Duration kGainLifetimePerNode = 10s;
 constexpr Duration kModelTimeout = 500ms;
 constexpr Duration kFitTimeout = 4s;
+constexpr Duration kObstacleTimeout = 1s;
 
 // Like run_blocking(), but a hung disk that occupies all threads must not block the status.
 // `work` owns its inputs, because it may run after the deadline.
@@ -65,6 +71,27 @@ RsConfig most_stored_scheme(const ClusterReport& part, Pool pool) {
   return most == counts.end() ? part.rs : most->first;
 }
 
+// Equal nodes also strand a little space, which is not worth a fit.
+bool strands_much(const ClusterReport& part, const ring::Capacity& capacity) {
+  std::uint64_t raw_bytes = 0;
+  for (const auto& [node, drives] : empty_rooms(part)) {
+    for (const ring::DriveRoom& drive : drives) raw_bytes += drive.free_bytes;
+  }
+  return capacity.stranded_bytes > raw_bytes / part.rs.width() * part.rs.data_shards / 20;
+}
+
+// Why the leader has not made a refit that would gain space. Empty if that is unknown.
+Task<std::string> fetch_refit_delay(Clock* clock, meta::MetaService* meta,
+                                    const ClusterReport* part, RingRecord ring) {
+  const bool is_urgent = has_nearly_full_holder(ring, free_rooms(*part));
+  const auto obstacle = co_await fetch_refit_obstacle(meta, ring, is_urgent, clock->wall_now(),
+                                                      clock->now() + kObstacleTimeout);
+  if (!obstacle) co_return "";
+  // With several schemes, the leader may decline the refit because it harms one of them.
+  if (!obstacle->empty() || part->stored_schemes.size() != 1) co_return *obstacle;
+  co_return "the drives must be healthy and unchanged for up to ten minutes";
+}
+
 }  // namespace
 
 ring::Capacity writable_space(const ClusterReport& part, DegradedWrites policy) {
@@ -106,7 +133,16 @@ Task<void> SpaceSurvey::measure(ClusterReport* report) {
     }
     PoolSpace& space = report->space[record.pool];
     space.capacity = capacity ? *capacity : writable_space(part, degraded_writes_);
-    if (balancing_ != 1) space.balancing_gain_bytes = co_await balancing_gain(&part, record);
+    const bool is_balancing = balancing_ == 1;
+    if (is_balancing && !strands_much(part, space.capacity)) continue;
+    const std::uint64_t gain_bytes = co_await balancing_gain(&part, record);
+    if (!is_balancing) space.balancing_gain_bytes = gain_bytes;
+    if (!is_balancing || gain_bytes == 0) continue;
+    const std::string delay = co_await fetch_refit_delay(&env_.clock, &meta_, &part, record);
+    if (!delay.empty())
+      report->notes.push_back(fmt::format("{}{}, because {}. It would make space for about {} more",
+                                          kRefitPostponed, in_pool(part), delay,
+                                          size_text(gain_bytes)));
   }
 }
 

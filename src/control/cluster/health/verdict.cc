@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/growth/refit_obstacle.h"
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
@@ -18,6 +19,12 @@
 namespace predastore::cluster {
 
 namespace {
+
+constexpr Advice kRefitPostponedAdvice{
+    "balancing_postponed",
+    "Balancing starts automatically when the cause ends. After a cancelled rebalance, run `ring "
+    "assign` for any node, and then `ring apply`.",
+    "job ls"};
 
 constexpr Duration kClockWarning = 10s;
 constexpr Advice kRollbackAdvice{
@@ -358,6 +365,9 @@ Verdict judge(const ClusterReport& report) {
   verdict.may_fail = may_fail(with_weakest_layout(report, parts), verdict);
   verdict.is_impaired = verdict.state != State::healthy || !verdict.reasons.empty();
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
+  for (const std::string& note : report.notes) {
+    if (note.starts_with(kRefitPostponed)) verdict.causes[note].advice = &kRefitPostponedAdvice;
+  }
   verdict.reasons.insert(verdict.reasons.end(), report.alerts.begin(), report.alerts.end());
   if (verdict.state == State::healthy && !verdict.reasons.empty()) verdict.state = State::degraded;
   return verdict;
