@@ -22,6 +22,8 @@ class OneMachine(PooledMachineTest):
 
     def test_a_machine_whose_drives_all_have_labels(self):
         self.start("ssd2", "ssd3", "--pool", "ssd", "--pool", "hdd=hdd{1...3}")
+        self.expect_log("with 6 drives (2+1)")
+        self.assertIn("copies = 2", self.config.read_text())
         bucket = self.query("bucket", "show", "data")
         self.assertEqual((bucket["pool"], bucket["rs"]), ("ssd", "2+1"))
         self.cli("class", "set", "STANDARD_IA", "--pool", "hdd")
@@ -55,6 +57,7 @@ class FourNodes(harness.ClusterTest):
         wait_for_pools(cluster, default=4, ssd=3)
         cluster.query("bucket", "create", "hot", "--pool", "ssd")
         expect_error(cluster, "the pool ssd would have 2", "node drain n3 --force")
+        (cluster.base / "scratch").mkdir()
         cluster.query("drive", "add", cluster.base / "scratch", "--pool=scratch", "--node=n1")
         choice = "bucket set hot --pool scratch --rs 1+0"
         expect_error(cluster, "fewer node failures", choice)

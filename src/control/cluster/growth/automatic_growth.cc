@@ -161,7 +161,9 @@ Task<Result<void>> AutomaticGrowth::follow_drives(RingRecord ring, std::vector<N
   }
   std::map<NodeId, std::uint32_t> drives;
   const NodeStatuses answers = co_await ask_all(nodes);
-  for (auto& [node, pools] : count_drives(answers)) drives[node] = pools[Pool{}];
+  for (const auto& [node, pools] : count_drives(answers)) {
+    if (pools.contains(Pool{})) drives[node] = pools.at(Pool{});  // else follow_pools() vacates it
+  }
   const RingEpoch epoch = ring.epoch;
   auto changed_ring = with_drives(std::move(ring), drives);
   if (!changed_ring) co_return Result<void>{};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <map>
 #include <thread>
 
 #include "cli/cluster/admin_client.h"
@@ -60,6 +61,14 @@ Result<void> check(const FirstNode& wanted) {
                                 to_text(*wanted.rs), wanted.rs->width()));
 }
 
+// New buckets start in the pool `default`, or without one in the pool of the first drive.
+std::uint32_t count_drives_for_buckets(const std::vector<node::DriveEntry>& sections) {
+  if (sections.empty()) return 1;
+  std::map<Pool, std::uint32_t> counts;
+  for (const node::DriveEntry& drive : sections) ++counts[drive.pool.value_or(Pool{})];
+  return counts[counts.contains(Pool{}) ? Pool{} : sections.front().pool.value_or(Pool{})];
+}
+
 // The next command is `node token`, which asks it.
 bool wait_until_it_leads(const node::Config& config) {
   ProductionHost host{1};
@@ -89,11 +98,7 @@ Result<node::RootKey> make_first_node(const FirstNode& wanted) {
   files.data_dir = wanted.data_dir;
   files.is_rs_automatic = !wanted.rs;
   files.drives = wanted.pools.sections(wanted.data_dir);
-  // The first ring is that of the default pool.
-  const auto unlabelled = std::ranges::count_if(files.drives, [](const node::DriveEntry& drive) {
-    return !drive.pool || drive.pool->is_default();
-  });
-  files.node.drives = std::max(1U, static_cast<std::uint32_t>(unlabelled));
+  files.node.drives = count_drives_for_buckets(files.drives);
   files.rs = wanted.rs.value_or(automatic_rs(files.node.drives));
   files.metadata_copies = node::copies_for(files.rs, files.node.drives);
   files.region = wanted.region;
