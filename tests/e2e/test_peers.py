@@ -27,6 +27,7 @@ class PodTest(DeclaredServerTest):
         super().setUp()
         self.pods = {}
         self.replicas = 3
+        self.pools = ""  # {} stands for the number of the pod.
         self.domain = "s3.test"
         self.secret = "0123456789abcdef" * 2
         self.ledger = Ledger()
@@ -41,7 +42,8 @@ class PodTest(DeclaredServerTest):
         command = self.network.command(i, "unshare", "--mount", "--uts", "sh", "-ec", POD,
                                        f"pod-{i}", BINARY, *words)
         audit = {"PREDASTORE_AUDIT_LOG": f"volume-{i}/audit.log"} if i == 1 else {}
-        return command, ROOT_KEY | audit | {
+        pools = {"PREDASTORE_POOLS": self.pools.format(i)} if self.pools else {}
+        return command, ROOT_KEY | audit | pools | {
             "PREDASTORE_DIR": f"volume-{i}", "PREDASTORE_LISTEN": ":9000",
             "PREDASTORE_PEERS": f"pod-{{1...{self.replicas}}}.{self.domain}",
             "PREDASTORE_CLUSTER_SECRET": self.secret, "PREDASTORE_BUCKETS": "files"}

@@ -4,9 +4,13 @@
 import shutil
 
 import harness
+import test_peers
+from declared_server import kill, s3_client
 from harness import Ledger, Pattern
 from lost_metadata import lose_metadata, restore_cluster, run_restore, wait_for_recovery_point
 from pool_fixtures import FAST_EPOCHS, PooledCluster, PooledMachineTest, label_of, wait_for_pools
+
+GROWTH_MARK = slice(24, 32)  # in a members file
 
 
 class Objects:
@@ -149,6 +153,32 @@ class FiveNodes(harness.ClusterTest):
         succeed(cluster, "node", "drain", "n5")
         cluster.wait_for_jobs()
         objects.check("after a drain")
+
+
+class Pods(test_peers.PodTest):
+    def test_the_founder_rebuilds_the_first_of_its_two_volumes(self):
+        self.pools = "ssd,hdd=hdd-{}"
+        self.start(1, 2, 3)
+        for i in self.pods:
+            self.wait_for_probe(i, "health")
+        self.write_objects()
+        self.wait_healthy()
+        ids = self.node_ids()
+        members = self.base / "hdd-1/metadata/node/predastore.toml.members"
+        self.wait_for(
+            "the second volume records that other nodes vote",
+            lambda: members.exists() and any(members.read_bytes()[GROWTH_MARK]),
+        )
+        self.wipe(1)
+        (self.base / "volume-1").mkdir()
+        self.start(1)
+        self.wait_for_probe(1, "ready")
+        self.wait_healthy()
+        self.assertEqual(self.node_ids(), ids)
+        wait_for_pools(self, ssd=3, hdd=3)
+        kill(self.pods[2])
+        self.wait_for_probe(1, "health")
+        self.ledger.verify(s3_client(self.address(1)))
 
 
 if __name__ == "__main__":

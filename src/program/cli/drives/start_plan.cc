@@ -9,6 +9,7 @@
 
 #include "cli/drives/drive_matching.h"
 #include "cli/drives/newer_files.h"
+#include "cluster/members/members_file.h"
 #include "drives/drive_sections.h"
 #include "drives/new_drive.h"
 
@@ -218,6 +219,16 @@ class StartPlanner {
     return {};
   }
 
+  // The configuration of a founder names no other node. Its growth mark records a second voter.
+  bool has_other_voters() const {
+    if (config_.nodes.size() > 1) return true;
+    const auto saved = plan_.files.contents.find(drives::kMembersFile);
+    if (saved == plan_.files.contents.end()) return false;
+    const auto members = cluster::decode_known_members(as_bytes(saved->second));
+    return members && members->cluster == config_.cluster_id && members->nodes.size() > 1 &&
+           members->growth.group != 0;
+  }
+
   Result<void> check_lost_home() {
     const std::string& home = plan_.files.home;
     plan_.home_problem = survey_.at(home).problem;
@@ -234,7 +245,7 @@ class StartPlanner {
     const std::size_t total = drives.size() - plan_.new_drives.size();
     const auto present = static_cast<std::size_t>(std::ranges::count_if(
         drives, [this](const node::DriveEntry& drive) { return is_own_drive(drive.directory); }));
-    if (2 * present > total || config_.nodes.size() > 1) return {};
+    if (2 * present > total || has_other_voters()) return {};
     return make_error(
         ErrorCode::Conflict,
         fmt::format("cannot start: {} has no configuration, and only {} of {} drives were found. "

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "cli/joining/first_node.h"
+#include "cluster/members/members_file.h"
 #include "drives/drive_sections.h"
 
 namespace predastore::cli {
@@ -188,6 +189,23 @@ TEST_F(StartPlanTest, a_lost_home_is_not_restored_from_a_minority_of_drives) {
   wipe('a');
   wipe('b');
   EXPECT_THAT(plan("abc"), HasSubstr("only 1 of 3 drives"));
+}
+
+TEST_F(StartPlanTest, a_founder_needs_only_one_drive_if_another_node_has_the_metadata) {
+  const node::Config config = stored_config();
+  cluster::KnownMembers members{config.cluster_id, {}, {config.nodes[0], config.nodes[0]}};
+  members.nodes[1].id = NodeId{config.node_id.value() + 1};
+  drives::StartupFiles files = drives::load_home_files(at('a')).value();
+  wipe('a');
+  wipe('b');
+  const auto plan_with_members = [&] {
+    files.contents[drives::kMembersFile] = cluster::encode_known_members(members);
+    EXPECT_TRUE(drives::save_files(files, at('c')));
+    return plan("abc");
+  };
+  EXPECT_THAT(plan_with_members(), HasSubstr("only 1 of 3 drives"));
+  members.growth = {7, 30};
+  EXPECT_EQ(plan_with_members(), "abc");
 }
 
 TEST_F(StartPlanTest, a_configuration_whose_data_directory_changed_places_is_rejected) {
