@@ -136,9 +136,6 @@ Result<drives::ConfigFile> load_node_config(const ClusterChoice& cluster, const 
 
 Result<admin::api::DriveList> run_drive_command(const ClusterChoice& cluster,
                                                 const std::string& node, admin::DriveCall call) {
-  if (call.pool) {
-    PREDA_CHECK(Pool::parse(*call.pool));  // before the directory is created
-  }
   PREDA_TRY(const auto file, load_node_config(cluster, node));
   if (node.empty() && call.verb != DriveVerb::list) {
     PREDA_TRY(call.path, prepare_local_path(file, call));
@@ -157,6 +154,9 @@ admin::DriveCall& send_drive_call(ClusterCommand command, DriveVerb verb,
   const auto& node = command.text("--node", "Manage the drives of this node, from any machine");
   if (path_help != nullptr) command.option("PATH", call.path, path_help).required();
   command.runs([&](const ClusterChoice& cluster) {
+    if (call.pool) {
+      PREDA_CHECK_EXIT(kExitUsage, Pool::parse(*call.pool));
+    }
     const auto drives = run_drive_command(cluster, node, call);
     if (!drives) return fail_with(drives.error());
     print_drives(*drives, cluster);
