@@ -10,6 +10,7 @@
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
+#include "model/feature_level.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -20,6 +21,8 @@ Result<void> add_pool_item(PoolOptions& options, const std::string& item) {
     return make_error(ErrorCode::InvalidArgument, why);
   };
   const std::size_t equals = item.find('=');
+  if (item.find('/') < equals)
+    return invalid("a directory needs the name of its pool. Use NAME=DIR for each directory");
   PREDA_TRY(const Pool pool, Pool::parse(item.substr(0, equals)));
   if (equals == std::string::npos) {
     if (options.of_others) return invalid("only one pool can omit its directories. Use NAME=DIR");
@@ -60,6 +63,11 @@ Result<PoolOptions> PoolOptions::parse(const std::vector<std::string>& items) {
   return options;
 }
 
+bool PoolOptions::has_labels() const {
+  const auto is_label = [](const std::optional<Pool>& pool) { return pool && !pool->is_default(); };
+  return is_label(of_others) || std::ranges::any_of(drives, is_label, &node::DriveEntry::pool);
+}
+
 std::optional<Pool> PoolOptions::pool_of(const std::string& directory) const {
   const auto found =
       std::ranges::find(drives, drives::absolute_path(directory), &node::DriveEntry::directory);
@@ -80,6 +88,16 @@ void add_pool_option(Command& command, std::vector<std::string>& items) {
               "other new drives. Can be repeated")
       .value_name("NAME[=DIR]")
       .one_per_use();
+}
+
+Result<void> check_pool_support(std::uint32_t feature_level) {
+  constexpr auto kRequired = static_cast<std::uint32_t>(feature::kPools);
+  if (feature_level >= kRequired) return {};
+  return make_error(
+      ErrorCode::Conflict,
+      fmt::format("pools require feature level {}, but the cluster has {}. Join "
+                  "without pools, and add their drives after the upgrade is finalized",
+                  kRequired, feature_level));
 }
 
 Result<void> check_pool_drives(const PoolOptions& options, const std::string& home) {

@@ -317,7 +317,6 @@ Result<void> write_attempt(const std::string& directory, const JoinToken& token,
   files.drives = old ? old->drives : pools.sections(files.data_dir);
   PREDA_CHECK(write_node_files(directory, files));
   PREDA_CHECK(give_to_service(directory));
-  PREDA_CHECK(prepare_pool_drives(pools, directory));
   return sync_directory(directory);
 }
 
@@ -330,6 +329,24 @@ Result<AdminAnswer> claim(const std::string& config_file, const JoinToken& token
   return call_admin(
       host, config, api::kJoinNode, {fmt::format("{:016x}", token.node.id.value())},
       {.token = token.number, .machine = machine, .done = is_done, .drives_of = drives_of});
+}
+
+Error join_rejection(const AdminAnswer& answer) {
+  const std::string reason = answer.status == 403
+                                 ? "the token was used already or revoked. Create a new token"
+                                 : answer.error();
+  return make_error(answer.status == 404 ? ErrorCode::NotFound : ErrorCode::Conflict,
+                    "the cluster rejected the join: " + reason);
+}
+
+// Precedes the claim, so that the token stays valid.
+Result<void> check_cluster_has_pools(const std::string& config_file, const JoinToken& token) {
+  PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
+  config.nodes = token.peers;
+  ProductionHost host{1};
+  PREDA_TRY(const AdminAnswer answer, call_admin(host, config, api::kGetCluster));
+  if (answer.status >= 400) return join_rejection(answer);
+  return check_pool_support(decode_response<api::Cluster>(answer.body).feature_level);
 }
 
 // The node's own certificate and key take the place of those of the token.
@@ -364,24 +381,23 @@ Result<void> join(const JoinToken& token, const std::string& directory,
   PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
   std::error_code error;
   const bool is_ours = !fs::exists(directory, error);
+  const bool is_resumed = fs::exists(directory + kClaimFile, error);
   const std::string machine = machine_of(directory, token);
-  const Result<void> written = write_attempt(directory, token, machine, old, pools);
-  if (!written) {
-    remove_attempt(directory, is_ours);
-    return written;
+  Result<void> prepared = write_attempt(directory, token, machine, old, pools);
+  if (prepared && pools.has_labels())
+    prepared = check_cluster_has_pools(directory + "/" + kConfigLater, token);
+  if (prepared) prepared = prepare_pool_drives(pools, directory);
+  if (!prepared) {
+    // The cluster may know the machine number of an earlier attempt.
+    if (!is_resumed) remove_attempt(directory, is_ours);
+    return prepared;
   }
   const std::string drives_of = old ? fmt::format("{:016x}", old->node.value()) : std::string{};
   const auto answer = claim(directory + "/" + kConfigLater, token, machine, false, drives_of);
   const bool is_refused = answer && answer->status >= 400;
   const bool is_unheard = !answer && answer.error().code != ErrorCode::Internal;
   if (is_refused || is_unheard) remove_attempt(directory, is_ours);
-  if (answer && answer->status == 403)
-    return make_error(
-        ErrorCode::Conflict,
-        "the cluster rejected the join: the token was used already or revoked. Create a new token");
-  if (is_refused)
-    return make_error(answer->status == 404 ? ErrorCode::NotFound : ErrorCode::Conflict,
-                      "the cluster rejected the join: " + answer->error());
+  if (is_refused) return join_rejection(*answer);
   if (!answer && !is_unheard)
     return make_error(
         ErrorCode::Internal,

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "admin/api/options.h"
 #include "admin/api/topology.h"
 #include "base/json/codec.h"
 #include "base/text.h"
@@ -197,7 +198,7 @@ class Discovery {
   // Returns no members if the peer is uninitialized too.
   Task<Result<DiscoveredRole>> join_through(std::string peer) {
     DiscoveredRole role{candidate_, {}};
-    PREDA_CO_TRY(const auto listed, co_await call_nodes(peer, false));
+    PREDA_CO_TRY(const auto listed, co_await call_peer(peer, admin::api::kListNodes.path, {}));
     if (body_of<UninitializedPeer>(listed).uninitialized == claim_of(peer)) co_return role;
     const auto list = body_of<admin::api::NodeList>(listed);
     if (const auto id = from_hex(list.cluster_id.value_or(""));
@@ -214,18 +215,25 @@ class Discovery {
     }
     if (role.members.empty()) co_return peer_error(listed);
     if (is_registered) co_return role;
+    if (settings_.pools.has_labels()) {
+      PREDA_CO_TRY(const auto cluster, co_await call_peer(peer, admin::api::kGetCluster.path, {}));
+      if (cluster.head.status != 200) co_return peer_error(cluster);
+      PREDA_CO_CHECK(check_pool_support(body_of<admin::api::Cluster>(cluster).feature_level));
+    }
     // A member that has moved keeps the name of its first host.
     if (std::ranges::count(role.members, candidate_.name, &node::NodeEntry::name) > 0) {
       role.self.name = candidate_.name =
           fmt::format("{:.27}-{:04x}", candidate_.name, candidate_.id.value() & 0xffffU);
     }
-    PREDA_CO_TRY(const auto registered, co_await call_nodes(peer, true));
+    PREDA_CO_TRY(const auto registered,
+                 co_await call_peer(peer, admin::api::kListNodes.path, registration()));
     if (registered.head.status != 200) co_return peer_error(registered);
     co_return role;
   }
 
-  // Lists the nodes, or registers the candidate.
-  Task<Result<http::ClientResponse>> call_nodes(std::string peer, bool is_registration) {
+  // A POST if there is a request body, otherwise a GET.
+  Task<Result<http::ClientResponse>> call_peer(std::string peer, std::string_view path,
+                                               std::string request) {
     std::string host{host_part(peer)};
     http::ClientOptions options = client_;
     auto client =
@@ -236,11 +244,11 @@ class Discovery {
           client.error().detail + ". Check that all peers have the same PREDASTORE_CLUSTER_SECRET");
     if (!client) co_return client.error();
     http::RequestHead head;
-    head.target = admin::api::kListNodes.path;
+    head.target = path;
     Buffer body;
-    if (is_registration) {
+    if (!request.empty()) {
       head.method = "POST";
-      body = Buffer::take(registration());
+      body = Buffer::take(std::move(request));
     }
     auto response = co_await (*client)->fetch(std::move(head), std::move(body), kNodeListMaxBytes);
     if (!response && response.error().code == ErrorCode::TimedOut)

@@ -276,6 +276,15 @@ TEST(ServerVariables, pools_label_directories_and_add_further_ones) {
     EXPECT_THAT(settings_from({{"PREDASTORE_POOLS", bad}}).error().detail,
                 HasSubstr("PREDASTORE_POOLS: "));
   EXPECT_FALSE(settings_from({}, {.config_file = "/a.toml", .pools = {"hdd"}}));
+  EXPECT_THAT(PoolOptions::parse({"hdd=/a", "/b"}).error().detail, HasSubstr("NAME=DIR"));
+}
+
+TEST(ServerVariables, only_labels_need_the_feature_level_of_pools) {
+  EXPECT_FALSE(PoolOptions::parse({"default", "default=/a"})->has_labels());
+  EXPECT_TRUE(PoolOptions::parse({"ssd"})->has_labels());
+  EXPECT_TRUE(PoolOptions::parse({"default=/a", "hdd=/b"})->has_labels());
+  EXPECT_FALSE(check_pool_support(21));
+  EXPECT_TRUE(check_pool_support(22));
 }
 
 }  // namespace
