@@ -68,7 +68,7 @@ class OneNode(OneServerTest):
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
-        for reply, code in (b"n\n", 1), (b"y\n", 0):
+        for reply, code in (b"", 1), (b"n\n", 1), (b"y\n", 0):
             os.write(keyboard, reply)
             command = [harness.BINARY, "key", "rm", ACCESS_KEY, "--config", self.config]
             self.assertEqual(subprocess.call(command, stdin=terminal, stderr=terminal), code)
@@ -104,7 +104,7 @@ class OneNode(OneServerTest):
 
     def test_the_man_pages_have_every_option(self):
         script = harness.ROOT / "packaging/manual.py"
-        self.execute([sys.executable, script, harness.BINARY, "."], {}).check_returncode()
+        subprocess.run([sys.executable, script, harness.BINARY, self.base], check=True)
         schema = json.loads(self.execute([harness.BINARY, "debug", "schema"], {}).stdout)
         commands = schema["program"]["commands"]
         while commands:

@@ -90,6 +90,7 @@ class Revocation(OneServerTest):
         self.assertFalse(any(map(self.works, keys + sessions)))
         self.assertIn("(disabled)", self.cli("user", "ls").stdout)
         self.assertRegex(self.cli("key", "ls").stdout, "service +suspended")
+        self.assertIn("is suspended", self.cli("key", "enable", "service").stderr)
         for option in "--user", "--key":
             decision = self.query("policy", "explain", "s3:ListBucket", "data", option, "app")
             self.assertEqual(decision["reason"], "the user is disabled")

@@ -74,12 +74,11 @@ bool offer_to_cancel() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   const bool is_background = foreground > 0 && foreground != ::getpgrp();
   if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0 || is_background) return true;
-  fmt::print(stderr, "Continue? Without a reply, the command continues in {} s. [y/N] ",
-             kReplySeconds);
+  fmt::print(stderr, "Continue? [y/N] ");
   pollfd input{STDIN_FILENO, POLLIN, 0};
-  if (::poll(&input, 1, kReplySeconds * 1000) == 0) {
-    fmt::print(stderr, "\n");
-    return true;
+  if (::poll(&input, 1, kReplySeconds * 1000) <= 0) {
+    fmt::print(stderr, "\nno reply in {} s\n", kReplySeconds);
+    return false;
   }
   std::string reply;
   std::getline(std::cin, reply);

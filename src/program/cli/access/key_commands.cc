@@ -97,15 +97,22 @@ int key_show(const AccessArguments& given) {
   return reply.print(given.cluster, [&](const auto&) { print_key_details(*key); });
 }
 
+void note_disabled_owner(const api::Key& key) {
+  if (key.owner_disabled == true)
+    fmt::print(stderr, "note: the key is suspended while its user or account is disabled\n");
+}
+
 // The notice goes to standard error, so that scripts can parse standard output.
 void print_secret(const api::KeyWithSecret& key) {
   fmt::print(stderr, "The secret is shown only once.\n");
   fmt::print("access_key_id     {}\nsecret_access_key {}\n", key.access_key_id,
              key.secret_access_key);
+  note_disabled_owner(key);
 }
 
 void print_key_state(const api::Key& key) {
   fmt::print("{} is {}\n", key.access_key_id, key.enabled ? "enabled" : "disabled");
+  note_disabled_owner(key);
 }
 
 void warn_if_unrestricted(const api::CreateKey& request) {
@@ -163,6 +170,7 @@ int key_import(const AccessArguments& given, const NewKey& wanted) {
         warn_if_unrestricted(request);
         given.note_missing_buckets();
         fmt::print("imported key {}\n", key.access_key_id);
+        note_disabled_owner(key);
       });
 }
 
@@ -188,7 +196,7 @@ int key_remove(const AccessArguments& given, bool is_confirmed) {
                "`predastore key create --root --account {1}`\n",
                given.name, *account);
     if (!given.cluster.is_json() && !offer_to_cancel())
-      return fail(kExitFailed, "the key was not removed");
+      return fail(kExitFailed, "the key was not removed. Pass --yes to skip the question");
   }
   return given.confirm(call_cluster(given.cluster, api::kRemoveKey, {given.name}),
                        given.name + " is removed");
