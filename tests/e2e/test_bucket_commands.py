@@ -55,8 +55,13 @@ class BucketCommands(OneServerTest):
         self.expect_error("lifecycle create data all --noncurrent-expire-days 1", "--yes")
         self.expect_error("lifecycle create data s3 --abort-upload-days 1", "already exists")
         self.bucket("lifecycle create data old --prefix b/ --expire-days 9")
+        self.expect_error("lifecycle set data old --expire-date 2020-01-01", "expire now")
+        self.bucket("lifecycle set data old --expire-date 2100-01-01")
+        self.assertIn("expire-days 30", self.bucket("lifecycle set data old --expire-days 030"))
         self.bucket("lifecycle set data old --expire-days 5")
         self.assertRegex(self.bucket("show data"), r"old +prefix b/, expire-days 5")
+        starred = self.cli(*"bucket lifecycle set data old --prefix b/*".split())
+        self.assertIn("no wildcards", starred.stderr)
         self.bucket("lifecycle rm data old")
         self.assertEqual(self.lifecycle("data"), {"s3": ({"Prefix": "a/"}, 3)})
 
@@ -86,13 +91,13 @@ class BucketCommands(OneServerTest):
         self.start()
         browser = self.console(ROOT)
         for request in (
-            ("DELETE", "/v1/buckets/data", {}),
-            ("POST", "/v1/buckets/data", {"versioning": True}),
-            ("POST", "/v1/buckets/data/rules/remove", {"id": "a", "lifecycle": {}}),
-            ("POST", "/v1/accounts/root/apply", {"buckets": {"data": {"lifecycle": {}}}}),
+            ("DELETE", "v1/buckets/data", {}),
+            ("POST", "v1/buckets/data", {"versioning": True}),
+            ("POST", "v1/buckets/data/rules/remove", {"id": "a", "lifecycle": {}}),
+            ("POST", "v1/accounts/root/apply", {"buckets": {"data": {"lifecycle": {}}}}),
         ):
             self.assertEqual(browser.request(*request).status, 403, request)
-        shown = browser.request("GET", "/v1/buckets/data", None)
+        shown = browser.request("GET", "v1/buckets/data", None)
         self.assertEqual(shown.status, 200)
         self.assertNotIn(b'"rules"', shown.body)
 

@@ -142,6 +142,13 @@ boost::json::object describe_command(const CLI::App& command) {
           {"commands", commands}};
 }
 
+// CLI11 would read 030 as octal.
+std::string without_leading_zeros(std::string number) {
+  while (number.size() > 1 && number[0] == '0' && number[1] >= '0' && number[1] <= '9')
+    number.erase(0, 1);
+  return number;
+}
+
 // CLI11 consumes a vector from its end.
 void parse_words(CLI::App& root, const std::vector<std::string>& words) {
   std::vector<std::string> reversed{words.rbegin(), words.rend()};
@@ -229,7 +236,9 @@ Option Command::bind(Text name, Field field, Text help) {
   const auto add = [&](auto* target) {
     return node_->app->add_option(std::string{name}, *target, std::string{help});
   };
-  return Option{std::visit(add, field)};
+  CLI::Option* const added = std::visit(add, field);
+  if (added->get_type_name().ends_with("INT")) added->transform(without_leading_zeros);
+  return Option{added};
 }
 
 Option Command::on_off(Text name, std::optional<bool>& field, Text help) {

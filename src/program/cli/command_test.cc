@@ -33,6 +33,18 @@ class CommandTest : public ::testing::Test {
   std::string errors_;
 };
 
+TEST_F(CommandTest, a_number_with_leading_zeros_is_decimal) {
+  std::optional<std::uint32_t> days;
+  int count = 1;
+  set_.option("--days", days, "");
+  set_.option("--count", count, "");
+  const std::string& id = set_.text("--id", "");
+  EXPECT_EQ(execute({"set", "--days", "030", "--count", "00", "--id", "007"}), kHasRun);
+  EXPECT_EQ(days, 30U);
+  EXPECT_EQ(count, 0);
+  EXPECT_EQ(id, "007");
+}
+
 TEST_F(CommandTest, the_selected_command_gets_its_fields_after_the_handle_is_gone) {
   {
     Command add = root_.group("node", "").command("add", "");

@@ -7,6 +7,7 @@
 
 #include "admin/api/options.h"
 #include "base/text.h"
+#include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/table.h"
 #include "model/bucket_name.h"
@@ -66,6 +67,22 @@ int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given)
                           given.bucket));
 }
 
+// Nor must a mistyped year. The server rejects other forms than YYYY-MM-DD.
+int check_expiry_date(const RuleArguments& given) {
+  const auto& rule = given.request.lifecycle;
+  if (given.is_confirmed || !rule || !rule->expire_date) return kExitOk;
+  const std::string& date = *rule->expire_date;
+  if (date.find('-') != 4 || date > time_text(wall_now_ms())) return kExitOk;
+  return fail(kExitUsage, fmt::format("{} is not in the future, so all selected objects would "
+                                      "expire now. Confirm with --yes",
+                                      date));
+}
+
+void note_literal_prefix(const auto& rule) {
+  if (rule && rule->prefix && rule->prefix->ends_with('*'))
+    fmt::print(stderr, "note: a prefix has no wildcards, so only keys with a literal * match\n");
+}
+
 int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
   const api::ChangeBucketRule& request = given.request;
   if (!is_bucket_name(given.bucket)) return reject_bucket_name(given.bucket);
@@ -73,11 +90,14 @@ int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
       api::has_no_fields(request.replication.value_or(api::ReplicationRule{})))
     return fail(kExitUsage, "specify a setting to change, such as --enabled off");
   if (const int code = check_expiry_scope(cluster, given); code != kExitOk) return code;
+  if (const int code = check_expiry_date(given); code != kExitOk) return code;
   return call_cluster(cluster, api::kChangeBucketRule, {given.bucket, given.verb}, request)
       .print(cluster, [&](const api::BucketRules& rules) {
         fmt::print("{}d rule {}\n", given.verb == "set" ? "update" : given.verb,
                    printable(request.id));
         print_bucket_rules(rules);
+        note_literal_prefix(request.lifecycle);
+        note_literal_prefix(request.replication);
       });
 }
 
@@ -165,7 +185,8 @@ void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
     if (auto& rule = given.request.replication) add_rule_options(command, *rule);
     if (auto& rule = given.request.lifecycle) {
       add_rule_options(command, *rule);
-      command.flag("--yes", given.is_confirmed, "Confirm an expiry without a prefix or tag");
+      command.flag("--yes", given.is_confirmed,
+                   "Confirm an expiry without a prefix or tag, or on a past date");
     }
   };
   add("create", "create", "Create a rule");
@@ -186,7 +207,8 @@ void add_bucket_rule_commands(Command& bucket) {
   add_rule_verbs(expiry, {.lifecycle = api::LifecycleRule{}});
   expiry.footer(
       "Rules also apply to existing objects. To preview one, create it with --enabled off, and\n"
-      "run `predastore lifecycle dry-run BUCKET --include-disabled`.\n\n"
+      "run `predastore lifecycle dry-run BUCKET --include-disabled`.\n"
+      "`predastore bucket show BUCKET` lists the rules.\n\n"
       "EXAMPLES\n"
       "    predastore bucket lifecycle create logs old --prefix app/ --expire-days 90\n"
       "    predastore bucket lifecycle set logs old --transition STANDARD_IA:30\n"
@@ -195,7 +217,8 @@ void add_bucket_rule_commands(Command& bucket) {
       bucket.group("replication", "Manage the rules that copy objects to an s3 target");
   add_rule_verbs(copies, {.replication = api::ReplicationRule{}});
   copies.footer(
-      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n\n"
+      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n"
+      "`predastore bucket show BUCKET` lists the rules.\n\n"
       "EXAMPLES\n"
       "    predastore bucket replication create photos all --target offsite\n"
       "    predastore bucket replication set photos all --deletes on\n"
