@@ -102,7 +102,7 @@ void warn_of_lower_parity(std::size_t volume_count) {
   if (volume_count < kTwoParityDrives) return;
   fmt::print(stderr,
              "warning: a conversion stores objects as {}, which survives the loss of one drive. "
-             "MinIO's default survives at least two. To add parity, see the capacity guide\n",
+             "MinIO's default survives at least two. To add parity, see the hardware guide\n",
              to_text(automatic_rs(volume_count)));
 }
 

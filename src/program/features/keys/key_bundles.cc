@@ -16,8 +16,7 @@ namespace {
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
     "Move a file that the warning names. Otherwise encrypt the disks, or erase each disk before it "
-    "leaves. See \"Keys on data drives\" in the "
-    "security guide."};
+    "leaves. See \"Keys on data drives\" in the guide \"Certificates and secrets\"."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
 
