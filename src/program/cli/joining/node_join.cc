@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "admin/api/options.h"
+#include "admin/api/status.h"
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
@@ -56,6 +57,7 @@ namespace fs = std::filesystem;
 
 constexpr std::int64_t kMillisecondsAnHour = 3'600'000;
 constexpr int kAnnouncementWaitSeconds = 60;
+constexpr int kLevelAttempts = 10;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kMachineBytes = 16;
 constexpr const char* kClaimFile = "/joining";  // "<token> <machine>", as long as it has not joined
@@ -344,9 +346,18 @@ Result<void> check_cluster_has_pools(const std::string& config_file, const JoinT
   PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
   config.nodes = token.peers;
   ProductionHost host{1};
-  PREDA_TRY(const AdminAnswer answer, call_admin(host, config, api::kGetCluster));
-  if (answer.status >= 400) return join_rejection(answer);
-  return check_pool_support(decode_response<api::Cluster>(answer.body).feature_level);
+  for (int attempt = 0; attempt < kLevelAttempts; ++attempt) {
+    PREDA_TRY(const AdminAnswer answer, call_admin(host, config, api::kGetStatus));
+    if (answer.status >= 400) return join_rejection(answer);
+    // A node without a leader reports no level.
+    if (const auto level = decode_response<api::Status>(answer.body).feature_level)
+      return check_pool_support(*level);
+    std::ranges::rotate(config.nodes, config.nodes.begin() + 1);
+    std::this_thread::sleep_for(1s);
+  }
+  return make_error(ErrorCode::Unavailable,
+                    "cannot check that the cluster supports pools. See `predastore status` on one "
+                    "of its nodes, and repeat the command");
 }
 
 // The node's own certificate and key take the place of those of the token.
