@@ -67,10 +67,10 @@ def start(setup: str, site: stores.Site, options: argparse.Namespace) -> list[st
 def result_cell(setup: str, workload: Workload, sample: Sample | None) -> str:
     if sample is None:
         return ""
+    if setup != "home":
+        return workloads.rate_cell(workload, sample)
     cpu, home = sample.cpu_seconds_per_gib, sample.home_seconds_per_gib
-    text = f"{sample.rate:,.0f}" + (f" ({cpu:.1f})" if workload.volume_mib else "")
-    if setup == "home":
-        text = f"{home:.2f} of {cpu:.1f} ({100 * home / cpu:.0f} %)"
+    text = f"{home:.2f} of {cpu:.1f} ({100 * home / cpu:.0f} %)"
     return text + (f", {sample.errors} errors" if sample.errors else "")
 
 
@@ -167,6 +167,7 @@ def main() -> None:
     report("", *summarize(results))
     if not options.only and options.size == OBJECT_MIB:
         path = ROOT / "bench/results" / f"{datetime.date.today()}-{commit}-peers.md"
+        path.parent.mkdir(exist_ok=True)
         path.write_text("\n".join(lines) + "\n")
 
 

@@ -127,6 +127,11 @@ def combine(runs: Sequence[Sample]) -> Sample:
     return combined
 
 
+def rate_cell(workload: Workload, sample: Sample) -> str:
+    cpu = f" ({sample.cpu_seconds_per_gib:.1f})" if workload.volume_mib else ""
+    return f"{sample.rate:,.0f}{cpu}" + (f", {sample.errors} errors" if sample.errors else "")
+
+
 @functools.cache
 def create_objects(store: Store, client: pathlib.Path, objects: Objects) -> None:
     store.bench(client, "stat", *objects.options(), "--requests=1")
