@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Regenerates the references of commands, configuration keys, metrics and health checks.
+"""Regenerates the references of commands, configuration keys and metrics.
 
 Only the text between a "generated" comment and the next "end" comment is replaced. The comment
-lists the name prefixes that belong there; the longest matching prefix wins.
+lists the name prefixes that belong there; the longest matching prefix wins, and * takes the rest.
 
 Commands, keys, defaults and ranges come from the program, descriptions of keys from
-src/program/config/keys.toml, and the others from their definitions in src/.
+src/program/config/keys.toml, and metrics from their definitions in src/.
 """
 import argparse
 import json
@@ -13,7 +13,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import textwrap
 import tomllib
 from collections.abc import Iterator
 from typing import Any
@@ -46,42 +45,18 @@ def code_list(names: list[str]) -> str:
     return ", ".join(f"`{name}`" for name in names)
 
 
-def option_row(option: Json) -> str:
-    value = option["type"].partition(":")[0].lower().replace("uint", "int")
-    if choices := re.search(r"\{(.*)\}", option["type"]):
-        value = code_list(choices[1].split(","))
-    elif limits := re.search(r"\[(\d+) - (\d+)\]", option["type"]):
-        value = f"{limits[1]} to {limits[2]}"
-    defaults = [f"`{text}`" for text in (option["variable"], option["default"]) if text]
-    return row(f"`{option['name']}`", value + (", repeatable" if option["repeatable"] else ""),
-               "required" if option["required"] else ", else ".join(defaults),
-               option["description"])
-
-
-def command_entries(parent: Json, common: list[Json]) -> Entries:
-    for command in parent["commands"]:
-        name, options = command["name"], command["options"]
-        for item in (command, *options):
+def command_entries(parent: Json) -> Entries:
+    """Options are documented only by --help, so each of them needs a description."""
+    for command in sorted(parent["commands"], key=lambda each: each["name"]):
+        name = command["name"].removeprefix("predastore ")
+        for item in (command, *command["options"]):
             if not item["description"]:
                 raise Undocumented(
                     f"{name}: add a description to {item['name']} in src/program/cli")
-        parts = [f"{'#' * (2 + name.count(' '))} {name}", f"{command['description']}."]
-        if all(option in options for option in common):
-            options = [option for option in options if option not in common]
-            parts[-1] += " Accepts the [common options](#common-options)."
-        if options:
-            parts.append(header("Argument", "Value", "Default", "Description")
-                         + "".join(map(option_row, options)).rstrip())
-        is_group = command["commands"] and not options  # its subcommands repeat its examples
-        for paragraph in command["footer"].split("\n\n"):
-            title, _, body = paragraph.partition("\n")
-            if title not in ("EXAMPLES", "ENVIRONMENT", "SEE ALSO"):
-                parts.append(paragraph)
-            elif title != "SEE ALSO" and not is_group:
-                commented = re.sub(r"(?m)^  (?=\S)", "    # ", body)
-                parts.append(f"```\n{textwrap.dedent(commented)}\n```")
-        yield name, "\n\n".join(parts) + "\n\n"
-        yield from command_entries(command, common)
+        is_group = command["commands"] and not command["options"]
+        if not is_group:
+            yield name, f"- `{name}`: {command['description']}\n"
+        yield from command_entries(command)
 
 
 def quantity(key: str, value: int) -> str:
@@ -100,22 +75,26 @@ def key_entries(schema: Json, descriptions: Json) -> Entries:
         raise Undocumented(f"add a description of {', '.join(missing)} to {KEYS_FILE}")
     if unknown := sorted(descriptions.keys() - keys):
         raise Undocumented(f"{KEYS_FILE} describes keys that the program lacks: {unknown}")
-    for name, entry in descriptions.items():
-        key = schema[name]
-        default, values = "required" if key["required"] else "none", ""
+    for name in sorted(descriptions, key=lambda each: each.partition(".")[0]):
+        key, entry = schema[name], descriptions[name]
+        default, values = "required" if key["required"] else "", ""
         if key["choices"]:
-            default, values = code_list(key["choices"][:1]), code_list(key["choices"])
+            default, values = code_list(key["choices"][:1]), f"or {code_list(key['choices'][1:])}"
         elif "number" in key:
             default, low, high = (quantity(name, value) for value in key["number"])
             values = f"from {low}" if high == str(UNLIMITED) else f"{low} to {high}"
-        yield name, row(f"`{name}`", entry.get("default", default), values, entry["text"])
+        default = entry.get("default", default)
+        has_range = values not in ("", "from 0")
+        yield name, row(f"`{name}`", f"{default} ({values})" if has_range else default,
+                        entry["text"])
 
 
-def metric_row(name: str, kind: str, description: str, labels_source: str) -> tuple[str, str]:
+def metric_entry(name: str, description: str, labels_source: str) -> tuple[str, str]:
     if not description:
         raise Undocumented(f"add a help text to the first definition of metric {name}")
-    labels = list(dict.fromkeys(re.findall(r'\{"(\w+)",', labels_source)))
-    return name, row(f"`{name}`", kind.lower(), code_list(labels), description.removesuffix("."))
+    labels = ",".join(dict.fromkeys(re.findall(r'\{"(\w+)",', labels_source)))
+    series = f"{name}{{{labels}}}" if labels else name
+    return name.removeprefix("predastore_"), f"- `{series}`: {description.removesuffix('.')}\n"
 
 
 def metric_entries(source: str) -> Entries:
@@ -130,41 +109,27 @@ def metric_entries(source: str) -> Entries:
             labels = found[3]
             if labels.endswith("labels)"):
                 labels = re.findall(r"Labels labels[^;]*", source[:found.start()])[-1]
-            yield metric_row(name, found[1], found[2], labels)
+            yield metric_entry(name, found[2], labels)
         elif found := re.search(builder + STRING, source):
             uses = re.findall(rf"(?s)\b{found[1]}\s*\.Add\(\s*(\{{\{{.*?\}}\}})", source)
-            yield metric_row(name, found[2], found[3], "".join(uses))
+            yield metric_entry(name, found[3], "".join(uses))
         else:
             raise Undocumented(f"found no definition of metric {name} with a literal help text")
 
 
 def all_metric_entries() -> Entries:
+    entries: list[tuple[str, str]] = []
     for path in sorted((ROOT / "src").rglob("*.cc")):
         source = path.read_text(encoding="utf-8")
         has_metrics = re.search(r"prometheus::|\.(gauge|counter)\(", source)
         if has_metrics and not path.stem.endswith(("_test", "_bench", "_fuzz")):
-            yield from metric_entries(source)
-
-
-def check_entries() -> Entries:
-    """Reads the constants of the type `cluster::Advice`, and the table of the core's advice."""
-    advice = re.compile(rf'(?:Advice k\w+\{{|\{{ProblemKind::\w+,)\s*"(\w+)",\s*{STRING}'
-                        rf"(?:,\s*{STRING})?")
-    remedies: dict[str, list[str]] = {}
-    for path in sorted((ROOT / "src").rglob("*.cc")):
-        if path.stem.endswith("_test"):
-            continue
-        source = re.sub(r'"\s*\n\s*"', "", path.read_text(encoding="utf-8"))
-        for code, text, command in advice.findall(source):
-            words = command.format("NODE", "PATH")
-            remedy = text.replace('\\"', '"') + (f" `predastore {words}`" if command else "")
-            remedies.setdefault(code, []).append(remedy)
-    for code, texts in sorted(remedies.items()):
-        yield "check", row(f"`{code}`", "<br>".join(texts))
+            entries += metric_entries(source)
+    yield from sorted(entries)
 
 
 def fill(page: str, title_row: str, entries: Entries) -> str:
-    regions = {prefix: found[2] for found in REGION.finditer(page) for prefix in found[2].split()}
+    regions = {prefix.strip("*"): found[2]
+               for found in REGION.finditer(page) for prefix in found[2].split()}
     texts = dict.fromkeys(regions.values(), title_row)
     for name, text in entries:
         prefixes = [prefix for prefix in regions if name.startswith(prefix)]
@@ -183,18 +148,13 @@ def main() -> int:
     if not options.binary.exists():
         parser.error(f"{options.binary} does not exist. Run scripts/build, or pass --binary")
     schema = json.loads(subprocess.check_output([options.binary.resolve(), "debug", "schema"]))
-    program = schema["program"]
-    status = next(each for each in program["commands"] if each["name"] == "predastore status")
-    common = [each for each in status["options"]
-              if each["name"] in ("--output", "--json", "--config", "--dir")]
     descriptions = tomllib.loads((ROOT / KEYS_FILE).read_text(encoding="utf-8"))
     problems = []
     for name, title_row, entries in (
-        ("command_line.md", "", command_entries(program, common)),
-        ("configuration.md", header("Key", "Default", "Range", "Description"),
+        ("command_line.md", "", command_entries(schema["program"])),
+        ("configuration.md", header("Key", "Default (range)", "Description"),
          key_entries(schema["configuration"], descriptions)),
-        ("metrics.md", header("Metric", "Type", "Labels", "Description"), all_metric_entries()),
-        ("health_checks.md", header("Code", "Remedy"), check_entries()),
+        ("metrics.md", "", all_metric_entries()),
     ):
         path = options.pages / name
         current = path.read_text(encoding="utf-8")

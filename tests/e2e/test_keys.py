@@ -7,7 +7,7 @@ from botocore.exceptions import ClientError
 
 import harness
 
-BOUND_SECONDS = 5  # docs/reference/command_line.md: every gateway goes by a change within this
+BOUND_SECONDS = 5  # every gateway goes by a change within this
 
 
 class Keys(harness.ClusterTest):

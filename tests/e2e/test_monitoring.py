@@ -82,7 +82,7 @@ class ExportedMetrics(harness.ClusterTest):
         cls.s3.put_object(Bucket="data", Key="key", Body=b"data")
         (cluster.base / "hdd").mkdir()
         for words in (
-            ("drive", "add", cluster.base / "hdd", "--pool", "hdd"),
+            ("drive", "add", cluster.base / "hdd", "--pool", "hdd", "--node", "n1"),
             ("bucket", "set", "data", "--quota", "1GiB"),
             ("meta", "schedule", "--endpoint", cluster.endpoint(), "--bucket", "data",
              "--key-file", cluster.dir / "root_key.toml", "--ca", cluster.dir / "s3_ca.pem"),
@@ -114,7 +114,9 @@ class ExportedMetrics(harness.ClusterTest):
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
         reference = (DOCS / "reference" / "metrics.md").read_text()
-        rows = re.findall(r"(?m)^\| `(\w+)` \| (\w+) \|([^|]*)\|", reference)
+        kinds = {"_total": "counter", "_request_duration_seconds": "histogram", "": "gauge"}
+        rows = [(name, next(kinds[end] for end in kinds if name.endswith(end)), labels)
+                for name, labels in re.findall(r"(?m)^- `(\w+)([^`]*)`", reference)]
         self.assertCountEqual([(name, kind) for name, kind, _ in rows],
                               re.findall(r"(?m)^# TYPE (\w+) (\w+)$", self.page))
         exported = dict(self.series)

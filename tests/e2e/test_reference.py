@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The generated references match the code."""
+"""The generated references match the code, and the limits of the manual are enforced."""
 import pathlib
 import runpy
 import shutil
@@ -13,6 +13,7 @@ import harness
 
 TOOL = harness.ROOT / "tools" / "generate_reference.py"
 generator = types.SimpleNamespace(**runpy.run_path(str(TOOL)))
+docs = types.SimpleNamespace(**runpy.run_path(str(TOOL.with_name("check_docs.py"))))
 
 
 def generate(*options):
@@ -27,7 +28,7 @@ class Reference(unittest.TestCase):
 
     def test_a_stale_page_is_reported_and_regenerated(self):
         pages = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        names = ("command_line.md", "configuration.md", "metrics.md", "health_checks.md")
+        names = ("command_line.md", "configuration.md", "metrics.md")
         for name in names:
             page = shutil.copy(harness.ROOT / "docs" / "reference" / name, pages / name)
             page.write_bytes(page.read_bytes().replace(b"<!-- end", b"outdated\n<!-- end"))
@@ -43,10 +44,36 @@ class Reference(unittest.TestCase):
                                     "s3.new to src/program/config/keys.toml"):
             list(generator.key_entries({"s3.new": {}}, {}))
 
+    def test_an_option_needs_a_description(self):
+        command = {"name": "predastore new", "description": "Run", "commands": [],
+                   "options": [{"name": "--flag", "description": ""}]}
+        with self.assertRaisesRegex(generator.Undocumented, "description to --flag"):
+            list(generator.command_entries({"commands": [command]}))
+
     def test_a_metric_needs_a_description(self):
         for source in ('page.gauge("predastore_new", "", 1);', 'other("predastore_new");'):
             with self.assertRaisesRegex(generator.Undocumented, "metric predastore_new"):
                 list(generator.metric_entries(source))
+
+
+class Limits(unittest.TestCase):
+    def test_the_manual_and_the_internals_each_have_a_total_size(self):
+        full = {"docs/README.md": docs.MANUAL_BYTES_MAX,
+                "docs/internals/README.md": docs.INTERNALS_BYTES_MAX}
+        for page, indexes in (("README.md", []), ("docs/compatibility.md", ["docs/README.md"]),
+                              ("docs/invariants.md", ["docs/internals/README.md"])):
+            checker = docs.Checker(None)
+            checker.sizes(full | {page: 1})
+            self.assertEqual([each.partition(":")[0] for each in checker.problems], indexes)
+
+    def test_a_table_cell_has_at_most_30_words(self):
+        checker, words = docs.Checker(None), "word " * 30
+        checker.cells("page", f"| {words}| {words}|\n| {words}\\| more |\n{words * 2}\n")
+        self.assertEqual(checker.problems, ["page:2: a table cell has 31 words; the limit is 30"])
+
+    def test_commands_are_checked_in_steps_but_not_in_their_output(self):
+        step = "1. Run\n\n    ```sh\n    a\n    ```\n    ```text\n    b\n    ```\n    See `c`.\n"
+        self.assertEqual(list(docs.code_of(step)), [(4, "a", True), (9, "c", False)])
 
 
 if __name__ == "__main__":

@@ -40,3 +40,9 @@ def on_page_markdown(markdown: str, **context: Any) -> str:
         return f"[{link[1]}]({sources}/{target.relative_to(ROOT)}{link[3] or ''})"
 
     return RELATIVE_LINK.sub(redirect, markdown)
+
+
+def on_post_page(output: str, **_context: Any) -> str:
+    """The theme would break keys and variables in tables in the middle of a word."""
+    style = "<style>.md-typeset td code { word-break: normal }</style>"
+    return output.replace("</head>", f"{style}</head>", 1)
