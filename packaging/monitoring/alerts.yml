@@ -25,7 +25,7 @@ groups:
           severity: critical
         annotations:
           summary: "No node of {{ $labels.job }} can be scraped. Check the nodes and the certificates."
-          runbook: guides/runbooks.md#a-node-is-down
+          runbook: guides/nodes.md#a-node-is-down
 
       - alert: PredastoreUnrepairableData
         expr: max by (job) (predastore_heal_unrepairable_chunks) > 0
@@ -34,7 +34,7 @@ groups:
           severity: critical
         annotations:
           summary: "Chunks in {{ $labels.job }} have too few intact shards."
-          runbook: guides/runbooks.md#repair-does-not-finish
+          runbook: guides/drives.md#repair-does-not-finish
 
       - alert: PredastoreDriveFull
         expr: max by (job) (predastore_cluster_drives{state="full"}) > 0
@@ -43,7 +43,7 @@ groups:
           severity: critical
         annotations:
           summary: "A drive in {{ $labels.job }} is full."
-          runbook: guides/runbooks.md#a-drive-is-full
+          runbook: guides/drives.md#a-drive-is-full
 
       - alert: PredastoreDegraded
         expr: |
@@ -75,7 +75,7 @@ groups:
           severity: warning
         annotations:
           summary: "Node {{ $labels.instance }} cannot be scraped."
-          runbook: guides/runbooks.md#a-node-is-down
+          runbook: guides/nodes.md#a-node-is-down
 
       - alert: PredastoreDriveFailed
         expr: |
@@ -86,7 +86,7 @@ groups:
           severity: warning
         annotations:
           summary: "A drive in {{ $labels.job }} has failed."
-          runbook: guides/runbooks.md#replace-a-failed-drive
+          runbook: guides/drives.md#replace-a-failed-drive
 
       - alert: PredastoreDriveSuspect
         expr: |
@@ -97,7 +97,7 @@ groups:
           severity: warning
         annotations:
           summary: "Drive {{ $labels.drive }} of {{ $labels.instance }} has damaged data, and is being scrubbed."
-          runbook: guides/runbooks.md#a-drive-has-damaged-data
+          runbook: guides/drives.md#a-drive-has-damaged-data
 
       - alert: PredastoreScrubOverdue
         expr: |
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "Drive {{ $labels.drive }} of {{ $labels.instance }} has not completed a scrub for two periods."
-          runbook: guides/scrub.md#warnings
+          runbook: guides/drives.md#scrub
 
       - alert: PredastoreSpaceRunningOut
         expr: |
@@ -118,7 +118,7 @@ groups:
           severity: warning
         annotations:
           summary: "At the current rate, {{ $labels.job }} rejects writes within three days."
-          runbook: guides/runbooks.md#a-drive-is-full
+          runbook: guides/drives.md#a-drive-is-full
 
       - alert: PredastorePoolNearlyFull
         expr: |
@@ -129,7 +129,7 @@ groups:
           severity: warning
         annotations:
           summary: "Less than 10 % of pool {{ $labels.pool }} in {{ $labels.job }} is writable."
-          runbook: guides/runbooks.md#a-drive-is-full
+          runbook: guides/drives.md#a-drive-is-full
 
       - alert: PredastoreDriveNearlyFull
         expr: |
@@ -140,7 +140,7 @@ groups:
           severity: warning
         annotations:
           summary: "A drive in {{ $labels.job }} is nearly full."
-          runbook: guides/runbooks.md#a-drive-is-full
+          runbook: guides/drives.md#a-drive-is-full
 
       - alert: PredastoreRepairStalled
         expr: |
@@ -152,7 +152,7 @@ groups:
           severity: warning
         annotations:
           summary: "Repair in {{ $labels.job }} makes no progress."
-          runbook: guides/runbooks.md#repair-does-not-finish
+          runbook: guides/drives.md#repair-does-not-finish
 
       # 501 means an unsupported operation, which is not a server fault.
       - alert: PredastoreHighErrorRate
@@ -175,7 +175,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.job }} fails to copy its metadata to the data drives."
-          runbook: guides/runbooks.md#the-metadata-journal-has-stalled
+          runbook: guides/metadata.md#the-metadata-journal-has-stalled
 
       - alert: PredastoreBackupFailing
         expr: |
@@ -186,7 +186,7 @@ groups:
           severity: warning
         annotations:
           summary: "Scheduled metadata backups of {{ $labels.job }} fail."
-          runbook: guides/runbooks.md#back-up-the-metadata
+          runbook: guides/metadata.md#back-up-the-metadata
 
       # Set the threshold to twice the backup interval.
       - alert: PredastoreBackupStale
@@ -198,7 +198,7 @@ groups:
           severity: warning
         annotations:
           summary: "The last verified metadata backup of {{ $labels.job }} is too old."
-          runbook: guides/runbooks.md#back-up-the-metadata
+          runbook: guides/metadata.md#back-up-the-metadata
 
       - alert: PredastoreKeyringNotExported
         expr: |
@@ -229,7 +229,7 @@ groups:
           severity: warning
         annotations:
           summary: "The node certificate of {{ $labels.instance }} expires within 30 days."
-          runbook: guides/security.md#certificates
+          runbook: guides/secrets.md#renew-certificates
 
       - alert: PredastoreS3CertificateExpiring
         expr: |
@@ -240,7 +240,7 @@ groups:
           severity: warning
         annotations:
           summary: "The S3 certificate of {{ $labels.instance }} expires within 14 days."
-          runbook: guides/security.md#certificates
+          runbook: guides/secrets.md#renew-certificates
 
       - alert: PredastoreNotificationsDelayed
         expr: |
@@ -287,7 +287,7 @@ groups:
           severity: warning
         annotations:
           summary: "The copy in the standby {{ $labels.job }} is more than 10 minutes old."
-          runbook: guides/standby.md#troubleshooting
+          runbook: guides/second_site.md#standby-problems
 
       - alert: PredastoreStandbyFailing
         expr: |
@@ -298,7 +298,7 @@ groups:
           severity: warning
         annotations:
           summary: "The standby {{ $labels.job }} cannot copy some changes."
-          runbook: guides/standby.md#troubleshooting
+          runbook: guides/second_site.md#standby-problems
 
       - alert: PredastoreReplicationLagging
         expr: |
@@ -309,7 +309,7 @@ groups:
           severity: warning
         annotations:
           summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} is more than 15 minutes behind."
-          runbook: guides/replication.md#troubleshooting
+          runbook: guides/second_site.md#replication-problems
 
       - alert: PredastoreReplicationStopped
         expr: |
@@ -320,7 +320,7 @@ groups:
           severity: warning
         annotations:
           summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} is paused or failing."
-          runbook: guides/replication.md#troubleshooting
+          runbook: guides/second_site.md#replication-problems
 
       - alert: PredastoreReplicationIncomplete
         expr: |
@@ -331,4 +331,4 @@ groups:
           severity: warning
         annotations:
           summary: "Replication of {{ $labels.job }} to target {{ $labels.target }} omits some changes."
-          runbook: guides/replication.md#troubleshooting
+          runbook: guides/second_site.md#replication-problems

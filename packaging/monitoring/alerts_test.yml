@@ -37,7 +37,7 @@ tests:
           - exp_labels: {job: predastore, severity: critical}
             exp_annotations:
               summary: No node of predastore can be scraped. Check the nodes and the certificates.
-              runbook: guides/runbooks.md#a-node-is-down
+              runbook: guides/nodes.md#a-node-is-down
 
   - interval: 1m
     input_series:
@@ -53,7 +53,7 @@ tests:
           - exp_labels: {job: predastore, severity: critical}
             exp_annotations:
               summary: Chunks in predastore have too few intact shards.
-              runbook: guides/runbooks.md#repair-does-not-finish
+              runbook: guides/drives.md#repair-does-not-finish
 
   - interval: 1m
     input_series:
@@ -73,7 +73,7 @@ tests:
           - exp_labels: {job: predastore, severity: critical}
             exp_annotations:
               summary: A drive in predastore is full.
-              runbook: guides/runbooks.md#a-drive-is-full
+              runbook: guides/drives.md#a-drive-is-full
 
   - interval: 1m
     input_series:
@@ -132,7 +132,7 @@ tests:
           - exp_labels: {job: predastore, instance: n1, severity: warning}
             exp_annotations:
               summary: Node n1 cannot be scraped.
-              runbook: guides/runbooks.md#a-node-is-down
+              runbook: guides/nodes.md#a-node-is-down
 
   - interval: 1m
     input_series:
@@ -152,7 +152,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: A drive in predastore has failed.
-              runbook: guides/runbooks.md#replace-a-failed-drive
+              runbook: guides/drives.md#replace-a-failed-drive
 
   - interval: 1m
     input_series:
@@ -168,7 +168,7 @@ tests:
           - exp_labels: {job: predastore, instance: n1, drive: d1, severity: warning}
             exp_annotations:
               summary: Drive d1 of n1 has damaged data, and is being scrubbed.
-              runbook: guides/runbooks.md#a-drive-has-damaged-data
+              runbook: guides/drives.md#a-drive-has-damaged-data
 
   - interval: 1m
     input_series:
@@ -184,7 +184,7 @@ tests:
           - exp_labels: {job: predastore, instance: n1, drive: d1, severity: warning}
             exp_annotations:
               summary: Drive d1 of n1 has not completed a scrub for two periods.
-              runbook: guides/scrub.md#warnings
+              runbook: guides/drives.md#scrub
 
   - interval: 1m
     input_series:
@@ -204,7 +204,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: A drive in predastore is nearly full.
-              runbook: guides/runbooks.md#a-drive-is-full
+              runbook: guides/drives.md#a-drive-is-full
 
   - interval: 1m
     input_series:
@@ -220,7 +220,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: At the current rate, predastore rejects writes within three days.
-              runbook: guides/runbooks.md#a-drive-is-full
+              runbook: guides/drives.md#a-drive-is-full
 
   - interval: 1m
     input_series:
@@ -244,7 +244,7 @@ tests:
           - exp_labels: {job: predastore, pool: ssd, severity: warning}
             exp_annotations:
               summary: Less than 10 % of pool ssd in predastore is writable.
-              runbook: guides/runbooks.md#a-drive-is-full
+              runbook: guides/drives.md#a-drive-is-full
 
   - interval: 1m
     input_series:
@@ -264,7 +264,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: Repair in predastore makes no progress.
-              runbook: guides/runbooks.md#repair-does-not-finish
+              runbook: guides/drives.md#repair-does-not-finish
 
   - interval: 1m
     input_series:
@@ -304,7 +304,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: predastore fails to copy its metadata to the data drives.
-              runbook: guides/runbooks.md#the-metadata-journal-has-stalled
+              runbook: guides/metadata.md#the-metadata-journal-has-stalled
 
   - interval: 1m
     input_series:
@@ -320,7 +320,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: Scheduled metadata backups of predastore fail.
-              runbook: guides/runbooks.md#back-up-the-metadata
+              runbook: guides/metadata.md#back-up-the-metadata
 
   - interval: 1m
     input_series:
@@ -368,7 +368,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: The last verified metadata backup of predastore is too old.
-              runbook: guides/runbooks.md#back-up-the-metadata
+              runbook: guides/metadata.md#back-up-the-metadata
 
   - interval: 1m
     input_series:
@@ -384,7 +384,7 @@ tests:
           - exp_labels: {job: predastore, instance: n1, severity: warning}
             exp_annotations:
               summary: The node certificate of n1 expires within 30 days.
-              runbook: guides/security.md#certificates
+              runbook: guides/secrets.md#renew-certificates
 
   - interval: 1m
     input_series:
@@ -400,7 +400,7 @@ tests:
           - exp_labels: {job: predastore, instance: n1, severity: warning}
             exp_annotations:
               summary: The S3 certificate of n1 expires within 14 days.
-              runbook: guides/security.md#certificates
+              runbook: guides/secrets.md#renew-certificates
 
   - interval: 1m
     input_series:
@@ -482,7 +482,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: The copy in the standby predastore is more than 10 minutes old.
-              runbook: guides/standby.md#troubleshooting
+              runbook: guides/second_site.md#standby-problems
 
   - interval: 1m
     input_series:
@@ -498,7 +498,7 @@ tests:
           - exp_labels: {job: predastore, severity: warning}
             exp_annotations:
               summary: The standby predastore cannot copy some changes.
-              runbook: guides/standby.md#troubleshooting
+              runbook: guides/second_site.md#standby-problems
 
   - interval: 1m
     input_series:
@@ -514,7 +514,7 @@ tests:
           - exp_labels: {job: predastore, target: dr, severity: warning}
             exp_annotations:
               summary: Replication of predastore to target dr is more than 15 minutes behind.
-              runbook: guides/replication.md#troubleshooting
+              runbook: guides/second_site.md#replication-problems
 
   - interval: 1m
     input_series:
@@ -534,7 +534,7 @@ tests:
           - exp_labels: {job: predastore, target: dr, severity: warning}
             exp_annotations:
               summary: Replication of predastore to target dr is paused or failing.
-              runbook: guides/replication.md#troubleshooting
+              runbook: guides/second_site.md#replication-problems
 
   - interval: 1m
     input_series:
@@ -558,4 +558,4 @@ tests:
           - exp_labels: {job: predastore, target: dr, severity: warning}
             exp_annotations:
               summary: Replication of predastore to target dr omits some changes.
-              runbook: guides/replication.md#troubleshooting
+              runbook: guides/second_site.md#replication-problems

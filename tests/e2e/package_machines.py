@@ -32,8 +32,8 @@ done
 mount --bind "$machine/etc" /etc/predastore
 mount --bind "$machine/lib" /var/lib/predastore
 cd "$machine"
-mount --bind "$machine/mnt" /mnt
-exec setpriv --reuid "$user" --regid "$user" --clear-groups ./predastore "$@"
+mount --rbind "$machine/mnt" /mnt
+exec setpriv --reuid "$user" --regid "$user" --clear-groups "$@"
 """
 
 
@@ -57,8 +57,8 @@ class PackageMachines(Observer):
             self.path(number, name).mkdir(parents=True)
             os.chown(self.path(number, name), user, user)
 
-    def command(self, number, words, user):
-        arguments = [self.path(number), user, harness.BINARY, *words]
+    def command(self, number, words, user, program="./predastore"):
+        arguments = [self.path(number), user, harness.BINARY, program, *words]
         return ["unshare", "--mount", "sh", "-c", ENTER, "sh", *map(str, arguments)]
 
     def run(self, number, *words, check=True, user=0):

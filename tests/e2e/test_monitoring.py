@@ -11,6 +11,7 @@ import unittest
 import urllib.request
 
 import harness
+import manual
 import notification_lab
 import outcomes
 import replication_rules
@@ -20,7 +21,6 @@ DOCS = harness.ROOT / "docs"
 RULES = (MONITORING / "alerts.yml").read_text()
 DASHBOARD = json.loads((MONITORING / "dashboard.json").read_text())
 QUERIES = [target["expr"] for panel in DASHBOARD["panels"] for target in panel["targets"]]
-GUIDE = (DOCS / "guides" / "monitoring.md").read_text()
 PROMTOOL = pathlib.Path(shutil.which("promtool") or harness.BUILD / "promtool")
 LABEL = re.compile(r'(\w+)="([^"]*)"')
 
@@ -55,11 +55,11 @@ class Files(unittest.TestCase):
         self.assertCountEqual(re.findall(r"- alertname: (\w+)", tests.read_text()), self.alerts)
         self.assertIn("SUCCESS", promtool("test", "rules", tests))
 
-    def test_every_alert_links_to_the_runbook_in_the_guide(self):
-        """tools/check_docs.py verifies that the guide's links exist."""
-        runbooks = re.findall(r"runbook: guides/(\S+)", RULES)
-        documented = re.findall(r"(?m)^\| (Predastore\w+) \|.*\]\((\S+)\) \|$", GUIDE)
-        self.assertEqual(dict(zip(self.alerts, runbooks, strict=True)), dict(documented))
+    def test_every_alert_links_to_a_section_of_the_manual(self):
+        runbooks = re.findall(r"runbook: (\S+)#(\S+)", RULES)
+        for alert, (page, anchor) in zip(self.alerts, runbooks, strict=True):
+            titles = re.findall(r"(?m)^#+ (.*)", manual.section(page))
+            self.assertIn(anchor, [title.lower().replace(" ", "-") for title in titles], alert)
 
     def test_dashboard_queries_are_valid_promql(self):
         rules = [{"record": f"query_{number}", "expr": query.replace("$__rate_interval", "5m")}
@@ -141,7 +141,7 @@ class ExportedMetrics(harness.ClusterTest):
 
     def test_the_prometheus_configuration_of_the_guide_is_valid(self):
         config = self.cluster.dir / "prometheus.yml"
-        config.write_text(re.search(r"(?ms)^```yaml\n(.*?)^```", GUIDE)[1])
+        config.write_text(manual.blocks("guides/monitoring.md", "Prometheus", "yaml")[0])
         shutil.copy(MONITORING / "alerts.yml", self.cluster.dir)
         self.assertIn("rules found", promtool("check", "config", config))
 

@@ -7,12 +7,12 @@ import subprocess
 import unittest
 
 import harness
+import manual
 from harness import KIB, Ledger, Pattern
 from lost_metadata import wait_for_recovery_point
 from package_machines import CONFIG, PackageMachines
 
-RUNBOOKS = (harness.ROOT / "docs/guides/runbooks.md").read_text()
-RUNBOOK = RUNBOOKS.split("## Recover the metadata\n")[1].split("\n## ")[0]
+RUNBOOK = ("guides/metadata.md", "Recover the metadata")
 
 
 class RecoverTest(unittest.TestCase):
@@ -60,9 +60,9 @@ class RecoverTest(unittest.TestCase):
         return f"{done.returncode}: {done.stdout}{done.stderr}"
 
     def follow_runbook(self, number):
-        """Runs the commands of its first block, and returns the output of the inspection."""
+        """Runs its commands, and returns the output of the inspection."""
         machines, output = self.machines, ""
-        for line in RUNBOOK.split("```")[1].strip().splitlines():
+        for line in "".join(manual.blocks(*RUNBOOK)).splitlines():
             program, *words = line.split("#")[0].split()
             if program == "systemctl":
                 {"stop": machines.stop, "start": machines.start}[words[0]](number)
@@ -132,7 +132,8 @@ class OneNode(RecoverTest):
 
 class ThreeNodes(RecoverTest):
     def test_the_runbook_recovers_from_the_rollback_of_all_system_disks(self):
-        self.assertLessEqual(len(RUNBOOK.splitlines()), 30, "the runbook fits on one screen")
+        lines = [line for line in manual.section(*RUNBOOK).splitlines() if "```" not in line]
+        self.assertLessEqual(len(lines), 30, "the runbook fits on one screen")
         machines = self.install(3, "a")
         self.roll_back_system_disks(1, 2, 3)
         self.assertRegex(self.follow_runbook(2), "newest source +the journal")

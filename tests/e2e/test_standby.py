@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The standby commands, their bad input, and the runbooks of docs/guides/standby.md."""
+"""The standby commands, their bad input, and the procedures of docs/guides/lost_site.md."""
 
 import base64
 import hashlib
