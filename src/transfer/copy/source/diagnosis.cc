@@ -88,8 +88,7 @@ Error remedy_for(const Request& request, const Response& response) {
                       fmt::format("The source is in region {0}. Use --region {0}", region));
   }
   if (status / 100 == 3) return unavailable(redirect_remedy(response));
-  if (status == 400 && !is_from_s3(response) && has_text(response.body.text(), "HTTPS"))
-    return unavailable("The source expects TLS. Use https:// in the URL");
+  if (demands_tls(response)) return unavailable("The source expects TLS. Use https:// in the URL");
   if (!response.proxy_hint.empty() && (status == 401 || status == 407))
     return unavailable("Check the user and the password in the URL of the proxy");
   if (status == 401 || status == 403) {
@@ -101,7 +100,7 @@ Error remedy_for(const Request& request, const Response& response) {
   if (is_throttled(response)) {
     return unavailable(
         "The source is throttling requests or is not ready. Check its health, or lower the "
-        "load with `predastore import limit` or `predastore standby set`");
+        "load with `predastore import set` or `predastore standby set`");
   }
   if (!is_retryable(response) && !is_from_s3(response)) return unavailable(kNotS3Remedy);
   return unavailable("Check the source's log");
@@ -138,6 +137,12 @@ bool is_delete_marker(const Response& response) {
 bool is_unimplemented(const Response& response) {
   return response.error.code.ends_with("NotImplemented") ||
          (response.status == 501 && is_from_s3(response));
+}
+
+bool demands_tls(const Response& response) {
+  if (response.status != 400) return false;
+  if (!is_from_s3(response)) return has_text(response.body.text(), "HTTPS");
+  return response.error.code == "BadRequest" && has_text(response.error.message, "HTTPS");
 }
 
 bool is_unreadable(const Response& response) {

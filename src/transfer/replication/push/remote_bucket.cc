@@ -34,13 +34,15 @@ Error rejection_in(const s3client::Response& response) {
     return error(ErrorCode::NoSpace, ". The destination is full: free space or raise its quota");
   if (is_unsupported(response)) return error(ErrorCode::Unsupported);
   if (is_retryable(response) || response.status >= 500) return error(ErrorCode::Unavailable);
+  if (s3source::demands_tls(response))  // says nothing about the object or its headers
+    return error(ErrorCode::Unavailable, ". The target's port needs s3+https");
   if (code == "NoSuchBucket")
     return error(ErrorCode::NotFound, ". Check the bucket's name, or create it at the destination");
   if (code == "InvalidStorageClass")
     return error(ErrorCode::InvalidArgument, ". Set another StorageClass in the rule");
   if (code == "ExpiredToken" || code == "InvalidToken")
     return error(ErrorCode::Unauthorized,
-                 ". Renew the keys and the token with `predastore target add NAME --replace`");
+                 ". Renew the keys and the token with `predastore target set NAME`");
   if (code == "RequestTimeTooSkewed")
     return error(ErrorCode::Unauthorized, ". Check the clocks of both sites");
   if (response.status / 100 == 3 || !demanded_region(response).empty()) {
