@@ -54,12 +54,12 @@ class Shell(manual.Reader):
 
     def run(self, step: manual.Step | str, codes: tuple[int, ...] = (0,)) -> str:
         step = manual.Step(step) if isinstance(step, str) else step
-        service = re.compile(r"(?m)^systemctl (\w+) predastore$")
+        service = re.compile(r"(?m)^systemctl (\w+)(?: --now)? predastore$")
         actions = set(service.findall(step.commands))
         if actions & {"stop", "restart"}:
             self.machines.stop(self.number)
         output = super().run(manual.Step(service.sub("", step.commands), step.shown), codes)
-        if actions & {"start", "restart"}:
+        if actions & {"start", "restart", "enable"}:
             self.machines.spawn(self.number)
         return output
 

@@ -131,7 +131,7 @@ class ThreeNodes(unittest.TestCase):
         add, check = steps("pools", "Create a pool")
         for node in self.nodes:
             node.run(add)
-        self.first.wait(r"predastore pool ls | grep -E '^hdd +3 '")
+        self.first.wait(r"predastore pool ls | grep -E '^hdd +3 '")  # Shapes ignore numbers.
         self.first.wait(check)
         (self.first.directory / "cat.jpg").write_bytes(PHOTO)
         for title in ("Storage classes", "Move existing objects", "Overflow", "Retire a pool"):
@@ -231,7 +231,10 @@ class TwoSites(unittest.TestCase):
         first.run(verify)
         expect_photo(second, "photos-copy")
         first.run("predastore replication pause photos")
-        follow(first, "second_site", "Replication after a restore")
+        resume, verify = steps("second_site", "Replication after a restore")
+        first.run(resume)
+        first.wait(status)
+        first.run(verify)
         first.run("predastore bucket replication rm photos all")
 
     def test_2_standby_and_drill(self) -> None:
