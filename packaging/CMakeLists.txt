@@ -26,7 +26,8 @@ install(FILES ${made}/completion.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/ve
 install(FILES ${made}/completion.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d RENAME predastore.fish)
 install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/../docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}
         PATTERN internals EXCLUDE PATTERN invariants.md EXCLUDE)
-install(FILES predastore.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(FILES predastore.toml proxy/Caddyfile proxy/haproxy.cfg proxy/nginx.conf
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES monitoring/alerts.yml monitoring/dashboard.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore/monitoring)
 install(FILES ../src/api/admin/openapi.yaml DESTINATION ${CMAKE_INSTALL_DATADIR}/predastore)

@@ -29,7 +29,7 @@ BANNED = {
     "await-branch": (r"(\?|&&|\|\|)\s*[!(*]*co_await\b|\?.*:\s*[!(*]*co_await\b|^\s*:\s*co_await\b", set(), "an if around a statement of its own"),
     "error-text": (r"(\w*error|error\(\)|reason|failure)(\.|->)detail(\s*[=!]=|\.(starts_with|ends_with|r?find|substr|compare)\b)"
                    r"|(\"|\bk[A-Z]\w*)\s*[=!]=\s*[\w.()>-]*detail\b", {"base"}, "reason_of() and a row in src/common/base/reason.cc"),
-    "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/reference/known_gaps.md"),
+    "todo": (r"\b(FIXME|XXX)\b|\bTODO(?!\(#\d+\))", set(), "TODO(#issue) or an entry in docs/guides/limits.md"),
     "tab": (r"\t", set(), "spaces"),
     "path": (r"/work/|/home/\w", set(), "a path that every machine has"),
 }

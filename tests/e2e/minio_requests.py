@@ -1,6 +1,6 @@
 """The requests of test_minio_differences.py. They run in order, and later ones see earlier changes.
 
-docs/reference/minio_differences.md refers to them by name.
+docs/reference/minio.md and minio_minor_differences.md refer to them by name.
 """
 
 import json

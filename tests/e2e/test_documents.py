@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The commands of README.md, docs/guides/install.md and clients.md, as they stand there, on machines that have only the package. A stand-in takes the place
-of systemd (systemctl.py). Also the commands of https.md, with a server in a directory."""
+"""Follows the README and the guides from the first object to a cluster with HTTPS, on machines that
+have only the package. systemctl.py takes the place of systemd."""
 import os
 import pathlib
 import re
@@ -12,19 +12,42 @@ import unittest
 
 import harness
 import hosts
+import manual
 from installed import make_package, make_roots, run, why_not
 
 NAMES = ("n1", "n2", "n3")
+FIRST_OBJECT = "guides/first_object.md"
+INSTALL = "guides/install.md"
+HTTPS = "guides/https.md"
+ENV = {name: value for name, value in os.environ.items()
+       if not name.startswith(("PREDASTORE_", "MINIO_", "AWS_", "LC_"))}
+needs_aws = unittest.skipIf(shutil.which("aws") is None, "aws is missing")
 
 
-def blocks(path, title=None):
-    """The commands of a page, or of one section of it: one text for each block."""
-    text = (harness.ROOT / path).read_text(encoding="utf-8")
-    if title:
-        text = re.search(rf"(?ms)^## {re.escape(title)}$(.*?)(?=^## |\Z)", text)[1]
-    return [block for language, block in re.findall(r"(?ms)^```(\w*)\n(.*?)^```$", text) if not language]
+def configure_https(config: pathlib.Path) -> None:
+    settings, = manual.blocks(HTTPS, "Enable HTTPS", "toml")
+    config.write_text(config.read_text().replace("[s3]\n", f"[s3]\n{settings}"))
 
 
+def check_limited_client(reader: manual.Reader) -> None:
+    create, export, check = manual.steps(HTTPS, "Connect a client")
+    key = dict(re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", reader.run(create)))
+    reader.values |= {"KEY_ID": key["access_key_id"], "SECRET": key["secret_access_key"]}
+    reader.run(manual.Step(export.commands + check.commands, check.shown))
+    other = 'aws --endpoint-url "$AWS_ENDPOINT_URL" s3 mb s3://other'
+    reader.run(manual.Step(export.commands + other, "(AccessDenied)"), codes=(1,))
+
+
+class Machine(manual.Reader):
+    def __init__(self, name: str) -> None:
+        self.name, self.root = name, Documents.roots[name]
+        super().__init__(self.root / "root", ENV)
+
+    def command_line(self, script: str) -> list[str]:
+        return Documents.command(self.name, script)
+
+
+@needs_aws
 @unittest.skipIf(why_not(), why_not())
 class Documents(unittest.TestCase):
     tls = False
@@ -41,7 +64,7 @@ class Documents(unittest.TestCase):
         cls.package = make_package(cls.base / "out")
         cls.addClassCleanup(cls.end_all)
         os.environ.pop("LC_ALL", None)  # the locales of the build are not in these roots
-        install = next(block for block in blocks("docs/guides/install.md", "The package") if "apt-get install" in block)
+        install = manual.blocks(INSTALL, "Install the program")[0]
         for name in NAMES:
             home = cls.roots[name] / "root"
             shutil.copy(cls.package, home)
@@ -78,88 +101,95 @@ class Documents(unittest.TestCase):
     def keys_in(self, text):
         return dict(word.split("=", 1) for word in re.search("export (.*)", text)[1].split())
 
-    def test_1_the_readme_stores_an_object_with_one_command(self):
-        server, client = blocks("README.md")[:2]
-        self.assertIn(server, blocks("docs/guides/install.md", "One machine"))
-        process = subprocess.Popen(self.command("n1", f"exec {server}"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        try:
-            pasted = next(line for line in process.stdout if "export " in line)
-            harness.wait_for("S3 answers", lambda: subprocess.run(self.network.command(1, "curl", "-s", "http://127.0.0.1:9000"),
-                                                                 capture_output=True, check=False).returncode == 0, 60)
-            for status in {"predastore status", *re.findall("`(predastore status.*?)`", (harness.ROOT / "README.md").read_text(encoding="utf-8"))}:
-                harness.wait_for(status, lambda: "1 of 1 nodes up" in self.on("n1", f"{status} || true"), 60)
-            if shutil.which("aws") is None:
-                self.skipTest("aws is missing; the server runs")
-            self.assertTrue(self.on("n1", f"{pasted}\n{client}").endswith("hello\n"))
-        finally:
-            process.terminate()
-            process.communicate(timeout=60)
+    def test_1_the_readme_and_the_tutorial_store_an_object(self):
+        server, *client, status = manual.steps(FIRST_OBJECT)
+        self.assertEqual(manual.blocks("../README.md", "Store an object"),
+                         [server.commands, "".join(step.commands for step in client)])
+        machine = Machine("n1")
+        process = subprocess.Popen(machine.command_line(f"exec >out 2>log {server.commands}"))
+        self.addCleanup(process.wait, 60)
+        self.addCleanup(process.terminate)
+        machine.env |= self.keys_in(machine.wait(manual.Step("cat out", server.shown)))
+        machine.run("predastore health --wait 60")
+        for step in client:
+            machine.run(step)
+        machine.wait(status)
 
-    def test_2_three_machines_are_five_commands(self):
-        first, *others = blocks("docs/guides/install.md", "Three machines")
-        lines = [line for block in (first, *others) for line in block.splitlines()]
-        self.assertEqual(len(lines), 5)
-        self.env = self.keys_in(self.on("n1", first))
+    def test_2_three_machines_become_a_production_cluster(self):
+        machines = first, second, _ = [Machine(name) for name in NAMES]
+        self.install_cluster(machines)
+        self.enable_https(machines)
+        check_limited_client(first)
+        first.follow(HTTPS, "Client addresses")
+
+        issue, use = manual.steps("guides/production.md", "Checklist")
+        first.run(issue)
+        for name in ("anna.pem", "anna.key"):
+            shutil.move(first.directory / name, second.directory)
+        self.assertIn(self.env["AWS_ACCESS_KEY_ID"], second.run(use))
+
+        switch, check = manual.steps("guides/hardware.md", "Shard data over TCP")
+        first.run(switch)
+        first.wait(check)
+
+    def install_cluster(self, machines):
+        first, *others = machines
+        init, check_one = manual.steps(INSTALL, "One machine")
+        tokens, *joins, check_three = manual.steps(INSTALL, "Three machines")
+        commands = "".join(step.commands for step in (init, tokens, *joins))
+        self.assertEqual(len(commands.splitlines()), 5, "the README promises five commands")
+        self.env = self.keys_in(first.run(init))
+        first.wait(check_one)
         self.boto3(1).create_bucket(Bucket="first")
-        for name, block in zip(NAMES[1:], others):
-            shutil.copy(self.roots["n1"] / "root" / f"{name}.token", self.roots[name] / "root")
-            self.on(name, block)
-        harness.wait_for("2+1 is in force", lambda: '"2+1"' in self.on("n1", "predastore bucket show first --output json"), 120)
+        first.run(tokens)
+        for machine, join in zip(others, joins, strict=True):
+            shutil.copy(first.directory / f"{machine.name}.token", machine.directory)
+            machine.run(join)
+        first.wait("predastore bucket show first --output json | grep -F '\"2+1\"'")
         for number in (1, 2, 3):
             self.boto3(number).put_object(Bucket="first", Key=f"k{number}", Body=b"x" * 300_000)
-        harness.wait_for("all nodes are up", lambda: "3 of 3 nodes up" in self.on(
-            "n2", "predastore status || true"), 60)
-        self.assertEqual(self.on("n1", "stat -c %U /etc/predastore/node.key /etc/predastore/ca.key"), "predastore\nroot\n")
-        self.check_client_setup()
+        others[0].wait("predastore status | grep '3 of 3 nodes up'")
+        others[0].wait(check_three)
+        owners = first.run("stat -c %U /etc/predastore/node.key /etc/predastore/ca.key")
+        self.assertEqual(owners, "predastore\nroot\n")
 
-    def check_client_setup(self):
-        page = "docs/guides/clients.md"
-        variables = blocks(page)[0].replace("KEY_ID ", self.env["AWS_ACCESS_KEY_ID"] + " ")
-        variables = variables.replace("=SECRET", "=" + self.env["AWS_SECRET_ACCESS_KEY"])
-        self.on("n1", f"mkdir photos; echo purr > photos/cat.txt\n{variables}{blocks(page, 'AWS CLI')[0]}")
-        program = re.search(r"(?ms)^```python\n(.*?)^```$", (harness.ROOT / page).read_text(encoding="utf-8"))[1]
-        self.on("n1", f"{variables}/usr/bin/python3 - <<'END'\n{program}END")
-        self.assertRegex(self.on("n1", f"unset AWS_CA_BUNDLE\n{variables}{blocks(page, 'rclone')[0]}"), r"5 cat\.txt\s+5 hello")
+    def enable_https(self, machines):
+        create, install, *activate = manual.steps(HTTPS, "Enable HTTPS")
+        for number, machine in enumerate(machines, 1):
+            machine.run(create.commands.replace("10.0.0.1", f"10.0.0.{number}"))
+            machine.run(install)
+            configure_https(machine.root / "etc/predastore/predastore.toml")
+            for step in activate:
+                machine.run(step)
 
 
-@unittest.skipIf(shutil.which("aws") is None, "aws is missing")
+@needs_aws
 class Https(unittest.TestCase):
-    PAGE = "docs/guides/https.md"
-
     def setUp(self) -> None:
-        self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (self.base / "predastore").symlink_to(harness.BINARY.resolve())
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("PREDASTORE_", "MINIO_", "AWS_"))}
-        self.env |= {"PATH": f"{self.base}:{os.environ['PATH']}", "PREDASTORE_DIR": str(self.base / "s3")}
+        base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.port = harness.free_s3_port(1)
+        self.reader = manual.Reader(base, ENV | {"PREDASTORE_DIR": str(base / "s3")},
+                                    {"10.0.0.1:9000": f"localhost:{self.port}"})
 
-    def shell(self, text: str) -> str:
-        return run("sh", "-e", "-c", text.replace(":9000", f":{self.port}"), cwd=self.base, env=self.env)
-
-    def start(self, url: str) -> subprocess.Popen[bytes]:
-        command = f"exec {blocks('README.md')[0].strip()} --s3-port {self.port} >>server.log 2>&1"
-        server = subprocess.Popen(["sh", "-c", command], cwd=self.base, env=self.env)
+    def start(self, scheme: str) -> subprocess.Popen[bytes]:
+        reader = self.reader
+        command = f"exec {manual.blocks(FIRST_OBJECT)[0].strip()} --s3-port {self.port} >>log 2>&1"
+        server = subprocess.Popen(["sh", "-c", command], cwd=reader.directory, env=reader.env)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
-        self.shell(f"predastore health --wait 120 --ca-file s3.pem {url}")
+        url = f"{scheme}://127.0.0.1:{self.port}"
+        reader.run(f"predastore health --wait 120 --ca-file s3.pem {url}")
         return server
 
-    def test_the_guide_leads_to_https_a_limited_key_and_a_working_client(self) -> None:
-        self.shell(blocks(self.PAGE, "Get a certificate")[0])
-        server = self.start("http://127.0.0.1:9000")
+    def test_a_server_in_a_directory_serves_a_limited_key_over_https(self) -> None:
+        self.reader.run(manual.steps(HTTPS, "Enable HTTPS")[0])
+        server = self.start("http")
         server.terminate()
         server.wait(60)
-        self.shell(blocks(self.PAGE, "A server in a directory")[0])
-        settings = re.search(r"(?ms)^```toml\n(.*?)^```$", (harness.ROOT / self.PAGE).read_text(encoding="utf-8"))[1]
-        config = self.base / "s3" / "predastore.toml"
-        config.write_text(config.read_text().replace("[s3]\n", f"[s3]\n{settings}"))
-        self.start("https://127.0.0.1:9000")
-
-        create, client = blocks(self.PAGE, "Connect a client")
-        key = dict(re.findall(r"(?m)^(access_key_id|secret_access_key) +(\S+)", self.shell(create)))
-        client = client.replace("=KEY_ID", "=" + key["access_key_id"]).replace("=SECRET", "=" + key["secret_access_key"])
-        output = self.shell(f'{client}aws --endpoint-url "$AWS_ENDPOINT_URL" s3 mb s3://other 2>&1 || true')
-        self.assertRegex(output, r"(?s)^hello\n.*AccessDenied")
+        self.reader.run("cp s3.pem s3.key s3")
+        configure_https(self.reader.directory / "s3/predastore.toml")
+        self.start("https")
+        check_limited_client(self.reader)
 
 
 if __name__ == "__main__":

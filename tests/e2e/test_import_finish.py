@@ -4,7 +4,7 @@
 import concurrent.futures
 import subprocess
 
-import harness
+import manual
 import minio_server
 from import_dataset import retention
 from import_fixture import ImportTest, kinds_and_keys
@@ -105,8 +105,7 @@ class Comparison(ImportTest):
         self.importer.run("start", bucket, "--keys", keys)
         self.assertEqual(self.finish(bucket, code=1), [("skipped", "a/mistyped")])
 
-        guide = (harness.ROOT / "docs/guides/migrating_from_minio.md").read_text()
-        search = next(block for block in guide.split("```") if "xl.meta" in block)
+        search, = manual.blocks("guides/migrating_from_minio.md", "Find unlisted keys")
         search = search.replace("/mnt/drive1", str(self.minio.dir / "data"))
         subprocess.run(["sh", "-c", search], cwd=self.cluster.base, check=True)
         self.assertEqual(keys.read_text(), f"{bucket}/a/b\n")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Sends the same requests to a real MinIO and to the MinIO profile. The responses must differ
-exactly as docs/reference/minio_differences.md states."""
+exactly as docs/reference/minio.md and minio_minor_differences.md state."""
 
 import base64
 import collections
@@ -16,13 +16,15 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 import harness
+import manual
 import minio_server
 from containers import output
 from declared_server import DeclaredServerTest, fetch
 from minio_requests import REQUESTS
 from s3_store import Response
 
-MANUAL = harness.ROOT / "docs/reference/minio_differences.md"
+PAGE = "reference/minio.md"
+MINOR = harness.ROOT / "tests/e2e/minio_minor_differences.md"
 READER = ("reader", "reader-secret")
 # HTTP framing, and headers that identify the server or the request.
 IGNORED = re.compile(
@@ -115,7 +117,7 @@ def differences_of(request, theirs, ours):
 
 
 def listed_differences():
-    for line in MANUAL.read_text().splitlines():
+    for line in (manual.section(PAGE, "Rejected requests") + MINOR.read_text()).splitlines():
         cells = [cell.strip() for cell in line.split("|")[1:-1]]
         if len(cells) == 4 and cells[1][:3].isdigit():
             yield from ((name, cells[1], cells[2]) for name in cells[0].split("; "))
@@ -160,7 +162,7 @@ class MinioDifferences(DeclaredServerTest):
         faults = [f"not listed: {each} {found[each][:3]}" for each in found if each not in listed]
         faults += [f"listed, but not observed: {each}" for each in sorted(listed - found.keys())]
         if faults:
-            self.fail("\n".join([f"fix the profile, or update {MANUAL.name}:", *faults]))
+            self.fail("\n".join([f"fix the profile, or update {PAGE} or {MINOR.name}:", *faults]))
 
 
 if __name__ == "__main__":

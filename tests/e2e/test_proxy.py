@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The load balancers of docs/guides/proxy.md, with the configurations that stand there, while a node is killed under load."""
+"""The load balancers with the configurations in packaging/proxy, while a node is killed under load."""
 import concurrent.futures
 import pathlib
 import re
@@ -15,7 +15,7 @@ import botocore.exceptions
 
 import harness
 
-PAGE = harness.ROOT / "docs" / "guides/proxy.md"
+EXAMPLES = {"haproxy": "haproxy.cfg", "nginx": "nginx.conf", "caddyfile": "Caddyfile"}
 COMMANDS = {
     "haproxy": ["haproxy", "-db", "-f", "{file}"],
     "nginx": ["nginx", "-c", "{file}", "-e", "{base}/error.log", "-g", "daemon off; pid {base}/nginx.pid;"],
@@ -32,10 +32,9 @@ def free_port():
 
 class Proxies(harness.ClusterTest):
     def configuration(self, kind, port):
-        """As the page has it, with the addresses of this cluster."""
-        blocks = re.findall(rf"^```{kind}\n(.*?)^```", PAGE.read_text(), re.M | re.S)
-        self.assertEqual(len(blocks), 1)
-        text, count = re.subn(r"10\.0\.0\.(\d):9000", lambda m: f"127.0.0.1:{self.cluster.s3_port + int(m[1]) - 1}", blocks[0])
+        """The example, with the addresses of this cluster."""
+        text = (harness.ROOT / "packaging/proxy" / EXAMPLES[kind]).read_text()
+        text, count = re.subn(r"10\.0\.0\.(\d):9000", lambda m: f"127.0.0.1:{self.cluster.s3_port + int(m[1]) - 1}", text)
         self.assertEqual(count, 3)
         text, count = re.subn(r"^(  bind :|    listen |:)80\b", rf"\g<1>{port}", text, flags=re.M)
         self.assertEqual(count, 1)

@@ -8,11 +8,11 @@ import containers
 import harness
 import hosts
 import installed
+import manual
 from containers import output, podman
 from lost_metadata import wait_for_recovery_point
 
-GUIDE = (harness.ROOT / "docs/guides/containers.md").read_text()
-PROCEDURE = GUIDE.split("## Recover the metadata\n")[1].split("```")[1].strip().splitlines()
+PROCEDURE = manual.blocks("guides/containers.md", "Recover the metadata")
 CONFINED = (*containers.CGROUP_OPTIONS, "--network=host", "--read-only", "--read-only-tmpfs=false")
 SPARE_HOST = 4  # the temporary container does not have the server's address
 

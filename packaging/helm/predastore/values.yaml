@@ -44,7 +44,7 @@ targets: {}
 # The transport of shard data between pods: quic, tcp or tcp-unencrypted (fastest, but
 # anyone on the network path can read, forge and overwrite object data). Empty means quic.
 # `predastore cluster set --bulk-transport` overrides this value.
-# See docs/guides/capacity.md.
+# See docs/guides/hardware.md.
 bulkTransport: ""
 
 # See docs/guides/encryption.md.
