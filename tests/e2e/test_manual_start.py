@@ -2,6 +2,8 @@
 """Follows the migration guide from a real MinIO to a cluster with HTTPS.
 
 test_documents.py follows the guides for the installation."""
+import boto3
+
 import harness
 import manual
 import minio_server
@@ -26,7 +28,9 @@ class Migration(harness.ClusterTest):
         return minio
 
     def assert_migrated(self, name: str) -> None:
-        client = self.cluster.boto3(aws_access_key_id=name, aws_secret_access_key=SECRET)
+        client = boto3.client("s3", "us-east-1", endpoint_url=self.cluster.endpoint(1),
+                              verify=str(self.cluster.s3_ca),
+                              aws_access_key_id=name, aws_secret_access_key=SECRET)
         self.assertEqual(client.get_object(Bucket=name, Key="cat")["Body"].read(), BODY)
         client.put_object(Bucket=name, Key="new", Body=b"new")
 
