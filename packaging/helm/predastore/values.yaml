@@ -30,7 +30,7 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 #   apply: |
 #     [buckets.logs]
 #     versioning = true
-#     lifecycle.old = {noncurrent_expire_days = 30, transitions = ["STANDARD_IA:7"]}
+#     lifecycle.old = {prefix = "app/", expire_days = 90, transitions = ["STANDARD_IA:7"]}
 #     replication.all = {target = "offsite"}
 #     [classes.STANDARD_IA]
 #     pool = "hdd"
@@ -71,7 +71,7 @@ persistence:
   # Further drives of each pod, mounted at /drives/NAME. For example:
   #   - {name: hdd1, size: 4Ti, storageClass: slow, pool: hdd}
   volumes: []
-  removedVolumes: []  # names of volumes that `predastore drive remove` has emptied in every pod
+  removedVolumes: []  # names of volumes that `predastore drive rm` has emptied in every pod
 
 resources:
   requests:

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "access/bucket/standby_access.h"
+#include "access/identity/credentials.h"
+#include "access/key_usage.h"
 #include "access/rules/accounts.h"
 #include "access/rules/derived_keys.h"
 #include "access/rules/keys.h"
@@ -36,6 +38,9 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   if (const auto* user = state.find_by_id(key.user())) body.user = user->entity().name();
   if (key.expires_ms() != 0) body.expires_ms = key.expires_ms();
   body.has_policy = !key.policy().empty();
+  if (!key.policy().empty()) body.policy = key.policy();
+  if (state.is_account_disabled(key.account()) || access::user_of(state, key).is_disabled())
+    body.owner_disabled = true;
   if (key.is_mirrored()) body.copied = true;
   if (key.has_origin()) body.created_by = key.origin().creator();
   if (!key.origin().sources().empty()) body.derived_from = access::source_ids_of(state, key);
@@ -46,12 +51,21 @@ api::Key with_owner(const access::AccessState& state, const access::pb::AccessKe
   return body;
 }
 
+Task<Result<api::KeyList>> with_last_use(const Call& call, api::KeyList list) {
+  PREDA_CO_TRY(const auto times, co_await call.key_usage.fetch(call.deadline()));
+  for (api::Key& key : list.keys) {
+    const auto found = times.find(key.access_key_id);
+    if (found != times.end()) key.last_used_ms = found->second;
+  }
+  co_return list;
+}
+
 Task<Result<api::KeyList>> list_keys(const Call& call) {
   PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
   api::KeyList list;
   for (const access::Record* record : state->list(access::records::kKeys))
     list.keys.push_back(with_owner(*state, record->key()));
-  co_return list;
+  co_return co_await with_last_use(call, std::move(list));
 }
 
 Task<Result<api::Key>> store_new_key(const Call& call, std::string id, api::ImportKey request) {
@@ -119,6 +133,12 @@ Result<const access::Record*> revoke_source(access::Transaction& transaction,
   const auto kind = request.user ? access::Entity::USER : access::Entity::ROLE;
   const std::string name = request.user.value_or(request.role.value_or(""));
   PREDA_TRY(const access::Record* record, editor.get(kind, name));
+  if (request.user && request.keep_user == true) {
+    api::UserSettings settings;
+    settings.enabled = false;
+    PREDA_CHECK(editor.put_principal(kind, name, settings));
+    return record;
+  }
   PREDA_CHECK(request.user ? editor.remove(kind, name) : editor.revoke_sessions(name));
   return record;
 }
@@ -155,7 +175,7 @@ Task<Result<api::KeyList>> list_user_keys(const Call& call) {
   api::KeyList list;
   for (const access::Record* key : access::keys_of(*state, owner->account.id, user->entity().id()))
     list.keys.push_back(with_owner(*state, key->key()));
-  co_return list;
+  co_return co_await with_last_use(call, std::move(list));
 }
 
 Task<Result<api::KeyWithSecret>> create_user_key(const Call& call, api::CreateUserKey request) {

@@ -44,7 +44,7 @@ void add_account_limit_commands(Command& accounts) {
   set.value("--quota", request.quota,
             "Limit the total size of its buckets: a size such as 10GB or 1.5TiB, or none")
       .required();
-  AccessCommand{accounts, "disable", "Suspend an account's identities and buckets"}
+  AccessCommand{accounts, "disable", "Disable an account's identities and buckets"}
       .named("The account's name or id")
       .runs(account_set, accounts.state(api::AccountSettings{.enabled = false}), "disabled");
   AccessCommand{accounts, "enable", "Enable a disabled account"}
@@ -117,8 +117,9 @@ void add_access_commands(Command& root) {
   apply.footer(
       "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
       "[keys.ID], [targets.NAME], [classes.NAME] and [pools.NAME]. No resource is deleted, and\n"
-      "an invalid file changes nothing. The tables [buckets.NAME.lifecycle.ID] replace all\n"
-      "lifecycle rules of a bucket; the same holds for `replication` and `notifications`.\n\n"
+      "an invalid file changes nothing. If a bucket declares rules of a kind, its other\n"
+      "`lifecycle` rules are disabled, `replication` rules kept, and `notifications` removed.\n"
+      "A disabled rule stays disabled unless it has `enabled = true`.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
       "    predastore apply access.toml");
