@@ -100,7 +100,7 @@ class Reader:
     def of_cluster(cls, cluster: harness.Cluster,
                    values: Mapping[str, object] | None = None) -> "Reader":
         """An operator of the cluster who also has its root key."""
-        env = cluster.client_env() | {"PREDASTORE_DIR": str(cluster.dir)}
+        env = cluster.client_env() | {"PREDASTORE_DEMO_DIR": str(cluster.dir)}
         if cluster.tls:
             env["AWS_CA_BUNDLE"] = str(cluster.s3_ca)
         return cls(cluster.base / "reader", env, values)

@@ -11,17 +11,13 @@ import sys
 import time
 
 import harness
+import manual
 from declared_server import ACCESS_KEY, SECRET_KEY, fetch, kill
 from notification_lab import Receiver
 from one_server import OneServerTest
 
-GUIDE = (harness.ROOT / "docs/guides/notifications.md").read_text()
+GUIDE = "guides/notifications.md"
 KEY = "2026/a+b 100% ü\n.jpg"
-
-
-def blocks(title: str) -> list[str]:
-    section = GUIDE.split(f"\n## {title}\n")[1].split("\n## ")[0]
-    return re.findall(r"(?ms)^```\w*\n(.*?)^```$", section)
 
 
 class Guide(OneServerTest):
@@ -60,8 +56,10 @@ class Guide(OneServerTest):
     def test_the_receiver_verifies_signatures_and_discards_repeats(self) -> None:
         recorder = self.enterContext(Receiver())
         address = f"127.0.0.1:{recorder.port}"
-        add, source, subscribe = (
-            block.replace("8080", str(recorder.port)) for block in blocks("Receive a webhook")
+        generate, create, subscribe, check, source = (
+            block.replace("8080", str(recorder.port))
+            for language in ("sh", "python")
+            for block in manual.blocks(GUIDE, "Receive a webhook", language)
         )
 
         def start_receiver() -> None:
@@ -74,9 +72,9 @@ class Guide(OneServerTest):
                 return connection.getresponse().status
 
         recorder.stop()
-        self.shell(add)
+        self.shell(generate + create)
         start_receiver()
-        self.shell(subscribe)
+        self.shell(subscribe + check)
         kill(self.example)
         # Record a real request without acknowledging it, to repeat it later.
         recorder.status = lambda request: 503 if request.records else 200
@@ -113,7 +111,8 @@ class Guide(OneServerTest):
         self.expect_lines(f"ObjectCreated:Put photos {KEY.replace('.jpg', '.png')!r}")
 
     def test_the_reader_resumes_and_lists_again_after_a_gap(self) -> None:
-        keep_changes, source = blocks("Read the change feed")
+        (keep_changes,) = manual.blocks(GUIDE, "Read the change feed")
+        (source,) = manual.blocks(GUIDE, "Read the change feed", "python")
         self.shell(keep_changes)
         self.put("first")
         self.start_example(source)

@@ -28,7 +28,7 @@ class ServiceAccounts(OneServerTest):
             "--authorization-mode=RBAC",
             f"--service-account-jwks-uri={SERVER}/openid/v1/jwks",
         )
-        # As in docs/guides/roles.md.
+        # As in docs/guides/single_sign_on.md.
         binding = {
             "metadata": {"name": "oidc-discovery"},
             "roleRef": {"kind": "ClusterRole", "name": "system:service-account-issuer-discovery"},

@@ -49,8 +49,11 @@ class VaultServer:
                 env={"HOME": str(self.dir)},
             )
 
-    def set_up(self) -> None:
+    def wait_until_started(self) -> None:
         harness.wait_for("Vault has started", lambda: "Root Token:" in self._log.read_text(), 120)
+
+    def set_up(self) -> None:
+        self.wait_until_started()
         self.call("sys/mounts/transit", type="transit")
         self.call("transit/keys/predastore", type="aes256-gcm96")
         self.call("sys/policies/acl/predastore", policy=POLICY)

@@ -35,7 +35,7 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 #     [classes.STANDARD_IA]
 #     pool = "hdd"
 apply: ""
-# Notification and replication targets, by name. See docs/reference/targets.md. For example:
+# Notification and replication targets, by name. See docs/reference/events.md. For example:
 #   app:
 #     url: https://app.example.com/events
 #     secrets:

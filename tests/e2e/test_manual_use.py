@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+"""The procedures of the manual's part "Use", on a cluster with HTTPS."""
+
+import base64
+import functools
+import http.server
+import json
+import re
+import shlex
+import sys
+import threading
+import time
+
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import padding, rsa
+
+import harness
+import manual
+from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba
+from notification_lab import Receiver
+from vault_server import ROOT_TOKEN, VaultServer
+
+ACCESS = "guides/access.md"
+CLIENTS = "guides/clients.md"
+ENCRYPTION = "guides/encryption.md"
+VERSIONING = "guides/versioning.md"
+
+
+def base64url(data: bytes) -> str:
+    return base64.urlsafe_b64encode(data).decode().rstrip("=")
+
+
+class ManualTest(harness.ClusterTest):
+    cluster_options = {"nodes": 1, "rs": "1+0", "tls": True}
+
+    def setUp(self) -> None:
+        self.reader = manual.Reader.of_cluster(self.cluster)
+        self.reader.env["CURL_CA_BUNDLE"] = str(self.cluster.s3_ca)
+        self.directory = self.reader.directory
+
+    def restart_with(self, config: str) -> None:
+        self.cluster.kill(1)
+        self.cluster.config(1).write_text(config)
+        self.cluster.start(1)
+        self.reader.wait("predastore bucket ls")
+
+    def put(self, bucket: str, key: str) -> dict[str, str]:
+        return self.s3.put_object(Bucket=bucket, Key=key, Body=b"purr")
+
+
+class Guides(ManualTest):
+    def test_clients(self) -> None:
+        self.reader.run("mkdir photos; echo purr > photos/cat.txt")
+        self.reader.follow(CLIENTS, "AWS CLI")
+        (program,) = manual.blocks(CLIENTS, "Python", "python")
+        self.reader.run(shlex.join([sys.executable, "-c", program]))
+        self.reader.env["SSL_CERT_FILE"] = self.reader.env.pop("AWS_CA_BUNDLE")
+        self.assertRegex(self.reader.follow(CLIENTS, "rclone"), r"5 cat\.txt\s+5 hello")
+
+    def test_website(self) -> None:
+        self.put(self.bucket("docs"), "index.html")
+        port = self.reader.values["8080"] = harness.free_s3_port(1)
+        listen = f'[listen]\nwebsite = "127.0.0.1:{port}"\n'
+        self.restart_with(self.cluster.config(1).read_text().replace("[listen]\n", listen))
+        self.reader.env["no_proxy"] = "*"
+        configure, publish, check = manual.steps(CLIENTS, "Static websites")
+        self.reader.run(configure)
+        self.reader.run(publish)
+        self.assertEqual(self.reader.wait(check), "purr")
+
+    def test_a_key_is_created_and_revoked(self) -> None:
+        self.bucket("backups")
+        create, explain = manual.steps(ACCESS, "Create a key")
+        self.reader.values["KEY_ID"] = re.search(r"\bPS\w{18}\b", self.reader.run(create))[0]
+        self.reader.run(explain)
+        self.reader.follow(ACCESS, "Revoke access")
+        self.reader.run(explain.commands, codes=(1,))
+
+    def test_users_and_accounts(self) -> None:
+        for title in ("Users and groups", "Accounts", "Rate limits"):
+            self.reader.follow(ACCESS, title)
+
+    def test_audit_log(self) -> None:
+        self.reader.values["/var/lib/predastore"] = self.directory
+        enable, check = manual.steps(ACCESS, "Audit log")
+        self.reader.run(enable)
+        denied = f"curl -sS -o denied.xml {self.cluster.endpoint()}/{self.bucket()}\n"
+        self.reader.wait(manual.Step(denied + check.commands, check.shown))
+
+    def test_apply_file(self) -> None:
+        (file,) = manual.blocks("reference/iam.md", "Apply file", "toml")
+        (self.directory / "apply.toml").write_text(file)
+        self.reader.run("APP_SECRET=secret-of-the-app predastore apply apply.toml")
+        self.assertEqual(self.s3.get_bucket_versioning(Bucket="uploads")["Status"], "Enabled")
+
+    def start_provider(self) -> str:
+        """Serves an issuer's documents, writes token.jwt, and returns the issuer's URL."""
+        root = self.directory / "provider"
+        (root / ".well-known").mkdir(parents=True)
+        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=root)
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        issuer = f"http://127.0.0.1:{server.server_port}"
+        discovery = {"issuer": issuer, "jwks_uri": f"{issuer}/keys"}
+        (root / ".well-known/openid-configuration").write_text(json.dumps(discovery))
+
+        key = rsa.generate_private_key(65537, 2048)
+        modulus = base64url(key.public_key().public_numbers().n.to_bytes(256, "big"))
+        public = {"kty": "RSA", "kid": "1", "n": modulus, "e": "AQAB"}
+        (root / "keys").write_text(json.dumps({"keys": [public]}))
+        claims = {"iss": issuer, "sub": "ann", "aud": "storage", "groups": ["staff"]}
+        parts = {"alg": "RS256", "kid": "1"}, claims | {"exp": int(time.time()) + 3600}
+        signed = ".".join(base64url(json.dumps(part).encode()) for part in parts)
+        signature = key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256())
+        (self.directory / "token.jwt").write_text(f"{signed}.{base64url(signature)}")
+        return issuer
+
+    def test_single_sign_on(self) -> None:
+        issuer = self.start_provider()
+        self.reader.values["https://login.example.com"] = issuer
+        self.reader.values["login.example.com"] = issuer.removeprefix("http://")
+        output = self.reader.follow("guides/single_sign_on.md", "Sign in with OpenID Connect")
+        self.assertIn("assumed-role/staff/ann", output)
+
+    def test_a_deleted_object_is_recovered(self) -> None:
+        bucket = self.reader.values["photos"] = self.bucket()
+        self.reader.follow(VERSIONING, "Enable versioning")
+        self.reader.values["VERSION_ID"] = self.put(bucket, "cat.jpg")["VersionId"]
+        self.s3.delete_object(Bucket=bucket, Key="cat.jpg")
+        self.reader.follow(VERSIONING, "Recover an object")
+        self.assertEqual((self.directory / "cat.jpg").read_text(), "purr")
+
+    def test_locks(self) -> None:
+        self.reader.follow(VERSIONING, "Lock versions")
+        version = self.put("archive", "dump")["VersionId"]
+        with self.assertRaisesRegex(self.s3.exceptions.ClientError, "AccessDenied"):
+            self.s3.delete_object(Bucket="archive", Key="dump", VersionId=version)
+
+    def test_lifecycle(self) -> None:
+        self.put(self.bucket("logs"), "app/server.log")
+        self.reader.follow(VERSIONING, "Lifecycle rules")
+        (rule,) = self.s3.get_bucket_lifecycle_configuration(Bucket="logs")["Rules"]
+        self.assertEqual(rule["Status"], "Enabled")
+
+    def test_webhook(self) -> None:
+        """test_notification_guide.py tests the example programs."""
+        receiver, bucket = self.enterContext(Receiver()), self.bucket()
+        self.reader.values |= {"8080": receiver.port, "photos": bucket}
+        self.reader.follow("guides/notifications.md")
+        self.put(bucket, "cat.jpg")
+        receiver.wait_until("an event", lambda: any(each.records for each in receiver.requests))
+
+
+class Keyring(ManualTest):
+    def test_an_object_survives_a_rotation(self) -> None:
+        self.reader.values["/mnt/safe"] = self.directory
+        self.reader.wait("predastore kms key ls | grep default")
+        enable, export, check = manual.steps(ENCRYPTION, "Enable encryption")
+        self.reader.run(enable)
+        self.assertEqual(self.put(self.bucket("photos"), "cat")["ServerSideEncryption"], "AES256")
+        self.reader.run(export)
+        self.reader.wait(check)
+        self.reader.follow(ENCRYPTION, "Rotate a master key")
+        self.assertEqual(self.s3.get_object(Bucket="photos", Key="cat")["Body"].read(), b"purr")
+
+
+@needs_micromamba
+class Vault(ManualTest):
+    def test_the_master_key_moves_to_vault(self) -> None:
+        bucket = self.bucket()
+        self.s3.put_object(Bucket=bucket, Key="cat", Body=b"purr", ServerSideEncryption="AES256")
+        program = conda_prefix("vault") / "bin/vault"
+        vault = VaultServer(program)
+        self.addCleanup(vault.close)
+        vault.wait_until_started()
+        (self.reader.programs / "vault").symlink_to(program)
+        self.reader.env.update(
+            VAULT_ADDR=vault.address, VAULT_CACERT=str(vault.ca_file), VAULT_TOKEN=ROOT_TOKEN
+        )
+        create_key, create_token, move, check = manual.steps(ENCRYPTION, "Vault")
+        self.reader.run(create_key)
+        self.reader.run(create_token)
+        (section,) = manual.blocks(ENCRYPTION, "Vault", "toml")
+        section = section.replace("https://vault.example.org:8200", vault.address)
+        section = section.replace("/etc/predastore/vault-ca.pem", str(vault.ca_file))
+        section = section.replace("/etc/predastore", str(self.directory))
+        self.restart_with(f"{self.cluster.config(1).read_text()}\n{section}")
+        self.reader.run(move)
+        self.reader.wait(check)
+        self.assertEqual(self.s3.get_object(Bucket=bucket, Key="cat")["Body"].read(), b"purr")
+
+
+if __name__ == "__main__":
+    if HAS_MICROMAMBA:
+        conda_prefix("vault")
+    harness.main()
