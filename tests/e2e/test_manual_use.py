@@ -1,33 +1,21 @@
 #!/usr/bin/env python3
 """The procedures of the manual's part "Use", on a cluster with HTTPS."""
 
-import base64
-import functools
-import http.server
-import json
 import re
 import shlex
 import sys
-import threading
-import time
-
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
 import harness
 import manual
 from containers import HAS_MICROMAMBA, conda_prefix, needs_micromamba
 from notification_lab import Receiver
+from test_web_identity import Provider
 from vault_server import ROOT_TOKEN, VaultServer
 
 ACCESS = "guides/access.md"
 CLIENTS = "guides/clients.md"
 ENCRYPTION = "guides/encryption.md"
 VERSIONING = "guides/versioning.md"
-
-
-def base64url(data: bytes) -> str:
-    return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
 class ManualTest(harness.ClusterTest):
@@ -93,33 +81,13 @@ class Guides(ManualTest):
         self.reader.run("APP_SECRET=secret-of-the-app predastore apply apply.toml")
         self.assertEqual(self.s3.get_bucket_versioning(Bucket="uploads")["Status"], "Enabled")
 
-    def start_provider(self) -> str:
-        """Serves an issuer's documents, writes token.jwt, and returns the issuer's URL."""
-        root = self.directory / "provider"
-        (root / ".well-known").mkdir(parents=True)
-        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=root)
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.shutdown)
-        issuer = f"http://127.0.0.1:{server.server_port}"
-        discovery = {"issuer": issuer, "jwks_uri": f"{issuer}/keys"}
-        (root / ".well-known/openid-configuration").write_text(json.dumps(discovery))
-
-        key = rsa.generate_private_key(65537, 2048)
-        modulus = base64url(key.public_key().public_numbers().n.to_bytes(256, "big"))
-        public = {"kty": "RSA", "kid": "1", "n": modulus, "e": "AQAB"}
-        (root / "keys").write_text(json.dumps({"keys": [public]}))
-        claims = {"iss": issuer, "sub": "ann", "aud": "storage", "groups": ["staff"]}
-        parts = {"alg": "RS256", "kid": "1"}, claims | {"exp": int(time.time()) + 3600}
-        signed = ".".join(base64url(json.dumps(part).encode()) for part in parts)
-        signature = key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256())
-        (self.directory / "token.jwt").write_text(f"{signed}.{base64url(signature)}")
-        return issuer
-
     def test_single_sign_on(self) -> None:
-        issuer = self.start_provider()
-        self.reader.values["https://login.example.com"] = issuer
-        self.reader.values["login.example.com"] = issuer.removeprefix("http://")
+        provider = self.enterContext(Provider())
+        self.addCleanup(provider.shutdown)
+        token = provider.token({"aud": "storage", "groups": ["staff"]})
+        (self.directory / "token.jwt").write_text(token)
+        self.reader.values["https://login.example.com"] = provider.url
+        self.reader.values["login.example.com"] = provider.name
         output = self.reader.follow("guides/single_sign_on.md", "Sign in with OpenID Connect")
         self.assertIn("assumed-role/staff/ann", output)
 
