@@ -103,14 +103,28 @@ void print_bucket(const api::Bucket& bucket) {
              bucket.compression == "none" ? "" : ", and are therefore not compressed");
 }
 
+// The name of the option of `cluster set`, and a value that it accepts.
+std::pair<std::string, std::string> setting_as_option(std::string name, const json::value& value) {
+  std::string text =
+      value.is_string() ? json::value_to<std::string>(value) : json::serialize(value);
+  if (value.is_bool()) text = value.as_bool() ? "on" : "off";
+  if (name == "inline_max_bytes") return {"inline-max", text};
+  if (name == "drive_bytes_per_second") return {"drive-speed", text};
+  if (name == "rebuild_after_seconds") return {"rebuild-after", text == "0" ? "never" : text + "s"};
+  if (name == "feature_level" || name.find("_epoch") != std::string::npos) text += " (read-only)";
+  std::ranges::replace(name, '_', '-');
+  return {name, text};
+}
+
 // Prints exactly the settings that the server has, whichever release it runs.
 int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   if (reply.exit_code != kExitOk || cluster.is_json()) return reply.print_json();
   const json::value settings = json::parse(reply.json);
   Table table;
-  for (const auto& [name, value] : settings.as_object())
-    table.add(std::string_view{name},
-              value.is_string() ? json::value_to<std::string>(value) : json::serialize(value));
+  for (const auto& [name, value] : settings.as_object()) {
+    const auto [option, text] = setting_as_option(std::string{name}, value);
+    table.add(option, text);
+  }
   table.print();
   return kExitOk;
 }
@@ -305,7 +319,7 @@ void add_cluster_set(Command& cluster) {
   set.on_off("--sweep", request.sweep,
              "Delete orphaned shards. After a metadata recovery, leave this off until you "
              "have verified that no objects are missing");
-  set.flag("--yes", request.accept_loss,
+  set.flag("--accept-loss,--yes", request.accept_loss,
            "Turn the sweep on although the journal has changes that the metadata lacks")
       .needs("--sweep");
   set.option("--upgrade", request.upgrade,
@@ -329,6 +343,8 @@ void add_cluster_set(Command& cluster) {
   set.parsed("--rebuild-after", request.rebuild_after_seconds, parse_rebuild_seconds,
              "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
              "been down for this long, such as 30m or 2h, or never (default: 1h)");
+  set.option("--name", request.name,
+             "Show this name to all users of the console; an empty value removes it");
   set.option("--degraded-writes", request.degraded_writes,
              "If too few nodes are up for a spare shard: protect uses a narrower scheme until "
              "they return, allow writes without redundancy, reject returns 503 (default: "

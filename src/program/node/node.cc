@@ -119,6 +119,7 @@ void Node::start_tasks() {
   }
   parts.tasks.start(*parts.promotions);
   parts.tasks.start(*parts.votes);
+  parts.tasks.start(*parts.key_usage, !is_read_only());
   parts.tasks.start(*parts.automatic_growth);
   parts.duties.spawn(find_leader());
   parts.tasks.start(*parts.address_flush);
@@ -263,6 +264,7 @@ Task<Result<void>> Node::open_metadata() {
   parts_->identities = std::make_unique<access::AccessStore>(env_, meta(), config().s3_account_id);
   parts_->access_cache = std::make_unique<access::AccessCache>(env_, *parts_->identities);
   parts_->keys = std::make_unique<access::AccessKeys>(*parts_->identities, *parts_->meta);
+  parts_->key_usage = std::make_unique<access::KeyUsage>(env_.clock, meta(), *parts_->identities);
   if (options_.root_key) parts_->identities->expect_first_key(options_.root_key->id);
   open_control_plane();
   co_return Result<void>{};
@@ -292,6 +294,7 @@ Task<void> Node::find_leader() {
 // What Raft's log has made so far. A damaged state is put aside and made again from the log; where
 // the log no longer has its beginning, the replica is damaged as a whole, and replaced.
 Task<Result<void>> Node::open_state() {
+  if (parts_->state_machine) co_return Result<void>{};
   const std::string directory = meta_directory(config()) + "/state";
   const std::string aside = directory + ".damaged";
   const OpenKv open_kv = options_.open_metadata_kv ? options_.open_metadata_kv : options_.open_kv;

@@ -2,6 +2,7 @@ import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
 import { Card, type Column, Command, Empty, LoadedTable, Name } from "../../components";
 import { POLL_MS, useLoad } from "../../lib/hooks";
+import { AddTargetButton } from "../notifications/AddTarget";
 import { TARGET_COLUMN, TEST_COLUMN } from "../notifications/targets";
 
 const COLUMNS: Column<Schema<"TargetDetails">>[] = [
@@ -20,11 +21,11 @@ export function Targets() {
   const key = ["--user", "ACCESS_KEY", "--password-file", "FILE"];
   const empty = (
     <Empty icon="globe" title="No S3 targets">
-      <Command title="Add a target" words={["predastore", "target", "add", "NAME", "s3+https://HOST/BUCKET", key]} />
+      <Command title="Add a target" words={["predastore", "target", "create", "NAME", "s3+https://HOST/BUCKET", key]} />
     </Empty>
   );
   return (
-    <Card flush title="Targets">
+    <Card flush title="Targets" actions={<AddTargetButton isS3 />}>
       <LoadedTable label="Targets" resource={targets} {...{ columns, empty }} rowKey={({ name }) => name} />
     </Card>
   );

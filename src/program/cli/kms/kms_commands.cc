@@ -148,7 +148,7 @@ void add_rotation_commands(Command& group) {
       .excludes("--provider")
       .excludes("--vault-key");
   rotate.runs(rotate_master_key, rotation,
-              rotate.flag("--watch", "Show the progress until the job finishes"));
+              rotate.flag("--wait,--watch", "Wait for the job, and show its progress"));
 
   ClusterCommand retire{group, "retire",
                         "Erase an old master key version from the keyrings of all nodes"};
@@ -205,7 +205,7 @@ void add_kms_commands(Command& root) {
       "    predastore kms key create payroll\n"
       "    predastore kms key ls\n"
       "    predastore kms export keyring-2026-01-31\n"
-      "    predastore kms rotate --watch\n"
+      "    predastore kms rotate --wait\n"
       "    predastore kms rotate payroll --provider vault --vault-key payroll\n"
       "    predastore kms retire default 1 --yes\n"
       "    predastore kms reseal\n"

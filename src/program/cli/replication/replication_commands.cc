@@ -261,29 +261,29 @@ void add_replication_commands(Command& root) {
   retry.runs(replication_change, bucket, change, "retry");
   retry.option("--key", change.key, "Check this key, and send it again if necessary");
   retry.flag("--all", change.all, "Do that for every replicated key").excludes("--key");
-  add("pause", "Stop sending; changes stay pending")
+  add("pause", "Pause sending; changes stay pending")
       .runs(replication_change, bucket, change, "pause");
   ClusterCommand resume = add("resume", "Resume sending");
   resume.runs(replication_change, bucket, change, "resume");
   resume.flag("--overwrite", change.overwrite,
               "Allow replication to replace the destination's other objects from now on");
 
-  ClusterCommand limit{group, "limit", "Limit the rate of replication"};
+  ClusterCommand limit{group, "set", "Set the rate limit of replication"};
   limit.runs(
       replication_limit,
       limit.argument("--rate",
                      "Send at most this many bytes per second, such as 100MiB; 0 removes the limit",
                      replication_rate_error));
   group.footer(
-      "Define a destination with `predastore target add`, and a bucket's rules with\n"
-      "`aws s3api put-bucket-replication`.\n\n"
+      "Define a destination with `predastore target create`, and a bucket's rules with\n"
+      "`predastore bucket replication create`.\n\n"
       "EXAMPLES\n"
       "    predastore replication status\n"
       "    predastore replication verify photos\n"
       "    predastore replication retry photos --key 2026/beach.jpg\n"
       "    predastore replication pause photos --target offsite\n"
       "    predastore replication resume photos\n"
-      "    predastore replication limit --rate 50MiB");
+      "    predastore replication set --rate 50MiB");
 }
 
 }  // namespace predastore::cli

@@ -66,8 +66,8 @@ TEST_F(DrivePools, a_request_uses_only_the_drives_of_its_pool) {
   const auto drives = machine_.set->drives();
   EXPECT_FALSE(machine_.run(machine_.set->copy(
       key_of(0), WriteId{1}, drives[machine_.drive_of(0)].id, drives[0].id, {}, machine_.soon())));
-  ASSERT_TRUE(
-      machine_.run(machine_.set->remove_everywhere({{key_of(0), Generation{1}}}, machine_.soon())));
+  ASSERT_TRUE(machine_.run(
+      machine_.set->remove({{key_of(0), Generation{1}, WriteId{}, hdd_}}, machine_.soon())));
   const auto left = machine_.run(machine_.set->inventory(std::nullopt, 100)).value();
   EXPECT_EQ(std::ranges::count(left, hdd_, &ShardInfo::pool), 19);
 }
@@ -180,6 +180,14 @@ TEST_F(RemoteDrivePools, requests_for_hanging_drives_delay_no_other_pool) {
   EXPECT_TRUE(machine_.run(write_read_and_remove(key_of(99))));
   EXPECT_LT(machine_.clock.now() - begun, 100ms);
   EXPECT_GT(tasks_.running(), 100U);
+}
+
+TEST_F(RemoteDrivePools, deletes_count_against_the_slots_of_their_pool) {
+  std::vector<PoolReads::Slot> slots;
+  while (auto slot = machine_.set->pool_reads()->admit(hdd_)) slots.push_back(*slot);
+  const std::vector<ShardRemoval> removals{{key_of(1), Generation{1}, {}, hdd_}};
+  EXPECT_FALSE(machine_.run(remote_.remove(kHolder, removals, machine_.soon())));
+  EXPECT_TRUE(machine_.run(write_read_and_remove(key_of(2))));
 }
 
 TEST_F(DrivePools, a_pool_gets_only_its_share_of_the_read_slots) {
