@@ -69,7 +69,7 @@ class Guides(ManualTest):
             self.reader.follow(ACCESS, title)
 
     def test_audit_log(self) -> None:
-        self.reader.values["/var/lib/predastore"] = self.directory
+        self.reader.values["/var/lib/predastore"] = self.cluster.config(1).parent
         enable, check = manual.steps(ACCESS, "Audit log")
         self.reader.run(enable)
         denied = f"curl -sS -o denied.xml {self.cluster.endpoint()}/{self.bucket()}\n"
@@ -112,7 +112,7 @@ class Guides(ManualTest):
         self.assertEqual(rule["Status"], "Enabled")
 
     def test_webhook(self) -> None:
-        """test_notification_guide.py tests the example programs."""
+        # test_notification_guide.py tests the example programs.
         receiver, bucket = self.enterContext(Receiver()), self.bucket()
         self.reader.values |= {"8080": receiver.port, "photos": bucket}
         self.reader.follow("guides/notifications.md")
