@@ -3,12 +3,22 @@ import { FormDialog, Name, Notice } from "../../components";
 import { formatAge } from "../../lib/format";
 import type { Key } from "./accessKeys";
 
-export const LAST_USE_HINT = "Requests to other nodes can appear up to an hour late.";
+export const LAST_USE_HINT =
+  "Use on other nodes appears up to an hour late. Use at another site, shortly before a restart or before an upgrade may be missing.";
 
 export function KeyUse({ details }: Pick<Key, "details">) {
   return (
     <>
-      {details?.lastUsedMs !== undefined && <p>Its last recorded use was {formatAge(details.lastUsedMs)}.</p>}
+      {details && (
+        <div>
+          <p>
+            {details.lastUsedMs === undefined
+              ? "No use is recorded, but the key may still be needed."
+              : `Its last recorded use was ${formatAge(details.lastUsedMs)}.`}
+          </p>
+          <p class="hint">{LAST_USE_HINT}</p>
+        </div>
+      )}
       {details?.isStandby && (
         <Notice tone="warning" title="This is a standby key">
           A standby that uses it stops copying. A failover then loses all later changes.

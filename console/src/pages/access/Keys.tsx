@@ -166,10 +166,10 @@ const KEY_COLUMN: Column<Key> = {
 
 const OWNER_COLUMN: Column<Key> = {
   header: "Owner",
-  cell: ({ user }) => {
+  cell: ({ id, user, details }) => {
     if (user === undefined) return "Root user";
     // The generated name only repeats a key's id.
-    const name = isKeyUser(user) ? "Generated user" : user;
+    const name = isKeyUser(user) && (user.endsWith(id) || details?.hasLimit) ? "Generated user" : user;
     return (
       <div class="key-owner" title={user}>
         {can("iam:ListUsers") ? <NameLink value={name} href={entityHref("User", user)} /> : <Name value={name} />}

@@ -23,7 +23,7 @@ import {
 import { formatCount, formatTime, plural } from "../../lib/format";
 import { useAction, useLoad } from "../../lib/hooks";
 import { href, navigate, useRoute } from "../../lib/router";
-import { isKeyUser } from "./accessKeys";
+import { canListAllKeys, limitedKeyUsers, listAccountKeys } from "./accessKeys";
 import {
   accountOption,
   createPolicy,
@@ -81,20 +81,24 @@ function PolicyList() {
 
 const KEY_USER_POLICY = "arn:aws:iam::aws:policy/AmazonS3FullAccess";
 
-/** Generated users are counted separately, because their keys can have much narrower limits. */
+/** Limited keys are counted separately, because they do not have all permissions of their generated users. */
 function Attachments({ policy: { arn, attachments } }: { policy: Policy }) {
   const mayHaveKeyUsers = arn === KEY_USER_POLICY && attachments > 0;
   const holders = useLoad(mayHaveKeyUsers ? (signal) => listPolicyHolders(arn, signal) : null, [arn]).data;
-  const generated = holders?.filter(isGeneratedHolder).length ?? 0;
+  const isLimited = useIsLimited(mayHaveKeyUsers);
+  const generated = holders?.filter(isLimited).length ?? 0;
   return (
     <>
       {formatCount((holders?.length ?? attachments) - generated)}
-      {generated > 0 && <p class="hint">+ {plural(generated, "generated user")}</p>}
+      {generated > 0 && <p class="hint">+ {formatCount(generated)} for limited keys</p>}
     </>
   );
 }
 
-const isGeneratedHolder = ({ kind, name }: { kind: string; name: string }) => kind === "User" && isKeyUser(name);
+function useIsLimited(isNeeded: boolean) {
+  const users = limitedKeyUsers(useLoad(isNeeded && canListAllKeys() ? listAccountKeys : null, []).data);
+  return ({ kind, name }: { kind: string; name: string }) => kind === "User" && users.has(name);
+}
 
 function TypeBadge({ policy }: { policy: Policy }) {
   return policy.isBuiltIn ? <Badge icon="lock">Built-in</Badge> : <Badge tone="info">Custom</Badge>;
@@ -267,6 +271,7 @@ function PolicyForm({ policy, onSave }: { policy: Policy & { document: string };
 }
 
 function Holders({ arn }: { arn: string }) {
+  const isLimited = useIsLimited(arn === KEY_USER_POLICY);
   const holders = useLoad((signal) => listPolicyHolders(arn, signal), [arn]);
   return (
     <Card title="Used by" flush>
@@ -282,8 +287,7 @@ function Holders({ arn }: { arn: string }) {
           },
           {
             header: "Type",
-            cell: (holder) =>
-              isGeneratedHolder(holder) ? "Generated user; any limit of its key applies" : holder.kind,
+            cell: (holder) => (isLimited(holder) ? "User of a limited key" : holder.kind),
           },
         ]}
         empty="The policy is not attached. Attach it on the page of a user or group."

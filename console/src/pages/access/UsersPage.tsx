@@ -10,6 +10,7 @@ import {
   Empty,
   FormDialog,
   Loaded,
+  Loading,
   Name,
   NameLink,
   Page,
@@ -22,7 +23,7 @@ import {
 import { formatTime } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { navigate, useRoute } from "../../lib/router";
-import { canListAllKeys, isKeyUser, listAccountKeys } from "./accessKeys";
+import { canListAllKeys, isKeyUser, limitedKeyUsers, listAccountKeys } from "./accessKeys";
 import { EntityPage } from "./EntityPage";
 import { createKey, iam, iamCommand, listEntities, listPolicies, type Entity, type Kind, type NewKey } from "./iam";
 import { NewKeyDialog } from "./NewKeyDialog";
@@ -80,15 +81,18 @@ function EntityList({ kind }: { kind: Kind }) {
 /** A generated user only stands for its key, which the page Access keys lists. */
 function UserTable({ users }: { users: Entity[] }) {
   const [showsAll, setShowsAll] = useState(false);
-  const keys = useLoad(showsAll && canListAllKeys() ? listAccountKeys : null, []).data ?? [];
-  const named = users.filter(({ name }) => !isKeyUser(name));
-  const descriptions = new Map(keys.map(({ user = "", details }) => [user, details?.description]));
+  const needsKeys = canListAllKeys() && users.some(({ name }) => isKeyUser(name));
+  const { data: keys, error } = useLoad(needsKeys ? listAccountKeys : null, []);
+  if (needsKeys && !keys && !error) return <Loading />;
+  const hidden = limitedKeyUsers(keys);
+  const named = users.filter(({ name }) => !hidden.has(name));
+  const descriptions = new Map(keys?.map(({ user = "", details }) => [user, details?.description]));
   return (
     <div class="stack">
       <EntityTable kind="User" rows={showsAll ? users : named} descriptions={descriptions} />
       {named.length < users.length && (
         <Checkbox
-          label={`Show users that were generated for access keys (${users.length - named.length})`}
+          label={`Show users that were generated for limited keys (${users.length - named.length})`}
           value={showsAll}
           onChange={setShowsAll}
         />

@@ -30,7 +30,7 @@ export const canListAllKeys = (): boolean => can("predastore:ListKeys");
 
 export const isExpired = ({ details }: Key): boolean => Boolean(details?.expiresMs && details.expiresMs <= Date.now());
 
-/** Whether the server generated this user as the owner of a key. */
+/** Whether the name has the form that the server generates for the owner of a key. Any user can have such a name. */
 export const isKeyUser = (user: string | undefined): boolean => /^key-PS[A-Z0-9]{18}$/.test(user ?? "");
 
 /** The user of the session, as in `Key.user`. */
@@ -56,6 +56,13 @@ export async function listAccountKeys(signal?: AbortSignal): Promise<Key[]> {
   const { keys } = await api.get("/v1/keys", { signal });
   const own = currentUser().account_name;
   return newestFirst(keys.filter(({ account = own }) => account === own).map(toKey));
+}
+
+/** The generated users whose keys all have a limit. Only they may be left out of a list of users with access. */
+export function limitedKeyUsers(keys: Key[] = []): Set<string | undefined> {
+  const users = new Set(keys.map(({ user }) => user).filter(isKeyUser));
+  for (const { user, details } of keys) if (!details?.hasLimit) users.delete(user);
+  return users;
 }
 
 export async function listUserKeys(user: string | undefined, signal?: AbortSignal): Promise<Key[]> {
