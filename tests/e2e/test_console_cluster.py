@@ -203,7 +203,7 @@ class Operations(ConsoleTest):
         expect(problems).not_to_contain_text(re.compile("`|Unavailable:|TimedOut"))
         review(page, "overview-degraded")
         go(page, "jobs")
-        expect(page.get_by_text("The shards of the offline node n3")).to_be_visible()
+        expect(page.get_by_text("The shards of the unreachable node n3")).to_be_visible()
         go(page, "cluster")
         expect(tile(page, "n3")).to_contain_text("Down")
         review(page, "cluster-degraded")

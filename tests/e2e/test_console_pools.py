@@ -3,7 +3,7 @@
 import re
 
 import harness
-from console_browser import ConsoleTest, button, confirm, expect, fact, field, go, review
+from console_browser import ConsoleTest, button, confirm, expect, fact, field, go, link, review
 from harness import wait_for
 
 
@@ -63,6 +63,8 @@ class SecondDriveType(ConsoleTest):
         field(page, "Coding scheme").fill("")
         confirm(page, "Save")
         expect(row(page, "Pools", "hdd")).to_contain_text("Any 1 node")
+        expect(page.locator(".problems li:visible", has_text="share one file")).to_have_count(3)
+        expect(link(page, "Cluster")).to_have_attribute("title", "Needs attention")
         review(page, "pools")
 
         go(page, "buckets/data/settings")

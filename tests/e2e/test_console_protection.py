@@ -3,6 +3,7 @@
 
 import datetime
 import random
+import re
 
 import harness
 from console_browser import button, confirm, expect, fact, field, go, link, review
@@ -40,7 +41,7 @@ class Protection(StorageTest):
 
     def test_a_disabled_user_and_its_key_are_labelled(self):
         key, _ = self.user("former", {"Action": "s3:*", "Resource": "*"})
-        self.command("user", "disable", "former")
+        self.cluster.run("user", "disable", "former", "--dir", self.cluster.dir)
         page = self.open("users")
         expect(rows(page, "Users").filter(has_text="former")).to_contain_text("Disabled")
         go(page, "keys")
@@ -94,6 +95,41 @@ class Protection(StorageTest):
         self.assertEqual(self.s3.get_object_legal_hold(**shown)["LegalHold"], {"Status": "OFF"})
         go(page, "buckets")
         expect(rows(page, "Buckets").filter(has_text="locked")).to_contain_text("Object Lock")
+
+    def test_a_hold_applies_to_a_version_from_before_versioning(self):
+        bucket = self.bucket("older")
+        self.put(bucket, {"a": b"old"})
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        lock = {"ObjectLockEnabled": "Enabled"}
+        self.s3.put_object_lock_configuration(Bucket=bucket, ObjectLockConfiguration=lock)
+        page = self.open(route(bucket, key="a"))
+        button(page, "Set legal hold").click()
+        self.put(bucket, {"a": b"newer"})
+        confirm(page, "Set legal hold")
+        held = self.s3.head_object(Bucket=bucket, Key="a", VersionId="null")
+        self.assertEqual(held["ObjectLockLegalHoldStatus"], "ON")
+
+    def test_history_continues_across_pages(self):
+        bucket = self.versioned_bucket("paged")
+        for key in "aaabccc":
+            self.put(bucket, {key: b""})
+        page = self.open("buckets")
+        page.route(
+            re.compile(r"[?&]versions"),
+            lambda listing: listing.continue_(url=f"{listing.request.url}&max-keys=2"),
+        )
+        go(page, f"buckets/{bucket}/history?at=2090-01-01T00:00")
+        expect(rows(page, "Objects").locator("a")).to_have_text(["a"])
+        page.get_by_role("button", name="Next").click()
+        expect(rows(page, "Objects").locator("a")).to_have_text(["b", "c"])
+
+    def test_the_worst_standby_is_shown(self):
+        page = self.open("buckets")
+        status = page.request.get(f"{self.url()}v1/status").json()
+        status["standbys"] = [{"state": state} for state in ("following", "paused", "failing")]
+        page.route("**/v1/status", lambda request: request.fulfill(json=status))
+        go(page, "overview")
+        expect(fact(page, "Standby")).to_contain_text("FailingWorst of 3")
 
     def test_a_bucket_is_viewed_and_restored_at_an_earlier_time(self):
         bucket = self.versioned_bucket("history")
@@ -159,8 +195,17 @@ class Protection(StorageTest):
         key, secret = page.locator("dialog pre").all_inner_texts()[:2]
         confirm(page, "Done")
         expect(page.get_by_role("tabpanel")).to_contain_text(key)
+        lookalike = "key-PS" + "A" * 18
+        self.user(lookalike, {"Action": "*", "Resource": "*"})
+        unlimited = self.command("key", "create")["access_key_id"]
+        go(page, "policies")
+        policy = rows(page, "Policies").filter(has_text="AmazonS3FullAccess")
+        expect(policy).to_contain_text("1+ 1 for limited keys")
+        review(page, "policies-limited")
         go(page, "users")
-        expect(page.get_by_label("Show users that were generated")).to_be_visible()
+        for name in (lookalike, f"key-{unlimited}"):
+            expect(link(page, name)).to_be_visible()
+        review(page, "users-generated")
         expect(link(page, f"key-{key}")).to_have_count(0)
         page.get_by_label("Show users that were generated").check()
         expect(rows(page, "Users").filter(has_text=key)).to_contain_text("Web shop")
@@ -188,7 +233,7 @@ class Protection(StorageTest):
         harness.wait_for("the requests are traced", is_traced)
         expect(rejected.filter(has_text=key).first).to_contain_text("127.0.0.1")
         # An unknown id may be a secret in the wrong field.
-        expect(rejected.filter(has_not_text=key).first).to_contain_text("anonymous")
+        expect(rejected.filter(has_not_text=key).first).to_contain_text("unknown key")
         review(page, "requests-rejected")
 
 

@@ -11,7 +11,7 @@ export const clusterAlert = new Store<Status["state"] | undefined>(undefined);
 export const latestStatus = new Store<Status | undefined>(undefined);
 
 /** These warnings put no data at risk. Every other code, including a new one, counts as a risk. */
-const ADVISORY_CODES = ["ca_rotation", "minio_files", "node_unused", "tcp_fallback"];
+const ADVISORY_CODES = ["balancing_available", "ca_rotation", "minio_files", "node_unused", "tcp_fallback"];
 
 export const isRisk = ({ code, severity }: Schema<"Problem">): boolean =>
   severity !== "warning" || !ADVISORY_CODES.includes(code);

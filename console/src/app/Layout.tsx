@@ -70,8 +70,8 @@ function Navigation({ sections, current, onSelect }: Omit<Props, "children"> & {
   const risks = useStore(latestStatus)?.problems.filter(isRisk) ?? [];
   return (
     <nav class="navigation" aria-label="Main">
-      {sections.map(({ id, icon, label, group, problems }, index) => {
-        const worst = risks.find(({ code }) => problems?.test(code));
+      {sections.map(({ id, icon, label, group, isMarkedBy }, index) => {
+        const worst = isMarkedBy && risks.find(isMarkedBy);
         const tone = worst?.severity === "warning" ? "warning" : "danger";
         return (
           <Fragment key={id}>

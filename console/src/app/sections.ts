@@ -1,4 +1,5 @@
 import type { ComponentType } from "preact";
+import type { Schema } from "../api/client";
 import { can, currentUser } from "../api/session";
 import type { IconName } from "../components";
 import { canListAllKeys } from "../pages/access/accessKeys";
@@ -6,7 +7,7 @@ import { KeysPage } from "../pages/access/Keys";
 import { PoliciesPage } from "../pages/access/PoliciesPage";
 import { UsersPage } from "../pages/access/UsersPage";
 import { BucketsPage } from "../pages/buckets";
-import { ClusterPage } from "../pages/cluster";
+import { ClusterPage, isClusterProblem } from "../pages/cluster";
 import { ConnectPage } from "../pages/connect";
 import { EncryptionPage } from "../pages/encryption";
 import { ImportsPage } from "../pages/imports";
@@ -28,10 +29,11 @@ export interface Section {
   group?: string;
   /** The page calls `useStatus`, so the menu does not have to. */
   pollsStatus?: boolean;
-  /** The codes of the problems that mark its entry in the menu. */
-  problems?: RegExp;
+  /** Selects the problems that mark its entry in the menu. */
+  isMarkedBy?: (problem: Schema<"Problem">) => boolean;
 }
 
+const hasCode = (codes: RegExp) => (problem: Schema<"Problem">) => codes.test(problem.code);
 const needs = (action: string) => () => can(action);
 const hasKeys = () => canListAllKeys() || (currentUser().type !== "role" && can("iam:ListAccessKeys"));
 const hasStatus = needs("predastore:GetStatus");
@@ -49,7 +51,7 @@ export const SECTIONS: Section[] = [
       label: "Imports",
       icon: "download",
       Page: ImportsPage,
-      problems: /^import$/,
+      isMarkedBy: hasCode(/^import$/),
       isOffered: needs("predastore:ListImports"),
     },
     {
@@ -57,7 +59,7 @@ export const SECTIONS: Section[] = [
       label: "Standby",
       icon: "history",
       Page: StandbyPage,
-      problems: /standby/,
+      isMarkedBy: hasCode(/standby/),
       pollsStatus: true,
       isOffered: needs("predastore:GetStandby"),
     },
@@ -66,7 +68,7 @@ export const SECTIONS: Section[] = [
       label: "Replication",
       icon: "copy",
       Page: ReplicationPage,
-      problems: /^replication_/,
+      isMarkedBy: hasCode(/^replication_/),
       isOffered: needs("predastore:ListReplication"),
     },
     {
@@ -74,7 +76,7 @@ export const SECTIONS: Section[] = [
       label: "Notifications",
       icon: "bell",
       Page: NotificationsPage,
-      problems: /^notifications_/,
+      isMarkedBy: hasCode(/^notifications_/),
       isOffered: needs("predastore:ListTargets"),
     },
     { id: "connect", label: "Connect", icon: "plug", Page: ConnectPage },
@@ -92,7 +94,7 @@ export const SECTIONS: Section[] = [
       label: "Cluster",
       icon: "server",
       Page: ClusterPage,
-      problems: /^(node_|drive_|scrub_|link_down)/,
+      isMarkedBy: isClusterProblem,
       isOffered: hasStatus,
       pollsStatus: true,
     },
@@ -101,7 +103,7 @@ export const SECTIONS: Section[] = [
       label: "Jobs",
       icon: "jobs",
       Page: JobsPage,
-      problems: /^job_/,
+      isMarkedBy: hasCode(/^job_/),
       isOffered: needs("predastore:ListJobs"),
     },
     {
@@ -116,7 +118,7 @@ export const SECTIONS: Section[] = [
       label: "Encryption",
       icon: "lock",
       Page: EncryptionPage,
-      problems: /^(key_|keyring_|sealing_|secret_)/,
+      isMarkedBy: hasCode(/^(key_|keyring_|sealing_|secret_)/),
       isOffered: needs("predastore:GetKmsStatus"),
     },
   ),

@@ -28,7 +28,7 @@ const STATES: Record<Exclude<Tone, "neutral">, string[]> = {
     "unreliable",
     "had_damage",
   ],
-  danger: ["unavailable", "down", "failed", "missing", "damaged", "expired"],
+  danger: ["unavailable", "down", "no_link", "failed", "missing", "damaged", "expired"],
   info: ["joining", "rebuilding", "running", "repairing"],
 };
 

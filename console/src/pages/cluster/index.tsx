@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import type { Schema } from "../../api/client";
 import { useStatus, type Status } from "../../api/status";
 import {
   Badge,
@@ -48,6 +49,10 @@ export function ClusterPage() {
   );
 }
 
+/** What this page lists, and what marks it in the menu. */
+export const isClusterProblem = ({ node, code }: Schema<"Problem">): boolean =>
+  node !== undefined || /^(class_|data_|link_|no_|node_|pool_|read_only|scrub_|zone_)/.test(code);
+
 const byName = new Intl.Collator("en", { numeric: true });
 
 function ClusterMap({ status }: { status: Status }) {
@@ -55,7 +60,7 @@ function ClusterMap({ status }: { status: Status }) {
   const zones = [...new Set(nodes.map((node) => node.zone ?? ""))].sort(
     (a, b) => Number(!a) - Number(!b) || byName.compare(a, b),
   );
-  const problems = status.problems.filter((problem) => problem.node !== undefined);
+  const problems = status.problems.filter(isClusterProblem);
   return (
     <>
       {problems.length > 0 && (

@@ -40,11 +40,12 @@ const NODE_REPEATS_SHOWN = 2;
 /** Every kind of problem is visible. A large cluster can repeat one for each node, so only those repeats collapse. */
 export function Problems({ problems, linkNodes }: ProblemsProps) {
   const counts = new Map<string, number>();
-  const rest = problems.filter(({ code, node }) => {
+  const repeats = problems.filter(({ code, node }) => {
     const earlier = counts.get(code) ?? 0;
     counts.set(code, earlier + 1);
     return node !== undefined && earlier >= NODE_REPEATS_SHOWN;
   });
+  const rest = repeats.length > 1 ? repeats : [];
   return (
     <div class="problem-groups">
       <ProblemList problems={problems.filter((problem) => !rest.includes(problem))} linkNodes={linkNodes} />

@@ -55,13 +55,15 @@ const REBUILD_STATES: Record<NonNullable<Schema<"NodeStatus">["rebuild_state"]>,
 
 /** An empty queue does not mean that all shards are available. */
 function DownNodes() {
-  const nodes = useStore(latestStatus)?.nodes.filter((node) => node.state === "down" && !node.unused) ?? [];
+  const nodes = (useStore(latestStatus)?.nodes ?? []).filter(
+    (node) => node.state === "down" && !node.unused && node.membership !== "spare",
+  );
   if (nodes.length === 0) return null;
   return (
     <Notice tone="warning">
       {nodes.map(({ name, rebuild_state: state }) => (
         <p key={name}>
-          The shards of the offline node {name} {state ? REBUILD_STATES[state] : "are unavailable"}.
+          The shards of the unreachable node {name} {state ? REBUILD_STATES[state] : "are unavailable"}.
         </p>
       ))}
     </Notice>

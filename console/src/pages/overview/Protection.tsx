@@ -4,13 +4,14 @@ import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
 import type { Status } from "../../api/status";
 import { Badge, Card, Facts, type Tone, TONE_ICONS } from "../../components";
-import { capitalize, formatAge, formatDuration, plural } from "../../lib/format";
+import { capitalize, formatAge, formatDuration, plural, sentence } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { contactTone } from "../standby/Followers";
 
 type Summary = [tone: Tone, label: string, detail: string];
 
 const PROTECTION_POLL_MS = 15_000;
+const WORST_FIRST: Tone[] = ["danger", "warning", "info", "success"];
 
 export function Protection({ status, isStale }: { status: Status; isStale: boolean }) {
   const scrub = useSummary("GetScrub", (signal) => api.get("/v1/scrub", { signal }).then(scrubSummary));
@@ -60,14 +61,14 @@ function useSummary(action: string, load: (signal: AbortSignal) => Promise<Summa
   const isAllowed = can(`predastore:${action}`);
   const { data, error } = useLoad(isAllowed ? load : null, [], { pollMs: PROTECTION_POLL_MS });
   if (!isAllowed) return undefined;
-  return error ? ["neutral", "Unknown", "Failed to load"] : (data ?? ["neutral", "Loading", ""]);
+  return error ? ["neutral", "Unknown", sentence(error.message)] : (data ?? ["neutral", "Loading", ""]);
 }
 
 function scrubSummary({ drives, unreachable_nodes: unreachable }: Schema<"ScrubList">): Summary {
   const passes = drives.flatMap(({ scrub }) => scrub?.last_pass ?? []);
   const damaged = drives.filter(({ scrub }) => scrub?.suspect || scrub?.last_pass?.findings).length;
   if (damaged > 0) return ["warning", "Damage found", `On ${plural(damaged, "drive")}`];
-  if (unreachable.length > 0) return ["neutral", "Unknown", `${plural(unreachable.length, "node")} down`];
+  if (unreachable.length > 0) return ["neutral", "Unknown", `No response from ${plural(unreachable.length, "node")}`];
   if (passes.length < Math.max(drives.length, 1))
     return ["neutral", "Not complete", `${passes.length} of ${plural(drives.length, "drive")} verified`];
   const oldest = Math.max(...passes.map((pass) => pass.age_seconds));
@@ -100,19 +101,26 @@ function standbySummary({ standby, standbys, leader }: Status): Summary {
   const age = (ms?: number) => (ms === undefined ? "No complete copy" : `Complete as of ${formatAge(ms)}`);
   if (standby)
     return [contactTone(standby), capitalize(standby.state), `This cluster. ${age(standby.complete_until_ms)}`];
-  const worst = standbys.find((each) => contactTone(each) !== "success") ?? standbys[0];
-  if (worst) return [contactTone(worst), capitalize(worst.state), age(worst.complete_until_ms)];
+  const rank = (each: Schema<"StandbyContact">) => WORST_FIRST.indexOf(contactTone(each));
+  const [worst] = [...standbys].sort(
+    (a, b) => rank(a) - rank(b) || (a.complete_until_ms ?? 0) - (b.complete_until_ms ?? 0),
+  );
+  const which = standbys.length > 1 ? `Worst of ${standbys.length}. ` : "";
+  if (worst) return [contactTone(worst), capitalize(worst.state), which + age(worst.complete_until_ms)];
   return leader === null
     ? ["neutral", "Unknown", "No metadata leader"]
     : ["neutral", "None", "No standby has reported"];
 }
 
-function replicationSummary({ destinations }: Schema<"ReplicationOverview">): Summary {
+function replicationSummary({ destinations, truncated }: Schema<"ReplicationOverview">): Summary {
   if (destinations.length === 0) return ["neutral", "None", "No bucket has a rule"];
   const buckets = new Set(destinations.map(({ bucket }) => bucket)).size;
   const lagMs = Math.max(...destinations.map((each) => each.lag_ms));
-  const detail = `${plural(buckets, "bucket")}, lag ${formatDuration(lagMs / 1000)}`;
+  // The server lists the destinations with problems first.
+  const detail = `${truncated ? "First " : ""}${plural(buckets, "bucket")}, lag ${formatDuration(lagMs / 1000)}`;
   const tones = { failing: "danger", paused: "warning", incomplete: "warning", copying: "info" } as const;
   const worst = Object.entries(tones).find(([state]) => destinations.some((each) => each.state === state));
-  return worst ? [worst[1], capitalize(worst[0]), detail] : ["success", "Current", detail];
+  if (worst) return [worst[1], capitalize(worst[0]), detail];
+  const isCurrent = !truncated && destinations.every(({ state }) => state === "current");
+  return isCurrent ? ["success", "Current", detail] : ["neutral", "Partly known", detail];
 }

@@ -168,6 +168,9 @@ function StatusBadge({ request: { status, error } }: { request: Request }) {
   );
 }
 
+/** The server omits an unknown id, which may be a secret in the wrong field. */
+const nameWithoutKey = ({ error }: Request): string => (error === "InvalidAccessKeyId" ? "unknown key" : "anonymous");
+
 function Requests({ requests }: { requests: Request[] }) {
   const [selected, setSelected] = useState<Request>();
   const columns: Column<Request>[] = [
@@ -193,7 +196,7 @@ function Requests({ requests }: { requests: Request[] }) {
       header: "User",
       cell: (request) => (
         <>
-          <Name value={request.user || request.access_key_id || "anonymous"} />
+          <Name value={request.user || request.access_key_id || nameWithoutKey(request)} />
           <p class="hint">
             <Name value={request.client} />
           </p>
@@ -231,7 +234,10 @@ function RequestDialog({ request, onClose }: { request: Request; onClose: () => 
           ["Status", <StatusBadge request={request} />],
           ["Finished", formatTime(request.time_ms) + formatClock(request.time_ms).slice(5)],
           ["Duration", formatLatency(request.duration_us / 1000)],
-          ["User", <Name value={request.user || (request.access_key_id ? "Not authenticated" : "anonymous")} />],
+          [
+            "User",
+            <Name value={request.user || (request.access_key_id ? "Not authenticated" : nameWithoutKey(request))} />,
+          ],
           request.access_key_id !== "" && [
             "Access key",
             <code>
