@@ -35,7 +35,7 @@ domains: []  # BUCKET.DOMAIN addresses a bucket
 #     [classes.STANDARD_IA]
 #     pool = "hdd"
 apply: ""
-# Notification and replication targets, by name. See docs/reference/targets.md. For example:
+# Notification and replication targets, by name. See docs/reference/events.md. For example:
 #   app:
 #     url: https://app.example.com/events
 #     secrets:
@@ -44,7 +44,7 @@ targets: {}
 # The transport of shard data between pods: quic, tcp or tcp-unencrypted (fastest, but
 # anyone on the network path can read, forge and overwrite object data). Empty means quic.
 # `predastore cluster set --bulk-transport` overrides this value.
-# See docs/guides/capacity.md.
+# See docs/guides/hardware.md.
 bulkTransport: ""
 
 # See docs/guides/encryption.md.
