@@ -183,9 +183,9 @@ TEST_F(Balancing, three_zones_fill_with_one_shard_each) {
 }
 
 TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
-  found({0.5, 0.5, 2, 1, 1, 1, 0.5, 1, 1.5}, 9, {4, 2});
+  found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
-  expect_to_fill_within_zones(4);
+  expect_to_fill_within_zones(12);
 }
 
 TEST_F(Balancing, an_upgraded_cluster_waits_for_its_operator_and_for_all_nodes) {

@@ -22,8 +22,8 @@ namespace {
 
 constexpr Advice kRefitPostponedAdvice{
     "balancing_postponed",
-    "Balancing starts automatically when the cause ends. After a cancelled rebalance, run `ring "
-    "assign` for any node, and then `ring apply`.",
+    "Balancing starts automatically when the cause ends. To complete a cancelled rebalance, run "
+    "`ring rebalance`.",
     "job ls"};
 
 constexpr Duration kClockWarning = 10s;
