@@ -91,7 +91,7 @@ class Balancing : public ObjectCluster {
     found({2, 2, 1, 1}, 4);
     set_balancing(false);
     ASSERT_TRUE(holds_within(60s, [this] { return state().has_pools(); }));
-    settle();
+    pass(15s);
     meta::ShapeChange change;
     change.from = state().ring.epoch;
     RingRecord equal = *state().ring_of(healthy);
@@ -101,7 +101,7 @@ class Balancing : public ObjectCluster {
     }
     (healthy.is_default() ? change.ring.emplace() : change.pool_rings.emplace_back()) = equal;
     ASSERT_TRUE(run(meta().change_shape(change, soon())));
-    settle();
+    ASSERT_TRUE(holds_within(60s, [this] { return are_jobs_over(); }));
     create_bucket("healthy", {2, 1}, healthy);
     create_bucket("failed", {2, 2}, failed);
     put_each_form("healthy", "key");
