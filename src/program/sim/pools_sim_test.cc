@@ -44,9 +44,10 @@ class TwoPools : public ObjectCluster {
     EXPECT_TRUE(holds_within(3min, [this] { return count_absent_from_pool() == 0; }));
     EXPECT_EQ(count_unreadable(), 0U);
   }
-  void expect_no_space(const Result<void>& stored) {
+  void expect_no_space(const Result<void>& stored, Pool pool = {}) {
     ASSERT_FALSE(stored);
     EXPECT_EQ(stored.error().code, ErrorCode::NoSpace) << stored.error().to_string();
+    EXPECT_THAT(stored.error().detail, ::testing::StartsWith("in pool " + pool.name()));
   }
 };
 
@@ -141,7 +142,7 @@ TEST_P(TwoPoolsOn, a_chunk_overflows_if_one_drive_becomes_full_during_its_write)
 
 TEST_P(TwoPoolsOn, ssd_requests_are_not_degraded_by_full_or_failed_hdds) {
   fill_all(hdd_pool());
-  expect_no_space(put("cold", "key"));
+  expect_no_space(put("cold", "key"), hdd_pool());
   put_each_form("hot", "full");
   for (std::size_t i = 0; i < cluster_->size(); ++i) {
     make_room(i);

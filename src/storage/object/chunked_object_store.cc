@@ -93,8 +93,14 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
                                                   const NewEncryption& encryption) {
   const RsConfig rs = context.bucket.rs;
   const bool is_queued_by_apply = context.feature_level >= feature::kConversion;
+  const bool has_pools = context.rings != nullptr;
+  const Pool pool = context.ring.pool;
   Upload upload{*this, bucket, std::move(key), part_number, std::move(context), body, encryption};
   Result<Uploaded> uploaded = co_await upload.run();
+  if (!uploaded && has_pools && uploaded.error().code == ErrorCode::NoSpace &&
+      reason_of(uploaded) == Reason::none)
+    co_return make_error(ErrorCode::NoSpace,
+                         "in pool " + pool.name() + ": " + uploaded.error().detail);
   if (!uploaded || is_queued_by_apply) co_return uploaded;
   // If the request is lost, the chunks keep their spare shard and only use more space.
   const auto is_narrowed = [rs](const ChunkLayout& layout) { return layout.rs != rs; };
