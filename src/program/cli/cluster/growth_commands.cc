@@ -131,9 +131,9 @@ void add_jobs(Command& root) {
 // ---- schemes
 
 void add_rs(Command& root) {
-  Command rs = root.group("rs", "Migrate objects between Reed-Solomon schemes");
+  Command rs = root.group("rs", "Migrate objects between Reed-Solomon schemes or pools");
   ClusterCommand migrate{rs, "migrate",
-                         "Re-encode existing objects with the scheme of their bucket or class"};
+                         "Move existing objects to the scheme and pool of their bucket or class"};
   auto& request = migrate.state(api::StartJob{.kind = "rs-migrate"});
   migrate.option("BUCKET", request.bucket, "Bucket name");
   const bool& is_all = migrate.flag("--all", "Migrate all buckets");
