@@ -35,12 +35,12 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
     {ProblemKind::node_removed, "node_removed",
      "Wait for the rebalance before you stop another node.", "job ls"},
     {ProblemKind::drive_failed, "drive_failed",
-     "Check that the drive is mounted and has free space. If it is broken, mount an empty disk at "
-     "the same path and replace it.",
+     "Check that the drive is mounted and has free space. After a cable or controller fault, "
+     "restart the node. If the disk is broken, mount an empty one at the same path and replace it.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_lost, "drive_lost",
-     "If its file system is full, free some space. Otherwise mount an empty disk at the same path "
-     "and replace the drive.",
+     "If its file system is full, free some space. If the disk works again, restart the node. "
+     "Otherwise mount an empty disk at the same path and replace the drive.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_rebuilding, "drive_rebuilding",
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
@@ -131,7 +131,8 @@ Advice rebuild_advice(const cluster::ClusterReport& report, const std::string& n
       return advise("Resume the repair to rebuild the node's shards.", "heal resume");
     return advise("Follow the rebuild of the node's shards.", "heal status");
   }
-  if (node->is_up) return advise("Replace the node's failed drives.", "drive ls --node {0}");
+  if (node->is_up)
+    return advise("Reconnect or replace the node's failed drives.", "drive ls --node {0}");
   if (outage != nullptr && outage->state == OutageState::rebuilt)
     return advise("Start the node, or remove it if it has failed permanently.",
                   "node rm {0} --dead --dry-run");

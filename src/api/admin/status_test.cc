@@ -138,6 +138,19 @@ TEST(Status, a_replacement_is_advised_only_with_a_quorum) {
               ::testing::EndsWith("start the node."));
 }
 
+// After the outage of an enclosure, its disks may have the only copy of the data.
+TEST(Status, the_advice_for_a_failed_drive_puts_a_restart_before_an_empty_disk) {
+  for (const bool is_lost : {false, true}) {
+    ClusterReport report = three_nodes();
+    shard::DriveInfo& drive = report.nodes[0].drives.emplace_back();
+    drive.state = shard::DriveState::failed;
+    drive.is_given_up = is_lost;
+    report.nodes[0].drives.emplace_back().state = shard::DriveState::ok;
+    EXPECT_THAT(problem_with_code(report, is_lost ? "drive_lost" : "drive_failed").next_step,
+                ::testing::ContainsRegex("restart the node.*empty"));
+  }
+}
+
 TEST(Status, the_advice_for_a_rebuild_follows_its_state) {
   ClusterReport report = three_nodes();
   report.nodes[2].is_up = false;

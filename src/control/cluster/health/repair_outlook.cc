@@ -28,7 +28,7 @@ std::string outage_text(const ClusterReport& report, const NodeReport& node,
                         const repair::Outage& outage) {
   using repair::OutageState;
   const std::string shards = "the shards of node " + node.name + in_pool(report);
-  const std::string remedy = node.is_up ? "Replace its drives" : "Start or replace it";
+  const std::string remedy = node.is_up ? "Reconnect or replace its drives" : "Start or replace it";
   const std::string blocked = shards + " are not rebuilt on other nodes: ";
   switch (rebuild_state_of(report, outage)) {
     case OutageState::waiting:
