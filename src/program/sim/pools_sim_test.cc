@@ -73,7 +73,10 @@ class TwoPoolsOn : public TwoPools, public ::testing::WithParamInterface<std::si
 INSTANTIATE_TEST_SUITE_P(Machines, TwoPoolsOn, ::testing::Values(1U, 5U));
 
 TEST_P(TwoPoolsOn, a_transition_survives_a_reboot_and_a_drive_failure_and_frees_the_ssds) {
+  // Only a cluster without buckets accepts a shorter day.
+  for (const char* bucket : {"hot", "cold"}) ASSERT_TRUE(run(meta().delete_bucket(bucket, soon())));
   ASSERT_TRUE(run(meta::LifecycleClient{meta()}.set_day_length(5000, soon())));
+  create_bucket("hot", {2, 1});
   ASSERT_TRUE(
       run(meta().set_bucket_lock("hot", {.mode = RetentionMode::compliance, .years = 1}, soon())));
   put_infrequent_access_on_hdds();
@@ -158,6 +161,50 @@ TEST_P(TwoPoolsOn, ssd_requests_are_not_degraded_by_full_or_failed_hdds) {
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
+// The parameter is the seek time of the HDDs. All times are simulated, so the result is exact.
+class TwoPoolsWithSlowHdds : public TwoPools, public ::testing::WithParamInterface<Duration> {
+ protected:
+  Task<Result<void>> put_and_get(std::string bucket, std::string key) {
+    constexpr std::size_t kBytes = 100'000;
+    object::testing::TextBody body{std::string(kBytes, 'x')};
+    object::PutRequest request;
+    request.bucket = bucket;
+    request.key = key;
+    request.body = &body;
+    PREDA_CO_CHECK(co_await node(0).objects().put(std::move(request)));
+    PREDA_CO_TRY(auto reader, co_await node(0).objects().get(bucket, key));
+    object::testing::TextSink sink;
+    const ByteRange range{0, kBytes - 1};
+    co_return co_await reader->send(range, sink);
+  }
+  double ssd_rate() {
+    constexpr int kCount = 100;
+    const Instant began = scheduler_.now();
+    for (int i = 0; i < kCount; ++i) EXPECT_TRUE(run(put_and_get("hot", std::to_string(i))));
+    return kCount / std::chrono::duration<double>(scheduler_.now() - began).count();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Seeks, TwoPoolsWithSlowHdds,
+                         ::testing::Values(Duration{200ms}, Duration{10s}));
+
+TEST_P(TwoPoolsWithSlowHdds, ssd_requests_keep_their_rate) {
+  start_with_pools(3);
+  const double healthy = ssd_rate();
+  for (std::size_t i = 0; i < cluster_->size(); ++i)
+    cluster_->disk(i).hard_disks.emplace(
+        HardDisks::Options{directories_of(i, hdd_pool()).front(), GetParam()});
+  auto& host = cluster_->life(0)->host;
+  TaskGroup clients{host.process.executor(), host.clock};
+  for (int i = 0; i < 400; ++i) clients.spawn(put_and_get("cold", std::to_string(i)));
+  pass(200ms);
+  const double ratio = ssd_rate() / healthy;
+  RecordProperty("ratio", std::to_string(ratio));
+  EXPECT_GE(ratio, 0.9);
+  EXPECT_GT(clients.running(), 0U);
+  for (std::size_t i = 0; i < cluster_->size(); ++i) cluster_->disk(i).hard_disks.reset();
+  (void)run(clients.join());
+}
+
 TEST_F(TwoPools, a_chunk_that_overflows_during_an_outage_gets_its_scheme_without_returning) {
   start_with_pools(3);
   set_overflow();
@@ -182,7 +229,12 @@ TEST_F(TwoPools, a_node_without_working_hdds_is_rebuilt_elsewhere_in_that_pool_o
   const std::vector<ChunkLayout> on_ssds = layouts_in(Pool{});
   ASSERT_TRUE(run(meta::settings::kRebuildAfter.put(meta(), 5, soon())));
   fail_pool(1, hdd_pool());
-  put_each_form("cold", "key");
+  // A drive goes offline only after several errors, and writes avoid it for a while after each.
+  ASSERT_TRUE(holds_within(3min, [this] {
+    EXPECT_TRUE(put("cold", std::to_string(stored_.size())));
+    pass(2s);
+    return run(repair::fetch_repair_settings(&meta(), soon()))->pool_outages.contains(hdd_pool());
+  }));
   repair::RepairSettings settings;
   EXPECT_TRUE(holds_within(3min, [&] {
     settings = run(repair::fetch_repair_settings(&meta(), soon())).value();
