@@ -304,7 +304,8 @@ Task<void> Rebalancer::run_move(Pass* pass, Plan plan) {
   }
   if (moved.error().code == ErrorCode::NoSpace && expects_room(plan)) {
     ++pass->waiting;
-    progress.detail = jobs::waiting_text("full nodes are freeing the space of moved shards");
+    const std::string name = telemetry::node_name(full_destination(plan).value_or(NodeId{}));
+    progress.detail = jobs::waiting_text("node " + name + " is freeing the space of moved shards");
     co_return;
   }
   // A worker that is stopping has not moved the chunk. A full node needs the operator.
