@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The generated references match the code, and the limits of the manual are enforced."""
 import pathlib
+import re
 import runpy
 import shutil
 import subprocess
@@ -38,6 +39,16 @@ class Reference(unittest.TestCase):
             self.assertIn(f"{name} is stale. Run tools/generate_reference.py", done.stderr)
         self.assertEqual(generate("--pages", pages).returncode, 0)
         self.assertEqual(generate("--pages", pages, "--check").returncode, 0)
+
+    def test_every_health_code_and_alert_is_listed(self):
+        page = (harness.ROOT / "docs/reference/health.md").read_text()
+        first_cells = " ".join(re.findall(r"(?m)^\| ([^|]+)", page))
+        source = "".join(path.read_text() for path in (harness.ROOT / "src").rglob("*.cc")
+                         if not path.stem.endswith("_test"))
+        codes = re.findall(r'(?:Advice k\w+\{|\{ProblemKind::\w+,)\s*"(\w+)",', source)
+        rules = (harness.ROOT / "packaging/monitoring/alerts.yml").read_text()
+        alerts = re.findall(r"alert: Predastore(\w+)", rules)
+        self.assertEqual(set(re.findall(r"\w+", first_cells)), {"Codes", "Alert", *codes, *alerts})
 
     def test_a_key_needs_a_description(self):
         with self.assertRaisesRegex(generator.Undocumented,
