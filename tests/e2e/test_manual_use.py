@@ -15,6 +15,7 @@ from vault_server import ROOT_TOKEN, VaultServer
 ACCESS = "guides/access.md"
 CLIENTS = "guides/clients.md"
 ENCRYPTION = "guides/encryption.md"
+SINGLE_SIGN_ON = "guides/single_sign_on.md"
 VERSIONING = "guides/versioning.md"
 
 
@@ -88,8 +89,17 @@ class Guides(ManualTest):
         (self.directory / "token.jwt").write_text(token)
         self.reader.values["https://login.example.com"] = provider.url
         self.reader.values["login.example.com"] = provider.name
-        output = self.reader.follow("guides/single_sign_on.md", "Sign in with OpenID Connect")
+        output = self.reader.follow(SINGLE_SIGN_ON, "Sign in with OpenID Connect")
         self.assertIn("assumed-role/staff/ann", output)
+
+    def test_a_user_assumes_a_role(self) -> None:
+        create, attach, assume = manual.steps(SINGLE_SIGN_ON, "Assume a role with a key")
+        key = self.reader.run("predastore user create ann; predastore key create --user ann")
+        self.reader.run(create)
+        self.reader.run(attach)
+        for field in ("access_key_id", "secret_access_key"):
+            self.reader.env[f"AWS_{field.upper()}"] = re.search(rf"{field} +(\S+)", key)[1]
+        self.assertIn("assumed-role/reader/ann", self.reader.run(assume))
 
     def test_a_deleted_object_is_recovered(self) -> None:
         bucket = self.reader.values["photos"] = self.bucket()
