@@ -130,8 +130,9 @@ void add_import_iam(Command& group) {
       .one_per_use();
   iam.flag("--dry-run", request.dry_run, "Print the result without changing anything");
   iam.footer(
-      "Access keys keep their ids and secrets. Policies are translated, and never grant more than\n"
-      "in MinIO. Existing identities are not changed, and removed users and keys are skipped.\n"
+      "Access keys keep their ids and secrets. Policies are translated; docs/reference/minio.md\n"
+      "lists the cases in which one grants more than in MinIO.\n"
+      "Existing identities are not changed, and removed users and keys are skipped.\n"
       "The exit code is 1 if an entry is skipped, incomplete or in conflict.\n\n"
       "EXAMPLES\n"
       "    predastore import iam old-iam-info.zip --dry-run\n"
