@@ -56,7 +56,8 @@ class FourNodes(harness.ClusterTest):
         cluster = self.cluster
         wait_for_pools(cluster, default=4, ssd=3)
         cluster.query("bucket", "create", "hot", "--pool", "ssd")
-        expect_error(cluster, "the pool ssd would have 2", "node drain n3 --force")
+        advice = "the pool ssd would have 2. First run `predastore drive add PATH --pool ssd`"
+        expect_error(cluster, advice, "node drain n3 --force")
         (cluster.base / "scratch").mkdir()
         cluster.query("drive", "add", cluster.base / "scratch", "--pool=scratch", "--node=n1")
         choice = "bucket set hot --pool scratch --rs 1+0"

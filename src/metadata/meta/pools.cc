@@ -114,11 +114,16 @@ Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
                              const Selections& selections) {
   const std::size_t places = place_count(ring);
   const std::string subject = pools.rings.empty() ? "the ring" : "the pool " + ring.pool.name();
-  const char* advice =
-      pools.rings.empty() && ring.algorithm_version != ring::kByDriveVersion
-          ? "Add a node first, or move the data to a new node with `predastore node replace`"
-          : "Add a drive or node to it first, or use `predastore drive replace` or `predastore "
-            "node replace`";
+  std::string advice =
+      "Add a drive or node to it first, or use `predastore drive replace` or `predastore node "
+      "replace`";
+  if (ring.algorithm_version != ring::kByDriveVersion)
+    advice = pools.rings.empty()
+                 ? "Add a node first, or move the data to a new node with `predastore node replace`"
+                 : fmt::format(
+                       "First run `predastore drive add PATH --pool {}` on the node that should "
+                       "take the data",
+                       ring.pool.name());
   for (const auto& [selection, user] : selections) {
     const bool overflows = std::ranges::count(pools.overflow_of(selection.pool), ring.pool) > 0;
     if ((selection.pool != ring.pool && !overflows) || selection.rs.width() <= places) continue;
