@@ -40,9 +40,13 @@ class OneMachine(PooledMachineTest):
             expect_error(self, message, command)
         after = self.query("class", "ls"), self.query("bucket", "ls"), self.query("ring", "show")
         self.assertEqual(after, before)
-        for name, pool in [("STANDARD", "ssd"), ("STANDARD_IA", "hdd")]:
+        classes = ("STANDARD", "STANDARD_IA")
+        for name in classes:
             self.s3.put_object(Bucket="data", Key=name, Body=BODY, StorageClass=name)
-            harness.wait_for(f"{name} is in {pool}", lambda: self.pools_of("data", name) == {pool})
+        harness.wait_for(
+            "each class is in its pool",
+            lambda: [self.pools_of("data", name) for name in classes] == [{"ssd"}, {"hdd"}],
+        )
         self.cli("pool", "set", "hdd", "--for-new-buckets")
         self.assertEqual(self.query("bucket", "create", "cold")["pool"], "hdd")
         self.assertNotIn("pool", self.query("class", "rm", "STANDARD_IA"))
