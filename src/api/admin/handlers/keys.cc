@@ -105,7 +105,14 @@ Task<Result<api::Key>> set_key_enabled(const Call& call, bool is_enabled) {
                co_await call.keys.set_enabled(call.parameters[0], is_enabled, call.deadline(),
                                               call.caller.identity.get()));
   log_key_change(is_enabled ? "enabled an access key" : "disabled an access key", call, key.id);
-  co_return key_body(key);
+  api::Key body = key_body(key);
+  if (!is_enabled) co_return body;
+  // The change is committed, so a failed read only omits the field.
+  const auto state = co_await call.identities.latest(call.deadline());
+  if (!state) co_return body;
+  if (const auto record = access::get_key(**state, key.id))
+    body.owner_disabled = with_owner(**state, (*record)->key()).owner_disabled;
+  co_return body;
 }
 Task<Result<api::Key>> enable_key(const Call& call) { return set_key_enabled(call, true); }
 Task<Result<api::Key>> disable_key(const Call& call) { return set_key_enabled(call, false); }
