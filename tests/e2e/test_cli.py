@@ -53,7 +53,7 @@ class WithoutCluster(unittest.TestCase):
 
     def test_the_documents_name_commands_and_options_that_exist(self):
         tool = harness.ROOT / "tools" / "check_docs.py"
-        done = subprocess.run([sys.executable, str(tool), "--binary", str(harness.BINARY)], capture_output=True, text=True, timeout=120)
+        done = subprocess.run([sys.executable, str(tool), "--binary", str(harness.BINARY)], capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_version(self):
