@@ -15,7 +15,7 @@ std::string printable_lines(std::string_view text);
 std::string printable_json(std::string_view json);
 
 // Asks whether to continue, for a command that was released without a question. Scripts must keep
-// working, so this returns true without a terminal, and if there is no reply in 30 seconds.
+// working, so this returns true without a terminal. No reply in 30 seconds means no.
 bool offer_to_cancel();
 
 }  // namespace predastore::cli
