@@ -75,6 +75,17 @@ class SecondDriveType(ConsoleTest):
         hdd = self.command("pool", "ls")["pools"][1]
         self.assertEqual((hdd["buckets"], hdd["classes"]), (1, ["STANDARD_IA"]))
 
+    def test_4_a_pool_with_only_stranded_space_looks_full(self):
+        page = self.open("buckets")
+        status = self.cluster.wait_healthy()
+        status["pools"][1]["capacity"]["writable_bytes"] = 0
+        problem = {"code": "no_space", "severity": "critical", "text": "Rejected", "next_step": ""}
+        status["problems"] = [problem]
+        page.route("**/v1/status", lambda request: request.fulfill(json=status))
+        go(page, "cluster")
+        expect(field(page, "Usage of pool hdd")).to_have_attribute("aria-valuenow", "100")
+        expect(field(page, "Problems")).to_contain_text("Rejected")
+
 
 if __name__ == "__main__":
     harness.main()

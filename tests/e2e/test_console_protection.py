@@ -77,7 +77,7 @@ class Protection(StorageTest):
         expect(fact(page, "Retention")).to_have_text("Governance, until 2090-01-01 00:00")
         retain("COMPLIANCE", 2080)
         expect(button(page, "Save retention")).to_be_disabled()
-        page.get_by_label("Prevent the deletion").check()
+        page.get_by_label(re.compile("Prevent the deletion .* years")).check()
         button(page, "Save retention").click()
         expect(page.get_by_role("dialog").get_by_role("alert")).to_be_visible()
         page.get_by_label("Bypass the current").check()

@@ -175,7 +175,7 @@ function DriveDialog({ node, verb, drive, onClose }: Change & { node: Node; onCl
         <Facts
           items={[
             ["Data to move", formatBytes(drive.live_bytes)],
-            ["Free on other drives", formatBytes(free)],
+            others.length > 0 && ["Free on other drives", formatBytes(free)],
           ]}
         />
       )}

@@ -78,6 +78,12 @@ const MODES = [
   { value: "", label: "No retention" },
 ];
 
+const YEAR_SECONDS = 365.25 * 86_400;
+
+/** A mistyped year is hard to notice in a number of days. */
+const formatPeriod = (seconds: number): string =>
+  seconds < YEAR_SECONDS ? formatDuration(seconds) : `${(seconds / YEAR_SECONDS).toFixed(1)} years`;
+
 function RetentionDialog({ id, info, can, onChange, onClose }: DialogProps) {
   const active = info.retention && info.retention.untilMs > Date.now() ? info.retention : undefined;
   const initialDate = active ? formatTime(active.untilMs).replace(" ", "T") : "";
@@ -119,7 +125,7 @@ function RetentionDialog({ id, info, can, onChange, onClose }: DialogProps) {
       {needsConfirmation && (
         <Notice tone="warning" title="No user, including root, can undo this">
           <Checkbox
-            label={`Prevent the deletion of this version for ${formatDuration((untilMs - Date.now()) / 1000)}`}
+            label={`Prevent the deletion of this version for ${formatPeriod((untilMs - Date.now()) / 1000)}`}
             value={confirmedDate === date}
             onChange={(isOn) => setConfirmedDate(isOn ? date : undefined)}
           />

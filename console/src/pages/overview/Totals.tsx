@@ -3,6 +3,7 @@ import { lastCompleteStatus, missingNodes, type Status } from "../../api/status"
 import { Icon, Progress, type IconName } from "../../components";
 import { formatBytes, formatCount, formatDuration, formatTime, plural } from "../../lib/format";
 import { useStore } from "../../lib/store";
+import { percentFull } from "../cluster/Capacity";
 import { percentOf, usageTone } from "../cluster/status";
 
 export function Totals({ status }: { status: Status }) {
@@ -31,16 +32,17 @@ function UsedSpace({ status }: { status: Status }) {
   const complete = useStore(lastCompleteStatus);
   const missing = missingNodes(status);
   const earlier = missing.length > 0 ? complete : undefined;
-  const { usable_bytes: usable, usable_free_bytes: free } = (earlier?.status ?? status).capacity;
+  const { capacity } = earlier?.status ?? status;
+  const { usable_bytes: usable, usable_free_bytes: free } = capacity;
   const used = Math.max(usable - free, 0);
   const percent = percentOf(used, usable);
   return (
     <Total icon="overview" label="Used" value={formatBytes(used)} unit={`of ${formatBytes(usable)} usable`}>
-      <Progress label="Used capacity" percent={percent} tone={usageTone(percent)} />
-      <Writable status={status} />
+      <Progress label="Used capacity" percent={percent} tone={usageTone(percentFull(capacity))} />
       {missing.length > 0 && (
         <p>{earlier ? `As of ${formatTime(earlier.loadedMs)}` : `Not counting ${nodeList(missing)} (down)`}</p>
       )}
+      <Writable status={status} />
     </Total>
   );
 }

@@ -16,8 +16,8 @@ import {
   type Column,
 } from "../../components";
 import { capitalize, formatBytes } from "../../lib/format";
-import { spaceNote } from "../cluster/Capacity";
-import { percentOf, usageTone } from "../cluster/status";
+import { percentFull, spaceNote } from "../cluster/Capacity";
+import { usageTone } from "../cluster/status";
 import { Classes } from "./Classes";
 import { ForceField, usePools } from "./fields";
 
@@ -39,7 +39,7 @@ const COLUMNS: Column<Pool>[] = [
   {
     header: "Space",
     cell: ({ name, rs, capacity }) => {
-      const percent = percentOf(capacity.raw_used_bytes, capacity.raw_bytes);
+      const percent = percentFull(capacity);
       return (
         <div class="usage">
           {formatBytes(capacity.writable_bytes ?? 0)} writable with {rs}
