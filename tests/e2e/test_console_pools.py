@@ -4,7 +4,6 @@ import re
 
 import harness
 from console_browser import ConsoleTest, button, confirm, expect, fact, field, go, link, review
-from harness import wait_for
 
 
 def row(page, table, name):
@@ -15,14 +14,12 @@ def row(page, table, name):
 class SecondDriveType(ConsoleTest):
     """The tests run in the order of their names."""
 
-    def status_text(self):
-        return self.cluster.run("status", "--dir", self.cluster.dir, check=False).stdout
-
     def test_1_one_pool_has_no_name(self):
         self.s3.create_bucket(Bucket="data")
-        self.assertRegex(self.status_text(), r"space .* writable with 2\+1, limited by node n\d")
+        text = self.cluster.wait_for_status_text("limited by")
+        self.assertRegex(text, r"space .* writable with 2\+1, limited by node n\d")
         word = re.compile(r"\bpools?\b", re.IGNORECASE)
-        self.assertNotRegex(self.status_text(), word)
+        self.assertNotRegex(text, word)
         page = self.open("cluster")
         expect(fact(page, "Writable")).to_contain_text("with 2+1")
         expect(fact(page, "Limiting node")).to_have_text(re.compile(r"n\d"))
@@ -39,7 +36,7 @@ class SecondDriveType(ConsoleTest):
         field(page, "Pool").fill("hdd")
         confirm(page, "Add drive")
         expect(page.get_by_role("table", name="Drives")).to_contain_text("Pool hdd")
-        wait_for("the pool is listed", lambda: "hdd: healthy; unused" in self.status_text())
+        self.cluster.wait_for_status_text("hdd: healthy; unused")
         self.cluster.wait_for_status(state="healthy", failures_left=1)
         go(page, "cluster")
         expect(row(page, "Pools", "hdd")).to_contain_text("Unused")

@@ -12,7 +12,7 @@ from console_storage import StorageTest, route
 from iam_clients import outcome
 from s3_store import Store
 
-UTC = datetime.timezone.utc
+UTC = datetime.UTC
 
 
 def rows(page, table):
