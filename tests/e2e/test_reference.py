@@ -43,7 +43,8 @@ class Reference(unittest.TestCase):
     def test_every_health_code_and_alert_is_listed(self):
         page = (harness.ROOT / "docs/reference/health.md").read_text()
         first_cells = " ".join(re.findall(r"(?m)^\| ([^|]+)", page))
-        source = "".join(path.read_text() for path in (harness.ROOT / "src").rglob("*.cc")
+        source = "".join(path.read_text()
+                         for path in harness.find_files(harness.ROOT / "src", "*.cc")
                          if not path.stem.endswith("_test"))
         codes = re.findall(r'(?:Advice k\w+\{|\{ProblemKind::\w+,)\s*"(\w+)",', source)
         rules = (harness.ROOT / "packaging/monitoring/alerts.yml").read_text()
