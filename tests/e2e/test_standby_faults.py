@@ -353,6 +353,8 @@ class Damaged(ProxiedStandby):
         standby.site.store().create_bucket("found")
         done = standby.run("restore", "rotten", "--to-bucket", "found", code=1)
         self.assertIn("damaged", done.stdout + done.stderr)
+        standby.site.wait_for_status(state="unavailable")
+        standby.site.start_all()  # must not wait for the lost chunk
 
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):
         self.create("repair", has_lock=True)

@@ -105,15 +105,21 @@ Result<void> matches(const DemoOptions& options, const DemoLayout& layout) {
 
 // Every server runs, every one answers S3 to the key of the cluster, and the metadata has a leader.
 bool is_ready(ProductionHost& host, const DemoLayout& layout, const node::RootKey& key) {
+  std::uint32_t running = 0;
   for (std::uint32_t number = 1; number <= layout.nodes.size(); ++number) {
     if (layout.is_departed(number)) continue;
+    ++running;
     const auto endpoint = layout.s3_endpoint(number);
     if (!endpoint) return false;
     const auto answer = s3_request(host, *endpoint, key, "GET", "/", std::string{});
     if (!answer || answer->status != 200) return false;
   }
   const auto answer = ask_status(host, layout.nodes.front());
-  return answer.has_value() && answer->state != "unavailable";
+  if (!answer) return false;
+  if (answer->state != "unavailable") return true;
+  // A chunk that is beyond repair keeps the cluster in that state, however long the command waits.
+  const auto status = decode_response<api::Status>(answer->json);
+  return status.leader.has_value() && status.nodes_up >= running && status.repair_pending > 0;
 }
 
 Result<void> wait_until_ready(const DemoLayout& layout) {
