@@ -3,7 +3,7 @@
 Starts one cluster for each state of the HDDs, first of one machine and then of three nodes. The
 clusters take turns, and the table compares each with the healthy one in the same round. Other
 clients write to the HDD pool at a fixed rate meanwhile. Exits with 1 if the SSD pool keeps less
-than 0.9 of its rate. Needs root, a C compiler, 2 GiB of memory and 4 GiB of disk space.
+than 0.9 of its rate. Needs root, a C compiler, 3 GiB of memory and 4 GiB of disk space.
 """
 
 import contextlib
@@ -76,6 +76,17 @@ def wait_until(what: str, condition: Callable[[], bool]) -> None:
         time.sleep(0.3)
 
 
+def separate_last_ssd(stack: contextlib.ExitStack, demo: Demo) -> None:
+    """The second metadata copy needs another file system, and would otherwise move to an HDD."""
+    drive = demo.directory / f"n1/data/drives/{DRIVES_PER_POOL - 1}"
+    demo.run("demo", "stop")
+    files = drive.rename(demo.directory.parent / "last_ssd")
+    disks.mount_tmpfs(drive, "size=4g")
+    stack.callback(disks.unmount, drive)
+    shutil.copytree(files, drive, dirs_exist_ok=True)
+    demo.run("demo", "--detach")
+
+
 def start_site(stack: contextlib.ExitStack, directory: pathlib.Path, port: int, nodes: int) -> Site:
     """The SSD pool is `default`. Each HDD is a tmpfs, so that it shares no device with the SSDs."""
     hdds, orders = directory / "hdds", directory / "orders"
@@ -87,6 +98,8 @@ def start_site(stack: contextlib.ExitStack, directory: pathlib.Path, port: int, 
     variables = {"LD_PRELOAD": str(directory.parent / "drive.so"), "FAILING_DRIVES": str(orders)}
     os.environ.update(variables)
     demo = Demo(directory, port, f"--drives={DRIVES_PER_POOL // nodes}", nodes=nodes)
+    if nodes == 1:
+        separate_last_ssd(stack, demo)
     stack.enter_context(demo)
     stack.callback(orders.unlink)
     for name in variables:
