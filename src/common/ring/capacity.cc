@@ -1,6 +1,7 @@
 #include "ring/capacity.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "ring/bisect.h"
@@ -113,7 +114,7 @@ Capacity capacity_of(const Ring& ring, const Rooms& rooms, RsConfig rs) {
   double left_bytes = 0;
   for (const auto& node : nodes) left_bytes += free_of(node);
   const auto of_objects = [rs](double bytes) {
-    return static_cast<std::uint64_t>(std::max(0.0, bytes) * rs.data_shards + 0.5);
+    return static_cast<std::uint64_t>(std::round(std::max(0.0, bytes) * rs.data_shards));
   };
   capacity.possible_bytes = of_objects(role_bytes);
   capacity.writable_bytes = of_objects(shard_bytes * written);

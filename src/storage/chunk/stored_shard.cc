@@ -31,7 +31,7 @@ Task<Result<StoredTry>> commit_or_adopt(shard::ShardService* shards, shard::Shar
     if (read.error().code != ErrorCode::Corruption) co_return read.error();
   }
   std::vector<shard::ShardRemoval> removals{
-      {shard.key, shard.stamp.generation, stored, shard.key.pool}};
+      {static_cast<const ShardKey&>(shard.key), shard.stamp.generation, stored, shard.key.pool}};
   PREDA_CO_CHECK(co_await shards->remove(shard.node, std::move(removals), deadline));
   co_return make_error(ErrorCode::Conflict, "the shard from a concurrent rebuild is unusable");
 }

@@ -124,7 +124,7 @@ Result<void> BucketUpdate::load(const meta::BucketWithDocuments& stored) {
   document_changes_ = stored.changes;
   strips_leading_slashes_ = stored.documents.contains(access::kStripSlashesDocument);
   for (const auto& [name, document] : stored.documents) {
-    const Error unreadable =
+    Error unreadable =
         make_error(ErrorCode::Corruption, "cannot read the bucket's " + name + " rules");
     if (name == meta::kLifecycleDocument) {
       PREDA_TRY(before_.lifecycle, lifecycle::decode(document));

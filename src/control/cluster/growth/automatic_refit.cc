@@ -89,7 +89,8 @@ Task<Result<bool>> AutomaticRefit::may_move_data(const RingRecord& ring, bool is
   const WallTime now = env_.clock.wall_now();
   PREDA_CO_TRY(const std::string obstacle,
                co_await fetch_refit_obstacle(&meta_, ring, is_urgent, now, deadline()));
-  co_return obstacle.empty();
+  const bool is_clear = obstacle.empty();
+  co_return is_clear;
 }
 
 }  // namespace predastore::cluster

@@ -109,7 +109,8 @@ Task<ChunkLayout> Adopter::with_own_drives(ChunkLayout layout, Instant deadline)
     const auto stored = co_await all_.stat(place.node, key, deadline);
     if (stored) {
       place.write_id = stored->stamp.write_id;
-      place.drive = co_await own_.drive_of(key, place.write_id, deadline);
+      place.drive =
+          co_await own_.drive_of(static_cast<const ShardKey&>(key), place.write_id, deadline);
     } else if (stored.error().code == ErrorCode::NotFound) {
       place = {options_.self, WriteId{}, true, true};
     }

@@ -296,7 +296,8 @@ Task<ChunkLayout> Relinker::find_layout(ChunkLayout layout, Relative relative) {
     place.write_id = found->stamp.write_id;
     layout.generation = std::max(layout.generation, found->stamp.generation);
     if (place.node == self_)
-      place.drive = co_await own_.drive_of(key, place.write_id, call_deadline());
+      place.drive = co_await own_.drive_of(static_cast<const ShardKey&>(key), place.write_id,
+                                           call_deadline());
   }
   drop_colocated_shards(layout);
   assign_vacant_roles(layout, ring);

@@ -150,7 +150,8 @@ class RemoteDrivePools : public DrivePools {
         co_await testing::write_shard(std::move(writer), testing::segments_of(1, 3000), deadline));
     PREDA_CO_CHECK(co_await read(key));
     PREDA_CO_CHECK(co_await remote_.stat(kHolder, key, deadline));
-    std::vector<ShardRemoval> removals{{key, Generation{1}, {}, key.pool}};
+    std::vector<ShardRemoval> removals{
+        {static_cast<const ShardKey&>(key), Generation{1}, {}, key.pool}};
     co_return co_await remote_.remove(kHolder, std::move(removals), deadline);
   }
 

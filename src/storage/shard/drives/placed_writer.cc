@@ -115,7 +115,8 @@ Task<void> DriveSet::PlacedWriter::finish_copy(std::shared_ptr<Shard> shard,
   shard->progress.notify_all();
   if (!shard->is_over || !stored) co_return;
   // Another drive was faster, and has the same shard.
-  std::vector<ShardRemoval> removals{{shard->key, shard->stamp.generation, shard->stamp.write_id}};
+  std::vector<ShardRemoval> removals{
+      {static_cast<const ShardKey&>(shard->key), shard->stamp.generation, shard->stamp.write_id}};
   DriveSet& set = **shard->set;
   if (!set.takes_part(*copy->drive)) co_return;
   (void)co_await copy->drive->store->remove(std::move(removals), set.env_.clock.now() + 10s);
@@ -141,8 +142,8 @@ Task<bool> DriveSet::PlacedWriter::start_elsewhere(std::shared_ptr<Shard> shard)
         shard->copies, [drive](const auto& copy) { return copy->drive == drive; });
     if (is_tried || !set.takes_part(*drive) || set.is_stalled(*drive)) continue;
     if (drive->part.is_leaving) continue;
-    auto begun =
-        co_await set.begin_on(drive, shard->key, shard->stamp, shard->apart, shard->deadline);
+    auto begun = co_await set.begin_on(drive, static_cast<const ShardKey&>(shard->key),
+                                       shard->stamp, shard->apart, shard->deadline);
     if (!begun) continue;
     if (shard->is_over || !shard->is_whole || set.closed_) co_return false;
     // As long as more is to come, the first drive is not waited for.
