@@ -229,7 +229,7 @@ class Replication(OneServerTest):
         self.assertEqual(self.status_of("key"), "PENDING")
         self.assert_fails("several destinations", "replication", "resume", "data", "--overwrite")
         self.assert_fails("cannot change", "target", "add", "dr", f"{address}/moved", "--replace")
-        self.assert_fails("--force", "target", "rm", "other")
+        self.assert_fails("--yes", "target", "rm", "other")
         self.cli("target", "rm", "other", "--force")
         stored = self.s3.get_bucket_replication(Bucket="data")["ReplicationConfiguration"]
         self.assertEqual(stored["Rules"], [rule("dr")])
