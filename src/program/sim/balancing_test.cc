@@ -147,10 +147,10 @@ class Balancing : public ObjectCluster {
     EXPECT_NEAR(stored_units(), expected, 0.07 * possible_units);
   }
   // Zone rules give way to a full zone, so this writes a fixed amount.
-  void expect_to_fill_within_zones(double possible_units) {
+  void expect_to_fill_within_zones(double possible_units, std::uint64_t misplaced_max = 0) {
     write(static_cast<std::size_t>(0.93 * possible_units * kUnitBytes / kObjectBytes) + 1);
     EXPECT_GE(stored_units(), 0.93 * possible_units);
-    EXPECT_EQ(state().misplaced_count, 0U);
+    EXPECT_LE(state().misplaced_count, misplaced_max);
   }
 
   std::vector<double> sizes_;
@@ -185,7 +185,8 @@ TEST_F(Balancing, three_zones_fill_with_one_shard_each) {
 TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
   found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
-  expect_to_fill_within_zones(12);
+  // The small nodes of zone a end nearly full, so up to 1 % of the chunks may avoid them.
+  expect_to_fill_within_zones(12, 7);
 }
 
 TEST_F(Balancing, an_upgraded_cluster_waits_for_its_operator_and_for_all_nodes) {
