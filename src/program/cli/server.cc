@@ -1,6 +1,9 @@
 #include "node/server.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <grp.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +17,7 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/newer_files.h"
 #include "cli/drives/start_checks.h"
+#include "cli/installed.h"
 #include "cli/joining/console_notice.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
@@ -101,6 +105,35 @@ void print_urls(const node::Config& config) {
   std::fflush(stdout);
 }
 
+// Root can read files that the service cannot. These are only warnings, because a unit may have
+// another user or further groups. The process keeps the service's groups.
+std::vector<std::string> check_access_of_service(const node::Config& config) {
+  std::error_code error;
+  if (::geteuid() != 0 || !std::filesystem::equivalent(config.path, kInstalledConfig, error))
+    return {};
+  const passwd* const entry = ::getpwnam("predastore");
+  if (entry == nullptr) return {};
+  const uid_t user = entry->pw_uid;
+  const gid_t group = entry->pw_gid;
+  if (::initgroups("predastore", group) != 0 || ::setegid(group) != 0 || ::seteuid(user) != 0)
+    return {};
+  std::vector<std::string> warnings;
+  for (const std::string& file :
+       {config.path, config.ca_file, config.certificate_file, config.key_file,
+        config.s3_tls_certificate_file, config.s3_tls_key_file, config.audit.webhook_token_file,
+        config.vault.token_file, config.console.oidc_client_secret_file,
+        node::keyring_path_of(config)}) {
+    if (::faccessat(AT_FDCWD, file.c_str(), R_OK, AT_EACCESS) == 0 || errno != EACCES) continue;
+    warnings.push_back(
+        fmt::format("the service's user predastore cannot read {}. Give it access to the file and "
+                    "its directories before you restart the node",
+                    file));
+  }
+  const bool is_root_again = ::seteuid(0) == 0;
+  PREDA_ASSERT(is_root_again);
+  return warnings;
+}
+
 int config_check(const std::string& config_file, bool is_json) {
   PREDA_TRY_EXIT(kExitNotFound, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
@@ -119,6 +152,8 @@ int config_check(const std::string& config_file, bool is_json) {
   std::vector<std::string> warnings = node::exposed_secrets(*check.config);
   for (const std::string& shared : node::shared_file_systems(*check.config))
     warnings.push_back(shared);
+  for (const std::string& denied : check_access_of_service(*check.config))
+    warnings.push_back(denied);
   if (is_json) return print_check_as_json(errors, warnings);
   for (const std::string& error : errors) fmt::print(stderr, "{}: error: {}\n", config_file, error);
   for (const std::string& warning : warnings)

@@ -71,6 +71,8 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
     check_key_matches(config.s3_tls_certificate_file, config.s3_tls_key_file, problems);
   }
   if (!config.audit.webhook_token_file.empty()) files.push_back(config.audit.webhook_token_file);
+  if (!config.console.oidc_issuer.empty() && !config.console.oidc_client_secret_file.empty())
+    files.push_back(config.console.oidc_client_secret_file);
   for (const std::string& file : files) {
     const auto text = crypto::load_key_file(file);
     if (!text) problems.push_back(text.error().detail);
@@ -123,7 +125,8 @@ std::vector<std::string> exposed_secrets(const Config& config) {
   std::vector<std::string> exposed;
   for (const std::string& file :
        {config.key_file, config.s3_tls_key_file, config.root_key_file,
-        config.audit.webhook_token_file, config.vault.token_file, keyring_path_of(config)}) {
+        config.audit.webhook_token_file, config.vault.token_file,
+        config.console.oidc_client_secret_file, keyring_path_of(config)}) {
     std::error_code error;
     const auto status = std::filesystem::status(file, error);
     if (error || !exists(status) || (status.permissions() & kOfEverybody) == perms::none) continue;
