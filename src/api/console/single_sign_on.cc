@@ -191,6 +191,10 @@ Task<Result<std::string>> SingleSignOn::fetch_id_token(OidcAttempt attempt, std:
   const auto response = oidc::parse_object(text);
   if (!response) co_return rejected_sign_in("the identity provider returned an invalid response");
   std::string token = oidc::string_member(*response, "id_token");
+  if (token.empty() && oidc::string_member(*response, "error") == "invalid_client")
+    co_return rejected_sign_in(
+        "the identity provider rejected the console's client id or secret (invalid_client). An "
+        "operator must correct them and restart the node");
   if (token.empty())
     co_return rejected_sign_in(
         fmt::format("the identity provider returned no ID token ({:.64}). Sign in again",
