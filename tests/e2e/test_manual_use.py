@@ -145,9 +145,10 @@ class Keyring(ManualTest):
 
 @needs_micromamba
 class Vault(ManualTest):
-    def test_the_master_key_moves_to_vault(self) -> None:
-        bucket = self.bucket()
-        self.s3.put_object(Bucket=bucket, Key="cat", Body=b"purr", ServerSideEncryption="AES256")
+    def test_the_master_key_moves_to_vault_and_is_lost_there(self) -> None:
+        bucket, unused = self.bucket("used"), self.bucket("unused")
+        for name in (bucket, unused):
+            self.s3.put_object(Bucket=name, Key="cat", Body=b"purr", ServerSideEncryption="AES256")
         program = conda_prefix("vault") / "bin/vault"
         vault = VaultServer(program)
         self.addCleanup(vault.close)
@@ -166,7 +167,31 @@ class Vault(ManualTest):
         self.restart_with(f"{self.cluster.config(1).read_text()}\n{section}")
         self.reader.run(move)
         self.reader.wait(check)
+        self.restart_and_read(bucket)
+
+        vault.call("transit/keys/predastore/config", deletion_allowed=True)
+        vault.call("transit/keys/predastore", "DELETE")
+        self.save_cached_keys()
+        self.restart_and_read(bucket)
+        with self.assertRaisesRegex(self.s3.exceptions.ClientError, "ServiceUnavailable"):
+            self.s3.get_object(Bucket=unused, Key="cat")
+
+    def restart_and_read(self, bucket: str) -> None:
+        """Afterwards, the node has only the key of this bucket in its cache."""
+        self.restart_with(self.cluster.config(1).read_text())
         self.assertEqual(self.s3.get_object(Bucket=bucket, Key="cat")["Body"].read(), b"purr")
+
+    def save_cached_keys(self) -> None:
+        rotate, export, count, cancel, retire, check = manual.steps(ENCRYPTION, "Failures")
+        self.cluster.wait_for_problem("cannot use Vault")
+        self.assertIn("current", self.reader.run(retire.commands, codes=(1,)))
+        job = re.search(r"(\d+) +key-rotation", self.reader.run(rotate))[1]
+        self.reader.values |= {"JOB_ID": job, "/mnt/safe": self.directory}
+        self.reader.run(export)
+        self.reader.wait(f"{count.commands.strip()} | grep -E 'current +1 '")
+        for step in (count, cancel, retire):
+            self.reader.run(step)
+        self.reader.wait(check)
 
 
 if __name__ == "__main__":

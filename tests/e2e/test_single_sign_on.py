@@ -45,15 +45,15 @@ class StopAtCallback(urllib.request.HTTPErrorProcessor):
 
 
 class Provider:
-    def __init__(self, add_cleanup):
+    def __init__(self, add_cleanup, host="127.0.0.1"):
         directory = pathlib.Path(tempfile.mkdtemp(prefix="predastore-oidc-"))
         add_cleanup(shutil.rmtree, directory)
         self.certificate, key, issuer = (directory / name for name in ("cert", "key", "issuer"))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=provider", "-addext",
-                        "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", self.certificate],
+                        f"subjectAltName=IP:{host}", "-keyout", key, "-out", self.certificate],
                        check=True, capture_output=True)
-        process = subprocess.Popen(["node", install(), self.certificate, key, issuer],
+        process = subprocess.Popen(["node", install(), self.certificate, key, issuer, host],
                                    stdout=subprocess.DEVNULL)
         add_cleanup(process.wait)
         add_cleanup(process.kill)

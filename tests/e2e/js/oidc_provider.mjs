@@ -1,11 +1,11 @@
-// An OpenID Connect provider on a free loopback port, with one client per signature algorithm, and one for the console.
-// Usage: node oidc_provider.mjs CERTIFICATE KEY ISSUER_FILE
+// An OpenID Connect provider on a free port, with one client per signature algorithm, and one for the console.
+// Usage: node oidc_provider.mjs CERTIFICATE KEY ISSUER_FILE HOST
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import Provider from "oidc-provider";
 
-const [certificate, key, issuerFile] = process.argv.slice(2);
+const [certificate, key, issuerFile, host] = process.argv.slice(2);
 const signingKey = (type, options) => generateKeyPairSync(type, options).privateKey.export({ format: "jwk" });
 
 const GROUPS = new Map([
@@ -36,8 +36,8 @@ const configuration = {
 };
 
 const server = createServer({ cert: readFileSync(certificate), key: readFileSync(key) });
-server.listen(0, "127.0.0.1", () => {
-  const issuer = `https://127.0.0.1:${server.address().port}`;
+server.listen(0, host, () => {
+  const issuer = `https://${host}:${server.address().port}`;
   const provider = new Provider(issuer, configuration);
   // Its sign-in form imports a font from the internet.
   provider.use(async (context, next) => {
