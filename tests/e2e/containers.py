@@ -5,6 +5,7 @@ import os
 import pathlib
 import resource
 import shutil
+import ssl
 import subprocess
 import unittest
 import urllib.request
@@ -96,8 +97,11 @@ def status(container):
 
 
 def http_get(url, timeout=10):
-    """Returns the body of a successful response, or None."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    """Returns the body of a successful response, or None. Like a kubelet, it trusts any CA."""
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                         urllib.request.HTTPSHandler(context=tls))
     try:
         with opener.open(url, timeout=timeout) as response:
             return response.read()
@@ -105,13 +109,25 @@ def http_get(url, timeout=10):
         return None
 
 
-def wait_until_ready(address):
+def wait_until_ready(address, scheme="http"):
     harness.wait_for(f"{address} is ready",
-                     lambda: http_get(f"http://{address}/-/ready") is not None, 180)
+                     lambda: http_get(f"{scheme}://{address}/-/ready") is not None, 180)
+
+
+def create_certificate(directory, *addresses):
+    """Writes s3.pem and s3.key for the image's user, and returns the path of the first."""
+    directory.mkdir()
+    names = ",".join(f"IP:{address}" for address in addresses)
+    output("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", 365,
+           "-subj", "/CN=s3", "-addext", f"subjectAltName={names}",
+           "-keyout", "s3.key", "-out", "s3.pem", cwd=directory)
+    shutil.chown(directory / "s3.key", 10001)
+    return str(directory / "s3.pem")
 
 
 @functools.cache
-def s3_client(address, access_key, secret_key):
+def s3_client(address, access_key, secret_key, ca_file=None):
+    scheme = "https" if ca_file else "http"
     config = Config(retries={"max_attempts": 2, "mode": "standard"}, connect_timeout=5)
     return boto3.Session(access_key, secret_key, region_name="us-east-1").client(
-        "s3", endpoint_url=f"http://{address}", config=config)
+        "s3", endpoint_url=f"{scheme}://{address}", verify=ca_file, config=config)

@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
-"""Builds the Dockerfile, and runs the Compose examples with Docker Compose on podman."""
-import functools
+"""Builds the Dockerfile, and follows the container guide with HTTPS, on podman."""
 import os
+import pathlib
 import shutil
 import subprocess
+import tempfile
 import unittest
 
 import yaml
 
 import containers
 import harness
+import manual
+import minio_server
 import outcomes
 from containers import output, podman
 from test_other_packages import mirror
@@ -33,6 +36,16 @@ case $command in
   *) exec podman "$command" "$@" ;;
 esac
 """
+DOCKER = """#!/bin/sh
+command=$1
+shift
+case $command in
+  compose) exec {compose} "$@" ;;
+  run) exec podman run --pull=never {options} "$@" ;;
+  *) exec podman "$command" "$@" ;;
+esac
+"""
+GUIDE = "guides/containers.md"
 HOST_NETWORK = f"/proc/{os.getpid()}/fd/{os.open('/proc/self/ns/net', os.O_RDONLY)}"
 
 
@@ -114,55 +127,118 @@ class Compose(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.program = next(containers.conda_prefix("compose").rglob("docker-compose"))
+        minio_server.install()
         harness.enter_ethernet()
-        base = containers.set_up_podman(cls)
+        cls.base = base = containers.set_up_podman(cls)
         podman("tag", containers.load_image(base), "predastore")
         socket = base / "podman.sock"
         service = subprocess.Popen(["podman", "system", "service", "--time=0", f"unix://{socket}"])
         cls.addClassCleanup(service.wait)
         cls.addClassCleanup(service.terminate)
         harness.wait_for("podman listens", socket.exists, 60)
-        cls.environment = {"DOCKER_HOST": f"unix://{socket}", "HOME": str(base),
-                           "PREDASTORE_CLUSTER_SECRET": "0123456789abcdef" * 2,
-                           "PREDASTORE_ROOT_SECRET_KEY": "test-secret"}
+        cls.environment = os.environ | {"DOCKER_HOST": f"unix://{socket}", "HOME": str(base)}
 
-    def project(self, name):
-        example = harness.ROOT / "packaging/compose" / name
-        services = yaml.safe_load(example.read_text())["services"]
-        override = {"services": {service: {"cgroup_parent": "."} for service in services}}
-        compose = functools.partial(output, self.program, "--file", example, "--file", "-",
-                                    input=yaml.dump(override), env=self.environment)
-        self.addCleanup(compose, "down", "--volumes")
-        return compose
+    def setUp(self):
+        self.directory = pathlib.Path(tempfile.mkdtemp(suffix="project", dir=self.base))
+        self.reader, self.ledger = manual.Reader(self.directory, self.environment), harness.Ledger()
+        self.ca_file = containers.create_certificate(self.directory / "tls", "127.0.0.1")
+        settings, = manual.blocks("guides/https.md", "Containers and Kubernetes", "yaml")
+        self.https = yaml.safe_load(settings)
+        options = [*containers.CGROUP_OPTIONS, f"--volume={self.https['volumes'][0]}",
+                   *(f"--env={name}={path}" for name, path in self.https["environment"].items())]
+        docker = self.reader.programs / "docker"
+        docker.write_text(DOCKER.format(compose=self.program, options=" ".join(options)))
+        docker.chmod(0o755)
+        self.addCleanup(podman, "rm", "--all", "--force", "--time", 0)
 
-    def up(self, compose, access_key, count):
-        compose("up", "--detach")
+    def write_project(self, name, text=None):
+        project = yaml.safe_load(text or (harness.ROOT / "packaging/compose" / name).read_text())
+        for service in project["services"].values():
+            service |= {"cgroup_parent": ".", "pull_policy": "never"}
+            service["environment"] |= self.https["environment"]
+            service["volumes"] += self.https["volumes"]
+        (self.directory / name).write_text(yaml.dump(project))
+        return lambda words: self.reader.run(f"docker compose --file {name} {words}")
+
+    def clients(self, count=1, key=("test", "test-secret")):
         addresses = [f"127.0.0.1:{9000 + index}" for index in range(count)]
         for address in addresses:
-            containers.wait_until_ready(address)
+            containers.wait_until_ready(address, "https")
         # Without systemd, podman does not schedule health checks.
         for name in podman("ps", "--quiet").split():
             podman("healthcheck", "run", name)
-        return [containers.s3_client(address, access_key, "test-secret") for address in addresses]
+        return [containers.s3_client(address, *key, self.ca_file) for address in addresses]
+
+    def put(self, s3, key):
+        self.ledger.put(s3, "uploads", key, harness.Pattern(key, harness.MIB))
+
+    def test_one_container_starts_once_it_can_read_its_key(self):
+        shutil.chown(self.directory / "tls/s3.key", 0)
+        self.reader.run(manual.steps(GUIDE, "One node")[0])
+        self.assertRegex(self.reader.run("docker wait s3; docker logs s3; docker rm s3"),
+                         "/tls/s3.key.*Permission denied")
+        shutil.chown(self.directory / "tls/s3.key", 10001)
+        self.reader.follow(GUIDE, "One node")
+        self.put(*self.clients(), "a")
+        self.reader.run("docker stop s3; docker rm s3")
+        self.reader.follow(GUIDE, "One node")
+        self.assertEqual(self.ledger.verify(*self.clients()), 1)
 
     def test_one_node_keeps_its_objects_in_a_new_container(self):
-        compose, ledger = self.project("single.yaml"), harness.Ledger()
-        s3, = self.up(compose, "test", 1)
-        ledger.put(s3, "uploads", "a", harness.Pattern(1, harness.MIB))
+        compose = self.write_project("single.yaml")
+        compose("up --detach")
+        self.put(*self.clients(), "a")
         compose("down")
-        s3, = self.up(compose, "test", 1)
-        self.assertEqual(ledger.verify(s3), 1)
+        compose("up --detach")
+        self.assertEqual(self.ledger.verify(*self.clients()), 1)
 
     def test_three_nodes_survive_the_loss_of_one(self):
-        compose, ledger = self.project("cluster.yaml"), harness.Ledger()
-        first, second, third = self.up(compose, "admin", 3)
-        ledger.put(first, "uploads", "a", harness.Pattern(1, harness.MIB))
-        compose("stop", "node1")
-        ledger.put(second, "uploads", "b", harness.Pattern(2, harness.MIB))
-        self.assertEqual(ledger.verify(third), 2)
+        compose = self.write_project("cluster.yaml")
+        generate, start, wait, check = manual.steps(GUIDE, "Three nodes")
+        self.assertIn("random characters", self.reader.run(start, codes=(1,)))
+        for step in (generate, start, wait):
+            self.reader.run(step)
+        self.reader.wait(check)
+        self.assertIn("cannot overwrite", self.reader.run(generate, codes=(1,)))
+        key = "admin", self.reader.run(". ./.env; printf %s $PREDASTORE_ROOT_SECRET_KEY")
+        first, second, third = self.clients(3, key)
+        self.put(first, "a")
+        compose("stop node1")
+        self.put(second, "b")
+        self.assertEqual(self.ledger.verify(third), 2)
         compose("down")
-        for s3 in self.up(compose, "admin", 3):
-            self.assertEqual(ledger.verify(s3), 2)
+        self.reader.run(start)
+        for s3 in self.clients(3, key):
+            self.assertEqual(self.ledger.verify(s3), 2)
+
+    def test_a_volume_of_minio_is_converted(self):
+        containers.load_image(self.base, is_for_minio=True)
+        text, = manual.blocks(GUIDE, "Replace MinIO in a Compose file", "yaml")
+        compose = self.write_project("compose.yaml", text)
+        # The first container runs the real MinIO.
+        override = self.directory / "compose.override.yaml"
+        override.write_text(yaml.dump({"services": {"s3": {
+            "entrypoint": ["/real/minio"], "environment": {"MINIO_UPDATE": "off"},
+            "volumes": [f"{minio_server.install()}:/real:ro"]}}}))
+        self.reader.run("docker compose up --detach")
+        url = "http://127.0.0.1:9000/minio/health/cluster"
+        harness.wait_for("MinIO is ready", lambda: containers.http_get(url) is not None, 120)
+        minio = containers.s3_client("127.0.0.1:9000", "test", "test-secret")
+        minio.create_bucket(Bucket="uploads")
+        self.put(minio, "old")
+        override.unlink()
+
+        *convert, delete, check = manual.steps("guides/migrating_from_minio.md",
+                                               "Convert MinIO's volumes")
+        for step in convert:
+            self.reader.run(step)
+        self.put(*self.clients(), "new")
+        self.reader.run(delete)
+        self.reader.wait(check)
+        self.assertEqual(os.listdir(self.directory / "s3"), [".predastore"])
+        compose("down")
+        compose("up --detach")
+        self.assertEqual(self.ledger.verify(*self.clients()), 2)
 
 
 if __name__ == "__main__":
