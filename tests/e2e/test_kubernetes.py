@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Installs the Helm chart under a real control plane, and operates it as the guide describes."""
+"""Installs the Helm chart under a real control plane, and runs the guide's commands with HTTPS."""
 import base64
 import concurrent.futures
 import contextlib
 import json
+import os
 import pathlib
 import random
 import re
@@ -15,6 +16,7 @@ import unittest
 import containers
 import harness
 import hosts
+import manual
 import outcomes
 from kube.control_plane import NAMESPACE, ControlPlane
 from kube.kubelet import Kubelet
@@ -24,6 +26,17 @@ CHART = harness.ROOT / "packaging/helm/predastore"
 NAME = "store-predastore"
 STATEFUL_SET = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/{NAME}"
 KEY, SECRET, CLUSTER_SECRET = "admin", "test-secret", "0123456789abcdef" * 2
+AUTH = {"rootAccessKey": KEY, "rootSecretKey": SECRET, "clusterSecret": CLUSTER_SECRET}
+GUIDE = "guides/kubernetes.md"
+# `exec` and `logs` need the API of a real kubelet.
+KUBECTL = """#!/bin/sh -e
+uid() { "$KUBECTL" get pod "$1" --output 'jsonpath={.metadata.uid}'; }
+case $1 in
+  exec) pod=$(uid "$2"); shift 3; exec podman exec "$pod" "$@" ;;
+  logs) exec podman logs "$2" "$(uid "$3")" ;;
+  *) exec "$KUBECTL" "$@" ;;
+esac
+"""
 
 
 @unittest.skipUnless(containers.IS_SOAK, containers.SOAK_ONLY)
@@ -32,8 +45,9 @@ class Kubernetes(unittest.TestCase):
     def setUpClass(cls):
         containers.conda_prefix("helm")
         containers.conda_prefix("kubernetes")
+        containers.conda_prefix("kubectl")
         cls.base = containers.set_up_podman(cls)
-        containers.load_image(cls.base)
+        containers.podman("tag", containers.load_image(cls.base), "localhost/predastore:next")
         cls.network = hosts.Network(12)
         cls.addClassCleanup(cls.network.close)
 
@@ -44,16 +58,37 @@ class Kubernetes(unittest.TestCase):
         self.api = ControlPlane(self, base)
         self.kubelet = Kubelet(self, self.api, self.network, base)
         self.ledger = harness.Ledger()
+        self.secret = SECRET
+        self.reader = manual.Reader(base, os.environ | {
+            "HOME": str(base), "KUBECONFIG": str(self.api.config),
+            "KUBECTL": str(containers.conda_prefix("kubectl") / "bin/kubectl"),
+        }, {"REGISTRY": "localhost", "VERSION": "next", "packaging/helm/predastore": CHART,
+            "helm install": "helm install --set tlsSecret=store-tls"})
+        (self.reader.programs / "helm").symlink_to(containers.conda_prefix("helm") / "bin/helm")
+        (self.reader.programs / "kubectl").write_text(KUBECTL)
+        (self.reader.programs / "kubectl").chmod(0o755)
+        self.ca_file = containers.create_certificate(base / "tls", *self.network.addresses.values())
+        self.reader.follow("guides/https.md", "Containers and Kubernetes")
+
+    def follow(self, title):
+        *steps, check = manual.steps(GUIDE, title)
+        for step in steps:
+            self.reader.run(step)
+        return self.reader.wait(check, seconds=300)
+
+    def install(self):
+        self.follow("Install")
+        secret = self.api.get("secrets/store-keys")["data"]["root-secret-key"]
+        self.secret = base64.b64decode(secret).decode()
+        self.client().create_bucket(Bucket="first")
 
     def test_three_replicas_survive_an_update_lost_volumes_and_scaling(self):
-        data = {"root-access-key": KEY, "root-secret-key": SECRET, "cluster-secret": CLUSTER_SECRET}
-        self.api.request("POST", "secrets", {"metadata": {"name": "mine"}, "stringData": data})
-        self.deploy("install", existingSecret="mine", buckets=["first"],
-                    ingress={"enabled": True, "hosts": ["*.s3.test"], "tlsSecret": "tls"})
-        self.wait_for_status("any 1 node")
-
+        self.install()
+        forgetful = manual.blocks(GUIDE, "Upgrade")[0].replace("--reuse-values", "")
+        self.assertIn("existingSecret", self.reader.run(forgetful, codes=(1,)))
+        self.reader.values["VERSION"] += " --set metrics.enabled=true"
         with self.traffic():
-            self.upgrade(metrics={"enabled": True})
+            self.follow("Upgrade")
         self.assertEqual(len(self.kubelet.pods), 6, "each pod is replaced once")
         self.assertIn(b"predastore_cluster_health_status",
                       containers.http_get(f"http://{self.addresses()[0]}:9100/metrics"))
@@ -64,22 +99,45 @@ class Kubernetes(unittest.TestCase):
                 self.delete_volume(ordinal)
 
         with self.traffic():
-            self.upgrade(replicas=4)
+            self.upgrade(replicas=4, ingress={"enabled": True, "hosts": ["*.s3.test"]})
             self.wait_for_shards(3)
         self.assertEqual(len(self.kubelet.pods), 9, "scaling restarts no pod")
 
         with self.assertRaisesRegex(AssertionError, "Drain and remove them first"):
             self.upgrade(replicas=3)
-        self.predastore("node", "drain", f"{NAME}-3")
-        self.wait_for_jobs()
-        self.predastore("node", "remove", f"{NAME}-3")
-        self.upgrade(replicas=3, confirmScaleDown=3)
+        drain, remove, scale, check, *clean_up = manual.steps(GUIDE, "Scale")
+        self.assertIn("drain", self.reader.run(remove.commands, codes=(1,)))
+        self.reader.run(drain)
+        self.reader.wait(remove, seconds=300)
+        self.reader.run(scale)
+        self.reader.wait(check)
+        for step in clean_up:
+            self.reader.run(step)
+        self.assertEqual(len(self.api.get("persistentvolumeclaims")["items"]), 3)
+        self.verify()
+
+    def test_each_pod_gets_a_further_volume_and_drops_it(self):
+        self.install()
+        orphan, upgrade, *_, check = manual.blocks(GUIDE, "Add volumes")
+        self.assertIn("--cascade=orphan", self.reader.run(upgrade, codes=(1,)))
+        with self.traffic():
+            self.follow("Add volumes")
+        for ordinal in range(3):
+            self.assertIn("/drives/second", self.reader.run(check.replace("-0", f"-{ordinal}")))
+
+        self.reader.run(orphan)
+        with self.assertRaisesRegex(AssertionError, "the volume second may hold data"):
+            self.upgrade(persistence={"volumes": []})
+        for ordinal in range(3):
+            self.reader.run(f"kubectl exec {NAME}-{ordinal} -- predastore drive rm /drives/second")
+        self.upgrade(persistence={"volumes": [], "removedVolumes": ["second"]})
         self.wait_for_status("any 1 node")
+        self.assertNotIn("/drives/second", self.reader.run(check))
         self.verify()
 
     def test_one_replica_grows_to_three_and_survives_a_reinstallation(self):
-        auth = {"rootAccessKey": KEY, "rootSecretKey": SECRET, "clusterSecret": CLUSTER_SECRET}
-        self.deploy("install", replicas=1, auth=auth, buckets=["first"], antiAffinity="preferred",
+        self.ca_file = None  # The chart's default is HTTP.
+        self.deploy("install", replicas=1, auth=AUTH, buckets=["first"], antiAffinity="preferred",
                     apply="# empty\n")
         with self.assertRaisesRegex(AssertionError, "clusterSecret cannot change"):
             self.upgrade(auth={"clusterSecret": "x" * 32})
@@ -94,52 +152,39 @@ class Kubernetes(unittest.TestCase):
         self.wait_for("no pod is left", lambda: not self.api.get("pods")["items"])
         kept = self.api.get(f"secrets/{NAME}")["data"]["cluster-secret"]
         self.assertEqual(base64.b64decode(kept).decode(), CLUSTER_SECRET)
-        self.deploy("install", auth=auth)
+        self.deploy("install", auth=AUTH)
         self.verify()
 
     def test_one_pod_recovers_the_metadata_while_the_others_run(self):
-        auth = {"rootAccessKey": KEY, "rootSecretKey": SECRET, "clusterSecret": CLUSTER_SECRET}
-        self.deploy("install", auth=auth, buckets=["first"])
-        self.wait_for_status("any 1 node")
+        self.install()
         self.ledger.put(self.client(), "first", "a", harness.Pattern(1, harness.MIB))
         wait_for_recovery_point(lambda: containers.status(self.pod(0).uid))
         self.api.helm("uninstall", "store")
         self.wait_for("no pod is left", lambda: not self.api.get("pods")["items"])
         for pod in self.kubelet.pods.values():
             shutil.rmtree(self.kubelet.base / pod.claim / "data/meta")
-        self.api.helm("install", "store", CHART, "--values=-", input=json.dumps({"auth": auth}))
+        self.reader.run(manual.blocks(GUIDE, "Install")[1].replace("--wait", ""))
         self.wait_for("all pods run", lambda: len(self.kubelet.pods) == 6 and all(
-            containers.http_get(f"http://{self.pod(n).address}:9000/-/live") is not None
+            containers.http_get(f"https://{self.pod(n).address}:9000/-/live") is not None
             for n in range(3)))
         others = [self.pod(1), self.pod(2)]
 
-        self.api.request("DELETE", f"{STATEFUL_SET}?propagationPolicy=Orphan")
-        self.wait_for("the pods are orphans", lambda: not self.api.get(STATEFUL_SET))
-        self.assertIn("To proceed, add --yes", self.run_recovery_pod())
-        self.run_recovery_pod("--yes")
-        self.api.request("DELETE", f"pods/{NAME}-0")
-        self.upgrade()
+        orphan, replace, logs, *restore = manual.steps(GUIDE, "Recover the metadata")
+        self.reader.run(orphan)
+        self.run_recovery_pod(replace.commands)
+        self.assertIn("To proceed, add --yes", self.reader.run(logs))
+        self.run_recovery_pod(replace.commands.replace('"recover"', '"recover", "--yes"'))
+        for step in restore:
+            self.reader.run(step)
+        self.wait_for("the rollout is complete", self.is_rolled_out)
         self.verify()
         self.assertEqual([self.pod(1), self.pod(2)], others)
 
-    def run_recovery_pod(self, *flags):
-        """Does what `kubectl replace --force` does with the guide's patch. Returns the log."""
-        guide = (harness.ROOT / "docs/guides/kubernetes.md").read_text()
-        patch = json.loads(re.search("--patch '([^']+)'", guide)[1])["spec"]
-        container, = patch.pop("containers")
-        container["args"] += flags
-        path = f"pods/{NAME}-0"
-        copy = self.api.get(path)
-        copy["spec"] |= patch
-        copy["spec"]["containers"][0] |= container
-        del copy["metadata"]["resourceVersion"]
-        self.api.request("DELETE", path)
-        self.wait_for("the pod is deleted", lambda: not self.api.get(path))
-        uid = json.loads(self.api.request("POST", "pods", copy))["metadata"]["uid"]
-        pods = self.kubelet.pods
+    def run_recovery_pod(self, commands):
+        self.reader.run(commands)
+        uid, pods = self.api.get(f"pods/{NAME}-0")["metadata"]["uid"], self.kubelet.pods
         self.wait_for("the command ends", lambda: uid in pods and pods[uid].exit_code is not None)
         self.assertEqual(pods[uid].exit_code, 0, pods[uid].logs())
-        return containers.podman("logs", uid)
 
     def deploy(self, *command, **values):
         harness.log("helm", *command, *values)
@@ -157,14 +202,13 @@ class Kubernetes(unittest.TestCase):
                 and counts | {len(self.addresses())} == {found["spec"]["replicas"]})
 
     def delete_volume(self, ordinal):
-        started = len(self.kubelet.pods)
-        self.api.request("DELETE", f"persistentvolumeclaims/data-{NAME}-{ordinal}")
-        self.api.request("DELETE", f"pods/{NAME}-{ordinal}")
-        self.wait_for("the pod is replaced",
-                      lambda: len(self.kubelet.pods) > started and self.is_rolled_out())
-        *old, new = self.kubelet.pods.values()
-        self.assertNotIn(new.claim, [pod.claim for pod in old])
-        self.wait_for_status("any 1 node")
+        old = self.pod(ordinal)
+        delete, *checks = manual.steps(GUIDE, "Replace a volume")
+        self.reader.run(delete.commands.replace(f"{NAME}-1", old.name))
+        for step in checks:
+            self.reader.wait(step, seconds=300)
+        self.assertNotEqual(self.pod(ordinal).claim, old.claim)
+        self.assertTrue(self.is_rolled_out(), "the guide now allows the loss of another volume")
 
     def pod(self, ordinal):
         return self.kubelet.pods[self.api.get(f"pods/{NAME}-{ordinal}")["metadata"]["uid"]]
@@ -208,7 +252,7 @@ class Kubernetes(unittest.TestCase):
 
     def client(self, address=None):
         address = address or random.choice(self.addresses())
-        return containers.s3_client(f"{address}:9000", KEY, SECRET)
+        return containers.s3_client(f"{address}:9000", KEY, self.secret, self.ca_file)
 
     def verify(self):
         for address in self.addresses():

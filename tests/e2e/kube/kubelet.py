@@ -43,15 +43,15 @@ class Kubelet:
                 if uid in self.pods:
                     if "deletionTimestamp" in found["metadata"]:
                         self.pods[uid].is_deleted = True
-                elif claim := self.claim_of(found):
+                elif claim := self.claim_of(found["spec"]):
                     self.pods[uid] = Pod(self, found, claim, host=len(self.pods) + 1)
                     self.tasks.append(self.pool.submit(self.pods[uid].run))
             self.publish_names()
 
-    def claim_of(self, pod):
-        """Returns the uid of the pod's claim, or None while it is missing or being deleted."""
-        name, = (volume["persistentVolumeClaim"]["claimName"] for volume in pod["spec"]["volumes"]
-                 if "persistentVolumeClaim" in volume)
+    def claim_of(self, spec, volume_name="data"):
+        """Returns the uid of a volume's claim, or None while it is missing or being deleted."""
+        name, = (volume["persistentVolumeClaim"]["claimName"] for volume in spec["volumes"]
+                 if volume["name"] == volume_name)
         metadata = (self.api.get(f"persistentvolumeclaims/{name}") or {}).get("metadata", {})
         return None if "deletionTimestamp" in metadata else metadata.get("uid")
 
@@ -104,7 +104,8 @@ class Pod:
         volumes = {volume["name"]: volume for volume in self.spec["volumes"]}
         for mount in self.container["volumeMounts"]:
             projected = volumes[mount["name"]].get("projected")
-            path = self.project(projected) if projected else self.provision(security["fsGroup"])
+            path = (self.project(projected) if projected
+                    else self.provision(mount["name"], security["fsGroup"]))
             mode = "ro" if mount.get("readOnly") else "rw"
             options.append(f"--volume={path}:{mount['mountPath']}:{mode}")
         output(*self.kubelet.network.command(
@@ -124,9 +125,9 @@ class Pod:
                                                entry["value"])
         return values
 
-    def provision(self, group):
+    def provision(self, volume_name, group):
         """Applies fsGroup to every file at every start, as some CSI drivers do."""
-        path = self.kubelet.base / self.claim
+        path = self.kubelet.base / self.kubelet.claim_of(self.spec, volume_name)
         (path / "lost+found").mkdir(parents=True, exist_ok=True)
         output("chgrp", "-R", group, path)
         output("chmod", "-R", "g+rwX", path)
@@ -175,7 +176,8 @@ class Probe:
         self.spec = pod.container[name]
         ports = {port["name"]: port["containerPort"] for port in pod.container["ports"]}
         target = self.spec["httpGet"]
-        self.url = f"http://{pod.address}:{ports[target['port']]}{target['path']}"
+        scheme = target["scheme"].lower()
+        self.url = f"{scheme}://{pod.address}:{ports[target['port']]}{target['path']}"
         self.result = None  # until the first success, or the failure threshold
         self.failures = self.due = 0
 

@@ -17,7 +17,7 @@
 {{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
   {{- if ne (len .spec.volumeClaimTemplates) (len $volumes | add1 | int) }}
-    {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. While all pods are ready, run `kubectl delete statefulset %s --cascade=orphan`, which keeps them running. Then repeat the upgrade." $name) }}
+    {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. While all pods are ready, run `kubectl delete statefulset %s --cascade=orphan`, which keeps them running. Then repeat the upgrade. If it adds a volume, delete the pods one at a time, lowest ordinal first, and wait until each is ready again." $name) }}
   {{- end }}
   {{- if lt $replicas (int .spec.replicas) }}
     {{- if lt $replicas 3 }}
