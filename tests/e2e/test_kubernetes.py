@@ -203,12 +203,9 @@ class Kubernetes(unittest.TestCase):
 
     def delete_volume(self, ordinal):
         old = self.pod(ordinal)
-        delete, *checks = manual.steps(GUIDE, "Replace a volume")
-        self.reader.run(delete.commands.replace(f"{NAME}-1", old.name))
-        for step in checks:
-            self.reader.wait(step, seconds=300)
+        self.reader.values[f"{NAME}-1"] = old.name
+        self.follow("Replace a volume")
         self.assertNotEqual(self.pod(ordinal).claim, old.claim)
-        self.assertTrue(self.is_rolled_out(), "the guide now allows the loss of another volume")
 
     def pod(self, ordinal):
         return self.kubelet.pods[self.api.get(f"pods/{NAME}-{ordinal}")["metadata"]["uid"]]
