@@ -59,7 +59,7 @@ class TargetTest(harness.ClusterTest):
         file.write_bytes(stored["Body"].read())
         checked = self.cluster.run("meta", "restore", file, "--config",
                                    self.cluster.dir / "n1" / "predastore.toml", check=False)
-        self.assertIn(f"{count} objects", checked.stdout)
+        self.assertIn(f"{count} object", checked.stdout)
         self.assertEqual(self.metric("predastore_backup_failing"), 0)
         self.assertLess(self.metric("predastore_backup_age_seconds"), 600)
 

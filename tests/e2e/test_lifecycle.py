@@ -89,7 +89,7 @@ class Lifecycle(LifecycleTest):
         self.assertIn("lifecycle is paused", " ".join(status["warnings"]))
         plan = self.cluster.run("lifecycle", "dry-run", other, "--days", 2, "--dir",
                                 self.cluster.dir).stdout
-        self.assertRegex(plan, r"expire .* null +rule +k\n1 actions")
+        self.assertRegex(plan, r"expire .* null +rule +k\n1 action on")
         self.s3.delete_object(Bucket=deleted, Key="k")
         self.s3.delete_bucket(Bucket=deleted)
         self.put(self.bucket(deleted))

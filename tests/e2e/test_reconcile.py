@@ -64,7 +64,7 @@ class Reconcile(JoinedClusterTest):
         count = 0
         for number in (1, 2, 3):
             done = self.cluster.run("fsck", "--data", self.cluster.dir / f"n{number}" / "data", check=False)
-            count += sum(int(found) for found in re.findall(r"(\d+) shards,", done.stdout))
+            count += sum(int(found) for found in re.findall(r"(\d+) shards?,", done.stdout))
         return count
 
     def test_the_orphans_of_an_interrupted_upload_go_and_nothing_else(self):

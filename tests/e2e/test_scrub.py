@@ -176,7 +176,7 @@ class DamagedJournal(OneServerTest):
         for path in harness.find_files(self.base, "journal/psj1-*.0"):
             path.unlink()
         shutil.rmtree(self.base / "data/data/meta")
-        self.assertRegex(run_restore(self.config, "--yes").stdout, "restored +1 objects")
+        self.assertRegex(run_restore(self.config, "--yes").stdout, "restored +1 object\n")
 
 
 if __name__ == "__main__":

@@ -81,7 +81,7 @@ class MetadataRestore(HistoryTest):
         before = self.listing(bucket, self.s3)
         backup = cluster.base / "metadata.backup"
         summary = cluster.run("meta", "backup", backup, "--dir", cluster.dir).stdout
-        self.assertIn("2 objects, 10 noncurrent versions, 1 delete markers", summary)
+        self.assertIn("2 objects, 10 noncurrent versions, 1 delete marker,", summary)
         lost_ids = self.new_ids(bucket)
         cluster.query("bucket", "set", bucket, "--rs", "1+1")
         cluster.run("rs", "migrate", bucket, "--watch", "--dir", cluster.dir, timeout=180)

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands.h"
+#include "cli/counted.h"
 #include "cli/drives/start_checks.h"
 #include "cli/json_output.h"
 #include "cli/recovery/server_user.h"
@@ -57,9 +58,10 @@ class FsckOutput {
                                             {"index_rebuilt", report.is_index_repaired}});
       return;
     }
-    fmt::print("{}{} files, {} records, {} shards, {} bytes used, {} live{}; {} problems\n", drive,
-               report.file_count, report.record_count, report.shard_count, report.used_bytes,
-               report.live_bytes, report.is_index_repaired ? ", index rebuilt" : "", count);
+    fmt::print("{}{}, {}, {}, {} bytes used, {} live{}; {}\n", drive,
+               counted(report.file_count, "file"), counted(report.record_count, "record"),
+               counted(report.shard_count, "shard"), report.used_bytes, report.live_bytes,
+               report.is_index_repaired ? ", index rebuilt" : "", counted(count, "problem"));
   }
   // Returns the number of problems.
   std::size_t finish() const {

@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "cli/counted.h"
 #include "cli/terminal.h"
 
 namespace predastore::cli::bench {
@@ -54,7 +55,7 @@ std::string results_text(const Options& options, const Results& results) {
     if (operation.items > 0)
       text += fmt::format(" · {:.0f} {}/s", per_second(results, operation.items),
                           name == "multipart" ? "parts" : "keys");
-    text += fmt::format(" · {} errors\n", operation.errors);
+    text += fmt::format(" · {}\n", counted(operation.errors, "error"));
     text += latency_text("latency", operation.latency);
     text += latency_text("first byte", operation.first_byte);
   }

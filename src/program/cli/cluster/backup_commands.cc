@@ -13,6 +13,7 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/kms/backup_keys.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/recovery/source_output.h"
@@ -46,10 +47,10 @@ struct ScheduleArguments {
 std::string summary_of(const backup::BackupCheck& backup) {
   std::string history;
   if (backup.noncurrent_versions > 0 || backup.delete_markers > 0)
-    history = fmt::format("{} noncurrent versions, {} delete markers, ", backup.noncurrent_versions,
-                          backup.delete_markers);
-  return fmt::format("{} objects, {}{} records, {}; created at {} UTC, feature level {}, build {}",
-                     backup.object_count, history, backup.record_count,
+    history = fmt::format("{}, {}, ", counted(backup.noncurrent_versions, "noncurrent version"),
+                          counted(backup.delete_markers, "delete marker"));
+  return fmt::format("{}, {}{} records, {}; created at {} UTC, feature level {}, build {}",
+                     counted(backup.object_count, "object"), history, backup.record_count,
                      size_text(static_cast<double>(backup.size_bytes)),
                      time_text(static_cast<std::int64_t>(backup.head.made_ms)),
                      static_cast<std::uint32_t>(backup.head.level), backup.head.build);

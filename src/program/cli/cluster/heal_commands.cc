@@ -4,6 +4,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/growth_commands.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 
 namespace predastore::cli {
@@ -22,8 +23,8 @@ void print_nodes(const api::Heal& heal) {
 
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
-  fmt::print("{} chunks have too few intact shards for repair; their remaining shards are kept:\n",
-             heal.chunks_unrepairable);
+  fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
+             counted(heal.chunks_unrepairable, "chunk"));
   for (const api::DamagedChunk& chunk : heal.damaged) {
     const std::string version = chunk.version_id ? "  version " + *chunk.version_id : "";
     if (chunk.key) fmt::print("  {}/{}{}\n  ", chunk.bucket.value_or(""), *chunk.key, version);
@@ -35,18 +36,19 @@ void print_damaged(const api::Heal& heal) {
 void print_heal(const api::Heal& heal) {
   const std::uint64_t limit = heal.limit_bytes_per_second;
   fmt::print("state      {}\n", heal.state);
-  fmt::print("done       {:.1f} %, {} chunks, {}\n", heal.percent, heal.chunks_done,
+  fmt::print("done       {:.1f} %, {}, {}\n", heal.percent, counted(heal.chunks_done, "chunk"),
              size_text(heal.bytes_done));
-  fmt::print("left       {} chunks, {}; {} waiting\n", heal.chunks_left, size_text(heal.bytes_left),
-             heal.chunks_waiting);
+  fmt::print("left       {}, {}; {} waiting\n", counted(heal.chunks_left, "chunk"),
+             size_text(heal.bytes_left), heal.chunks_waiting);
   fmt::print("rate       {}/s, limit {}\n", size_text(heal.bytes_per_second),
              limit == 0 ? "none" : size_text(limit) + "/s");
   fmt::print("time left  {}\n", heal.seconds_left ? duration_text(*heal.seconds_left) : "-");
   for (const api::RedundancyLevel& level : heal.by_redundancy) {
     if (level.shards_to_spare < 0)
-      fmt::print("  {} chunks have too few available shards to be read\n", level.chunks);
+      fmt::print("  {} cannot be read from the available shards\n", counted(level.chunks, "chunk"));
     else
-      fmt::print("  {} chunks can lose {} more shards\n", level.chunks, level.shards_to_spare);
+      fmt::print("  {} can lose {}\n", counted(level.chunks, "chunk"),
+                 counted(static_cast<std::uint64_t>(level.shards_to_spare), "more shard"));
   }
   print_damaged(heal);
   print_nodes(heal);

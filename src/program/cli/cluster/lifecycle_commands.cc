@@ -5,6 +5,7 @@
 #include "admin/api/lifecycle.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 #include "env/utc.h"
 
@@ -20,13 +21,13 @@ void print_lifecycle(const api::Lifecycle& lifecycle) {
   fmt::print("state         {}\n", lifecycle.state);
   if (lifecycle.day_seconds != 86'400)
     fmt::print("day           {} s, only for tests\n", lifecycle.day_seconds);
-  fmt::print("examined      {} keys\n", totals.keys_examined);
-  fmt::print("expired       {} objects, {} noncurrent versions, {} delete markers; {} deleted\n",
-             totals.objects_expired, totals.versions_removed, totals.markers_removed,
-             size_text(totals.bytes_removed));
-  fmt::print("aborted       {} uploads\n", totals.uploads_aborted);
-  fmt::print("transitioned  {} versions, {}; {} attempts failed\n", totals.versions_transitioned,
-             size_text(totals.bytes_transitioned), totals.transitions_failed);
+  fmt::print("examined      {}\n", counted(totals.keys_examined, "key"));
+  fmt::print("expired       {}, {}, {}; {} deleted\n", counted(totals.objects_expired, "object"),
+             counted(totals.versions_removed, "noncurrent version"),
+             counted(totals.markers_removed, "delete marker"), size_text(totals.bytes_removed));
+  fmt::print("aborted       {}\n", counted(totals.uploads_aborted, "upload"));
+  fmt::print("transitioned  {}, {}; {} failed\n", counted(totals.versions_transitioned, "version"),
+             size_text(totals.bytes_transitioned), counted(totals.transitions_failed, "attempt"));
   if (lifecycle.buckets.empty()) return;
   Table table{"BUCKET", numeric("KEYS DUE"), "NEXT DUE (UTC)"};
   for (const api::LifecycleBucket& bucket : lifecycle.buckets) {
@@ -48,15 +49,15 @@ int lifecycle_dry_run(const ClusterChoice& cluster, api::LifecycleDryRun request
     }
     if (page.action_count > 0) table.print();
     if (page.action_count > page.actions.size())
-      fmt::print("and {} more actions on this key\n", page.action_count - page.actions.size());
+      fmt::print("and {} on this key\n",
+                 counted(page.action_count - page.actions.size(), "more action"));
     sum.keys_examined += page.keys_examined;
     sum.action_count += page.action_count;
     sum.removed_bytes += page.removed_bytes;
     if (page.next_after) return;
-    fmt::print(
-        "{} actions on {} examined keys would be due by {} UTC and delete {} permanently. "
-        "Nothing was changed.\n",
-        sum.action_count, sum.keys_examined, due_text(page.time_ms), size_text(sum.removed_bytes));
+    fmt::print("{} on {} would be due by {} UTC and delete {} permanently. Nothing was changed.\n",
+               counted(sum.action_count, "action"), counted(sum.keys_examined, "examined key"),
+               due_text(page.time_ms), size_text(sum.removed_bytes));
   };
   for (;;) {
     const auto reply = call_cluster(cluster, api::kDryRunLifecycle, {}, request);

@@ -9,6 +9,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/growth_commands.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 #include "model/bucket_name.h"
 
@@ -67,10 +68,9 @@ int print_restore_plan(const ClusterChoice& cluster, const std::string& name,
   if (cluster.is_json()) {
     fmt::print("{}\n", encode_json(total));
   } else {
-    fmt::print(
-        "Dry run of {} keys: {} to copy ({} without parity), {} to undelete, {} to delete.\n",
-        total.keys, counts["copy"], size_text(total.copied_bytes), counts["undelete"],
-        counts["delete"]);
+    fmt::print("Dry run of {}: {} to copy ({} without parity), {} to undelete, {} to delete.\n",
+               counted(total.keys, "key"), counts["copy"], size_text(total.copied_bytes),
+               counts["undelete"], counts["delete"]);
   }
   warn_about_lifecycle(cluster, name);
   return warn_about_quota(cluster, name, total.copied_bytes);

@@ -13,6 +13,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/status_view.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 #include "cli/targets/target_output.h"
 #include "cli/terminal.h"
@@ -346,8 +347,8 @@ std::string status_text(const std::string& text) {
   if (!is_silent && !all.readable && all.ring_epoch == 0)
     out += "data     unknown until the metadata has a quorum\n";
   else if (!is_silent)
-    out += fmt::format("data     {} objects, {} chunks pending repair\n", all.objects,
-                       all.repair_pending);
+    out += fmt::format("data     {}, {} pending repair\n", counted(all.objects, "object"),
+                       counted(all.repair_pending, "chunk"));
   out += capacity_lines(all);
   if (all.lifecycle)
     out += fmt::format("rules    lifecycle {}, {} of {} buckets have work due\n",

@@ -8,6 +8,7 @@
 #include "admin/api/topology.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/table.h"
 
@@ -16,8 +17,9 @@ namespace predastore::cli {
 namespace {
 
 void print_moves(const api::Moves& moves) {
-  fmt::print("moves {}{} shards of {} chunks, {}", moves.estimated ? "about " : "", moves.shards,
-             moves.chunks, size_text(moves.bytes));
+  fmt::print("moves {}{} of {}, {}", moves.estimated ? "about " : "",
+             counted(moves.shards, "shard"), counted(moves.chunks, "chunk"),
+             size_text(moves.bytes));
   if (moves.seconds) fmt::print(", in {} at the current rate", duration_text(*moves.seconds));
   fmt::print("\n");
   Table table;
@@ -174,12 +176,13 @@ void print_slots(const api::Ring& ring) {
 }
 
 void print_preview(const api::RingPreview& preview, bool is_staged) {
-  fmt::print("{} chunks; {} {} shards of {} chunks, {}\n", preview.chunks,
-             is_staged ? "the change moves" : "still to move:", preview.shards_moving,
-             preview.chunks_moving, size_text(preview.bytes_moving));
+  fmt::print(
+      "{}; {} {} of {}, {}\n", counted(preview.chunks, "chunk"),
+      is_staged ? "the change moves" : "still to move:", counted(preview.shards_moving, "shard"),
+      counted(preview.chunks_moving, "chunk"), size_text(preview.bytes_moving));
   Table table{"", "", numeric(), numeric()};
   for (const auto& [name, shards] : preview.shards)
-    table.add("", name, fmt::format("{} shards now,", shards.before),
+    table.add("", name, counted(shards.before, "shard") + " now,",
               fmt::format("{} after", shards.after));
   table.print();
 }

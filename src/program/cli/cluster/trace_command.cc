@@ -8,6 +8,7 @@
 #include "admin/api/activity.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 
 namespace predastore::cli {
@@ -36,7 +37,8 @@ void print_request(Table& table, const api::TracedRequest& request) {
 std::set<std::string> warn_about_losses(const api::TracePage& page,
                                         const std::set<std::string>& previous) {
   if (page.dropped > 0)
-    fmt::print(stderr, "warning: {} requests were dropped; use a narrower filter\n", page.dropped);
+    fmt::print(stderr, "warning: dropped {}; use a narrower filter\n",
+               counted(page.dropped, "request"));
   std::set<std::string> gaps;
   for (const api::TraceGap& gap : page.gaps) {
     const std::string text = printable(

@@ -15,6 +15,7 @@
 #include "cli/cluster/admin_call.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
+#include "cli/counted.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
 #include "cli/joining/first_node.h"
@@ -183,7 +184,7 @@ void print_banner(const DemoLayout& layout) {
   std::string console = node::console_url_of(first);
   if (!console.empty()) console = fmt::format("  console  {}\n", console);
   fmt::print(
-      "predastore {}: a cluster of {} nodes, RS({},{}), in {}\n"
+      "predastore {}: a cluster of {}, RS({},{}), in {}\n"
       "  S3       {}\n"
       "{}"
       "  keys     {} (only you can read it)\n"
@@ -196,10 +197,10 @@ void print_banner(const DemoLayout& layout) {
       "  {} status --dir {}\n"
       "  {}\n"
       "  {}\n",
-      build_name(), layout.nodes.size(), first.rs.data_shards, first.rs.parity_shards,
-      layout.directory, endpoints.substr(1), console, first.root_key_file, layout.directory,
-      command_of(layout, "env"), program_name(), layout.directory, what_may_fail(layout),
-      command_of(layout, "stop"));
+      build_name(), counted(layout.nodes.size(), "node"), first.rs.data_shards,
+      first.rs.parity_shards, layout.directory, endpoints.substr(1), console, first.root_key_file,
+      layout.directory, command_of(layout, "env"), program_name(), layout.directory,
+      what_may_fail(layout), command_of(layout, "stop"));
   std::fflush(stdout);
 }
 
@@ -353,8 +354,8 @@ int demo_resume(const std::string& directory, std::uint32_t number) {
 int demo_stop(const std::string& directory) {
   PREDA_TRY_EXIT(kExitNotFound, const auto layout, load_demo(directory));
   const std::uint32_t count = stop_servers(layout, kStopPatience);
-  fmt::print("stopped {} nodes. Restart them with `{} demo --dir {}`\n", count, program_name(),
-             layout.directory);
+  fmt::print("stopped {}. Restart the cluster with `{} demo --dir {}`\n", counted(count, "node"),
+             program_name(), layout.directory);
   return kExitOk;
 }
 

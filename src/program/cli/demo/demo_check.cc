@@ -3,6 +3,7 @@
 #include <string>
 
 #include "cli/commands.h"
+#include "cli/counted.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
 #include "cli/s3_client.h"
@@ -62,9 +63,8 @@ int demo_check(const std::string& directory) {
                  node::load_root_key(layout.nodes.front().root_key_file));
   ProductionHost host{1};
   PREDA_CHECK_EXIT(kExitFailed, round_trip(host, layout, key));
-  fmt::print(
-      "check passed: stored an object of {} bytes, read it back through {} nodes and deleted it\n",
-      kObjectSizeBytes, layout.nodes.size());
+  fmt::print("check passed: stored an object of {} bytes, read it back through {} and deleted it\n",
+             kObjectSizeBytes, counted(layout.nodes.size(), "node"));
   return kExitOk;
 }
 

@@ -91,10 +91,6 @@ std::string import_remarks_text(const api::BucketImport& import) {
 
 }  // namespace
 
-std::string counted(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 std::string buckets_text(const std::vector<std::string>& buckets) {
   return buckets.size() == 1 ? "bucket " + printable(buckets.front())
                              : counted(buckets.size(), "bucket");

@@ -7,6 +7,7 @@
 
 #include "admin/api/imports.h"
 #include "cli/cluster/admin_call.h"
+#include "cli/counted.h"
 #include "env/clock.h"
 
 // What the import commands print. Results go to standard output, and progress to standard error.
@@ -18,8 +19,6 @@ inline constexpr const char* kUnlistedKeysNote =
     "to "
     "find them.";
 
-// "1 bucket", "2 buckets"
-std::string counted(std::uint64_t count, std::string_view noun);
 // "bucket photos", or "3 buckets"
 std::string buckets_text(const std::vector<std::string>& buckets);
 

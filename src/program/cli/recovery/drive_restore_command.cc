@@ -10,6 +10,7 @@
 #include "backup/notes.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
+#include "cli/counted.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/recovery/server_user.h"
@@ -31,9 +32,9 @@ void print_plan(const journal::VerifiedPlan& verified) {
   const journal::RestorePlan& plan = verified.plan;
   print_field("history", std::to_string(plan.chain.end().history.value()));
   print_field("checkpoint",
-              fmt::format("{} UTC, entry {}, with the {} objects of that time ({})",
+              fmt::format("{} UTC, entry {}, with the {} of that time ({})",
                           time_text(static_cast<std::int64_t>(checkpoint.head.made_ms)),
-                          checkpoint.head.index, checkpoint.object_count,
+                          checkpoint.head.index, counted(checkpoint.object_count, "object"),
                           size_text(checkpoint.size_bytes)));
   print_field("journal", plan.chain.segments.empty()
                              ? "no later entries"
@@ -130,7 +131,7 @@ class DriveRestoreCommand {
     if (!state) co_return state.error();
     PREDA_CO_CHECK(co_await cluster::note_replaced(env_.files, config_.data_dir, config_.cluster_id,
                                                    old_groups));
-    print_field("restored", fmt::format("{} objects", state->object_count));
+    print_field("restored", counted(state->object_count, "object"));
     co_return Result<void>{};
   }
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/table.h"
 
 namespace predastore::cli {
@@ -71,10 +72,8 @@ void print_destination_notes(const api::ReplicationDestination& each) {
                      omitted.feature, omitted.changes, omitted.changes == 1 ? "" : "s"));
   }
   if (each.lost_deletes > 0)
-    note(
-        fmt::format("{} deletions were dropped. `predastore replication verify` lists the extra "
-                    "replicas",
-                    each.lost_deletes));
+    note(fmt::format("dropped {}. `predastore replication verify` lists the extra replicas",
+                     counted(each.lost_deletes, "deletion")));
 }
 
 void print_destinations(const std::vector<api::ReplicationDestination>& destinations) {
