@@ -64,7 +64,8 @@ def steps(page: str, title: str | None = None) -> list[Step]:
 
 def shape(text: str) -> str:
     """The words of a text, with `#` in place of those that differ between runs."""
-    return " ".join(VARIABLE.sub("#", text).split())
+    words = " ".join(VARIABLE.sub("#", text).split())
+    return re.sub(r"\b(chunk|key|marker|object|shard|version|action)s\b", r"\1", words)  # counted
 
 
 def missing_line(shown: str, output: str) -> str | None:
