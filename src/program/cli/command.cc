@@ -144,8 +144,9 @@ boost::json::object describe_command(const CLI::App& command) {
 
 // CLI11 would read 030 as octal.
 std::string without_leading_zeros(std::string number) {
-  while (number.size() > 1 && number[0] == '0' && number[1] >= '0' && number[1] <= '9')
-    number.erase(0, 1);
+  const std::size_t at = number.find_first_of("0123456789");  // after any spaces and sign
+  while (at < number.size() && number[at] == '0' && number[at + 1] >= '0' && number[at + 1] <= '9')
+    number.erase(at, 1);
   return number;
 }
 
