@@ -58,6 +58,7 @@ class BucketCommands(OneServerTest):
         self.expect_error("lifecycle set data old --expire-date 2020-01-01", "expire now")
         self.bucket("lifecycle set data old --expire-date 2100-01-01")
         self.assertIn("expire-days 30", self.bucket("lifecycle set data old --expire-days 030"))
+        self.assertIn("expire-days 40", self.bucket("lifecycle set data old --expire-days +040"))
         self.bucket("lifecycle set data old --expire-days 5")
         self.assertRegex(self.bucket("show data"), r"old +prefix b/, expire-days 5")
         starred = self.cli(*"bucket lifecycle set data old --prefix b/*".split())
@@ -86,6 +87,20 @@ class BucketCommands(OneServerTest):
         self.assertEqual(self.lifecycle("logs"), {"old": ({"Prefix": "app/"}, 90)})
         file.write_text(APPLY_FILE.replace('prefix = "app/"', "all_keys = true"))
         self.assertIn("change lifecycle rule old from", self.cli("apply", file).stdout)
+
+    def test_the_preview_of_a_file_reports_a_past_date_and_a_wildcard(self):
+        self.start()
+        file = self.base / "apply.toml"
+
+        def warnings(prefix, year):
+            file.write_text(
+                f'buckets.data.lifecycle.old = {{prefix="{prefix}", expire_date="{year}-01-01"}}'
+            )
+            return self.cli("apply", file, "--dry-run").stderr
+
+        self.assertEqual(warnings("app/", 2103), "")
+        self.assertIn("rule old of bucket data has a past date", warnings("app/", 2013))
+        self.assertIn("*.log has no wildcards", warnings("*.log", 2103))
 
     def test_a_session_must_use_the_s3_api(self):
         self.start()

@@ -4,6 +4,7 @@
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
 #include "cli/access/policy_warnings.h"
+#include "cli/buckets/rule_commands.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
@@ -62,6 +63,7 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
   PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(file, variables));
   for (const std::string& warning : manifest_warnings(manifest))
     fmt::print(stderr, "warning: {}\n", printable(warning));
+  for (const auto& [name, bucket] : manifest.buckets) warn_about_declared_rules(name, bucket);
   manifest.dry_run = is_dry_run;
   return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {

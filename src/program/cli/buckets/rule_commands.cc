@@ -67,20 +67,25 @@ int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given)
                           given.bucket));
 }
 
-// Nor must a mistyped year. The server rejects other forms than YYYY-MM-DD.
+// The server rejects other forms than YYYY-MM-DD.
+bool has_past_expiry(const api::LifecycleRule& rule) {
+  const auto& date = rule.expire_date;
+  return date && date->find('-') == 4 && *date <= time_text(wall_now_ms());
+}
+
+// A mistyped year must not empty the bucket either.
 int check_expiry_date(const RuleArguments& given) {
   const auto& rule = given.request.lifecycle;
-  if (given.is_confirmed || !rule || !rule->expire_date) return kExitOk;
-  const std::string& date = *rule->expire_date;
-  if (date.find('-') != 4 || date > time_text(wall_now_ms())) return kExitOk;
+  if (given.is_confirmed || !rule || !has_past_expiry(*rule)) return kExitOk;
   return fail(kExitUsage, fmt::format("{} is not in the future, so all selected objects would "
                                       "expire now. Confirm with --yes",
-                                      date));
+                                      *rule->expire_date));
 }
 
 void note_literal_prefix(const auto& rule) {
-  if (rule && rule->prefix && rule->prefix->ends_with('*'))
-    fmt::print(stderr, "note: a prefix has no wildcards, so only keys with a literal * match\n");
+  if (rule.prefix && rule.prefix->find('*') != std::string::npos)
+    fmt::print(stderr, "note: the prefix {} has no wildcards, so it matches only a literal *\n",
+               printable(*rule.prefix));
 }
 
 int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
@@ -96,8 +101,8 @@ int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
         fmt::print("{}d rule {}\n", given.verb == "set" ? "update" : given.verb,
                    printable(request.id));
         print_bucket_rules(rules);
-        note_literal_prefix(request.lifecycle);
-        note_literal_prefix(request.replication);
+        if (request.lifecycle) note_literal_prefix(*request.lifecycle);
+        if (request.replication) note_literal_prefix(*request.replication);
       });
 }
 
@@ -195,6 +200,20 @@ void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
 }
 
 }  // namespace
+
+void warn_about_declared_rules(const std::string& bucket, const api::BucketSettings& settings) {
+  for (const auto& [id, rule] : settings.replication.value_or(JsonMap<api::ReplicationRule>{}))
+    note_literal_prefix(rule);
+  for (const auto& [id, rule] : settings.lifecycle.value_or(JsonMap<api::LifecycleRule>{})) {
+    note_literal_prefix(rule);
+    // This is not an error, because a file must stay valid when its date passes.
+    if (rule.enabled != false && has_past_expiry(rule))
+      fmt::print(stderr,
+                 "warning: lifecycle rule {} of bucket {} has a past date, so all selected objects "
+                 "expire now\n",
+                 printable(id), bucket);
+  }
+}
 
 void print_bucket_rules(const api::BucketRules& rules) {
   print_rule_table("LIFECYCLE RULE", rules.lifecycle);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "admin/api/access.h"
 #include "admin/api/bucket_rules.h"
 #include "cli/command.h"
 
@@ -7,6 +8,9 @@ namespace predastore::cli {
 
 // `bucket lifecycle` and `bucket replication`.
 void add_bucket_rule_commands(Command& bucket);
+// Reports likely typing mistakes in the rules of an apply file.
+void warn_about_declared_rules(const std::string& bucket,
+                               const admin::api::BucketSettings& settings);
 // One table for each kind of rule that the bucket has.
 void print_bucket_rules(const admin::api::BucketRules& rules);
 
