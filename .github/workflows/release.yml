@@ -4,6 +4,7 @@ name: Release
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch: # a rehearsal, which publishes nothing
 
 permissions:
   contents: read
@@ -21,7 +22,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: scripts/publish check "$GITHUB_REF_NAME"
+      - if: github.event_name == 'push'
+        run: scripts/publish check "$GITHUB_REF_NAME"
 
   test:
     needs: check
@@ -31,6 +33,7 @@ jobs:
   build:
     needs: check
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { architecture: amd64, runner: ubuntu-24.04 }
@@ -62,6 +65,7 @@ jobs:
           if-no-files-found: error
 
   publish:
+    if: github.event_name == 'push'
     needs: [test, build, site]
     runs-on: ubuntu-24.04
     permissions:
