@@ -87,6 +87,8 @@ class WithoutCluster(unittest.TestCase):
             self.assertGreater(len(lines), 5)
             self.assertEqual(self.run_it("server", "--config", path).returncode, 3)
             self.assertEqual(self.run_it("config", "check", f"{base}/none").returncode, 4)
+            path.write_text("[cluster\n")
+            self.assertRegex(self.run_it("config", "check", path).stderr, r"\n1 error\n\Z")
 
     def test_certificates_for_real_hosts(self):
         with tempfile.TemporaryDirectory() as base:

@@ -163,6 +163,7 @@ class Transfers(StorageTest):
         page.get_by_role("menuitem", name="Share").click()
         button(page, "Copy link").click()
         expect(button(page, "Copied")).to_be_visible()
+        expect(button(page, "Renew link")).to_be_visible()
         review(page, "share-copied")
         self.assertEqual(unsigned(page.evaluate("navigator.clipboard.readText()")),
                          (200, files["utf-8.txt"]))

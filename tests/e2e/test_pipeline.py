@@ -357,6 +357,23 @@ class BasicTier(PipelineTest):
         first, *jobs = self.ran()
         self.assertEqual((first, len(jobs)), (("x", "y"), 3))
 
+    def test_an_installer_can_ask_an_ordinary_user_for_a_password(self):
+        self.declare("""
+            [steps.install]
+            cpu = 0
+            lane = "installer"
+            command = "test -s build/ran || head -n 1 /dev/tty >build/ran"
+            [basic.sample]
+            a = { needs = ["install"] }
+        """)
+        shutil.copytree(harness.ROOT / "tools/ci", self.root / "ci")  # The checkout may be private.
+        self.root.chmod(0o755)
+        keyboard, terminal = (self.enterContext(open(end, "wb", 0)) for end in os.openpty())
+        keyboard.write(b"my password\n")
+        on_terminal = "sh", "-c", 'setsid --wait --ctty "$@" <"$0"', os.ttyname(terminal.fileno())
+        self.finish(self.start("test", prefix=(*on_terminal, *privileges.AS_NOBODY)), 0)
+        self.assertEqual(self.ran(), [("my", "password"), ("a", "1")])
+
     def test_it_runs_outside_a_git_repository(self):
         shutil.rmtree(self.root / ".git")
         self.declare("[basic.sample.a]")
