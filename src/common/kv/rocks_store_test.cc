@@ -9,11 +9,13 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <set>
 #include <thread>
 #include <vector>
 
 #include "env/testing/no_descriptors.h"
 #include "kv/family_options.h"
+#include "kv/file_check.h"
 #include "kv/kv.h"
 #include "kv/testing/kv_contract.h"
 
@@ -172,6 +174,40 @@ TEST_F(RocksFaults, a_scan_that_meets_a_damaged_table_reports_it) {
   ASSERT_FALSE(scan->status());
   EXPECT_EQ(scan->status().error().code, ErrorCode::Corruption);
   EXPECT_TRUE(store_->is_damaged());
+}
+
+TEST_F(RocksFaults, damage_is_found_in_the_tables_blob_files_and_manifest_of_a_checkpoint) {
+  options_.large_values = 1;
+  open();
+  Batch batch;
+  for (int i = 0; i < 200; ++i) batch.put(1, key_of(i), std::string(64u << 10, 'v'));
+  ASSERT_TRUE(store_->write(batch));
+  write_tables(2);
+  ASSERT_TRUE(make_checkpoint(*store_, directory_ + "/copy"));
+  store_.reset();
+  std::set<std::string> detected;
+  for (const auto& entry : std::filesystem::directory_iterator(directory_ + "/copy")) {
+    const std::filesystem::path& path = entry.path();
+    const Result<void> intact = verify_checkpoint_file(path);
+    ASSERT_TRUE(intact) << intact.error().to_string();
+    const bool is_manifest = path.filename().string().starts_with("MANIFEST");
+    if (!is_manifest && path.extension() != ".sst" && path.extension() != ".blob") continue;
+    const std::uintmax_t size_bytes = entry.file_size();
+    for (const std::uintmax_t offset : {std::uintmax_t{0}, size_bytes / 2, size_bytes - 1}) {
+      const auto flip = [&path, at = static_cast<std::streamoff>(offset)] {
+        std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+        const int byte = file.seekg(at).get();
+        file.seekp(at).put(static_cast<char>(byte ^ 1));
+      };
+      flip();
+      const Result<void> damaged = verify_checkpoint_file(path);
+      EXPECT_TRUE(!damaged && damaged.error().code == ErrorCode::Corruption) << path << offset;
+      flip();
+    }
+    detected.insert(path.extension());
+  }
+  EXPECT_EQ(detected, (std::set<std::string>{"", ".blob", ".sst"}));
+  EXPECT_EQ(verify_checkpoint_file(directory_ + "/absent.sst").error().code, ErrorCode::Io);
 }
 
 TEST_F(RocksFaults, what_an_earlier_build_erased_as_a_range_does_not_come_back) {

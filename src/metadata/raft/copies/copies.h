@@ -39,6 +39,8 @@ struct CopiesOptions {
   std::vector<std::string> files;  // more that a copy gets as they are; need not be there
   LogLocator locate_log;
   std::function<std::shared_ptr<CopyDrive>(const std::string& place)> open_drive;
+  // Verifies the checksums inside a file of a checkpoint. Blocks; may be empty.
+  std::function<Result<void>(const std::string& path)> verify_file;
   // Nothing is created on a drive that lacks this file: it may be an empty mount point.
   std::string drive_marker_file;
   Duration scrub_period = 24h;  // zero: standby copies are verified only after a start
@@ -163,6 +165,7 @@ class Copies {
   std::shared_ptr<CopyDrive> free_drive() const;
   Task<Result<void>> make(std::shared_ptr<CopyDrive> drive);
   Task<Result<void>> copy_state(std::shared_ptr<LogCopy> copy);
+  Task<Result<void>> verify_source(std::string path);
   Task<Result<void>> switch_state(std::shared_ptr<LogCopy> copy, SnapshotManifest manifest);
   Task<Result<std::uint64_t>> copy_file(std::shared_ptr<CopyDrive> drive, std::string from,
                                         std::string to);

@@ -220,6 +220,45 @@ TEST(Copies, the_state_of_a_copy_is_renewed_so_that_its_log_stays_short) {
   ASSERT_NO_FATAL_FAILURE(start_with_all(node));
 }
 
+constexpr const char* kDamagedCommand = "bit rot";
+
+void detect_damaged_commands(OneNode& node) {
+  node.verify_file = [&node](const std::string& path) -> Result<void> {
+    const std::string& bytes = node.drives.at(path[1]).disk.live_names.at(path)->live;
+    if (bytes.find(kDamagedCommand) == std::string::npos) return {};
+    return make_error(ErrorCode::Corruption, path);
+  };
+}
+
+TEST(Copies, a_damaged_state_causes_a_failover_instead_of_replacing_an_intact_copy) {
+  OneNode node;
+  detect_damaged_commands(node);
+  ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));
+  node.machine->live.back().command = kDamagedCommand;
+  for (int i = 0; i < 100 && !node.has_left; ++i) {
+    node.propose(std::to_string(i) + std::string(3000, 'y'));
+    node.world.run_for(1s);
+  }
+  EXPECT_TRUE(node.has_left);
+  node.stop();
+  ASSERT_NO_FATAL_FAILURE(start_with_all(node));
+  EXPECT_EQ(node.data_dir, kOnThird);
+  EXPECT_TRUE(node.await_copies(2));
+}
+
+TEST(Copies, a_damaged_state_without_a_passive_copy_is_reported_and_keeps_serving) {
+  OneNode node;
+  detect_damaged_commands(node);
+  node.draining = "bc";
+  ASSERT_TRUE(node.start());
+  node.propose_some(5);
+  node.machine->live.back().command = kDamagedCommand;
+  node.draining.clear();
+  EXPECT_FALSE(node.await_copies(2));
+  EXPECT_NE(node.copies->status().problem.find("is damaged"), std::string::npos);
+  node.propose_some(5);
+}
+
 TEST(Copies, the_end_of_copies_is_agreed_on_as_well) {
   OneNode node;
   ASSERT_NO_FATAL_FAILURE(begin_with_copy(node));

@@ -263,6 +263,7 @@ Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
   for (const std::string& name : names) {
     PREDA_CO_TRY(const std::uint64_t checksum,
                  co_await copy_file(copy->drive, from + "/" + name, to + "/" + name));
+    PREDA_CO_CHECK(co_await verify_source(from + "/" + name));
     checksums.push_back(checksum);
   }
   PREDA_CO_CHECK(co_await drive.in_time(drive.files().sync_directory(to), kDriveTimeout));
@@ -270,6 +271,18 @@ Task<Result<void>> Copies::copy_state(std::shared_ptr<LogCopy> copy) {
   PREDA_CO_CHECK(co_await drive.in_time(
       write_file_durably(drive.files(), to + kChecksumsSuffix, std::move(bytes)), kDriveTimeout));
   co_return co_await switch_state(copy, std::move(manifest));
+}
+
+// Damage that no read has found yet must not replace the intact state of a passive copy. The file
+// has just been copied, so this normally reads the same bytes from the page cache.
+Task<Result<void>> Copies::verify_source(std::string path) {
+  if (!options_.verify_file) co_return Result<void>{};
+  auto work = [verify = options_.verify_file, file = std::move(path)] { return verify(file); };
+  Result<void> verified = co_await run_blocking(env_.blocking, std::move(work));
+  if (verified || verified.error().code != ErrorCode::Corruption) co_return verified;
+  const std::string reason = "the active metadata copy is damaged: " + verified.error().detail;
+  if (!is_halted_ && std::ranges::any_of(others_, &LogCopy::counts)) (void)co_await leave(reason);
+  co_return make_error(ErrorCode::Corruption, reason);
 }
 
 Task<Result<void>> Copies::switch_state(std::shared_ptr<LogCopy> copy, SnapshotManifest manifest) {

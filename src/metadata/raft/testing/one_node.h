@@ -244,6 +244,7 @@ class OneNode {
     search.is_disabled = wanted == 1;
     search.copies.open_drive = drive;
     search.copies.drive_marker_file = drive_marker_file;
+    search.copies.verify_file = verify_file;
     search.copies.scrub_period = 60s;
     search.copies.retry_after = retry_after;
     search.copies.on_diverged = [this](const std::string&) { has_diverged = true; };
@@ -354,6 +355,7 @@ class OneNode {
   std::string draining;
   std::string slow;  // the drives of another pool
   std::string drive_marker_file;
+  std::function<Result<void>(const std::string& path)> verify_file;
   Duration retry_after = 60s;
   std::uint64_t log_bytes = 64u << 10;
   bool is_decided = false;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/members/member_replica.h"
+#include "kv/file_check.h"
 #include "meta/state/entry_summary.h"
 #include "raft/copies/copy_choice.h"
 #include "telemetry/log.h"
@@ -52,6 +53,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
     return std::make_shared<raft::CopyDrive>(env, directory,
                                              make_drive ? make_drive(directory) : nullptr);
   };
+  search.copies.verify_file = kv::verify_checkpoint_file;
   search.copies.drive_marker_file = "/drive.id";
   search.copies.scrub_period = std::chrono::hours{config.upkeep.scrub_period_hours};
   search.copies.files = {"/metadata_groups"};

@@ -1,0 +1,74 @@
+#include "kv/file_check.h"
+
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+#include <rocksdb/sst_file_reader.h>
+
+#include <bit>
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "digest/crc.h"
+
+namespace predastore::kv {
+namespace {
+
+constexpr std::uint32_t kBlobMagic = 2395959;
+constexpr std::size_t kBlobHeaderBytes = 30;
+constexpr std::size_t kBlobFooterBytes = 32;
+
+std::uint32_t masked_crc(ByteSpan bytes) {
+  return std::rotr(digest::crc32c(bytes), 15) + 0xa282ead8U;
+}
+
+// RocksDB has no public function that verifies a blob file. Its format (blob_log_format.h):
+//   header: magic (4), version (4), other fields without a checksum
+//   record: key size (8), value size (8), expiry (8), CRC of these (4), CRC of the rest (4), key,
+//           value
+//   footer: 28 bytes and their CRC
+bool is_blob_file_intact(ByteSpan bytes) {
+  Decoder file{bytes};
+  Decoder header{file.raw(kBlobHeaderBytes)};
+  if (header.le<std::uint32_t>() != kBlobMagic) return false;
+  while (file.remaining() > kBlobFooterBytes) {
+    const ByteSpan fields = file.raw(3 * sizeof(std::uint64_t));
+    if (file.le<std::uint32_t>() != masked_crc(fields)) return false;
+    const auto crc = file.le<std::uint32_t>();
+    Decoder sizes{fields};
+    const auto key_bytes = sizes.le<std::uint64_t>();
+    const ByteSpan record = file.raw(key_bytes + sizes.le<std::uint64_t>());
+    if (!file.ok() || crc != masked_crc(record)) return false;
+  }
+  const ByteSpan footer = file.raw(kBlobFooterBytes - sizeof(std::uint32_t));
+  return file.ok() && file.le<std::uint32_t>() == masked_crc(footer);
+}
+
+rocksdb::Status verify_by_file_type(const std::string& path) {
+  if (path.ends_with(".sst")) {
+    rocksdb::SstFileReader table{rocksdb::Options{}};
+    const rocksdb::Status opened = table.Open(path);
+    return opened.ok() ? table.VerifyChecksum() : opened;
+  }
+  if (path.ends_with(".blob")) {
+    std::string bytes;  // at most about kBlobFileBytes
+    rocksdb::Status read = rocksdb::ReadFileToString(rocksdb::Env::Default(), path, &bytes);
+    if (!read.ok() || is_blob_file_intact(as_bytes(bytes))) return read;
+    return rocksdb::Status::Corruption("checksum mismatch");
+  }
+  const std::size_t slash = path.rfind('/');
+  if (!path.substr(slash + 1).starts_with("MANIFEST-")) return rocksdb::Status::OK();
+  std::vector<std::string> families;  // listing them reads every record of the manifest
+  return rocksdb::DB::ListColumnFamilies({}, path.substr(0, slash), &families);
+}
+
+}  // namespace
+
+Result<void> verify_checkpoint_file(const std::string& path) {
+  const rocksdb::Status status = verify_by_file_type(path);
+  if (status.ok()) return {};
+  return make_error(status.IsCorruption() ? ErrorCode::Corruption : ErrorCode::Io,
+                    "failed to verify " + path + ": " + status.ToString());
+}
+
+}  // namespace predastore::kv
