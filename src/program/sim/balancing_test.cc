@@ -185,8 +185,42 @@ TEST_F(Balancing, three_zones_fill_with_one_shard_each) {
 TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
   found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
-  // The small nodes of zone a end nearly full, so up to 1 % of the chunks may avoid them.
+  // Every chunk needs one of the two small nodes of zone a, so these fill first.
   expect_to_fill_within_zones(12, 7);
+  for (const ChunkLayout& layout : layouts()) {
+    const auto shards_on_machine = [&](std::size_t machine) {
+      return std::ranges::count(layout.places, cluster_->node_of(machine), &ShardPlace::node);
+    };
+    for (std::size_t machine = 0; machine < sizes_.size(); ++machine) {
+      const std::size_t first = machine / 3 * 3;
+      const auto in_zone =
+          shards_on_machine(first) + shards_on_machine(first + 1) + shards_on_machine(first + 2);
+      if (in_zone >= 2 || shards_on_machine(machine) > 0) continue;
+      const shard::DriveInfo drive = node(machine).drives().drives().front();
+      EXPECT_EQ(drive.state, shard::DriveState::full)
+          << "a shard left the zone of " << name_of_machine(machine) << ", which uses "
+          << drive.status.used_bytes << " of " << sizes_[machine] * kUnitBytes << " bytes";
+    }
+  }
+  RecordProperty("misplaced_chunks", std::to_string(state().misplaced_count));
+  EXPECT_TRUE(state().misplaced_count == 0 || verdict().zone_failures_left == 0U);
+}
+
+TEST_F(Balancing, a_cluster_is_not_healthy_until_its_second_node_is_in_the_ring) {
+  tunables_.is_rs_automatic = true;
+  found({2, 2}, 1, {1, 0});
+  ASSERT_TRUE(run(meta().put_node({cluster_->node_of(1), "n2", "n2:7700", "", ""}, soon())));
+  pass(4s);
+  cluster_->start(1);
+  const Instant deadline = scheduler_.now() + 60s;
+  bool was_explained = false;
+  for (auto now = verdict(); now.state != cluster::State::healthy; now = verdict()) {
+    ASSERT_LT(scheduler_.now(), deadline) << ::testing::PrintToString(now.reasons);
+    was_explained = was_explained || now.reasons.back().ends_with("entered the ring yet");
+    pass(20ms);
+  }
+  EXPECT_TRUE(was_explained);
+  EXPECT_EQ(state().ring.slots.size(), 2U);
 }
 
 TEST_F(Balancing, an_upgraded_cluster_waits_for_its_operator_and_for_all_nodes) {

@@ -126,6 +126,15 @@ void note_ring(const meta::ClusterState& state, ClusterReport& report) {
   report.shards_on_one_node = shards_on_one_node(ring_of_new_buckets(state), report.rs);
 }
 
+// A node that is up looks like redundancy, but stores nothing until the leader adds it to the ring.
+void note_joining_nodes(const meta::Topology& topology, ClusterReport& report) {
+  for (const NodeId node : waiting_nodes(topology)) {
+    const auto entry = std::ranges::find(report.nodes, node, &NodeReport::id);
+    if (entry != report.nodes.end() && entry->is_up)
+      report.unverified.push_back(fmt::format("node {} has not entered the ring yet", entry->name));
+  }
+}
+
 // The log and this node must both find no agreement: each alone lags briefly after a start.
 void note_time_agreement(const TimeAgreement& agreement, ClusterReport& report) {
   const meta::ClusterState& state = *report.state;
@@ -296,6 +305,7 @@ Task<void> ClusterView::read_schemes(ClusterReport* report, Instant deadline) {
     co_return;
   }
   if (topology->has_pools()) co_await read_selections(report, &*topology, deadline);
+  if (node_.growth.is_automatic()) note_joining_nodes(*topology, *report);
   co_await find_awaited(report, &*topology, deadline);
   if (topology->draining.empty()) co_return;
   // Old rings still name a drained node. Without the settlement, it counts as a holder of data.
