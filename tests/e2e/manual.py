@@ -127,14 +127,15 @@ class Reader:
 
     def wait(self, step: Step | str, codes: tuple[int, ...] = (0,), seconds: float = 120) -> str:
         """Repeats a step that changes nothing until it has the shown output."""
-        deadline = time.monotonic() + seconds
+        deadline, pause = time.monotonic() + seconds, 0.5
         while True:
             try:
                 return self.run(step, codes)
             except AssertionError:
                 if time.monotonic() > deadline:
                     raise
-                time.sleep(0.5)
+                time.sleep(pause)
+                pause = min(pause * 1.5, 4)
 
     def follow(self, page: str, title: str | None = None) -> str:
         """Runs each step of a section once."""

@@ -2,14 +2,16 @@
 import os
 import re
 import shutil
+import subprocess
 import unittest
+from collections.abc import Sequence
 
 import installed
 import manual
 from package_machines import SERVICE_USER, PackageMachines
 
 HTTPS = '[s3]\ntls_certificate = "s3.pem"\ntls_key = "s3.key"\n'
-NUMBERS = range(1, 6)
+NUMBERS = range(1, 14)
 
 
 class Machines(PackageMachines):
@@ -28,6 +30,31 @@ class Machines(PackageMachines):
 
     def endpoint(self, number: int = 1) -> str:
         return f"https://127.0.0.{number}:9000"
+
+
+class DirectoryMachines(Machines):
+    """Run `predastore server DIR...`. As in a container, commands have the server's variables."""
+
+    def __init__(self, test: type[unittest.TestCase]) -> None:
+        super().__init__(test)
+        self.directories = ["/var/lib/predastore"]
+        self.variables: dict[int, list[str]] = {}
+        self.env = {"AWS_ACCESS_KEY_ID": "admin", "AWS_SECRET_ACCESS_KEY": "admin-secret",
+                    "AWS_DEFAULT_REGION": "us-east-1"}
+
+    def command(self, number: int, words: Sequence[object], user: int,
+                program: str = "./predastore") -> list[str]:
+        if words[0] == "server":
+            words = ["server", *self.directories]
+        return ["env", *self.variables.get(number, []), f"PREDASTORE_HOST=127.0.0.{number}",
+                f"PREDASTORE_DIR={self.directories[0]}",
+                "PREDASTORE_ROOT_ACCESS_KEY=admin", "PREDASTORE_ROOT_SECRET_KEY=admin-secret",
+                "PREDASTORE_TLS_CERTIFICATE_FILE=/etc/predastore/s3.pem",
+                "PREDASTORE_TLS_KEY_FILE=/etc/predastore/s3.key",
+                *super().command(number, words, user, program)]
+
+    def run_admin(self, *words: object) -> subprocess.CompletedProcess[str]:
+        return self.run(1, *words, check=False)
 
 
 class Shell(manual.Reader):
@@ -56,9 +83,16 @@ class Shell(manual.Reader):
         step = manual.Step(step) if isinstance(step, str) else step
         service = re.compile(r"(?m)^systemctl (\w+)(?: --now)? predastore$")
         actions = set(service.findall(step.commands))
-        if actions & {"stop", "restart"}:
+        if actions & {"stop", "restart"} and self.number in self.machines.servers:
             self.machines.stop(self.number)
-        output = super().run(manual.Step(service.sub("", step.commands), step.shown), codes)
+        # A command that times out itself reports what it has waited for.
+        commands = re.sub(r"--wait (10m|24h)", "--wait 4m", service.sub("", step.commands))
+        try:
+            output = super().run(manual.Step(commands, step.shown), codes)
+        except AssertionError as error:
+            if self.number in self.machines.servers:
+                error.add_note(f"end of the log:\n{self.machines.log_tail(self.number)}")
+            raise
         if actions & {"start", "restart", "enable"}:
             self.machines.spawn(self.number)
         return output
