@@ -8,6 +8,7 @@ stand for something else are in upper case there (FILE, DIR) or are in IGNORED.
 
 Also rejects `aws` examples without an endpoint, and feature levels and older releases outside the pages in HISTORY_PAGES.
 Limits the total size of the manual and of the internals, and the words in a table cell.
+Requires a test to name each section of a guide that has commands in numbered steps.
 """
 import argparse
 import fnmatch
@@ -248,6 +249,22 @@ class Checker:
                     self.problem(page, number,
                                  f"a table cell has {count} words; the limit is {CELL_WORDS_MAX}")
 
+    def procedures(self, page: str, text: str) -> None:
+        """One test file must quote the page's name and the section's title, as for manual.py."""
+        if not page.startswith("docs/guides/"):
+            return
+        stem = pathlib.Path(page).stem
+        tests = [code for name, code in self.repository.text.items() if name.startswith("tests/")
+                 and "manual." in code and re.search(rf'"(guides/{stem}\.md|{stem})"', code)]
+        title = ""
+        for number, line in enumerate(blank(r"(?ms)^```.*?^```", text).splitlines(), 1):
+            if line.startswith("#"):
+                title = line.lstrip("# ")
+            elif title and line.strip() == "```sh":
+                if not any(f'"{title}"' in code for code in tests):
+                    self.problem(page, number, f'no test names the procedure "{title}"')
+                title = ""
+
     def sizes(self, sizes: dict[str, int]) -> None:
         internals = sum(size for page, size in sizes.items() if page.startswith(INTERNALS))
         manual = sum(size for page, size in sizes.items() if page.startswith("docs/")) - internals
@@ -262,6 +279,7 @@ class Checker:
         self.cells(page, text)
         self.endpoints(page, text)
         self.history(page, text)
+        self.procedures(page, text)
         for number, code, is_block in code_of(text):
             self.names(page, number, code)
             self.command(page, number, code)

@@ -83,6 +83,16 @@ class Limits(unittest.TestCase):
         checker.cells("page", f"| {words}| {words}|\n| {words}\\| more |\n{words * 2}\n")
         self.assertEqual(checker.problems, ["page:2: a table cell has 31 words; the limit is 30"])
 
+    def test_a_procedure_needs_a_test_that_names_its_page_and_title(self):
+        tests = {"tests/a.py": 'manual.steps("guides/nodes.md", "Add")',
+                 "tests/b.py": 'manual.steps("guides/drives.md", "Remove")'}
+        checker = docs.Checker(types.SimpleNamespace(text=tests))
+        step = "1. Run\n    ```sh\n    a\n    ```\n"
+        page = f"## Add\n{step}## Remove\n{step}{step}## Example\n```sh\na\n```\n"
+        checker.procedures("docs/guides/nodes.md", page)
+        self.assertEqual(checker.problems,
+                         ['docs/guides/nodes.md:8: no test names the procedure "Remove"'])
+
     def test_commands_are_checked_in_steps_but_not_in_their_output(self):
         step = "1. Run\n\n    ```sh\n    a\n    ```\n    ```text\n    b\n    ```\n    See `c`.\n"
         self.assertEqual(list(docs.code_of(step)), [(4, "a", True), (9, "c", False)])
