@@ -250,12 +250,13 @@ class Checker:
                                  f"a table cell has {count} words; the limit is {CELL_WORDS_MAX}")
 
     def procedures(self, page: str, text: str) -> None:
-        """One test file must quote the page's name and the section's title, as for manual.py."""
+        """One test file must have the title, and the page's name as a string or a constant."""
         if not page.startswith("docs/guides/"):
             return
         stem = pathlib.Path(page).stem
+        named = rf'"(guides/{stem}\.md|{stem})"|\({stem.upper()}, "'
         tests = [code for name, code in self.repository.text.items() if name.startswith("tests/")
-                 and "manual." in code and re.search(rf'"(guides/{stem}\.md|{stem})"', code)]
+                 and "manual." in code and re.search(named, code)]
         title = ""
         for number, line in enumerate(blank(r"(?ms)^```.*?^```", text).splitlines(), 1):
             if line.startswith("#"):
