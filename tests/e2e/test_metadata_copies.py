@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """One node with three drives survives the loss of any one of them, also of the one with the metadata: it is killed, the drive is taken
 away, or an empty one is in its place, and the same command starts it with all that was acknowledged."""
+import contextlib
 import os
 import re
 import shutil
 import subprocess
 import unittest
+
+from botocore.exceptions import BotoCoreError, ClientError
 
 import harness
 import test_server_directory
@@ -160,6 +163,43 @@ class Demo(harness.ClusterTest):
         self.assertEqual(self.names(), ["a"])
         put("d")
         self.assertEqual(self.names(), ["a", "d"])
+
+
+class SilentDamage(harness.ClusterTest):
+    cluster_options = {"nodes": 1, "drives": 3}
+
+    def test_damage_in_the_active_copy_does_not_replace_the_passive_copy(self):
+        self.cluster.query("cluster", "set", "--inline-max", 64 * KIB)
+        self.cluster.query("bucket", "create", BUCKET, "--rs", "1+0")  # allows inline objects
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
+        state = self.cluster.dir / "n1/data/meta"
+        body = os.urandom(63 * KIB)
+        keys = []
+
+        def write(count):
+            for _ in range(count):
+                key = f"{len(keys):05}"
+                self.s3.put_object(Bucket=BUCKET, Key=key, Body=body)
+                keys.append(key)
+
+        write(160)
+        blobs = harness.wait_for(
+            "the inline objects are flushed",
+            lambda: [path for path in state.glob("state*/*.blob") if path.stat().st_size > MIB],
+            120,
+        )
+        with blobs[0].open("r+b") as file:
+            file.seek(32 * KIB)
+            file.write(b"bit rot")
+        before = list(keys)
+        with contextlib.suppress(BotoCoreError, ClientError):
+            write(1100)  # 64 MiB of log cause a refresh of the passive copy
+        self.cluster.expect_log("the active metadata copy is damaged")
+        harness.wait_for("the node has stopped", lambda: not self.cluster.is_running(1))
+        self.cluster.start(1)
+        self.cluster.wait_for_status(only_a_drive_may_fail, seconds=240)
+        for key in before + keys[-1:]:
+            self.assertEqual(self.s3.get_object(Bucket=BUCKET, Key=key)["Body"].read(), body)
 
 
 class DriveFails(DrivesThatObey):
