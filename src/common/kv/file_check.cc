@@ -22,6 +22,26 @@ std::uint32_t masked_crc(ByteSpan bytes) {
   return std::rotr(digest::crc32c(bytes), 15) + 0xa282ead8U;
 }
 
+rocksdb::Status verify_by_file_type(const std::string& path) {
+  if (path.ends_with(".sst")) {
+    rocksdb::SstFileReader table{rocksdb::Options{}};
+    const rocksdb::Status opened = table.Open(path);
+    return opened.ok() ? table.VerifyChecksum() : opened;
+  }
+  if (path.ends_with(".blob")) {
+    std::string bytes;  // at most about kBlobFileBytes
+    rocksdb::Status read = rocksdb::ReadFileToString(rocksdb::Env::Default(), path, &bytes);
+    if (!read.ok() || is_blob_file_intact(as_bytes(bytes))) return read;
+    return rocksdb::Status::Corruption("checksum mismatch");
+  }
+  const std::size_t slash = path.rfind('/');
+  if (!path.substr(slash + 1).starts_with("MANIFEST-")) return rocksdb::Status::OK();
+  std::vector<std::string> families;  // listing them reads every record of the manifest
+  return rocksdb::DB::ListColumnFamilies({}, path.substr(0, slash), &families);
+}
+
+}  // namespace
+
 // RocksDB has no public function that verifies a blob file. Its format (blob_log_format.h):
 //   header: magic (4), version (4), other fields without a checksum
 //   record: key size (8), value size (8), expiry (8), CRC of these (4), CRC of the rest (4), key,
@@ -43,26 +63,6 @@ bool is_blob_file_intact(ByteSpan bytes) {
   const ByteSpan footer = file.raw(kBlobFooterBytes - sizeof(std::uint32_t));
   return file.ok() && file.le<std::uint32_t>() == masked_crc(footer);
 }
-
-rocksdb::Status verify_by_file_type(const std::string& path) {
-  if (path.ends_with(".sst")) {
-    rocksdb::SstFileReader table{rocksdb::Options{}};
-    const rocksdb::Status opened = table.Open(path);
-    return opened.ok() ? table.VerifyChecksum() : opened;
-  }
-  if (path.ends_with(".blob")) {
-    std::string bytes;  // at most about kBlobFileBytes
-    rocksdb::Status read = rocksdb::ReadFileToString(rocksdb::Env::Default(), path, &bytes);
-    if (!read.ok() || is_blob_file_intact(as_bytes(bytes))) return read;
-    return rocksdb::Status::Corruption("checksum mismatch");
-  }
-  const std::size_t slash = path.rfind('/');
-  if (!path.substr(slash + 1).starts_with("MANIFEST-")) return rocksdb::Status::OK();
-  std::vector<std::string> families;  // listing them reads every record of the manifest
-  return rocksdb::DB::ListColumnFamilies({}, path.substr(0, slash), &families);
-}
-
-}  // namespace
 
 Result<void> verify_checkpoint_file(const std::string& path) {
   const rocksdb::Status status = verify_by_file_type(path);

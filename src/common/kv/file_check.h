@@ -2,9 +2,12 @@
 
 #include <string>
 
+#include "base/buffer.h"
 #include "base/result.h"
 
 namespace predastore::kv {
+
+bool is_blob_file_intact(ByteSpan bytes);
 
 // Verifies the checksums in a table, blob file or manifest of a RocksDB checkpoint, and accepts its
 // other files. Corruption: the file is damaged. Blocks.
