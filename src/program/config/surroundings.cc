@@ -71,7 +71,8 @@ void check_files(const Config& config, std::vector<std::string>& problems) {
     check_key_matches(config.s3_tls_certificate_file, config.s3_tls_key_file, problems);
   }
   if (!config.audit.webhook_token_file.empty()) files.push_back(config.audit.webhook_token_file);
-  if (!config.console.oidc_issuer.empty() && !config.console.oidc_client_secret_file.empty())
+  if (!config.console.oidc_issuer.empty() && config.console.oidc_client_secret.empty() &&
+      !config.console.oidc_client_secret_file.empty())
     files.push_back(config.console.oidc_client_secret_file);
   for (const std::string& file : files) {
     const auto text = crypto::load_key_file(file);
