@@ -255,7 +255,7 @@ class Rollbacks(Procedure):
         third.run(stop)
         restore_snapshot(third)
         second.run(STOP)
-        third.wait(manual.Step(preview.commands, "newest source the replica of node n1,"))
+        third.wait(manual.Step(f"! {preview.commands.strip()} 2>&1", "--without-node"))
         second.run(START)
         third.wait(preview)
         third.run(recover)
@@ -373,7 +373,7 @@ class Nodes(Procedure):
         third.values["/etc/predastore.old"] = "old"
         third.values["mv /etc/predastore "] = "mkdir old; mv /etc/predastore/* "
         third.run(move)
-        self.assertIn("is not empty", third.run("predastore node join --token n6.token", REJECTED))
+        self.assertIn("--drives-of", third.run("predastore node join --token n6.token", REJECTED))
         self.assertIn("set s3.tls_certificate", third.run(join))
         third.serve()
         self.assertNotIn("single-", first.wait(check))

@@ -148,6 +148,22 @@ Result<RecoveryPlan> plan_return(const Sources& sources, const NodeMetadata& ser
   return plan;
 }
 
+// A replica that was rolled back looks like one that lags. If it completes the quorum, an entry
+// that it had committed together with an unreachable voter is lost.
+Result<RecoveryPlan> plan_start(const Sources& sources, const NodeMetadata& newest,
+                                bool accepts_loss) {
+  RecoveryPlan plan{RecoveryStep::start, "a quorum of the voters is intact",
+                    describe_replica(newest), kNoLoss};
+  const auto& voters = newest.replica->voters;
+  const auto present = std::ranges::count_if(replica_nodes(sources), [&](const NodeMetadata* node) {
+    return std::ranges::count(voters, node->replica->id) > 0;
+  });
+  if (!sources.scan.unreached || present >= std::ssize(voters)) return plan;
+  if (accepts_loss) return *sources.scan.unreached;
+  plan.loss += ", unless this node was restored from a snapshot: then start the other nodes first";
+  return plan;
+}
+
 Result<RecoveryPlan> plan_accepted_loss(const Sources& sources) {
   const NodeList nodes = replica_nodes(sources);
   if (nodes.empty() || nodes.front() != &sources.local)
@@ -238,8 +254,7 @@ Result<RecoveryPlan> plan_recovery(const Sources& sources, bool accepts_loss) {
   const NodeMetadata* newest = find_newest(sources);
   const bool is_current = newest != nullptr && !is_behind(sources, *newest->replica);
   if (is_current && can_start(sources, *newest->replica))
-    return RecoveryPlan{RecoveryStep::start, "a quorum of the voters is intact",
-                        describe_replica(*newest), kNoLoss};
+    return plan_start(sources, *newest, accepts_loss);
   if (sources.scan.unreached) return *sources.scan.unreached;
   if (accepts_loss) return plan_accepted_loss(sources);
   PREDA_CHECK(check_peers_are_known(sources));

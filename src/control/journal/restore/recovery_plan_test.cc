@@ -57,6 +57,17 @@ TEST_F(RecoveryChoice, replaces_nothing_while_a_node_is_unknown_or_serves) {
   EXPECT_FALSE(check_replaceable(sources_, 20, true));
 }
 
+TEST_F(RecoveryChoice, a_restored_voter_forms_no_quorum_while_another_is_unreachable) {
+  set_replica(1, 15);
+  set_replica(2, 20);
+  sources_.scan.unreached = make_error(ErrorCode::Unavailable, "n3");
+  EXPECT_FALSE(plan(true));
+  EXPECT_EQ(step(), RecoveryStep::start);
+  EXPECT_THAT(plan()->loss, HasSubstr("start the other nodes first"));
+  set_replica(3, 20);  // the unreachable node is not a voter
+  EXPECT_EQ(plan(true).value().loss, "nothing");
+}
+
 TEST_F(RecoveryChoice, a_single_fragment_proves_a_loss) {
   set_replica(1, 20);
   add_segment(21, 25, 1);

@@ -266,7 +266,9 @@ Result<void> check_directory(const std::string& directory) {
       fs::exists(directory + kClaimFile, error) || fs::exists(directory + "/" + kClaimFresh, error);
   if (!was_begun && !is_unused(directory))
     return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{} is not empty. Use an empty or new directory", directory));
+                      fmt::format("{} is not empty. Use an empty or new directory. To reuse the "
+                                  "drives of a removed node, also pass --drives-of",
+                                  directory));
   return {};
 }
 
