@@ -250,7 +250,7 @@ class Rollbacks(Procedure):
         self.first.wait(check)
         self.verify()
 
-        stop, preview, recover, check = steps("recovery", "Restore one machine")
+        stop, preview, recover, start, check = steps("recovery", "Restore one machine")
         _, second, third = self.nodes
         third.run(stop)
         restore_snapshot(third)
@@ -259,6 +259,7 @@ class Rollbacks(Procedure):
         second.run(START)
         third.wait(preview)
         third.run(recover)
+        third.run(start)
         third.wait(check)
         second.run(STOP)
         third.wait_ready()
