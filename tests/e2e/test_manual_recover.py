@@ -305,6 +305,8 @@ class Rollbacks(Procedure):
 
     def test_return_to_the_former_voters(self) -> None:
         first, second, third = self.nodes
+        journals = [node.directory / "lib/drives/0/journal" for node in self.nodes]
+        harness.wait_for("each drive has a journal", lambda: all(j.exists() for j in journals))
         first.run(STOP)
         second.wait_ready()
         self.put("missed", host=2)
