@@ -33,7 +33,7 @@ NodeRooms node_rooms(const Ring& ring, const Rooms& rooms) {
       node.free_bytes += node.places.back();
       node.ample_bytes += static_cast<double>(drive.ample_bytes);
     }
-    if (!ring.is_by_drive() && !node.places.empty()) node.places = {node.free_bytes};
+    if (!ring.is_by_drive() && !node.places.empty()) node.places.assign(1, node.free_bytes);
   }
   return nodes;
 }
