@@ -191,8 +191,8 @@ Result<void> check_no_orphaned_drive(const std::string& directory) {
   return make_error(
       ErrorCode::AlreadyExists,
       fmt::format("{0} is not empty: it has the data of an existing node ({1}). To bring that node "
-                  "back, run "
-                  "`predastore recover {0}`. A new node needs an empty directory",
+                  "back, run `predastore recover {0}`. If it was removed, `node join --drives-of` "
+                  "reuses its drives. A new node needs an empty directory",
                   data, found.empty() ? data + "/drives.list" : found.front() + "/drive.id"));
 }
 
