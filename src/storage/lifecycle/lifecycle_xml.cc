@@ -199,12 +199,12 @@ S3Error violation_error(lifecycle::Violation violation) {
 void write_rule_filter(XmlWriter& xml, const lifecycle::Filter& filter) {
   if (!filter.is_legacy) xml.open("Filter");
   if (filter.is_conjunction) xml.open("And");
-  if (filter.prefix) xml.element("Prefix", *filter.prefix);
+  if (filter.prefix) xml.element("Prefix", ExactText{*filter.prefix});
   for (const std::string& tag : filter.tags) {
     const S3Result<Tags> decoded = parse_tagging_header(tag);
     if (!decoded) continue;  // it was validated before it was stored
     for (const auto& [key, value] : *decoded)
-      xml.open("Tag").element("Key", key).element("Value", value).close();
+      xml.open("Tag").element("Key", ExactText{key}).element("Value", ExactText{value}).close();
   }
   if (filter.size_greater_than) xml.element("ObjectSizeGreaterThan", *filter.size_greater_than);
   if (filter.size_less_than) xml.element("ObjectSizeLessThan", *filter.size_less_than);
@@ -220,7 +220,7 @@ void write_step(XmlWriter& xml, std::string_view name, const lifecycle::Step& st
   if (step.date_ms) xml.element("Date", iso8601(*step.date_ms));
   if (step.newer_versions)
     xml.element("NewerNoncurrentVersions", std::uint64_t{*step.newer_versions});
-  if (!step.storage_class.empty()) xml.element("StorageClass", step.storage_class);
+  if (!step.storage_class.empty()) xml.element("StorageClass", ExactText{step.storage_class});
   xml.close();
 }
 
@@ -245,7 +245,7 @@ std::string lifecycle_xml(const lifecycle::Configuration& configuration) {
   XmlWriter xml;
   xml.open_root("LifecycleConfiguration");
   for (const lifecycle::Rule& rule : configuration.rules) {
-    xml.open("Rule").element("ID", rule.id);
+    xml.open("Rule").element("ID", ExactText{rule.id});
     write_rule_filter(xml, rule.filter);
     xml.element("Status", rule.is_enabled ? "Enabled" : "Disabled");
     for (const lifecycle::Step& step : rule.transitions) write_step(xml, "Transition", step);
