@@ -177,6 +177,8 @@ void QuicConnection::receive(const SocketAddress& from, ByteSpan bytes, Instant 
   const ngtcp2_path path = path_to(from);
   const ngtcp2_pkt_info info{};
   has_news_ = false;
+  // Control frames, such as new credit, may wait for the acknowledgement that opens the window.
+  const bool was_congested = ngtcp2_conn_get_cwnd_left(connection_) == 0;
   const int code = ngtcp2_conn_read_pkt(connection_, &path, &info,
                                         reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                         bytes.size(), timestamp(now));
@@ -190,7 +192,7 @@ void QuicConnection::receive(const SocketAddress& from, ByteSpan bytes, Instant 
   // Bytes that belong to no stream yet came ahead of others, which may be lost: the peer learns
   // that from the acknowledgement.
   const bool is_ahead = !has_news_ && bytes.size() > kQuietMaxBytes;
-  if (!is_ahead && may_hold_back()) {
+  if (!is_ahead && !was_congested && may_hold_back()) {
     arm_timer_at(std::max(next_expiry(), now + kHoldBack));
   } else {
     host_->want_flush(std::move(self));
