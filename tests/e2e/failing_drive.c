@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,10 @@
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
+
+#ifndef SYS_cachestat
+#define SYS_cachestat 451  // Linux 6.5
+#endif
 
 enum trouble { NONE, FAILS, LACKS_MEMORY, HANGS, IS_SLOW };
 
@@ -102,9 +107,13 @@ static int is_cached(int file, const struct iovec *to, int count, off64_t at) {
   const off64_t begin = at / page * page;
   size_t size = (size_t)(at - begin);
   for (int i = 0; i < count; ++i) size += to[i].iov_len;
+  const size_t pages = (size + (size_t)page - 1) / (size_t)page;
+  // Unlike mincore, cachestat includes pages that are still being read. For those, RWF_NOWAIT returns EAGAIN without waiting.
+  const uint64_t range[2] = {(uint64_t)begin, size};
+  uint64_t counts[5];
+  if (syscall(SYS_cachestat, file, range, counts, 0) == 0) return counts[0] == pages;
   void *const mapped = mmap(NULL, size, PROT_READ, MAP_SHARED, file, begin);
   if (mapped == MAP_FAILED) return 0;
-  const size_t pages = (size + (size_t)page - 1) / (size_t)page;
   unsigned char *const resident = malloc(pages);
   int all = resident != NULL && mincore(mapped, size, resident) == 0;
   for (size_t i = 0; all && i < pages; ++i) all = resident[i] & 1;
