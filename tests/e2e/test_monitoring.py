@@ -86,7 +86,6 @@ class ExportedMetrics(harness.ClusterTest):
             ("bucket", "set", "data", "--quota", "1GiB"),
             ("meta", "schedule", "--endpoint", cluster.endpoint(), "--bucket", "data",
              "--key-file", cluster.dir / "root_key.toml", "--ca", cluster.dir / "s3_ca.pem"),
-            ("health", "mute", "no_redundancy", "--for", "1h"),
             ("cert", "monitor", "prometheus", "--out", cluster.dir / "prometheus"),
         ):
             cluster.run(*words, "--dir", cluster.dir)
@@ -95,12 +94,15 @@ class ExportedMetrics(harness.ClusterTest):
         notification_lab.put_rules(cls.s3, "data", notification_lab.rule(arn))
         cluster.query("target", "add", "dr", replication_rules.target_url(cls.s3, "copy"))
         replication_rules.put_rules(cls.s3, "data", replication_rules.rule("dr"))
-        cls.page = harness.wait_for("the optional metrics", cls.complete_page, 120)
+        # A mute applies to one resource, and this problem names its pool once a second one exists.
+        harness.wait_for("the second pool", lambda: cls.complete_page('resource="default"'), 120)
+        cluster.run("health", "mute", "no_redundancy", "--for", "1h", "--dir", cluster.dir)
+        cls.page = harness.wait_for("the mute", lambda: cls.complete_page('muted="true"'), 120)
         cls.series = [(name, dict(LABEL.findall(labels)))
                       for name, labels in re.findall(r"(?m)^(\w+)(\{.*\})? ", cls.page)]
 
     @classmethod
-    def complete_page(cls):
+    def complete_page(cls, label=""):
         """Scrapes as Prometheus does: with a monitor certificate and host name verification."""
         directory = cls.cluster.dir
         context = ssl.create_default_context(cafile=directory / "ca.pem")
@@ -110,7 +112,7 @@ class ExportedMetrics(harness.ClusterTest):
             page = response.read().decode()
         optional = ("backup_age", "bucket_quota", "heal_paused", "journal_lag", "multipart_uploads",
                     "notification_pending", "pool_in_use", "replication_lag")
-        return all(f"predastore_{name}" in page for name in optional) and page
+        return label in page and all(f"predastore_{name}" in page for name in optional) and page
 
     def test_the_reference_lists_exactly_the_exported_metrics(self):
         reference = (DOCS / "reference" / "metrics.md").read_text()
