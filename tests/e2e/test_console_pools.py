@@ -4,6 +4,7 @@ import re
 
 import harness
 from console_browser import ConsoleTest, button, confirm, expect, fact, field, go, link, review
+from pool_fixtures import wait_for_pools
 
 
 def row(page, table, name):
@@ -43,6 +44,7 @@ class SecondDriveType(ConsoleTest):
         for number in (2, 3):
             self.cluster.run("drive", "add", paths[number], "--pool", "hdd", "--node", f"n{number}",
                              "--dir", self.cluster.dir)
+        wait_for_pools(self.cluster, default=3, hdd=3)
         self.cluster.wait_healthy()
 
     def test_3_overflow_a_class_and_a_bucket_select_it(self):

@@ -205,7 +205,7 @@ class TwoSites(unittest.TestCase):
     def fail_over(self, source: Shell, standby: Shell) -> None:
         demote, preview, promote, check = steps("lost_site", "Fail over")
         source.run(demote)
-        standby.run(preview, codes=(PREVIEW,))
+        standby.wait(preview, codes=(PREVIEW,))  # One request waits only 8 s for the last writes.
         standby.run(promote)
         standby.run(check)
         expect_photo(standby)
