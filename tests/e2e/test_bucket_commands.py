@@ -54,6 +54,8 @@ class BucketCommands(OneServerTest):
         self.expect_error("lifecycle create data all --expire-days 1", "--yes")
         self.expect_error("lifecycle create data all --noncurrent-expire-days 1", "--yes")
         self.expect_error("lifecycle create data s3 --abort-upload-days 1", "already exists")
+        for words in ("bad --prefix a\x01", "bad\x01 --prefix a"):
+            self.expect_error(f"lifecycle create data {words} --expire-days 3", "invalid character")
         self.bucket("lifecycle create data old --prefix b/ --expire-days 9")
         self.expect_error("lifecycle set data old --expire-date 2020-01-01", "expire now")
         self.bucket("lifecycle set data old --expire-date 2100-01-01")

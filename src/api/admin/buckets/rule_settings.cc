@@ -10,6 +10,7 @@
 #include "lifecycle/validation.h"
 #include "s3wire/dates.h"
 #include "s3wire/object_lock.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::admin {
 namespace {
@@ -17,6 +18,7 @@ namespace {
 using RuleTexts = std::vector<std::string>;
 
 constexpr std::int32_t kRulePriorityMax = std::numeric_limits<std::int32_t>::max();
+constexpr std::string_view kInvalidRuleCharacter = "a rule contains an invalid character";
 
 Error invalid_rule(std::string_view reason) {
   return make_error(ErrorCode::InvalidArgument, std::string{reason});
@@ -37,7 +39,7 @@ template <class Rule>
 Result<void> check_round_trip(const std::vector<Rule>& rules, const std::vector<Rule>& parsed) {
   if (std::ranges::count(rules, "", &Rule::id) > 0) return invalid_rule("a rule needs an id");
   if (std::ranges::is_permutation(rules, parsed)) return {};
-  return invalid_rule("a rule contains an invalid character");
+  return invalid_rule(kInvalidRuleCharacter);
 }
 
 Result<s3::Tags> parse_rule_tags(const RuleTexts& texts) {
@@ -113,9 +115,18 @@ std::optional<std::string> text_if_set(std::string_view text) {
   return text.empty() ? std::nullopt : std::optional<std::string>{text};
 }
 
+// One control character would keep most S3 clients from reading any rule of the bucket.
+bool has_only_xml_text(std::string_view id, const api::LifecycleRule& settings) {
+  for (const auto& texts : {settings.tags, settings.transitions, settings.noncurrent_transitions}) {
+    if (texts && !std::ranges::all_of(*texts, s3::xml_can_carry)) return false;
+  }
+  return s3::xml_can_carry(id) && s3::xml_can_carry(settings.prefix.value_or(""));
+}
+
 }  // namespace
 
 Result<void> edit_rule(lifecycle::Rule& rule, const api::LifecycleRule& settings) {
+  if (!has_only_xml_text(rule.id, settings)) return invalid_rule(kInvalidRuleCharacter);
   rule.is_enabled = settings.enabled.value_or(rule.is_enabled);
   if (settings.expire_days || settings.expire_date) {
     const auto date_ms = parse_rule_date_ms(settings.expire_date.value_or(""));
