@@ -46,17 +46,20 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},
     {ProblemKind::drive_full, "drive_full",
      "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
-     "add a drive or a node. Deleted objects free their space after about 3 minutes.",
+     "add a drive or a node. Deleted objects free their space after about 3 minutes. "
+     "In a versioned bucket, delete versions.",
      "drive add NEW_PATH --node {0}"},
     {ProblemKind::drive_near_full, "drive_near_full",
      "If other files fill the file system, remove them or enlarge it. Otherwise delete objects, or "
-     "add a drive or a node. Deleted objects free their space after about 3 minutes.",
+     "add a drive or a node. Deleted objects free their space after about 3 minutes. "
+     "In a versioned bucket, delete versions.",
      "drive add NEW_PATH --node {0}"},
     {ProblemKind::shared_file_system, "shared_file_system",
      "Add a separate disk, and remove one of these drives.", "drive ls --node {0}"},
     {ProblemKind::no_space, "no_space",
      "If other files fill the file systems, remove them. Otherwise find the largest buckets and "
-     "delete objects, or add capacity. Deleted objects free their space after about 3 minutes.",
+     "delete objects, or add capacity. Deleted objects free their space after about 3 minutes. "
+     "In a versioned bucket, delete versions.",
      "bucket show", true},
     {ProblemKind::no_quorum, "no_quorum",
      "Start the voters that are down, and check the network between them. If they are lost, "
@@ -74,7 +77,9 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "Start the nodes that are down and mount the missing drives. Do not remove them.", nullptr,
      true},
     {ProblemKind::data_damaged, "data_damaged",
-     "List the affected objects, and upload them again or delete them.", "heal status", true},
+     "List the affected objects, and upload them again or delete them. In a versioned bucket, "
+     "delete the damaged versions by their ids.",
+     "heal status", true},
     {ProblemKind::repair_pending, "repair_pending",
      "Repair needs a running node with free space for each shard. Check that it makes progress.",
      "heal status"},
