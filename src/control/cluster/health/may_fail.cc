@@ -184,6 +184,10 @@ std::string count_of(int count, const char* what) {
 // A node without standby copies stops when the drive with its data directory fails. That drive is
 // excluded if the metadata needs the node's vote, or a chunk the shards on its other drives.
 std::string excluded_drives(const ClusterReport& report, const Verdict& verdict) {
+  // The leader promotes one node at a time, and the first promotion makes both voters necessary.
+  if (std::ranges::count_if(report.nodes, &NodeReport::is_voter) == 1 &&
+      std::ranges::count_if(report.nodes, &NodeReport::is_up) >= 3)
+    return " but those with a data directory, until three nodes vote";
   const bool has_copies = copied_drives_to_spare(report) > 0;
   const bool are_voters_needed = voters_to_spare(report) <= 0 && !has_copies;
   const bool are_nodes_needed =

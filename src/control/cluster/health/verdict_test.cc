@@ -382,6 +382,16 @@ TEST(MayFail, standby_copies_protect_only_the_voter_of_two_nodes) {
   EXPECT_EQ(judge(report).may_fail, "any 1 drive but those with the data directory of n2; no node");
 }
 
+TEST(MayFail, data_directories_are_excluded_while_a_single_voter_may_promote_others) {
+  ClusterReport report = three_nodes();
+  report.nodes[0].is_self = true;
+  report.nodes[1].is_voter = report.nodes[2].is_voter = false;
+  report.copies.wanted = report.copies.whole = 2;
+  report.copies.drives_to_spare = 1;
+  EXPECT_EQ(judge(report).may_fail,
+            "any 1 drive but those with a data directory, until three nodes vote; no node");
+}
+
 TEST(MayFail, drives_of_one_node_take_the_shards_of_a_chunk) {
   ClusterReport report = small_cluster(1, 3);
   report.write_quorum = 2;
