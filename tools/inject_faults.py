@@ -32,7 +32,7 @@ FAULTS = {
         "src/storage/repair/maintenance/sweeper.cc",
         "is_named(*layout->second, options_.self, info))",
         "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile",
-        "outcomes.Unreadable|damaged beyond repair"),
+        "outcomes.Unreadable|damaged beyond repair|Error: [0-9]{1,2} != 120 : stored shards"),
     "removed_system_call": Fault(
         "src/common/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",
         "unit/env", "FAILED  ] Posix/PowerCut.a_synced_write_survives/threads"),

@@ -86,7 +86,7 @@ class Reconcile(JoinedClusterTest):
         wait_for("two more sweeps of all", lambda: all(self.upkeep(number)["sweeps"] > sweeps[number] + 1 for number in sweeps), 120)
         self.cluster.stop()
         # Every object here is one chunk of three shards: what is stored is what is named, to the shard.
-        self.assertEqual(self.stored_shards(), 3 * len(self.ledger.objects))
+        self.assertEqual(self.stored_shards(), 3 * len(self.ledger.objects), "stored shards")
         self.cluster.start_all()
         self.cluster.wait_healthy()
         self.assertEqual(self.ledger.verify(self.s3), 40)
