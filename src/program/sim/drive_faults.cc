@@ -59,7 +59,10 @@ void DriveFaults::act() {
   if (impaired >= options_.budget || impaired_.contains(place) ||
       cluster_.life(place.machine) == nullptr)
     return;
-  impair(place, kind);
+  // A read error counts as damage, so the budget for errors applies to the whole cluster.
+  const auto failing = static_cast<std::size_t>(std::ranges::count_if(
+      impaired_, [](const auto& each) { return each.second.first == Kind::errors; }));
+  impair(place, kind == Kind::errors && failing >= options_.budget ? Kind::hang : kind);
 }
 
 std::set<std::size_t> DriveFaults::leaving(std::size_t machine) const {
