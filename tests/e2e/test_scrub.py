@@ -5,6 +5,7 @@ import contextlib
 import json
 import pathlib
 import shutil
+import subprocess
 
 import harness
 from harness import KIB, Ledger, Pattern, wait_for
@@ -140,6 +141,36 @@ class SuspectDrive(ScrubTest):
         cluster.report("node maintenance n1 on")
         cluster.kill(1)
         ledger.verify(cluster.boto3(2))
+
+
+class UnrepairableObject(ScrubTest):
+    cluster_options = {"drives": 2, "settings": "[epochs]\nwrite_epoch_seconds = 1\n"}
+
+    def test_a_drive_removal_explains_its_wait_and_ends_after_the_deletion(self):
+        cluster, bucket, ledger = self.cluster, self.bucket("archive"), Ledger()
+        self.s3.put_object(Bucket=bucket, Key="lost", Body=Pattern(0, 256 * KIB).bytes())
+        cluster.wait_healthy()
+        drives = cluster.report("drive ls --node n2")["drives"]
+        place = max(drives, key=lambda drive: drive["live_bytes"])["place"]
+        for node in ("n2", "n3"):
+            corrupt_shards(cluster.dir / node)
+        ledger.put(self.s3, bucket, "intact", Pattern(1, 256 * KIB))
+
+        output = cluster.base / "removal"
+        command = [harness.BINARY, "drive", "rm", place, "--config", cluster.config(2)]
+        with output.open("w") as file:
+            removal = self.enterContext(subprocess.Popen(command, stdout=file, stderr=file))
+        self.addCleanup(removal.kill)
+        wait_for("the reason is printed", output.read_text, until=lambda s: "heal status" in s)
+        cluster.wait_for_report(
+            "heal status", lambda heal: [each.get("key") for each in heal["damaged"]] == ["lost"]
+        )
+        self.assertIn("damaged shards", cluster.run_admin("drive", "ls", "--node", "n2").stdout)
+
+        self.s3.delete_object(Bucket=bucket, Key="lost")
+        self.assertEqual(removal.wait(300), 0, output.read_text())
+        cluster.wait_healthy()
+        ledger.verify(self.s3)
 
 
 class DamagedJournal(OneServerTest):

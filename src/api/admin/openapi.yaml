@@ -2765,6 +2765,7 @@ components:
         scrub: { $ref: "#/components/schemas/Scrub", description: "Absent while the drive is offline." }
         journal_wait: { type: string, description: "Why the metadata journal still needs it." }
         pool: { type: string, description: "Absent if all drives of the node are in the default pool." }
+        repair_wait: { type: string, description: "Present while damaged shards delay its removal." }
     DriveList:
       type: object
       required: [drives]

@@ -21,11 +21,12 @@ struct Drive {
   std::optional<Scrub> scrub{};                // Absent while the drive is offline.
   std::optional<std::string> journal_wait{};   // Why the metadata journal still needs it.
   std::optional<std::string> pool{};  // Absent if all drives of the node are in the default pool.
+  std::optional<std::string> repair_wait{};  // Present while damaged shards delay its removal.
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (place, id, state, problem, given_up, leaving, obstacle, live_bytes,
                        used_bytes, reclaimable_bytes, capacity_bytes, removal_error, scrub,
-                       journal_wait, pool))
+                       journal_wait, pool, repair_wait))
 
 struct DriveList {
   std::vector<Drive> drives{};

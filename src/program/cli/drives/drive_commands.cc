@@ -32,10 +32,14 @@ int fail_with(const Error& error) {
   return error.code == ErrorCode::InvalidArgument ? kExitConfig : exit_code_for(error.code);
 }
 
+const std::optional<std::string>& reason_to_wait(const admin::api::Drive& drive) {
+  return drive.live_bytes == 0 ? drive.journal_wait : drive.repair_wait;
+}
+
 std::string note_on(const admin::api::Drive& drive) {
   if (drive.removal_error) return *drive.removal_error;
   if (!drive.obstacle.empty()) return drive.obstacle;
-  if (drive.journal_wait && drive.live_bytes == 0) return *drive.journal_wait;
+  if (const auto& reason = reason_to_wait(drive)) return *reason;
   if (drive.leaving)
     return drive.pool ? "draining to the other drives of its pool" : "draining to the other drives";
   return drive.problem.empty() && drive.scrub ? scrub_note(*drive.scrub) : drive.problem;
@@ -100,7 +104,7 @@ Result<std::string> prepare_local_path(const drives::ConfigFile& file,
 // Reports the progress. When the drain has ended, a repeated request returns the outcome.
 Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::string& place) {
   std::uint64_t least_bytes = UINT64_MAX;
-  std::string journal_wait;
+  std::string last_reason;
   for (int attempts = 0;; client.wait(kLookInterval)) {
     PREDA_TRY(const admin::api::DriveList all, client.execute({DriveVerb::list}));
     const admin::api::Drive* const drive = admin::drive_at(all, place);
@@ -116,10 +120,9 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
     } else if (drive->live_bytes > 0 && drive->live_bytes < least_bytes) {
       least_bytes = drive->live_bytes;
       fmt::print(stderr, "{} left on {}\n", size_text(least_bytes), printable(place));
-    } else if (drive->live_bytes == 0 &&
-               drive->journal_wait.value_or(journal_wait) != journal_wait) {
-      journal_wait = *drive->journal_wait;
-      fmt::print(stderr, "waiting to release {}: {}\n", printable(place), printable(journal_wait));
+    } else if (const auto& reason = reason_to_wait(*drive); reason && *reason != last_reason) {
+      last_reason = *reason;
+      fmt::print(stderr, "waiting to release {}: {}\n", printable(place), printable(last_reason));
     }
   }
 }

@@ -65,9 +65,11 @@ Task<void> DriveBalance::look() {
   std::erase_if(crowded, [&](const DriveId& id) {
     return !is_whole && !std::ranges::find(drives, id, &shard::DriveInfo::id)->is_leaving;
   });
-  std::erase_if(obstacles_, [&crowded](const auto& obstacle) {
-    return std::ranges::find(crowded, obstacle.first) == crowded.end();
-  });
+  const auto is_relieved = [&crowded](const DriveId& id) {
+    return std::ranges::find(crowded, id) == crowded.end();
+  };
+  std::erase_if(obstacles_, [&](const auto& obstacle) { return is_relieved(obstacle.first); });
+  std::erase_if(damaged_, is_relieved);
   if (crowded.empty()) co_return;
   if (env_.clock.now() < rests_until_ && shape() == shape_at_rest_) co_return;
   bool is_at_work = false;
@@ -93,6 +95,8 @@ void DriveBalance::note(const Pass& pass) {
   if (pass.failed > 0)
     telemetry::log_warn("failed to move shards off a drive",
                         {{"from", to_hex(pass.from.span())}, {"count", pass.failed}});
+  damaged_.erase(pass.from);
+  if (pass.is_leaving && pass.has_damage) damaged_.insert(pass.from);
   obstacles_.erase(pass.from);
   if (!pass.is_leaving || pass.moved > 0 || pass.homeless == 0) return;
   obstacles_[pass.from] = fmt::format(
@@ -185,6 +189,7 @@ Task<void> DriveBalance::move_one(shard::ShardInfo shard, const Page* page, Pass
       co_await throttle_.pass(bytes);
       break;
     case ShardMoves::Outcome::gone: ++pass->waiting; break;
+    case ShardMoves::Outcome::damaged: pass->has_damage = true; [[fallthrough]];
     case ShardMoves::Outcome::failed: ++pass->failed; break;
     case ShardMoves::Outcome::homeless:
       ++pass->homeless;

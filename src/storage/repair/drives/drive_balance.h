@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ class DriveBalance final : public PeriodicTask {
 
   // Why a drive that leaves does not get empty; empty as long as it does.
   std::string obstacle_of(const DriveId& drive) const;
+  // Whether the last pass over a leaving drive met a damaged shard.
+  bool waits_for_repair(const DriveId& drive) const { return damaged_.contains(drive); }
 
  private:
   // Once through all shards of a drive.
@@ -46,6 +49,7 @@ class DriveBalance final : public PeriodicTask {
     std::size_t moved = 0;
     std::size_t waiting = 0;  // for an upload that names it, or for its removal
     std::size_t failed = 0;
+    bool has_damage = false;
     std::size_t homeless = 0;
     std::uint64_t homeless_bytes = 0;
     bool is_hopeless() const;
@@ -76,6 +80,7 @@ class DriveBalance final : public PeriodicTask {
   ShardMoves moves_;
   jobs::Throttle throttle_;
   std::map<DriveId, std::string> obstacles_;
+  std::set<DriveId> damaged_;
   Instant rests_until_{};
   Shape shape_at_rest_;
 };

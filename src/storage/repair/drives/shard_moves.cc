@@ -70,6 +70,7 @@ Task<std::optional<DriveId>> ShardMoves::copy(const Order& order, RoleSet apart,
     const ErrorCode code = copied.error().code;
     if (code == ErrorCode::Unavailable || code == ErrorCode::NoSpace) continue;  // the next one
     *outcome = code == ErrorCode::NotFound ? Outcome::gone : Outcome::failed;
+    if (code == ErrorCode::Corruption) *outcome = Outcome::damaged;
     // The copy may be complete all the same.
     if (code == ErrorCode::TimedOut) open_[{key, write_id}] = env_.clock.now() + kSettleAfter;
     co_return std::nullopt;

@@ -32,6 +32,7 @@ class ShardMoves {
     moved,
     gone,      // it was deleted, or replaced
     homeless,  // no drive takes it
+    damaged,   // it cannot be read until it is repaired
     failed,    // it is still there, and may be tried again
   };
   struct Order {
