@@ -148,7 +148,8 @@ class UnrepairableObject(ScrubTest):
 
     def test_a_drive_removal_explains_its_wait_and_ends_after_the_deletion(self):
         cluster, bucket, ledger = self.cluster, self.bucket("archive"), Ledger()
-        self.s3.put_object(Bucket=bucket, Key="lost", Body=Pattern(0, 256 * KIB).bytes())
+        self.s3.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+        lost = self.s3.put_object(Bucket=bucket, Key="lost", Body=Pattern(0, 256 * KIB).bytes())
         cluster.wait_healthy()
         drives = cluster.report("drive ls --node n2")["drives"]
         place = max(drives, key=lambda drive: drive["live_bytes"])["place"]
@@ -162,12 +163,19 @@ class UnrepairableObject(ScrubTest):
             removal = self.enterContext(subprocess.Popen(command, stdout=file, stderr=file))
         self.addCleanup(removal.kill)
         wait_for("the reason is printed", output.read_text, until=lambda s: "heal status" in s)
-        cluster.wait_for_report(
-            "heal status", lambda heal: [each.get("key") for each in heal["damaged"]] == ["lost"]
+        self.assertIn("the node continues", output.read_text())
+        wait_for(
+            "the version is listed",
+            lambda: cluster.run_admin("heal", "status").stdout,
+            until=lambda text: lost["VersionId"] in text and "specify its id" in text,
         )
-        self.assertIn("damaged shards", cluster.run_admin("drive", "ls", "--node", "n2").stdout)
+        wait_for(
+            "the list has the reason",
+            lambda: cluster.run_admin("drive", "ls", "--node", "n2"),
+            until=lambda done: "damaged shards" in done.stdout,
+        )
 
-        self.s3.delete_object(Bucket=bucket, Key="lost")
+        self.s3.delete_object(Bucket=bucket, Key="lost", VersionId=lost["VersionId"])
         self.assertEqual(removal.wait(300), 0, output.read_text())
         cluster.wait_healthy()
         ledger.verify(self.s3)

@@ -158,8 +158,9 @@ admin::api::DriveList DriveManager::list() const {
     if (!drive.is_leaving || drive.state == shard::DriveState::failed) continue;
     if (parts_.balance.waits_for_repair(drive.id) && one.live_bytes > 0)
       one.repair_wait =
-          "damaged shards stay on the drive until they are repaired or their objects are deleted. "
-          "`predastore heal status` lists the objects that cannot be repaired";
+          "the removal waits until damaged shards are repaired, or until a few minutes after their "
+          "data is deleted. `predastore heal status` lists the objects and versions that cannot be "
+          "repaired";
     const auto checked = journal_checks_.find(drive.id);
     if (checked == journal_checks_.end())
       one.journal_wait = "a metadata checkpoint must first replace its journal files";

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "admin/api/heal.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
@@ -28,9 +30,12 @@ void print_damaged(const api::Heal& heal) {
   for (const api::DamagedChunk& chunk : heal.damaged) {
     const std::string version = chunk.version_id ? "  version " + *chunk.version_id : "";
     if (chunk.key) fmt::print("  {}/{}{}\n  ", chunk.bucket.value_or(""), *chunk.key, version);
-    fmt::print("  object id {}  chunk {}  {} intact shards, {} required\n", chunk.object_id,
-               chunk.chunk, chunk.shards_good, chunk.shards_needed);
+    fmt::print("  object id {}  chunk {}  {}, {} required\n", chunk.object_id, chunk.chunk,
+               counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
+  if (std::ranges::any_of(heal.damaged,
+                          [](const auto& each) { return each.version_id.has_value(); }))
+    fmt::print("to delete a damaged version, specify its id; a delete marker does not remove it\n");
 }
 
 void print_heal(const api::Heal& heal) {

@@ -95,7 +95,8 @@ void DriveBalance::note(const Pass& pass) {
   if (pass.failed > 0)
     telemetry::log_warn("failed to move shards off a drive",
                         {{"from", to_hex(pass.from.span())}, {"count", pass.failed}});
-  damaged_.erase(pass.from);
+  // A pass with other failures may not have reached the damaged shard.
+  if (!pass.is_leaving || pass.failed == 0) damaged_.erase(pass.from);
   if (pass.is_leaving && pass.has_damage) damaged_.insert(pass.from);
   obstacles_.erase(pass.from);
   if (!pass.is_leaving || pass.moved > 0 || pass.homeless == 0) return;
