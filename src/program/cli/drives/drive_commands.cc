@@ -147,7 +147,8 @@ Result<admin::api::DriveList> run_drive_command(const ClusterChoice& cluster,
   PREDA_TRY(admin::api::DriveList drives, client.execute(call));
   const std::string place = drives.changed.value_or(call.path);
   if (call.verb != DriveVerb::remove || admin::drive_at(drives, place) == nullptr) return drives;
-  fmt::print(stderr, "removing {}; the node continues if this command is interrupted\n",
+  fmt::print(stderr,
+             "removing {}; the node continues to move shards if this command is interrupted\n",
              printable(place));
   return wait_for_removal(client, place);
 }
