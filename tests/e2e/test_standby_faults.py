@@ -354,6 +354,14 @@ class Damaged(ProxiedStandby):
         done = standby.run("restore", "rotten", "--to-bucket", "found", code=1)
         self.assertIn("damaged", done.stdout + done.stderr)
         standby.site.wait_for_status(state="unavailable")
+        advice = wait_for(
+            "the version is listed",
+            lambda: standby.site.run_admin("heal", "status").stdout,
+            TIMEOUT,
+            until=lambda text: "version retained-" in text,
+        )
+        self.assertIn("standby purge", advice)
+        self.assertNotIn("specify its id", advice)
         standby.site.start_all()  # must not wait for the lost chunk
 
     def test_a_damaged_copy_is_dropped_only_for_the_same_data(self):

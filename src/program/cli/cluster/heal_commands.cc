@@ -23,6 +23,11 @@ void print_nodes(const api::Heal& heal) {
   table.print();
 }
 
+// S3 clients cannot see or delete a version that a standby has retained.
+bool is_retained(const api::DamagedChunk& chunk) {
+  return chunk.version_id && chunk.version_id->starts_with("retained-");
+}
+
 void print_damaged(const api::Heal& heal) {
   if (heal.chunks_unrepairable == 0) return;
   fmt::print("too few intact shards to repair {}; the remaining shards are kept:\n",
@@ -34,8 +39,12 @@ void print_damaged(const api::Heal& heal) {
                counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
   if (std::ranges::any_of(heal.damaged,
-                          [](const auto& each) { return each.version_id.has_value(); }))
+                          [](const auto& each) { return each.version_id && !is_retained(each); }))
     fmt::print("to delete a damaged version, specify its id; a delete marker does not remove it\n");
+  if (std::ranges::any_of(heal.damaged, is_retained))
+    fmt::print(
+        "a retained version stays until it expires or is purged; see "
+        "`predastore standby purge --help`\n");
 }
 
 void print_heal(const api::Heal& heal) {
