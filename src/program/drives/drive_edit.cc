@@ -70,8 +70,11 @@ Result<DriveEdit> plan_addition(const ConfigFile& file, const admin::DriveCall& 
 Result<DriveEdit> plan_removal(const ConfigFile& file, const node::DriveEntry& drive,
                                const admin::api::Drive* running) {
   const auto& [text, config] = file;
-  if (node::drives_of(config).size() == 1)
-    return make_error(ErrorCode::Conflict, "the node has no other drive. Add one first");
+  const auto stays = [&](const node::DriveEntry& other) {
+    return other.place != drive.place && !other.is_leaving;
+  };
+  if (std::ranges::none_of(node::drives_of(config), stays))
+    return make_error(ErrorCode::Conflict, "the node has no other drive that stays. Add one first");
   const bool is_dead = running == nullptr || running->state == "failed";
   if (!is_dead && !(running->leaving && has_drain_ended(*running)))
     return edit_to(file, with_drain(text, config, drive.directory, true), drive);

@@ -112,6 +112,8 @@ TEST(DriveEdits, a_removal_releases_only_an_empty_or_failed_drive) {
   const ConfigFile draining = step(original).after;
   EXPECT_TRUE(is_marked_for_removal(draining.text, draining.config, "/mnt/a"));
   EXPECT_FALSE(is_marked_for_removal(draining.text, draining.config, "/mnt/b"));
+  const auto last = plan_drive_edit(draining, {admin::DriveVerb::remove, "/mnt/b"}, running);
+  EXPECT_THAT(last.error().detail, HasSubstr("no other drive that stays"));
 
   drive.leaving = true;
   drive.journal_wait = "a checkpoint";
