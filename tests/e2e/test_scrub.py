@@ -159,10 +159,15 @@ class UnrepairableObject(ScrubTest):
 
         output = cluster.base / "removal"
         command = [harness.BINARY, "drive", "rm", place, "--config", cluster.config(2)]
-        with output.open("w") as file:
-            removal = self.enterContext(subprocess.Popen(command, stdout=file, stderr=file))
-        self.addCleanup(removal.kill)
-        wait_for("the reason is printed", output.read_text, until=lambda s: "heal status" in s)
+
+        def start_removal():
+            with output.open("w") as file:
+                process = self.enterContext(subprocess.Popen(command, stdout=file, stderr=file))
+            self.addCleanup(process.kill)
+            wait_for("the reason is printed", output.read_text, until=lambda s: "heal status" in s)
+            return process
+
+        removal = start_removal()
         self.assertIn("the node continues", output.read_text())
         wait_for(
             "the version is listed",
@@ -174,6 +179,17 @@ class UnrepairableObject(ScrubTest):
             lambda: cluster.run_admin("drive", "ls", "--node", "n2"),
             until=lambda done: "damaged shards" in done.stdout,
         )
+
+        cluster.kill(2)
+        self.assertNotEqual(removal.wait(300), 0)
+        self.assertIn("the removal has started", output.read_text())
+        cluster.start(2)
+        wait_for(
+            "the node responds",
+            lambda: cluster.run_admin("drive", "ls", "--node", "n2"),
+            until=lambda done: "damaged shards" in done.stdout,
+        )
+        removal = start_removal()
 
         self.s3.delete_object(Bucket=bucket, Key="lost", VersionId=lost["VersionId"])
         self.assertEqual(removal.wait(300), 0, output.read_text())

@@ -106,8 +106,13 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
   std::uint64_t least_bytes = UINT64_MAX;
   std::string last_reason;
   for (int attempts = 0;; client.wait(kLookInterval)) {
-    PREDA_TRY(const admin::api::DriveList all, client.execute({DriveVerb::list}));
-    const admin::api::Drive* const drive = admin::drive_at(all, place);
+    const auto all = client.execute({DriveVerb::list});
+    if (!all)
+      return make_error(all.error().code,
+                        "the removal has started, but its progress is unknown. Repeat this command "
+                        "when the node responds.\nThe progress request failed: " +
+                            all.error().detail);
+    const admin::api::Drive* const drive = admin::drive_at(*all, place);
     if (drive != nullptr && !drive->leaving)
       return make_error(ErrorCode::Conflict, printable(drive->removal_error.value_or(fmt::format(
                                                  "the removal of {} was cancelled", place))));
