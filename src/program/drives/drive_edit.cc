@@ -105,6 +105,13 @@ Result<node::DriveEntry> ConfigFile::find_drive(const std::string& path) const {
   for (const node::DriveEntry& drive : drives) {
     if (drive.place == path) return drive;
   }
+  // Its removal gives a numbered drive another spelling, but a repeated command has the old one.
+  const std::string numbered = absolute_path(config.data_dir + "/" + path);
+  for (const node::DriveEntry& drive : drives) {
+    if (drive.is_leaving && path.starts_with("drives/") &&
+        absolute_path(drive.directory) == numbered)
+      return drive;
+  }
   for (const node::DriveEntry& drive : drives) {
     if (path.starts_with('/') && is_same_place(drive.directory, path)) return drive;
   }
