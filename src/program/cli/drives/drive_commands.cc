@@ -109,8 +109,8 @@ Result<admin::api::DriveList> wait_for_removal(DriveClient& client, const std::s
     const auto all = client.execute({DriveVerb::list});
     if (!all)
       return make_error(all.error().code,
-                        "the removal has started, but its progress is unknown. Repeat this command "
-                        "when the node responds.\nThe progress request failed: " +
+                        "the removal has started, but its progress is unknown. Check it later with "
+                        "`predastore drive ls`.\nThe progress request failed: " +
                             all.error().detail);
     const admin::api::Drive* const drive = admin::drive_at(*all, place);
     if (drive != nullptr && !drive->leaving)
