@@ -38,7 +38,7 @@ def wipe_node(site, machine, _point):
 def wipe_drive(site, machine, point):
     is_verified = _power_off(site, machine, any_drive_may_be_erased, f"wipe {point}")
     machine.exchange(point, Disk(site.root)).discard()
-    machine.start()
+    start_after_disk_loss(site, machine, is_verified)
     if not is_verified:
         site.verify()
 
@@ -54,7 +54,7 @@ def roll_back_drive(site, machine, point):
     if is_verified:  # The runbook forbids restoring the replica of one voter among several.
         for replica in list(point.rglob("meta")):
             shutil.rmtree(replica)
-    machine.start()
+    start_after_disk_loss(site, machine, is_verified)
     if not is_verified:
         site.verify()
 
@@ -73,7 +73,7 @@ def unmount_drive(site, machine, point):
 def replace_drive(site, machine, point):
     """Runs with a broken disk, then replaces it: online, unless it held the data directory."""
     is_plain = point in machine.plain_drives()
-    _power_off(site, machine, any_drive_may_fail, f"break {point}")
+    is_verified = _power_off(site, machine, any_drive_may_fail, f"break {point}")
     machine.exchange(point, Disk(site.root, is_broken=True)).discard()
     _run_degraded(site, machine, point)
     if not is_plain:
@@ -84,6 +84,21 @@ def replace_drive(site, machine, point):
         site.administer(machine, "drive", "replace", point)
     else:
         site.note(f"  boot with a new disk at {point}")
+        start_after_disk_loss(site, machine, is_verified)
+
+
+def start_after_disk_loss(site, machine, is_replicated):
+    """The drives learn of a third voter shortly after its promotion. A node that loses its metadata
+    in between cannot know that the others have it, and asks for `recover`."""
+    try:
+        machine.start()
+    except AssertionError as error:
+        if not is_replicated or "no in-sync metadata copy is usable" not in str(error):
+            raise
+        site.note(f"  recover {machine}")
+        place = ["--config", machine.config] if machine.home else machine.points
+        output = site.run("recover", *place, "--yes").stdout
+        assert "It fetches the metadata, and keeps its shards" in output, output
         machine.start()
 
 
