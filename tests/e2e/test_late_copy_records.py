@@ -32,7 +32,7 @@ class LateCopyRecords(unittest.TestCase):
         self.assertFalse(first.try_start())
         site.write()
 
-        failures.start_after_disk_loss(site, first, is_replicated=True)
+        failures.recover_from_other_nodes(site, first)
         site.wait_until(is_healthy)
         site.wait_until(any_node_may_fail)
         site.machines[1].kill()
