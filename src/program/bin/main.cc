@@ -7,9 +7,11 @@
 // Of jemalloc: memory that is free goes back to the system within seconds, and few threads share
 // few arenas, so that what a node holds is what it uses. Half a second instead of five saves 5 MiB
 // of 140, and costs large PUTs a tenth of their CPU time: the pages of their buffers are made anew.
+// Where transparent huge pages are always enabled, they would enlarge an idle server by half.
 extern "C" {
 extern const char* malloc_conf;
-const char* malloc_conf = "dirty_decay_ms:5000,muzzy_decay_ms:0,narenas:4,background_thread:true";
+const char* malloc_conf =
+    "dirty_decay_ms:5000,muzzy_decay_ms:0,narenas:4,background_thread:true,thp:never";
 }
 
 int main(int argc, char** argv) {
