@@ -131,6 +131,7 @@ struct StartupOptions {
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
   std::vector<std::string> peer_hosts{};                   // of PREDASTORE_PEERS
   std::string metrics_address{};  // empty: only the admin port serves metrics
+  std::uint32_t threads = 0;      // replaces "auto" in the file; 0: not set
   // Unless empty, these override the file.
   std::string website_address{};
   std::optional<bool> large_packets{};

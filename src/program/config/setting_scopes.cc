@@ -120,7 +120,7 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
      "upkeep.scrub_bytes_per_second repair.sweep_seconds repair.reconcile_seconds metadata.copies "
      "metadata.log_bytes access_log.interval_seconds audit.file_bytes audit.old_files "
      "vault.timeout_seconds cluster.large_packets",
-     "PREDASTORE_BULK_TRANSPORT PREDASTORE_LARGE_PACKETS"},
+     "PREDASTORE_BULK_TRANSPORT PREDASTORE_LARGE_PACKETS PREDASTORE_THREADS"},
     // Written to the metadata, at the creation of the cluster or at each start.
     {Scope::local,
      "nodes.meta nodes.drives ring.vnodes epochs.commit epochs.garbage s3.root_key_file "

@@ -154,6 +154,7 @@ std::vector<std::string> shared_file_systems(const Config& config) {
 }
 
 void choose_loops(Config& config, std::size_t processors, std::uint64_t memory_bytes) {
+  if (config.threads == 0) config.threads = config.startup.threads;
   if (config.threads != 0) return;
   if (processors < 4) {
     config.has_transfer_loop = processors > 1 && config.nodes.size() == 1;

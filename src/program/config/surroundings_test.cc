@@ -36,6 +36,11 @@ TEST(Surroundings, large_machines_get_a_loop_for_each_processor) {
   EXPECT_EQ(loops(128), std::pair(kLoopsMax, false));
   EXPECT_EQ(loops(128, 4), std::pair(32U, false));
   EXPECT_EQ(loops(128, 1), std::pair(8U, false));
+  config.startup.threads = 3;
+  EXPECT_EQ(loops(128), std::pair(3U, false));
+  config.threads = 5;
+  EXPECT_EQ(loops(128), std::pair(5U, false));
+  config.threads = config.startup.threads = 0;
   config.nodes.pop_back();
   EXPECT_EQ(loops(1), std::pair(1U, false));
   EXPECT_EQ(loops(3), std::pair(2U, true));

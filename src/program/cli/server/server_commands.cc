@@ -101,6 +101,7 @@ void add_server_command(Command& root) {
       "    PREDASTORE_PEERS, PREDASTORE_CLUSTER_SECRET              form a cluster\n"
       "    PREDASTORE_BULK_TRANSPORT                                quic, tcp or tcp-unencrypted\n"
       "    PREDASTORE_LARGE_PACKETS                                 on or off\n"
+      "    PREDASTORE_THREADS                                       default of server.threads\n"
       "    PREDASTORE_CONSOLE_LISTEN, PREDASTORE_CONSOLE_URL        listen.console, console.url\n"
       "    PREDASTORE_METRICS_LISTEN                                serve /metrics over HTTP\n\n"
       "EXAMPLES\n"

@@ -11,6 +11,7 @@
 
 #include "access/access_keys.h"
 #include "audit/audit_sink.h"
+#include "base/parse.h"
 #include "cli/access/manifest_file.h"
 #include "cli/joining/host_check.h"
 #include "cli/server/cluster_secret.h"
@@ -149,6 +150,12 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   if (!large.text.empty()) {
     if (large.text != "on" && large.text != "off") return large.invalid("must be on or off");
     startup.large_packets = large.text == "on";
+  }
+  PREDA_TRY(const NamedValue threads, variables.load({"PREDASTORE_THREADS"}));
+  if (!threads.text.empty() && threads.text != "auto") {
+    startup.threads = parse_integer<std::uint32_t>(threads.text).value_or(0);
+    if (startup.threads == 0 || startup.threads > node::kLoopsMax)
+      return threads.invalid(fmt::format("must be auto or a number from 1 to {}", node::kLoopsMax));
   }
   PREDA_CHECK(load_audit_options(variables, startup));
   PREDA_CHECK(load_https_settings(variables, startup));
