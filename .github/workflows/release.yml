@@ -28,6 +28,8 @@ jobs:
   test:
     needs: check
     uses: ./.github/workflows/test.yml
+    with:
+      extended: true
 
   # Uses no cache, so that the provenance covers every compiled file.
   build:

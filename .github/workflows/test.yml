@@ -5,22 +5,29 @@ on:
   push:
     branches: [main]
   workflow_call:
+    inputs:
+      extended:
+        description: Run the whole extended tier, without a deadline
+        type: boolean
+      soak_part:
+        description: Run this part of the soak instead, as K/N
+        type: string
 
 permissions:
   contents: read
 
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.workflow }}-${{ github.ref }}-${{ inputs.soak_part }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     container:
       image: buildpack-deps:bookworm-scm
-      # The tests create namespaces, mounts and loop devices.
-      options: --privileged --init
+      # The tests create namespaces, mounts, loop devices and cgroups with a memory limit.
+      options: --privileged --init --cgroupns=host
       volumes: [/tmp, /var/tmp]
     env:
       CCACHE_DIR: /var/cache/ccache
@@ -41,9 +48,16 @@ jobs:
           path: /var/cache/ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
-      - run: .ci/run
+      - if: ${{ !inputs.extended && !inputs.soak_part }}
+        run: .ci/run
+      - if: inputs.extended
+        run: scripts/test required extended
+      - if: inputs.soak_part
+        run: scripts/soak --part "$SOAK_PART"
+        env:
+          SOAK_PART: ${{ inputs.soak_part }}
       # actions/cache would discard the compiled files if a test fails.
-      - if: ${{ !cancelled() }}
+      - if: ${{ !cancelled() && !inputs.soak_part }}
         uses: actions/cache/save@v4
         with:
           path: /var/cache/ccache
@@ -51,6 +65,5 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-logs
+          name: test-logs-${{ job.container.id }}
           path: build/jobs/**/*log
-          overwrite: true

@@ -467,6 +467,15 @@ class Soak(PipelineTest):
         self.assertEqual(self.ran(), [("long", seed)])
         self.assertIn("4 passed, 0 failed", self.output)
 
+    def test_the_parts_together_run_each_job_once(self):
+        self.declare("".join(f"[soak.sample.{name}]\nseconds = {seconds}\n"
+                             for name, seconds in zip("abcd", (3, 1, 1, 1), strict=True)))
+        for part, names in (("1/2", ["a"]), ("2/2", ["b", "c", "d"])):
+            self.script("soak", "--part", part)
+            self.assertCountEqual([name for name, _ in self.ran()], names)
+        for part in ("0/2", "3/2", "2", "2/6"):
+            self.script("soak", "--part", part, code=2)
+
     def test_other_runs_do_not_discard_the_results_of_a_seed(self):
         self.declare(Scheduling.TIERS)
         self.script("soak", "--seed", "5", "--minutes", "30", code=3)

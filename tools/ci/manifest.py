@@ -171,7 +171,8 @@ class Manifest:
         if minutes > (limit := self.settings["required_cpu_minutes_max"]):
             yield (f"the basic and required tiers declare {minutes:.1f} CPU minutes, above their "
                    f"limit of {limit}. Move a fault scenario to the simulator, or a job that "
-                   "protects neither data nor access to the extended tier")
+                   "protects neither data nor access to the extended tier. Otherwise raise "
+                   "`required_cpu_minutes_max`")
 
     def _matches(self, job: Job, pattern: str) -> bool:
         if pattern.endswith((".py", ".cc", ".toml")):

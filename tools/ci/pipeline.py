@@ -46,6 +46,13 @@ def natural(text: str) -> int:
     return int(text)
 
 
+def part(text: str) -> tuple[int, int]:
+    found = re.fullmatch(r"([1-9][0-9]{0,2})/([1-9][0-9]{0,2})", text)
+    if not found or int(found[1]) > int(found[2]):
+        raise argparse.ArgumentTypeError(f"must be K/N with K from 1 to N, as in 2/6, not {text!r}")
+    return int(found[1]), int(found[2])
+
+
 def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog=f"scripts/{program}", description=DESCRIPTIONS[program],
@@ -64,6 +71,8 @@ def parse_options(program: str, arguments: list[str]) -> argparse.Namespace:
                             help="omit the jobs that passed with this seed (default: the last one)")
         parser.add_argument("--minutes", type=positive, metavar="N",
                             help="start only jobs that are expected to end within N minutes")
+        parser.add_argument("--part", type=part, metavar="K/N",
+                            help="divide the jobs among N machines, and run those of machine K")
         return parser.parse_intermixed_args(arguments)
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--all", action="store_true",
@@ -216,13 +225,17 @@ def execute(program: str, options: argparse.Namespace) -> int:
         raise ManifestError(f"\n{program}: {manifests.PATH}: ".join(problems))
     if program == "test" and options.quick:
         options.jobs = manifest.settings["quick"]
+    selection = list(options.jobs)
+    if program == "soak" and options.part:
+        options.jobs = [job.name for job in rotation.part_of(manifest.select(selection),
+                                                             *options.part)]
     if options.list:
         list_jobs(program, manifest, options)
         return 0
     is_default = program == "test" and not options.jobs and not options.minutes
     if is_default:
         options.jobs = ["basic"]
-    elif not options.jobs or {"required", "extended", "soak"} & set(options.jobs):
+    elif not selection or {"required", "extended", "soak"} & set(selection):
         privileges.require_privileges()
     run, is_interrupted = Run(program, manifest, options), False
     try:
@@ -236,7 +249,8 @@ def execute(program: str, options: argparse.Namespace) -> int:
         print(f"As root, scripts/test --all adds {len(manifest.tier('required'))} required jobs "
               f"and up to {len(manifest.tier('extended'))} extended jobs.")
     if program == "soak" and run.unfinished():
-        words = shlex.join(["--resume", "--seed", str(run.journal.seed), *options.jobs])
+        selection += ["--part", "{}/{}".format(*options.part)] if options.part else []
+        words = shlex.join(["--resume", "--seed", str(run.journal.seed), *selection])
         print(f"To run the jobs that have not passed: scripts/soak {words}")
         if passed and not is_interrupted:
             return EXIT_INCOMPLETE

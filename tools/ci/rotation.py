@@ -1,4 +1,4 @@
-"""Orders the extended jobs: first those whose paths changed, then the others in rotation."""
+"""Selects jobs when a run cannot have all: by changed paths, in rotation, or in parts."""
 import dataclasses
 import fnmatch
 import pathlib
@@ -54,3 +54,16 @@ def order_jobs(jobs: list[Job], history: History, seconds: float, cores: int) ->
             first.append(job)
             left -= cost
     return first + [job for job in rotated if job not in first]
+
+
+def part_of(jobs: list[Job], number: int, count: int) -> list[Job]:
+    """The parts take about equally long. Jobs of one kind are adjacent, because they share a
+    build."""
+    total, before, selected = sum(job.seconds for job in jobs), 0.0, []
+    for job in sorted(jobs, key=lambda job: job.name):
+        if int(count * before / total) == number - 1:
+            selected.append(job)
+        before += job.seconds
+    if not selected:
+        raise UsageError(f"part {number} of {count} has no jobs. Use fewer parts")
+    return selected
