@@ -39,7 +39,7 @@ def s3_client(address, key=ACCESS_KEY, secret=SECRET_KEY, region="us-east-1"):
 def environment(variables):
     """Without HOME, as in a container."""
     kept = {name: value for name, value in os.environ.items()
-            if name == "PATH" or name.endswith("SAN_OPTIONS")}
+            if name in ("PATH", "PREDASTORE_THREADS") or name.endswith("SAN_OPTIONS")}
     return kept | {name: str(value) for name, value in variables.items()}
 
 

@@ -37,6 +37,9 @@ time.tzset()
 if LOCALES.is_dir():
     os.environ.update(LC_ALL="de_DE.UTF-8", LOCPATH=str(LOCALES), LANGUAGE="en")
 
+# Every server has the event loops of a machine with four cores, unless its configuration names a number.
+LOOPS = int(os.environ.setdefault("PREDASTORE_THREADS", "4"))
+
 
 def log(*words):
     print(time.strftime("%H:%M:%S"), *words, file=sys.stderr, flush=True)
@@ -160,8 +163,6 @@ class Cluster(Observer):
             options += ["--drives", str(drives)]
         if tls:
             options += ["--tls"]
-        if os.environ.get("PREDASTORE_THREADS") and "[server]" not in (settings or ""):  # event loops of every node
-            settings = f"{settings or ''}\n[server]\nthreads = {os.environ['PREDASTORE_THREADS']}\n"
         if settings:  # more sections of every node's configuration
             (self.base / "settings.toml").write_text(settings)
             options += ["--settings", str(self.base / "settings.toml")]

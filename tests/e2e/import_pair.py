@@ -5,7 +5,7 @@ from joined_cluster import JoinedCluster, JoinedClusterTest
 from s3_store import Store
 from source_proxy import SourceProxy, error_reply
 
-ONE_NODE = {"nodes": 1, "rs": "1+0", "threads": 1}
+ONE_NODE = {"nodes": 1, "rs": "1+0"}
 DENIED = error_reply(403, "AccessDenied")
 
 

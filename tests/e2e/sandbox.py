@@ -9,6 +9,7 @@ import contextlib
 import ctypes
 import os
 import pathlib
+import re
 import struct
 import subprocess
 import sys
@@ -49,16 +50,23 @@ def memory_group(name):
     try:
         group.mkdir()
         (group / ("memory.limit_in_bytes" if v1 else "memory.max")).write_text(str(MEMORY_MAX))
-    except OSError as error:
+    except OSError:
         with contextlib.suppress(OSError):
             group.rmdir()
-        yield None, f"no bound of memory: {error}"
+        yield None
         return
     try:
-        yield group, None
+        yield group
     finally:
         with contextlib.suppress(OSError):
             group.rmdir()
+
+
+def memory_bytes(pid):
+    """The memory of a process and its descendants, with shared pages counted once. It needs no control group."""
+    process = pathlib.Path(f"/proc/{pid}")
+    own = int(re.search(r"^Pss:\s+(\d+) kB", (process / "smaps_rollup").read_text(), re.M)[1]) << 10
+    return own + sum(map(memory_bytes, (process / f"task/{pid}/children").read_text().split()))
 
 
 def popen(directory, command, group=None, environment=None, **options):
@@ -66,7 +74,8 @@ def popen(directory, command, group=None, environment=None, **options):
     for path in [pathlib.Path(directory), *pathlib.Path(directory).rglob("*")]:
         os.chown(path, USER, USER, follow_symlinks=False)
     inner = [sys.executable, "-B", __file__, str(directory), str(group or ""), *map(str, command)]
-    return subprocess.Popen([*ISOLATE, *inner], env={"PATH": os.environ["PATH"], **(environment or {})}, **options)
+    kept = {name: os.environ[name] for name in ("PATH", "PREDASTORE_THREADS")}
+    return subprocess.Popen([*ISOLATE, *inner], env=kept | (environment or {}), **options)
 
 
 def become(directory, group, *command):

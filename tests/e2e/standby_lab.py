@@ -35,7 +35,7 @@ class Site(JoinedCluster):
 
     def __init__(self, nodes: int = 1, tls: bool = True, **options: Any) -> None:
         self._wants_tls = tls
-        super().__init__(nodes, **{"rs": "1+0" if nodes == 1 else "2+1", "threads": 1} | options)
+        super().__init__(nodes, **{"rs": "1+0" if nodes == 1 else "2+1"} | options)
 
     def endpoint(self, number: int = 1) -> str:
         return super().endpoint(number).replace("127.0.0.1", self.address)

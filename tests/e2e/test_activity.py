@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The admin routes behind the console's live pages, on a joined cluster with two event loops:
+"""The admin routes behind the console's live pages, on a joined cluster:
 activity, request traces, placement, problems, browsing, and policy drafts."""
 import concurrent.futures
 import http.client

@@ -26,7 +26,7 @@ class BrokenLink(unittest.TestCase):
 
     def setUp(self):
         self.addCleanup(self.network.heal)
-        self.cluster = hosts.Cluster(self.network, "[server]\nthreads = 2")
+        self.cluster = hosts.Cluster(self.network)
         self.failed = True
         self.addCleanup(lambda: self.cluster.close(failed=self.failed))
         leader = harness.wait_for("a leader", lambda: self.cluster.wait_healthy()["leader"], 60)

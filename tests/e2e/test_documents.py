@@ -20,7 +20,7 @@ FIRST_OBJECT = "guides/first_object.md"
 INSTALL = "guides/install.md"
 HTTPS = "guides/https.md"
 ENV = {name: value for name, value in os.environ.items()
-       if not name.startswith(("PREDASTORE_", "MINIO_", "AWS_", "LC_"))}
+       if name == "PREDASTORE_THREADS" or not name.startswith(("PREDASTORE_", "MINIO_", "AWS_", "LC_"))}
 needs_aws = unittest.skipIf(shutil.which("aws") is None, "aws is missing")
 
 

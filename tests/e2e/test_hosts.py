@@ -58,7 +58,7 @@ class Container(unittest.TestCase):
     def test_the_demo_runs_and_ends_as_process_1_of_a_container_in_india(self):
         port = harness.free_s3_port(3)
         demo = self.data / "demo"
-        with sandbox.memory_group(f"predastore-test-{os.getpid()}") as (group, missing):
+        with sandbox.memory_group(f"predastore-test-{os.getpid()}") as group:
             process = sandbox.popen(self.data, [self.binary, "demo", "--dir", demo, "--s3-port", port], group,
                                     {"TZ": "Asia/Kolkata"}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
             try:
@@ -73,6 +73,7 @@ class Container(unittest.TestCase):
                     self.assertEqual(checked.returncode, 0, f"{zone}: {checked}")
                 for secret in ("ca.key", "root_key.toml", "n1/node.key"):
                     self.assertEqual((demo / secret).stat().st_mode & 0o777, 0o600, secret)
+                self.assertLess(sandbox.memory_bytes(process.pid), sandbox.MEMORY_MAX)
             finally:
                 # The process is `unshare`; process 1 in there is its child.
                 children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()
@@ -83,8 +84,6 @@ class Container(unittest.TestCase):
                 finally:
                     process.kill()
             self.assertEqual(process.returncode, 0, self.logs(demo))
-        if missing:
-            self.skipTest(f"it passed, but with {missing}")
 
     def logs(self, demo):
         return "\n".join(path.read_text() for path in sorted(demo.glob("n*/server.log")))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""IAM and STS through boto3 and the AWS CLI, on three nodes with two event loops each."""
+"""IAM and STS through boto3 and the AWS CLI, on three nodes."""
 import concurrent.futures
 import json
 import os
@@ -27,7 +27,6 @@ AWS = shutil.which("/usr/bin/aws") or shutil.which("aws")
 class Iam(harness.ClusterTest):
     @classmethod
     def setUpClass(cls):
-        os.environ.setdefault("PREDASTORE_THREADS", "2")
         super().setUpClass()
         cls.iam = client(cls.cluster, "iam")
 

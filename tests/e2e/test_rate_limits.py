@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Rate limits of users, on one node with two event loops."""
+"""Rate limits of users, on one node."""
 import concurrent.futures
 import os
 import time

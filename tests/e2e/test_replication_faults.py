@@ -35,7 +35,7 @@ def puts(key: str = "") -> Callable[[Request], bool]:
 class Faults(SiteTest):
     @classmethod
     def setUpClass(cls) -> None:
-        cls.source = cls.shared_site(nodes=3, tls=False, threads=2)
+        cls.source = cls.shared_site(nodes=3, tls=False)
         cls.destination = cls.shared_site(tls=False)
 
     def setUp(self) -> None:

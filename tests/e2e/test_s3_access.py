@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Access decisions that other S3 stores got wrong, on three nodes with two event loops each.
+"""Access decisions that other S3 stores got wrong, on three nodes.
 
 Changes go through n1 and requests through n2. n3 serves HTTPS."""
 import http.client

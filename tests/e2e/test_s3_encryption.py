@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Server-side encryption through S3, on three nodes with two event loops each.
+"""Server-side encryption through S3, on three nodes.
 
 n1 and n2 serve HTTP and trust 127.0.0.1 as a proxy that terminates TLS. n3 serves HTTPS.
 """

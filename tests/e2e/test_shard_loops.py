@@ -4,7 +4,7 @@ yields wrong bytes."""
 import concurrent.futures
 import os
 import pathlib
-import unittest
+import unittest.mock
 
 from botocore.exceptions import BotoCoreError
 from urllib3.exceptions import HTTPError
@@ -105,6 +105,7 @@ class TwoCores(Downloads):
         cores = os.sched_getaffinity(0)
         os.sched_setaffinity(0, sorted(cores)[:2])
         cls.addClassCleanup(os.sched_setaffinity, 0, cores)
+        cls.enterClassContext(unittest.mock.patch.dict(os.environ, PREDASTORE_THREADS="auto"))
         super().setUpClass()
 
     @unittest.skipIf(len(os.sched_getaffinity(0)) < 2, "needs two cores")

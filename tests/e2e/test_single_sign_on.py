@@ -91,7 +91,6 @@ class SingleSignOn(harness.ClusterTest):
         with outcomes.setup("start the identity provider"):
             cls.provider = Provider(cls.addClassCleanup)
         os.environ["SSL_CERT_FILE"] = str(cls.provider.certificate)
-        os.environ.setdefault("PREDASTORE_THREADS", "2")
         super().setUpClass()
         cls.iam, cls.sts = client(cls.cluster, "iam"), client(cls.cluster, "sts")
         name = cls.provider.name

@@ -20,6 +20,8 @@ OBJECT_BYTES = 2 * MIB
 
 
 class TcpLane(JoinedClusterTest):
+    cluster_options = {"threads": 2}
+
     def setUp(self) -> None:
         self.cluster.wait_healthy()
         self.name = self.bucket()

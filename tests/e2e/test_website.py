@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Websites, on one node with two event loops."""
+"""Websites, on one node."""
 import http.client
 import os
 import unittest

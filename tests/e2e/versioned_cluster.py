@@ -1,4 +1,4 @@
-"""The base class of tests on a versioned bucket in a joined cluster with two event loops."""
+"""The base class of tests on a versioned bucket in a joined cluster."""
 import base64
 import hashlib
 import re

@@ -52,7 +52,7 @@ class Installation:
         self.s3_port = harness.free_s3_port(MACHINES_MAX)
         # Migrations and drive removals wait for write epochs, which last a minute by default.
         self.settings = ("\n[epochs]\nwrite_epoch_seconds = 1\n"
-                         f"[server]\nthreads = {self.random.choice([1, 2])}\n")
+                         f"[server]\nthreads = {self.random.choice([1, 4])}\n")
         self._keys = self.root / "keys"
         self._started_at = time.monotonic()
         self._tls = self._workload = None
