@@ -32,7 +32,6 @@ MetadataCare::MetadataCare(ProductionHost& host, const std::string& data_dir, Le
 void MetadataCare::equip(NodeOptions& options) {
   const std::shared_ptr<IoMonitor> monitor = host_.metadata.monitor();
   copies_ = options.copies.get();
-  options.make_drive = [this](const std::string& directory) { return host_.make_drive(directory); };
   options.open_kv = [monitor](kv::RocksOptions rocks) {
     if (rocks.monitor == nullptr) rocks.monitor = monitor;
     return kv::open_rocks(std::move(rocks));

@@ -22,7 +22,7 @@ class MetadataCare {
   // `host` outlives this. Before anything is opened in `data_dir`.
   MetadataCare(ProductionHost& host, const std::string& data_dir, Leave leave = {});
 
-  // Gives the node's drives and databases what they need of this machine.
+  // Gives the node's databases what they need of this machine.
   void equip(NodeOptions& options);
 
  private:

@@ -119,8 +119,8 @@ struct NodeOptions : features::Options {
 };
 
 // One node of the cluster without its faces (HTTP) and without a process around it: the parts and
-// their wiring. Made of seams only, so that the simulator builds the very same thing. Used on the
-// loop of `env`; `env` and `transport` outlive it.
+// their wiring. Made of seams only, so the server and the simulator share start_node(). Used on
+// the loop of `env`; `env` and `transport` outlive it.
 //
 // Life: open() recovers what is on the disk (a drive whose index has to be made again goes on being
 // opened while the node works, and answers Unavailable until it is) and registers with an rpc

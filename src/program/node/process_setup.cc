@@ -50,16 +50,6 @@ std::uint64_t place_of(const std::string& address) {
   return place;
 }
 
-cluster::Presence make_presence(Environment env, const std::string& address) {
-  cluster::Presence presence;
-  while (presence.incarnation == 0) presence.incarnation = env.random.next_u64();
-  presence.place = place_of(address);
-  std::array<char, 256> host{};
-  (void)::gethostname(host.data(), host.size() - 1);
-  presence.where = fmt::format("{}, {}, process {}", host.data(), address, ::getpid());
-  return presence;
-}
-
 Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
   std::optional<access::AccessKey> first;
   PREDA_TRY(const std::optional<RootKey> key, first_key_of(config));
@@ -74,7 +64,8 @@ Result<std::optional<access::AccessKey>> root_key_of(const Config& config) {
 
 // The operator maintains a keyring that the server could not replace, or that lacks the owner's
 // write permission. A link to such a file is followed at each read, because its target may change.
-void set_keyring(NodeOptions& options, const std::string& path) {
+void resolve_keyring(NodeOptions& options) {
+  const std::string path = options.keyring_path;
   struct stat status{};
   const std::string target = drives::resolved_path(path);
   const std::string directory = std::filesystem::path{target}.parent_path().string();
@@ -86,14 +77,9 @@ void set_keyring(NodeOptions& options, const std::string& path) {
 }
 
 // Next to the configuration, or in the data directory if the server cannot write there.
-std::vector<std::string> sealing_paths_of(const Config& config) {
-  const std::filesystem::path file{drives::absolute_path(config.path)};
-  const std::filesystem::path home = file.parent_path();
-  std::vector<std::string> paths{default_sealing_path(file.string()),
-                                 drives::absolute_path(config.data_dir) + "/" + kSealingFile};
-  if (::access(home.c_str(), W_OK) != 0) std::swap(paths[0], paths[1]);
-  if (paths[0] == paths[1]) paths.pop_back();
-  return paths;
+void prefer_writable_sealing_path(std::vector<std::string>& paths) {
+  const std::filesystem::path home = std::filesystem::path{paths.front()}.parent_path();
+  if (::access(home.c_str(), W_OK) != 0) std::ranges::reverse(paths);
 }
 
 // A node that is started with another kms.keyring must still find the keys at the earlier paths.
@@ -210,26 +196,24 @@ LoopThreads start_other_loops(ProductionHost& host, const Config& config) {
                      dedicated_arenas(config) > 0 ? &use_dedicated_arena : nullptr};
 }
 
-Result<NodeOptions> production_options(Environment env, const Config& config) {
-  NodeOptions options;
-  options.config = config;
-  options.presence = make_presence(env, config.cluster_address);
-  options.write_epoch_interval = std::chrono::seconds{config.repair.write_epoch_seconds};
-  options.raft_log_bytes = config.metadata.log_bytes;
-  options.shard_file_size_bytes = config.tunables.shard_file_bytes;
-  options.has_automatic_shard_file_size = !config.tunables.is_shard_file_size_set;
+cluster::Presence process_presence(const std::string& cluster_address) {
+  cluster::Presence presence;
+  presence.place = place_of(cluster_address);
+  std::array<char, 256> host{};
+  (void)::gethostname(host.data(), host.size() - 1);
+  presence.where = fmt::format("{}, {}, process {}", host.data(), cluster_address, ::getpid());
+  return presence;
+}
+
+Result<void> adapt_to_machine(NodeOptions& options) {
+  const Config& config = options.config;
   options.memory_limit_bytes = memory_limit_bytes();
   options.hash_batches_max = hash_batches();
-  options.limits.write_epochs = config.repair.commit_epochs;
-  options.limits.garbage_epochs = config.repair.garbage_epochs;
-  options.limits.inline_max_bytes = kInlineDefaultBytes;
-  options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
-  options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
-  set_keyring(options, keyring_path_of(config));
-  options.sealing_paths = sealing_paths_of(config);
+  resolve_keyring(options);
+  prefer_writable_sealing_path(options.sealing_paths);
   options.former_keyring_paths = remember_keyring(config);
   PREDA_TRY(options.root_key, root_key_of(config));
-  return options;
+  return {};
 }
 
 }  // namespace predastore::node

@@ -17,6 +17,8 @@ Result<FileShares> share_open_files(const Config& config);
 // Selects the I/O backend, and preallocates read buffers.
 Result<void> prepare_host(ProductionHost& host, const Config& config);
 LoopThreads start_other_loops(ProductionHost& host, const Config& config);
-Result<NodeOptions> production_options(Environment env, const Config& config);
+cluster::Presence process_presence(const std::string& cluster_address);
+// Adapts the options to the machine's memory, cores and file permissions, and loads the root key.
+Result<void> adapt_to_machine(NodeOptions& options);
 
 }  // namespace predastore::node

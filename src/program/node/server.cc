@@ -28,8 +28,6 @@
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "console/backend.h"
-#include "drives/copies/metadata_copies.h"
-#include "drives/unmounted_drive.h"
 #include "env/host.h"
 #include "env/loop_threads.h"
 #include "env/memory_limit.h"
@@ -46,7 +44,7 @@
 #include "node/listen_address.h"
 #include "node/metadata_budget.h"
 #include "node/metadata_care.h"
-#include "node/node.h"
+#include "node/node_start.h"
 #include "node/open_files.h"
 #include "node/process_end.h"
 #include "node/process_numbers.h"
@@ -77,18 +75,14 @@ constexpr Duration kReadyWithin = 10s;
 // With fewer loops, the cores limit small writes before the home loop does.
 constexpr std::uint32_t kLoopsToOffloadQuic = 4;
 
-[[noreturn]] void refuse_to_run(const std::string& reason) {
-  telemetry::log_error("stopped because the cluster rejected this node", {{"reason", reason}});
-  telemetry::flush_log();
-  ::_exit(permanent_failure_exit_code());
-}
-
-// The next start finds the metadata on another drive.
-[[noreturn]] void leave_to_next_start(const std::string& reason) {
-  telemetry::log_error("stopped for a metadata failover; the next start uses a passive copy",
-                       {{"reason", reason}});
-  telemetry::flush_log();
-  ::_exit(1);
+const char* exit_message(ExitCause cause) {
+  switch (cause) {
+    case ExitCause::failover:
+      return "stopped for a metadata failover; the next start uses a passive copy";
+    case ExitCause::diverged: return "stopped because the metadata copies have diverged";
+    case ExitCause::rejected: break;
+  }
+  return "stopped because the cluster rejected this node";
 }
 
 // Nothing is owed to anybody yet, and an orderly end would first wait for what has just begun.
@@ -122,16 +116,15 @@ void limit_stores(NodeOptions& options, const FileShares& files) {
 }
 
 // Everything of the process that has a life of its own, in the order in which it is made.
-class Process {
+class Process final : public Platform {
  public:
-  Process(ProductionHost& host, LoopThreads& other_loops, drives::MetadataPlace place,
-          FileShares files, ReadOnlyStorage* read_only)
+  Process(ProductionHost& host, LoopThreads& other_loops, Config config, FileShares files,
+          ReadOnlyStorage* read_only)
       : host_(host),
         read_only_(read_only),
         other_loops_(other_loops),
         env_(read_only != nullptr ? read_only->environment() : host.environment()),
-        config_(std::move(place.config)),
-        copies_(std::move(place.copies)),
+        config_(std::move(config)),
         files_(files),
         admission_(env_.clock, config_.node_id),
         node_certificate_(env_, {config_.ca_file, config_.certificate_file, config_.key_file}),
@@ -155,7 +148,7 @@ class Process {
     } else {
       env_.clock.cancel(ready_timer_);
       telemetry::log_error("failed to start", {{"error", opened.error().to_string()}});
-      if (node_) end_unserved(opened.error());
+      if (node_ || !has_found_metadata_) end_unserved(opened.error());
     }
     end_at_once_on_signals();
     end_within(kEndsWithin, opened ? 0 : 1);
@@ -164,16 +157,29 @@ class Process {
     co_return opened;
   }
 
- private:
-  Task<Result<void>> open() {
+  drives::MakeDrive drive_factory() override {
+    return [this](const std::string& reserve_in) {
+      return read_only_ != nullptr ? read_only_->make_drive() : host_.make_drive(reserve_in);
+    };
+  }
+
+  Task<Result<Endpoint>> open_endpoint(Config config) override {
+    config_ = std::move(config);
+    has_found_metadata_ = true;
     for (const std::string& exposed : exposed_secrets(config_))
       telemetry::log_warn("found an exposed secret", {{"reason", exposed}});
     PREDA_CO_CHECK(audit_.open(config_.node_name, audit_options_of(config_)));
     PREDA_CO_TRY(ca_pem_, load_text(config_.ca_file));
     PREDA_CO_TRY(certificate_, co_await node_certificate_.load(ca_pem_));
     PREDA_CO_CHECK(co_await open_transport());
-    PREDA_CO_TRY(NodeOptions options, production_options(env_, config_));
-    options.copies = copies_;
+    Endpoint endpoint{transport_.get(), &transport_->quic()};
+    endpoint.presence = process_presence(config_.cluster_address);
+    co_return endpoint;
+  }
+
+  Result<void> equip(NodeOptions& options) override {
+    PREDA_CHECK(adapt_to_machine(options));
+    copies_ = options.copies;
     options.metadata_threads = {&host_.metadata_files, &host_.metadata_blocking};
     MetadataCare::Leave leave;
     if (copies_) {
@@ -192,11 +198,20 @@ class Process {
     options.refuse_peers = [this](std::set<NodeId> departed) {
       admission_.set_departed(std::move(departed));
     };
-    options.refuse = refuse_to_run;
-    options.prober = &transport_->quic();
     options.lane_status = [this] { return member_lane_status(); };
     options.is_administered_by_nodes = cluster::needs_node_administration(config_.ca_file, ca_pem_);
-    auto opening = Node::open(env_, *transport_, std::move(options));
+    return {};
+  }
+
+  void exit_process(ExitCause cause, const std::string& reason) override {
+    telemetry::log_error(exit_message(cause), {{"reason", reason}});
+    telemetry::flush_log();
+    ::_exit(cause == ExitCause::rejected ? permanent_failure_exit_code() : 1);
+  }
+
+ private:
+  Task<Result<void>> open() {
+    auto opening = start_node(env_, config_, this);
     PREDA_CO_TRY(node_, co_await with_startup_progress(env_.clock, std::move(opening)));
     features::SettingsSync& settings_sync = *node_->features().settings;
     settings_ = std::make_unique<GatewaySettings>(env_, config_, audit_, settings_sync);
@@ -507,6 +522,7 @@ class Process {
   NoFiles no_files_;  // for them
   Environment env_;
   Config config_;
+  bool has_found_metadata_ = false;
   std::shared_ptr<raft::Copies> copies_;
   const FileShares files_;
   audit::AuditLog audit_{env_.clock};
@@ -542,25 +558,7 @@ Task<Result<void>> run_process(ProductionHost& host, LoopThreads& other_loops, C
     telemetry::log_error("started in read-only mode", {{"reason", config.read_only_reason}});
     read_only = std::make_unique<ReadOnlyStorage>(host);
   }
-  const Environment env = read_only ? read_only->environment() : host.environment();
-  drives::MakeDrive make_drive = [&host, &read_only](const std::string& reserve_in) {
-    return read_only ? read_only->make_drive() : host.make_drive(reserve_in);
-  };
-  make_drive = drives::guard_mounts(config, std::move(make_drive));
-  auto search =
-      drives::find_metadata(env, std::move(config), std::move(make_drive), leave_to_next_start);
-  auto place = co_await with_startup_progress(host.loop.clock(), std::move(search));
-  if (!place) {
-    telemetry::log_error("failed to start", {{"error", place.error().to_string()}});
-    end_unserved(place.error());
-  }
-  if (const auto mounted = drives::check_mounted(place->config, place->config.data_dir); !mounted)
-    end_unserved(mounted.error());
-  if (read_only && place->copies) {  // the newest copy is selected, and will not change
-    co_await place->copies->close();
-    place->copies.reset();
-  }
-  Process process{host, other_loops, *std::move(place), files, read_only.get()};
+  Process process{host, other_loops, std::move(config), files, read_only.get()};
   co_return co_await process.run();
 }
 

@@ -1,7 +1,6 @@
 #include "drives/copies/metadata_copies.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <cstdint>
@@ -12,7 +11,6 @@
 #include "kv/file_check.h"
 #include "meta/state/entry_summary.h"
 #include "raft/copies/copy_choice.h"
-#include "telemetry/log.h"
 
 namespace predastore::drives {
 namespace {
@@ -20,12 +18,6 @@ namespace {
 using Drives = std::vector<std::shared_ptr<raft::CopyDrive>>;
 
 enum class SearchMode : std::uint8_t { start, recovery, dry_run };
-
-[[noreturn]] void exit_diverged(const std::string& reason) {
-  telemetry::log_error("stopped because the metadata copies have diverged", {{"reason", reason}});
-  telemetry::flush_log();
-  ::_exit(1);
-}
 
 Drives open_drives(Environment env, const node::Config& config, const MakeDrive& make_drive) {
   Drives drives;
@@ -37,7 +29,7 @@ Drives open_drives(Environment env, const node::Config& config, const MakeDrive&
 }
 
 Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
-                                 std::function<void(const std::string&)> on_left, SearchMode mode) {
+                                 raft::CopiesOptions options, SearchMode mode) {
   MetadataPlace place;
   place.config = config;
   raft::CopySearch search;
@@ -48,6 +40,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
   search.drives = open_drives(env, config, make_drive);
   search.is_disabled = config.metadata.copies == 1;
   search.summarize = meta::summarize_entry;
+  search.copies = std::move(options);
   search.copies.locate_log = cluster::raft_directory_of;
   search.copies.open_drive = [env, make_drive](const std::string& directory) {
     return std::make_shared<raft::CopyDrive>(env, directory,
@@ -57,8 +50,6 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
   search.copies.drive_marker_file = "/drive.id";
   search.copies.scrub_period = std::chrono::hours{config.upkeep.scrub_period_hours};
   search.copies.files = {"/metadata_groups"};
-  search.copies.on_diverged = exit_diverged;
-  search.copies.on_left = std::move(on_left);
   search.is_decided = mode == SearchMode::recovery;
   search.is_dry_run = mode == SearchMode::dry_run;
   const auto home = search.home;
@@ -100,22 +91,23 @@ Task<Result<void>> refuse_newest(Environment env, std::string data_dir,
 }  // namespace
 
 Task<Result<MetadataPlace>> find_metadata(Environment env, node::Config config,
-                                          MakeDrive make_drive,
-                                          std::function<void(const std::string&)> on_left) {
-  co_return co_await find(env, std::move(config), std::move(make_drive), std::move(on_left),
+                                          MakeDrive make_drive, raft::CopiesOptions options) {
+  co_return co_await find(env, std::move(config), std::move(make_drive), std::move(options),
                           SearchMode::start);
 }
 
 Task<Result<void>> check_metadata_exists(Environment env, node::Config config,
                                          MakeDrive make_drive) {
+  const raft::CopiesOptions defaults;
   const auto found =
-      co_await find(env, std::move(config), std::move(make_drive), nullptr, SearchMode::dry_run);
+      co_await find(env, std::move(config), std::move(make_drive), defaults, SearchMode::dry_run);
   if (!found) co_return found.error();
   co_return Result<void>{};
 }
 
 Task<Result<MetadataPlace>> find_what_is_left(Environment env, node::Config config) {
-  co_return co_await find(env, std::move(config), {}, {}, SearchMode::recovery);
+  const raft::CopiesOptions defaults;
+  co_return co_await find(env, std::move(config), nullptr, defaults, SearchMode::recovery);
 }
 
 Task<Result<raft::CopiesReport>> verify_metadata_copies(Environment env, node::Config config) {

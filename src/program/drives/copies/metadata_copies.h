@@ -23,10 +23,9 @@ struct MetadataPlace {
 };
 
 // At a start, before anything else of the data directory is used (docs/internals/metadata.md,
-// "Copies on several drives"). `on_left` as of raft::CopiesOptions.
+// "Copies on several drives"). `options` supplies the limits and the two exit callbacks.
 Task<Result<MetadataPlace>> find_metadata(Environment env, node::Config config,
-                                          MakeDrive make_drive,
-                                          std::function<void(const std::string&)> on_left);
+                                          MakeDrive make_drive, raft::CopiesOptions options);
 
 // Returns the error of find_metadata() if the drives have no usable metadata. Writes nothing.
 Task<Result<void>> check_metadata_exists(Environment env, node::Config config,

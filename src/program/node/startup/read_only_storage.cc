@@ -46,7 +46,6 @@ std::shared_ptr<DriveAccess> ReadOnlyStorage::make_drive() {
 
 void ReadOnlyStorage::equip(NodeOptions& options) {
   options.metadata_threads = {&files_, &host_.metadata_blocking};
-  options.make_drive = [this](const std::string& /*directory*/) { return make_drive(); };
   options.open_kv = std::bind_front(open_overlaid_store, overlay_);
   options.has_room = [] { return false; };  // access logs would fill the memory with shards
   options.run_repair = false;
