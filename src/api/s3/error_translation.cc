@@ -84,6 +84,8 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
     case Reason::if_modified_since:
     case Reason::if_unmodified_since:
       return S3Error{PreconditionFailed}.with("Condition", error.detail);
+    case Reason::version_changed:
+      return {ServiceUnavailable, "Other requests kept changing the object. Please retry."};
     case Reason::feed_full:
       return {ServiceUnavailable,
               "The bucket's notification backlog is full. Writes resume when its target accepts "

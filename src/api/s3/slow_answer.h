@@ -23,8 +23,8 @@ class SlowAnswer {
 
   // Runs `work` to its end, whether the client still listens or not.
   template <class T>
-  Task<Result<T>> wait_for(Task<Result<T>> work) {
-    std::optional<Result<T>> result;
+  Task<T> wait_for(Task<T> work) {
+    std::optional<T> result;
     group_.spawn(run(std::move(work), result, done_));
     while (!result) {
       const Instant patience = call_.services.env.clock.now() + silence_max();
@@ -39,7 +39,7 @@ class SlowAnswer {
 
  private:
   template <class T>
-  static Task<void> run(Task<Result<T>> work, std::optional<Result<T>>& result, Signal& done) {
+  static Task<void> run(Task<T> work, std::optional<T>& result, Signal& done) {
     result.emplace(co_await std::move(work));
     done.notify_all();
   }

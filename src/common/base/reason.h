@@ -36,6 +36,7 @@ enum class Reason : std::uint8_t {
   if_none_match,
   if_modified_since,
   if_unmodified_since,
+  version_changed,     // since the gateway read it
   below_write_quorum,  // nodes of a new layout were closed during the write
   encryption_required,
   feed_full,

@@ -32,10 +32,10 @@ enum class FeatureLevel : std::uint32_t {
   twentieth = 20,
   twenty_first = 21,
   twenty_second = 22,
+  twenty_third = 23,
 };
 
-inline constexpr FeatureLevel kBuildFeatureLevel =
-    FeatureLevel::twenty_second;  // the highest known
+inline constexpr FeatureLevel kBuildFeatureLevel = FeatureLevel::twenty_third;  // the highest known
 
 // The level that each feature requires. Code compares with these names, not with numbers.
 namespace feature {
@@ -113,6 +113,7 @@ inline constexpr FeatureLevel kKeyBundles = FeatureLevel::twenty_first;
 inline constexpr FeatureLevel kBalancing = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kPools = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kAdministration = FeatureLevel::twenty_second;
+inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 }  // namespace feature
 
 }  // namespace predastore

@@ -1,6 +1,8 @@
+#include <memory>
 #include <optional>
 #include <utility>
 
+#include "base/reason.h"
 #include "model/limits.h"
 #include "model/storage_class.h"
 #include "s3/copy_body.h"
@@ -20,6 +22,8 @@
 
 namespace predastore::s3 {
 namespace {
+
+constexpr int kSelfCopyAttemptsMax = 5;
 
 // A default that the source does not have yet counts too. Only a customer's key can be removed.
 bool changes_encryption(const Call& call, const ObjectEncryption& from,
@@ -73,57 +77,155 @@ std::string result_xml(const ObjectRecord& record) {
   return std::move(xml).take();
 }
 
+// Whether a write to the target also changes the source. Other version ids than null always select
+// the same data, so their copy is a restore that may replace any concurrent write.
+bool overwrites_its_source(const Call& call) {
+  const CopySource& source = *call.targets.source;
+  return source.bucket == call.bucket() && source.key == call.key() &&
+         (source.version_id.empty() || source.version_id == kNullVersionId);
+}
+
+// One CopyObject request. A copy that overwrites its source commits only if the source is
+// unchanged, and otherwise starts again, because it would undo the concurrent write.
+class ObjectCopy {
+ public:
+  // `call` outlives this.
+  explicit ObjectCopy(Call& call) : call_(call), is_guarded_(overwrites_its_source(call)) {}
+
+  Task<S3Result<Reply>> run() {
+    PREDA_CO_CHECK(co_await parse());
+    PREDA_CO_CHECK(co_await open());
+    http::Headers known = new_encryption_headers(encryption_.record, call_.headers());
+    // A further attempt may read another version, after a slow response has sent its headers.
+    if (!is_guarded_) known.add(copy_source_headers(reader_->record()));
+    SlowAnswer answer{call_, std::move(known)};
+    S3Result<ObjectRecord> stored = co_await answer.wait_for(store());
+    const CopySource& source = *call_.targets.source;
+    const ObjectRecord& record = reader_->record();
+    call_.object_bytes = record.size_bytes;
+    call_.also_done.push_back(
+        {"REST.COPY.OBJECT_GET", source.bucket, source.key, record.size_bytes, record.version_id});
+    S3Result<Reply> outcome = S3Code::InternalError;
+    if (stored) {
+      outcome = xml_reply(result_xml(*stored));
+      if (is_guarded_) outcome->headers.add(copy_source_headers(record));
+      report_new_version(call_, *stored, *outcome);
+      if (has_lifecycle(call_)) co_await add_expiration_header(call_, *stored, outcome->headers);
+    } else {
+      outcome = std::move(stored).error();
+    }
+    co_return co_await answer.finish(std::move(outcome));
+  }
+
+ private:
+  Task<S3Result<void>> parse() {
+    PREDA_CO_CHECK(refuse_unbuilt(call_.headers()));
+    PREDA_CO_TRY(is_replaced_, replaces(call_.headers(), "x-amz-metadata-directive"));
+    PREDA_CO_TRY(has_new_tags_, replaces(call_.headers(), "x-amz-tagging-directive"));
+    PREDA_CO_TRY(condition_, co_await WriteCondition::resolve(call_));
+    PREDA_CO_TRY(algorithm_, copy_algorithm(call_.headers()));
+    PREDA_CO_TRY(lock_, co_await lock_of_new_object(call_));
+    PREDA_CO_TRY(encryption_, co_await new_encryption(call_));
+    co_return S3Result<void>{};
+  }
+
+  // Looks up the source, and decides everything that depends on it, including access.
+  Task<S3Result<void>> open() {
+    PREDA_CO_TRY(reader_, co_await open_source(call_));
+    const ObjectRecord& record = reader_->record();
+    if (!changes_encryption(call_, record.encryption, encryption_.record)) {
+      PREDA_CO_CHECK(check_self_copy(call_, *call_.targets.source, is_replaced_));
+    }
+    if (record.size_bytes > kPutSizeMaxBytes) {
+      co_return S3Error{S3Code::InvalidRequest,
+                        "The specified copy source is larger than the maximum allowable size for a "
+                        "copy source: " +
+                            std::to_string(kPutSizeMaxBytes)};
+    }
+    PREDA_CO_TRY(headers_, headers_of_copy(call_, record, is_replaced_, has_new_tags_));
+    co_return S3Result<void>{};
+  }
+
+  Task<S3Result<ObjectRecord>> store() {
+    for (int attempt = 1;; ++attempt) {
+      object::PutRequest put = put_request(call_, encryption_);
+      put.headers = headers_.headers;
+      put.user_metadata = headers_.user_metadata;
+      put.precondition = condition_.precondition();
+      put.lock = lock_;
+      const auto step = is_guarded_ ? &ObjectCopy::write_if_unchanged : &ObjectCopy::write;
+      auto writing = (this->*step)(std::move(put));
+      Result<ObjectRecord> stored = co_await std::move(writing);
+      if (stored) co_return *std::move(stored);
+      if (reason_of(stored) != Reason::version_changed || attempt == kSelfCopyAttemptsMax)
+        co_return condition_.explain(to_s3_error(stored.error(), ErrorContext::write));
+      PREDA_CO_CHECK(co_await open());
+    }
+  }
+
+  Task<Result<ObjectRecord>> write(object::PutRequest put) {
+    const ObjectRecord& record = reader_->record();
+    CopyBody body{call_.services.env, *reader_, 0, record.size_bytes,
+                  checksum_of_copy(record.checksum, algorithm_)};
+    put.body = &body;
+    body.start();
+    Result<ObjectRecord> stored = co_await put_within_quota(call_, std::move(put));
+    co_await body.stop();
+    co_return stored;
+  }
+
+  Task<Result<ObjectRecord>> write_if_unchanged(object::PutRequest put) {
+    const ObjectRecord& record = reader_->record();
+    expected_ = {call_.targets.source->version_id, meta::guard_digest(record)};
+    PREDA_CO_TRY(const bool has_guards, co_await call_.objects().metadata().has_reached(
+                                            feature::kVersionGuards, call_.deadline()));
+    if (has_guards) {
+      put.precondition.source = expected_;
+      co_return co_await write(std::move(put));
+    }
+    // Older replicas compare only the ETag of the current version. A second lookup just before the
+    // commit detects other changes.
+    put.approve = [this, approve = std::move(put.approve)](ObjectRecord& copy) {
+      return look_up_again(approve(copy));
+    };
+    const bool may_be_noncurrent = !expected_.version_id.empty() && !record.version_id.empty();
+    if (may_be_noncurrent) co_return co_await write(std::move(put));
+    PREDA_CO_CHECK(meta::check_precondition(record, put.precondition));
+    put.precondition.if_match = record.etag;
+    Result<ObjectRecord> stored = co_await write(std::move(put));
+    if (reason_of(stored) == Reason::if_match || reason_of(stored) == Reason::no_key)
+      co_return make_error(Reason::version_changed);
+    co_return stored;
+  }
+
+  Task<Result<void>> look_up_again(Task<Result<void>> approval) {
+    PREDA_CO_CHECK(co_await std::move(approval));
+    object::ObjectName name{call_.bucket(), call_.key(), expected_.version_id};
+    const auto found = co_await call_.objects().find(std::move(name), object::PartList::omitted);
+    if (!found && found.error().code != ErrorCode::NotFound) co_return found.error();
+    if (found && meta::guard_digest(*found) == expected_.digest) co_return Result<void>{};
+    co_return make_error(Reason::version_changed);
+  }
+
+  Call& call_;
+  bool is_guarded_;
+  bool is_replaced_ = false;
+  bool has_new_tags_ = false;
+  WriteCondition condition_;
+  ChecksumAlgorithm algorithm_ = ChecksumAlgorithm::none;
+  ObjectLock lock_;
+  object::NewEncryption encryption_;
+  // Of the current attempt.
+  std::unique_ptr<object::ObjectReader> reader_;
+  ObjectHeaders headers_;
+  meta::ExpectedVersion expected_;
+};
+
 }  // namespace
 
 Task<S3Result<Reply>> copy_object(Call& call) {
-  PREDA_CO_CHECK(refuse_unbuilt(call.headers()));
-  const CopySource& source = *call.targets.source;
-  PREDA_CO_TRY(bool is_replaced, replaces(call.headers(), "x-amz-metadata-directive"));
-  PREDA_CO_TRY(bool has_new_tags, replaces(call.headers(), "x-amz-tagging-directive"));
-  PREDA_CO_TRY(const WriteCondition condition, co_await WriteCondition::resolve(call));
-  PREDA_CO_TRY(ChecksumAlgorithm asked_algorithm, copy_algorithm(call.headers()));
-  PREDA_CO_TRY(const ObjectLock lock, co_await lock_of_new_object(call));
-  PREDA_CO_TRY(object::NewEncryption encryption, co_await new_encryption(call));
-
-  PREDA_CO_TRY(const auto reader, co_await open_source(call));
-  const ObjectRecord& record = reader->record();
-  if (!changes_encryption(call, record.encryption, encryption.record)) {
-    PREDA_CO_CHECK(check_self_copy(call, source, is_replaced));
-  }
-  if (record.size_bytes > kPutSizeMaxBytes) {
-    co_return S3Error{S3Code::InvalidRequest,
-                      "The specified copy source is larger than the maximum allowable size for a "
-                      "copy source: " +
-                          std::to_string(kPutSizeMaxBytes)};
-  }
-  PREDA_CO_TRY(ObjectHeaders headers, headers_of_copy(call, record, is_replaced, has_new_tags));
-
-  http::Headers known = copy_source_headers(record);
-  known.add(new_encryption_headers(encryption.record, call.headers()));
-  object::PutRequest put = put_request(call, std::move(encryption));
-  put.headers = std::move(headers.headers);
-  put.user_metadata = std::move(headers.user_metadata);
-  put.precondition = condition.precondition();
-  put.lock = lock;
-  call.object_bytes = record.size_bytes;
-  call.also_done.push_back(
-      {"REST.COPY.OBJECT_GET", source.bucket, source.key, record.size_bytes, record.version_id});
-  CopyBody body{call.services.env, *reader, 0, record.size_bytes,
-                checksum_of_copy(record.checksum, asked_algorithm)};
-  put.body = &body;
-  body.start();
-  SlowAnswer answer{call, std::move(known)};
-  Result<ObjectRecord> stored = co_await answer.wait_for(put_within_quota(call, std::move(put)));
-  co_await body.stop();
-  S3Result<Reply> outcome = S3Code::InternalError;
-  if (stored) {
-    outcome = xml_reply(result_xml(*stored));
-    report_new_version(call, *stored, *outcome);
-    if (has_lifecycle(call)) co_await add_expiration_header(call, *stored, outcome->headers);
-  } else {
-    outcome = condition.explain(to_s3_error(stored.error(), ErrorContext::write));
-  }
-  co_return co_await answer.finish(std::move(outcome));
+  ObjectCopy copy{call};
+  co_return co_await copy.run();
 }
 
 }  // namespace predastore::s3

@@ -1,5 +1,7 @@
 #include <utility>
 
+#include "base/reason.h"
+#include "meta/client/requests.h"
 #include "s3/operations/operations.h"
 #include "s3/xml_requests.h"
 #include "s3wire/tagging.h"
@@ -8,19 +10,38 @@
 namespace predastore::s3 {
 namespace {
 
-// In a versioned bucket the response names the version, so the command must select it by id.
+constexpr int kTaggingAttemptsMax = 10;
+
+// The response names the version, so the command selects it by id. Unless the client named it, the
+// version must still be current: a copy onto itself may have added one with the previous tags.
+Task<S3Result<Reply>> store_version_tags(Call& call, std::string tagging, Reply reply) {
+  meta::ObjectService& metadata = call.objects().metadata();
+  PREDA_CO_TRY(const bool has_guards,
+               as_s3(co_await metadata.has_reached(feature::kVersionGuards, call.deadline())));
+  for (int attempt = 1;; ++attempt) {
+    PREDA_CO_TRY(const ObjectRecord record, co_await find_object(call));
+    meta::pb::SetTagging command;
+    command.set_bucket(call.bucket());
+    command.set_key(call.key());
+    command.set_tagging(tagging);
+    command.set_version_id(record.version_id);
+    command.set_requires_current(has_guards && call.targets.version_id.empty());
+    const Result<void> stored = co_await metadata.submit(std::move(command), call.event_deadline());
+    if (reason_of(stored) == Reason::version_changed && attempt < kTaggingAttemptsMax) continue;
+    PREDA_CO_CHECK(as_s3(stored));
+    add_version_header(reply.headers, record);
+    co_return reply;
+  }
+}
+
 Task<S3Result<Reply>> store_object_tags(Call& call, std::string tagging, unsigned status) {
   Reply reply;
   reply.status = status;
-  std::string version_id = call.targets.version_id;
-  if (call.permit.bucket().was_versioned()) {
-    PREDA_CO_TRY(const ObjectRecord record, co_await find_object(call));
-    add_version_header(reply.headers, record);
-    version_id = record.version_id;
-  }
+  if (call.permit.bucket().was_versioned())
+    co_return co_await store_version_tags(call, std::move(tagging), std::move(reply));
   PREDA_CO_CHECK(as_s3(co_await call.objects().metadata().set_tagging(
       call.bucket(), call.key(), std::move(tagging), call.event_deadline(),
-      std::move(version_id))));
+      call.targets.version_id)));
   co_return reply;
 }
 

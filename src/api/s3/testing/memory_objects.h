@@ -113,6 +113,7 @@ class MemoryObjects final : public object::ObjectStore {
     PREDA_CO_TRY(
         meta::ObjectAndLayouts found,
         co_await meta_.get_object(name.bucket, name.key, 0, 0, deadline(), name.version_id));
+    if (after_lookup) co_await after_lookup();
     co_return std::move(found.record);
   }
 
@@ -127,6 +128,8 @@ class MemoryObjects final : public object::ObjectStore {
   std::optional<meta::UploadRecord> stale_upload;
   // Runs between the body and the commit of put().
   std::function<Task<void>()> before_commit;
+  // Runs before find() or open() returns the record that it has read.
+  std::function<Task<void>()> after_lookup;
   // Reads end with Corruption before this byte; writes end with this error.
   std::uint64_t unreadable_from = ~std::uint64_t{0};
   std::optional<Error> refuse_writes;

@@ -254,6 +254,11 @@ Result<void> apply_set_tagging(Transaction& txn, pb::SetTagging& command) {
   PREDA_TRY(const BucketRecord bucket,
             find_writable_bucket(txn, command.bucket(), txn.incarnation));
   Versions versions{txn, bucket};
+  if (command.requires_current()) {
+    PREDA_TRY(const auto current, versions.find(command.key(), {}));
+    if (!current || current->record.version_id != command.version_id())
+      return make_error(Reason::version_changed);
+  }
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
   set_header(version.record, kTaggingHeader, command.tagging());
   versions.update(

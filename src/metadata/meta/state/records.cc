@@ -465,6 +465,10 @@ pb::Precondition to_message(const Precondition& precondition) {
   message.set_has_if_match(precondition.if_match.has_value());
   message.set_if_match(precondition.if_match.value_or(std::string{}));
   message.set_if_none_match_any(precondition.if_none_match_any);
+  if (precondition.source) {
+    message.mutable_source()->set_version_id(precondition.source->version_id);
+    message.mutable_source()->set_digest(precondition.source->digest);
+  }
   return message;
 }
 pb::RenameCondition to_message(const RenameCondition& condition) {
@@ -491,6 +495,8 @@ Precondition from_message(const pb::Precondition& message) {
   Precondition precondition;
   if (message.has_if_match()) precondition.if_match = message.if_match();
   precondition.if_none_match_any = message.if_none_match_any();
+  if (message.has_source())
+    precondition.source = ExpectedVersion{message.source().version_id(), message.source().digest()};
   return precondition;
 }
 

@@ -85,6 +85,11 @@ Result<ObjectRecord> Versions::add(const std::string& key, ObjectRecord record,
   PREDA_CHECK(check_new_lock(bucket_, record.lock));
   std::optional<VersionRow> current = rows_.find_current(key);
   PREDA_CHECK(check_current(current, precondition));
+  if (const auto& expected = precondition.source) {
+    PREDA_TRY(const auto source, find(key, expected->version_id));
+    if (!source || guard_digest(source->record) != expected->digest)
+      return make_error(Reason::version_changed);
+  }
   const bool is_history_only = record.is_delete_marker && !is_listed(current);
   record.last_modified_ms =
       current ? overwrite_time_ms(txn_, current->object.last_modified_ms()) : txn_.time_ms;
