@@ -108,11 +108,11 @@ class KeyBundles(DeclaredServerTest):
         self.wait_encrypted()
         kill(self.server)
         # A write of new shares fails, as on a full file system.
-        (self.base / "c/metadata/node/bundle.shares.new").mkdir()
+        (self.base / "c/metadata/node/bundle.shares.predastore.new").mkdir()
         self.mount("b")
         self.start("abc", {})
         self.wait_for("the keys are saved", lambda: is_encrypted(self.base / "b/metadata/node"))
-        self.wait_for_problem("bundle.shares.new", code="drive_reveals_keys")
+        self.wait_for_problem("bundle.shares.predastore.new", code="drive_reveals_keys")
         kill(self.server)
         self.mount("a")
         done = self.execute([BINARY, "cert", "decrypt", "b/metadata/node/ca.key"], {})

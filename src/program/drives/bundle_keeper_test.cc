@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "drives/saved_files.h"
+#include "env/config_files.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "env/text_file.h"
@@ -30,16 +31,24 @@ class BundleKeeperTest : public ::testing::Test {
 TEST_F(BundleKeeperTest, plaintext_stays_until_its_replacement_is_stored) {
   const std::string path = home_ + "/ca.key";
   std::ofstream{path} << "secret";
-  std::filesystem::create_directory(path + ".new");
+  std::filesystem::create_directory(path + kTemporarySuffix);
   EXPECT_FALSE(convert_key_file(path, id_));
   EXPECT_EQ(load_text(path).value(), "secret");
 
-  std::filesystem::remove(path + ".new");
+  std::filesystem::remove(path + kTemporarySuffix);
   std::ifstream old_blocks{path};
   ASSERT_TRUE(convert_key_file(path, id_));
   EXPECT_EQ(crypto::key_id_of_file(load_text(path).value()), id_);
   EXPECT_EQ(crypto::load_key_file(path).value(), "secret");
   EXPECT_EQ(old_blocks.get(), 0);
+}
+
+TEST_F(BundleKeeperTest, plaintext_of_an_interrupted_decryption_is_deleted) {
+  const std::string path = home_ + "/ca.key";
+  std::ofstream{path} << crypto::encrypt_key_file("secret", id_).value();
+  std::ofstream{path + kTemporarySuffix} << "secret";
+  ASSERT_TRUE(convert_key_file(path, id_));
+  EXPECT_FALSE(std::filesystem::exists(path + kTemporarySuffix));
 }
 
 TEST_F(BundleKeeperTest, a_peer_encrypts_only_what_downgrades_and_mirrors_allow) {

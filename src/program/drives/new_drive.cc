@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
+#include "env/config_files.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::drives {
@@ -54,20 +55,22 @@ Result<void> give_to_node(const node::Config& config, const std::string& path) {
 // Empty if the directory has only ignored entries.
 std::string find_other_file(const std::string& directory, const std::vector<std::string>& expected,
                             std::error_code& error) {
-  constexpr auto kIgnored = std::to_array<std::string_view>(
-      {"lost+found", ".gitkeep", ".keep", "@eaDir", "#recycle", "#snapshot", "@Recycle",
-       "@Recently-Snapshot", ".snapshot", ".snapshots", ".zfs", ".DS_Store"});
   for (fs::directory_iterator entry{directory, error}, end; !error && entry != end;
        entry.increment(error)) {
     std::string name = entry->path().filename().string();
-    if (std::ranges::count(kIgnored, std::string_view{name}) == 0 &&
-        std::ranges::count(expected, name) == 0)
-      return name;
+    if (!is_ignored_entry(name) && std::ranges::count(expected, name) == 0) return name;
   }
   return {};
 }
 
 }  // namespace
+
+bool is_ignored_entry(std::string_view name) {
+  constexpr auto kIgnored = std::to_array<std::string_view>(
+      {"lost+found", ".gitkeep", ".keep", "@eaDir", "#recycle", "#snapshot", "@Recycle",
+       "@Recently-Snapshot", ".snapshot", ".snapshots", ".zfs", ".DS_Store"});
+  return std::ranges::count(kIgnored, name) > 0 || name.ends_with(kTemporarySuffix);
+}
 
 bool is_unused(const std::string& directory, const std::vector<std::string>& expected) {
   std::error_code error;
@@ -120,9 +123,7 @@ Result<void> prepare_drive(const node::Config& config, const std::string& path) 
   const fs::path place = resolved_path(path);
   std::error_code error;
   if (fs::exists(place / "drive.id", error)) return {};
-  fs::create_directories(place, error);
-  if (error)
-    return make_error(ErrorCode::Io, fmt::format("failed to create {}: {}", path, error.message()));
+  PREDA_CHECK(host_files().create_directories(place, 0777));
   return give_to_node(config, place.string());
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -18,8 +19,9 @@ Result<void> check_new_drive(const node::Config& config, const std::string& path
 // Conflict if the absolute `path` is beneath a mount point of /etc/fstab where nothing is mounted.
 Result<void> check_fstab(const std::string& path);
 
-// Missing or empty. Entries that file systems, NAS systems and desktops create are ignored, and so
-// are the names in `expected`.
+// An entry that file systems, NAS systems or desktops create, or that an interrupted write left.
+bool is_ignored_entry(std::string_view name);
+// Missing, or empty except for ignored entries and the names in `expected`.
 bool is_unused(const std::string& directory, const std::vector<std::string>& expected = {});
 // For the error about a directory that is not unused: ", such as NAME", or empty if it is
 // unreadable.

@@ -17,6 +17,7 @@
 #include "crypto/key_files.h"
 #include "digest/crc.h"
 #include "drives/mount_points.h"
+#include "env/config_files.h"
 #include "env/open_path.h"
 
 namespace predastore::drives {
@@ -53,44 +54,6 @@ Result<std::string> read_exactly(const std::string& path) {
   }
 }
 
-Result<void> sync_names(const std::string& directory) {
-  const Descriptor file = open_privately(directory, O_RDONLY | O_DIRECTORY);
-  if (file.get() < 0 || ::fsync(file.get()) != 0) return errno_failure("sync", directory);
-  return {};
-}
-
-Result<void> create_private_directory(const std::string& directory) {
-  if (::mkdir(directory.c_str(), 0700) == 0) return sync_names(directory + "/..");
-  if (errno != EEXIST) return errno_failure("create", directory);
-  return {};
-}
-
-// Atomic, and read back before it replaces the old file. The file is private unless `like`
-// specifies owner and mode.
-Result<void> write_and_rename(const std::string& path, std::string_view text,
-                              const struct stat* like = nullptr) {
-  const std::string temporary = path + ".new";
-  (void)::unlink(temporary.c_str());
-  const Descriptor file = open_privately(temporary, O_WRONLY | O_CREAT | O_EXCL);
-  if (file.get() < 0) return errno_failure("create", temporary);
-  if (like != nullptr && (::fchown(file.get(), like->st_uid, like->st_gid) != 0 ||
-                          ::fchmod(file.get(), like->st_mode & 07777) != 0))
-    return errno_failure("preserve the owner of", path);
-  const std::string_view complete = text;
-  while (!text.empty()) {
-    const ssize_t count = ::write(file.get(), text.data(), text.size());
-    if (count < 0 && errno != EINTR) return errno_failure("write", temporary);
-    if (count > 0) text.remove_prefix(static_cast<std::size_t>(count));
-  }
-  if (::fsync(file.get()) != 0) return errno_failure("write", path);
-  (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
-  PREDA_TRY(const std::string stored, read_exactly(temporary));
-  if (stored != complete)
-    return make_error(ErrorCode::Io, temporary + " differs from what was written");
-  if (::rename(temporary.c_str(), path.c_str()) != 0) return errno_failure("write", path);
-  return {};
-}
-
 // Each encryption of a text differs.
 bool has_same_plaintext(std::string_view stored, std::string_view text) {
   if (stored == text) return true;
@@ -103,15 +66,14 @@ bool has_same_plaintext(std::string_view stored, std::string_view text) {
 Result<void> store_private_file(const std::string& directory, const std::string& name,
                                 std::string_view text) {
   const std::string path = directory + "/" + name;
-  if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text)) {
-    PREDA_CHECK(write_and_rename(path, text));
-  }
-  return sync_names(directory);  // an earlier attempt may have failed here
+  if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text))
+    return host_files().replace(path, text, kPrivateFile, Inheritance::none);
+  return host_files().sync_directory(directory);  // an earlier attempt may have failed here
 }
 
 // Order of writes: the keys, then the configuration, whose presence marks the set as complete.
 Result<void> store_startup_files(const StartupFiles& files, const std::string& directory) {
-  PREDA_CHECK(create_private_directory(directory));
+  PREDA_CHECK(host_files().create_directory(directory));
   for (const auto& [name, text] : files.contents) {
     if (name == kHomeConfigFile) continue;
     PREDA_CHECK(store_private_file(directory, name, text));
@@ -194,9 +156,8 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
   const std::string directory = drive + kSavedDirectory;
   if (!keys.has_cluster_access) {
     for (const char* const name : kClusterAccessKeys) {
-      const std::string path = directory + "/" + name;
-      if (files.contents.erase(name) > 0 && ::unlink(path.c_str()) != 0 && errno != ENOENT)
-        return errno_failure("delete", path);
+      if (files.contents.erase(name) == 0) continue;
+      PREDA_CHECK(host_files().remove(directory + "/" + name));
     }
   }
   if (!keys.has_any)
@@ -205,7 +166,8 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
     if (!is_key_file(name)) continue;
     PREDA_TRY(text, crypto::encrypt_key_file(text, keys.bundle_key_id));
   }
-  PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
+  PREDA_CHECK(
+      host_files().create_directory(std::filesystem::path{directory}.parent_path().string()));
   PREDA_CHECK(store_startup_files(files, directory));
   return store_private_file(directory, kHomePathFile, files.home);
 }
@@ -216,16 +178,14 @@ Result<void> restore_files(const StartupFiles& files) {
     if (const auto stored = read_exactly(path); stored && !has_same_plaintext(*stored, text))
       return make_error(ErrorCode::AlreadyExists, path + " differs from the saved file");
   }
-  std::error_code ignored;  // creating the directory itself reports the failure
-  std::filesystem::create_directories(std::filesystem::path{files.home}.parent_path(), ignored);
+  PREDA_CHECK(host_files().create_directories(files.home));
   return store_startup_files(files, files.home);
 }
 
 Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive) {
   for (const char* const name : kAdministratorSecrets) {
     if (files.contents.contains(name)) continue;
-    const std::string path = drive + kSavedDirectory + "/" + name;
-    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_failure("delete", path);
+    PREDA_CHECK(host_files().remove(drive + kSavedDirectory + "/" + name));
   }
   return {};
 }
@@ -233,16 +193,8 @@ Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::stri
 Result<void> rewrite_file(const std::string& path, const std::string& expected,
                           const std::string& text) {
   if (text == expected) return {};
-  const std::string target = resolved_path(path);
-  PREDA_TRY(const std::string stored, read_exactly(target));
-  if (stored != expected)
-    return make_error(ErrorCode::Conflict,
-                      path + " was changed at the same time. Repeat the command");
-  struct stat status{};
-  if (::stat(target.c_str(), &status) != 0) return errno_failure("read", path);
-  const Result<void> written = write_and_rename(target, text, &status);
-  if (written) return sync_names(std::filesystem::path{target}.parent_path().string());
-  (void)::unlink((target + ".new").c_str());
+  Result<void> written = host_files().edit(path, expected, text);
+  if (written || written.error().code != ErrorCode::Io) return written;
   return make_error(
       ErrorCode::Unsupported,
       written.error().detail +
@@ -258,6 +210,7 @@ bool is_key_file(const std::string& name) {
 // Order of writes: the new file is synced, read back and renamed, the directory is synced, and then
 // the blocks of the plaintext are overwritten.
 Result<void> convert_key_file(const std::string& path, const std::string& key_id) {
+  (void)host_files().discard_temporary(path);  // it may contain plaintext
   const auto stored = read_exactly(path);
   if (!stored || crypto::key_id_of_file(*stored) == key_id) return {};
   const auto text = crypto::decrypt_key_file(*stored);
@@ -273,15 +226,16 @@ Result<void> convert_key_file(const std::string& path, const std::string& key_id
     return {};
   PREDA_CHECK(rewrite_file(path, *stored, converted));
   if (::fstat(old.get(), &status) != 0 || status.st_nlink > 0) return {};  // linked by a backup
-  const std::string zeros(stored->size(), '\0');
-  if (::write(old.get(), zeros.data(), zeros.size()) < 0 || ::fsync(old.get()) != 0)
-    return errno_failure("overwrite the plaintext of", path);
-  return {};
+  const Result<void> wiped = write_and_sync(old.get(), std::string(stored->size(), '\0'));
+  if (wiped) return {};
+  return make_error(ErrorCode::Io, fmt::format("cannot overwrite the plaintext of {}: {}", path,
+                                               wiped.error().detail));
 }
 
 Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& directory) {
-  PREDA_CHECK(create_private_directory(std::filesystem::path{directory}.parent_path().string()));
-  PREDA_CHECK(create_private_directory(directory));
+  PREDA_CHECK(
+      host_files().create_directory(std::filesystem::path{directory}.parent_path().string()));
+  PREDA_CHECK(host_files().create_directory(directory));
   return store_private_file(directory, crypto::kBundleFile, crypto::encode_bundle(bundle));
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "crypto/key_files.h"
+#include "env/config_files.h"
 
 namespace predastore::kms {
 
@@ -111,8 +112,6 @@ Task<void> KeyringCopy::update(Keyring keys, std::set<std::string> retired, Node
   record_sync(written);
 }
 
-// Order of writes: the temporary file is synced and renamed, then the directory is synced. It is
-// always a new file, so it has mode 0600.
 Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
   FileSystem& files = *location_.files;
   if (!location_.anchor.empty()) {
@@ -121,20 +120,9 @@ Task<Result<void>> KeyringCopy::write(crypto::Secret text, NodeId writer) {
   }
   PREDA_CO_TRY(std::string encrypted,
                crypto::encrypt_key_file(text.reveal(), location_.bundle_key_id));
-  const std::string temporary = fmt::format("{}.{:016x}.new", location_.path, writer.value());
-  (void)co_await files.remove(temporary);
-  const FileMode mode{.write = true, .create = true, .exclusive = true};
-  PREDA_CO_TRY(const std::shared_ptr<File> file, co_await files.open(temporary, mode));
   const auto owner = std::make_shared<const crypto::Secret>(std::move(encrypted));
-  BufferChain bytes{Buffer{owner, as_bytes(owner->reveal())}};
-  Result<void> written = co_await file->write(0, std::move(bytes));
-  if (written) written = co_await file->sync();
-  if (written) written = co_await files.rename(temporary, location_.path);
-  if (!written) {
-    (void)co_await files.remove(temporary);
-    co_return written;
-  }
-  co_return co_await files.sync_directory(directory());
+  Buffer bytes{owner, as_bytes(owner->reveal())};
+  co_return co_await replace_private_file(files, location_.path, std::move(bytes), writer.value());
 }
 
 }  // namespace predastore::kms

@@ -7,6 +7,7 @@
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
 #include "env/blocking.h"
+#include "env/config_files.h"
 #include "env/text_file.h"
 #include "telemetry/log.h"
 
@@ -46,8 +47,10 @@ Task<Result<void>> Renewal::renew_if_due() {
   if (renewed && renewed->empty()) co_return Result<void>{};
   Result<void> written;
   if (renewed) {
-    Buffer bytes = Buffer::copy_of(*renewed);
-    written = co_await write_file_durably(env_.files, certificate_file_, std::move(bytes));
+    const auto store = [path = certificate_file_, pem = *renewed] {
+      return host_files().replace(path, pem, kPublicFile);
+    };
+    written = co_await run_blocking(env_.blocking, store);
   } else {
     written = renewed.error();
   }
