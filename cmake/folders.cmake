@@ -4,7 +4,7 @@ macro(predastore_group name)
   target_include_directories(predastore_options INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/${name})
 endmacro()
 
-# predastore_folder(NAME [COLD] [READS_TIMES] [LONG_TESTS] [USES folder...] [LINKS target...])
+# predastore_folder(NAME [WARM | COLD] [READS_TIMES] [LONG_TESTS] [USES folder...] [LINKS target...])
 # defines the targets of a folder of the current group:
 #
 #   predastore_NAME   a static library of all other *.cc files, except main.cc
@@ -13,11 +13,12 @@ endmacro()
 #   bench_NAME_X      X_bench.cc, with Google Benchmark. No test runs it
 #   tests_NAME        the test program and the fuzzers
 #
-#   COLD          the folder is outside the path of S3 requests, and is optimized less
+#   WARM          the folder runs for each request, but not for each byte or packet, and is optimized less
+#   COLD          the folder is outside the path of S3 requests, and is optimized least
 #   READS_TIMES   its tests also run in a second time zone (tests/surroundings.cmake)
 #   LONG_TESTS    its tests run for longer than they compile, and are optimized. `ctest -C plain` runs them without the checked link
 function(predastore_folder name)
-  cmake_parse_arguments(ARG "COLD;READS_TIMES;LONG_TESTS" "" "USES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "WARM;COLD;READS_TIMES;LONG_TESTS" "" "USES;LINKS" ${ARGN})
   file(GLOB_RECURSE files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${group}/${name}/*.cc)
   set(sources ${files})
   list(FILTER sources EXCLUDE REGEX "((_test|_fuzz|_bench|/main)\\.cc|/src/${group}/${name}/(.*/)?testing/[^/]*\\.cc)$")
@@ -27,7 +28,9 @@ function(predastore_folder name)
   target_link_libraries(predastore_${name} PUBLIC predastore_options ${uses} ${ARG_LINKS})
 
   set(level hot)
-  if(ARG_COLD)
+  if(ARG_WARM)
+    set(level warm)
+  elseif(ARG_COLD)
     set(level cold)
   endif()
   predastore_closure(closure ${ARG_USES})
@@ -79,6 +82,7 @@ endfunction()
 # come first. Otherwise requests would run the copies of a cold folder, or of a test.
 function(predastore_link program)
   set(hot)
+  set(warm)
   set(cold)
   predastore_closure(closure ${ARGN})
   foreach(folder ${closure})
@@ -86,7 +90,7 @@ function(predastore_link program)
     list(APPEND ${level} $<TARGET_OBJECTS:predastore_${folder}>)
     target_link_libraries(${program} PRIVATE predastore_${folder})
   endforeach()
-  target_sources(${program} PRIVATE ${hot} ${cold})
+  target_sources(${program} PRIVATE ${hot} ${warm} ${cold})
 endfunction()
 
 # predastore_checked_link(PROGRAM FOLDER...) links the objects of PROGRAM a second time, as checked/PROGRAM, with the runtime of

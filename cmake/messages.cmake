@@ -13,8 +13,18 @@ block()
   target_include_directories(predastore_message_headers SYSTEM INTERFACE ${directory})
   target_link_libraries(predastore_message_headers INTERFACE protobuf::libprotobuf)
 
-  add_library(predastore_meta_messages STATIC ${sources})
+  # One unit instantiates the library's templates once. Each generated file defines two arrays with the same names.
+  list(TRANSFORM names REPLACE "(.+)" "#define schemas \\1_schemas
+#define file_default_instances \\1_default_instances
+#include <meta/\\1.pb.cc>
+#undef schemas
+#undef file_default_instances
+" OUTPUT_VARIABLE parts)
+  string(CONCAT unit ${parts})
+  file(CONFIGURE OUTPUT ${directory}/messages.cc CONTENT "${unit}")
+  set_source_files_properties(${directory}/messages.cc PROPERTIES OBJECT_DEPENDS "${sources}")
+  add_library(predastore_meta_messages STATIC ${directory}/messages.cc)
   target_link_libraries(predastore_meta_messages PUBLIC predastore_message_headers predastore_base)
-  target_compile_options(predastore_meta_messages PRIVATE -w)
-  predastore_precompile(predastore_meta_messages hot metadata)
+  target_compile_options(predastore_meta_messages PRIVATE -w ${optimization_warm})
+  predastore_precompile(predastore_meta_messages warm metadata)
 endblock()

@@ -2,6 +2,9 @@
 set(CMAKE_CXX_FLAGS_RELEASE -O2)
 # The levels of predastore_optimize. Hot folders keep the options of the build type.
 if(NOT is_instrumented)
+  if(NOT PREDASTORE_PROFILE)
+    set(optimization_warm $<$<CONFIG:Release>:-O1>)
+  endif()
   set(optimization_cold $<$<CONFIG:Release>:-Og>)
   set(optimization_long_test $<$<CONFIG:Release>:-Og>)
   set(optimization_test -O0 "SHELL:-U _FORTIFY_SOURCE")  # CMake would drop a repeated -U_FORTIFY_SOURCE

@@ -38,32 +38,32 @@ predastore_folder(kv USES telemetry env digest base LINKS library::rocksdb)
 predastore_group(network)
 predastore_folder(http READS_TIMES USES crypto telemetry env base LINKS OpenSSL::SSL)
 predastore_folder(s3wire READS_TIMES USES http model crypto env digest base LINKS Boost::json library::pugixml)
-predastore_folder(outbound USES http env base LINKS PkgConfig::CURL OpenSSL::SSL library::boost_url)
-predastore_folder(s3client USES outbound s3wire model env digest base LINKS library::pugixml)
+predastore_folder(outbound WARM USES http env base LINKS PkgConfig::CURL OpenSSL::SSL library::boost_url)
+predastore_folder(s3client WARM USES outbound s3wire model env digest base LINKS library::pugixml)
 predastore_folder(net USES model crypto telemetry env digest base
                   LINKS PkgConfig::NGTCP2 PkgConfig::NGTCP2_GNUTLS PkgConfig::GNUTLS OpenSSL::SSL)
 predastore_folder(rpc USES net telemetry env base)
 
 predastore_group(metadata)
-predastore_folder(raft LONG_TESTS USES rpc model telemetry env digest base)
+predastore_folder(raft WARM LONG_TESTS USES rpc model telemetry env digest base)
 include(${CMAKE_SOURCE_DIR}/cmake/messages.cmake)
-predastore_folder(meta LONG_TESTS USES raft rpc kv ring model telemetry env digest base LINKS predastore_meta_messages)
+predastore_folder(meta WARM LONG_TESTS USES raft rpc kv ring model telemetry env digest base LINKS predastore_meta_messages)
 predastore_folder(jobs COLD USES meta model telemetry env base)
 
 predastore_group(storage)
 predastore_folder(segment USES model digest base LINKS PkgConfig::LZ4 PkgConfig::ZSTD library::snappy)
-predastore_folder(shard LONG_TESTS USES segment rpc kv model telemetry env digest base)
-predastore_folder(chunk USES shard segment erasure ring model telemetry env digest base)
-predastore_folder(object USES chunk meta model crypto telemetry env digest base)
+predastore_folder(shard WARM LONG_TESTS USES segment rpc kv model telemetry env digest base)
+predastore_folder(chunk WARM USES shard segment erasure ring model telemetry env digest base)
+predastore_folder(object WARM USES chunk meta model crypto telemetry env digest base)
 predastore_folder(repair COLD USES chunk shard segment jobs meta ring model telemetry env digest base)
 predastore_folder(lifecycle COLD USES repair chunk jobs meta s3wire model env digest base LINKS Boost::json)
 
 predastore_group(security)
-predastore_folder(access USES meta s3wire http model crypto telemetry env digest base LINKS Boost::json)
+predastore_folder(access WARM USES meta s3wire http model crypto telemetry env digest base LINKS Boost::json)
 predastore_folder(kms COLD USES object meta rpc outbound s3wire model crypto telemetry env digest base LINKS Boost::json)
 
 predastore_group(control)
-predastore_folder(activity USES rpc model env base)
+predastore_folder(activity WARM USES rpc model env base)
 predastore_folder(cluster COLD USES lifecycle repair object chunk shard jobs meta raft rpc net kv ring model crypto telemetry env
                   digest base)
 predastore_folder(backup COLD USES cluster kms repair segment meta raft s3client outbound model telemetry env digest base
@@ -71,7 +71,7 @@ predastore_folder(backup COLD USES cluster kms repair segment meta raft s3client
 predastore_folder(journal COLD USES backup cluster kms meta raft rpc erasure ring model crypto telemetry env digest base)
 
 predastore_group(transfer)
-predastore_folder(events USES access meta outbound s3wire http model telemetry env digest base
+predastore_folder(events WARM USES access meta outbound s3wire http model telemetry env digest base
                   LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq
                   library::hiredis)
 predastore_folder(volume COLD USES model env base
@@ -88,7 +88,7 @@ predastore_folder(standby COLD USES copy events kms access lifecycle object jobs
                   LINKS Boost::json)
 
 predastore_group(api)
-predastore_folder(s3 READS_TIMES USES standby replication events kms access lifecycle object meta s3wire http model telemetry env
+predastore_folder(s3 WARM READS_TIMES USES standby replication events kms access lifecycle object meta s3wire http model telemetry env
                   digest base
                   LINKS Boost::json library::pugixml PkgConfig::ZLIB)
 predastore_folder(iam COLD USES s3 access outbound s3wire telemetry env base LINKS Boost::json OpenSSL::Crypto PkgConfig::CJOSE)
@@ -100,16 +100,16 @@ predastore_folder(minio_admin COLD USES admin iam s3 importer copy events access
 include(${CMAKE_SOURCE_DIR}/console/embed.cmake)
 predastore_folder(console COLD USES admin iam s3 access meta outbound s3wire http crypto telemetry env digest base
                   LINKS predastore_console_files PkgConfig::ISAL)
-predastore_folder(audit USES admin s3 outbound s3wire telemetry env base)
+predastore_folder(audit WARM USES admin s3 outbound s3wire telemetry env base)
 
 predastore_group(program)
 predastore_folder(config COLD USES audit cluster kms access shard outbound ring model crypto env base LINKS library::tomlplusplus)
 predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc kv ring model crypto telemetry env digest base)
 predastore_folder(features COLD USES drives config admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
-predastore_folder(node USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
+predastore_folder(node WARM USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
                   importer copy access repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
-predastore_folder(sim LONG_TESTS USES node config admin cluster lifecycle repair object shard meta net kv model telemetry env
+predastore_folder(sim WARM LONG_TESTS USES node config admin cluster lifecycle repair object shard meta net kv model telemetry env
                   digest base)
 predastore_folder(cli COLD READS_TIMES USES node drives config audit admin importer events journal backup cluster kms access shard
                   features minio_admin net s3client outbound s3wire http kv model crypto telemetry env digest base
@@ -139,6 +139,6 @@ execute_process(COMMAND git -C ${CMAKE_SOURCE_DIR} rev-parse --short=12 HEAD OUT
                 OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
 add_executable(predasim ${CMAKE_CURRENT_SOURCE_DIR}/program/sim/main.cc)
 predastore_link(predasim sim)
-predastore_optimize(predasim hot sim)
+predastore_optimize(predasim warm sim)
 target_compile_definitions(predasim PRIVATE PREDASTORE_COMMIT="${PREDASTORE_COMMIT}")
 set_target_properties(predasim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -18,7 +18,7 @@ import sys
 from collections.abc import Iterable
 
 # Larger units save little more, and make a change to one file slow to recompile.
-LINES_MAX = 7200
+LINES_MAX = 9000
 
 TYPE = re.compile(
     r"(?:template <[^>]*> )?(?:struct|class|enum class|enum|union)\s+(?:\[\[\w+\]\] )?([\w:]+)")
@@ -29,7 +29,7 @@ TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 ANONYMOUS_NAMESPACE = re.compile(r"^namespace \{$.*?^\}  // namespace$", re.M | re.S)
 INCLUDE = re.compile(r'^#include (["<][^">]+[">])', re.M)
 # These affect the files that follow in ways that cannot be seen here.
-NEEDS_OWN_UNIT = re.compile(r"^(using enum |#define )", re.M)
+NEEDS_OWN_UNIT = re.compile(r"^(using enum |#define (\w+)\b(?!.*^#undef \2$))", re.M | re.S)
 NOT_A_DEFINITION = ("namespace", "using namespace", "extern ", "template class", "template struct",
                     "static_assert", "BOOST_DESCRIBE", " ", "}", "/", "#", ")")
 

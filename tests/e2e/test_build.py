@@ -111,7 +111,7 @@ class Build(unittest.TestCase):
             level_of = {name: level for level, name in re.findall(
                 r"(?m)^.* -O(\w) .* -o (\S+\.o) ", commands) if not name.endswith("/main.cc.o")}
             levels = [level_of.get(word, "") for word in commands.splitlines()[-1].split()]
-            self.assertRegex("".join(levels), r"^2+[^2]+$", program)
+            self.assertRegex("".join(levels), r"^2+1+[^21]+$", program)
 
 
 if __name__ == "__main__":

@@ -23,6 +23,12 @@ std::string_view name_of(ErrorCode code) {
   return "Internal";
 }
 
+Error make_error(ErrorCode code, const char* detail) { return Error{code, detail}; }
+
+Error make_error(ErrorCode code, std::string detail) noexcept {
+  return Error{code, std::move(detail)};
+}
+
 std::string Error::to_string() const {
   std::string text{name_of(code)};
   if (!detail.empty()) text.append(": ").append(detail);

@@ -39,9 +39,9 @@ struct Error {
   std::string to_string() const;
 };
 
-inline Error make_error(ErrorCode code, std::string detail = {}) {
-  return Error{code, std::move(detail)};
-}
+// Not inline, so that the thousands of callers contain no code to construct a string.
+Error make_error(ErrorCode code, const char* detail = "");
+Error make_error(ErrorCode code, std::string detail) noexcept;
 
 namespace result_detail {
 
