@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "env/backoff.h"
 #include "model/limits.h"
 #include "model/storage_class.h"
 #include "s3/copy_body.h"
@@ -23,7 +24,14 @@
 namespace predastore::s3 {
 namespace {
 
-constexpr int kSelfCopyAttemptsMax = 5;
+// Concurrent copies of one object invalidate each other, so they must not repeat in step.
+constexpr Backoff kSelfCopyBackoff{5ms, 100ms};
+
+// Each attempt writes all data again.
+int self_copy_attempts_max(const ObjectRecord& source) {
+  constexpr std::uint64_t kSmallObjectBytes = 1 << 20;
+  return source.size_bytes <= kSmallObjectBytes ? 20 : 5;
+}
 
 // A default that the source does not have yet counts too. Only a customer's key can be removed.
 bool changes_encryption(const Call& call, const ObjectEncryption& from,
@@ -147,6 +155,7 @@ class ObjectCopy {
   }
 
   Task<S3Result<ObjectRecord>> store() {
+    Backoff backoff = kSelfCopyBackoff;
     for (int attempt = 1;; ++attempt) {
       object::PutRequest put = put_request(call_, encryption_);
       put.headers = headers_.headers;
@@ -157,8 +166,10 @@ class ObjectCopy {
       auto writing = (this->*step)(std::move(put));
       Result<ObjectRecord> stored = co_await std::move(writing);
       if (stored) co_return *std::move(stored);
-      if (reason_of(stored) != Reason::version_changed || attempt == kSelfCopyAttemptsMax)
+      if (reason_of(stored) != Reason::version_changed ||
+          attempt >= self_copy_attempts_max(reader_->record()))
         co_return condition_.explain(to_s3_error(stored.error(), ErrorContext::write));
+      co_await sleep_for(call_.services.env.clock, backoff.next(call_.services.env.random));
       PREDA_CO_CHECK(co_await open());
     }
   }

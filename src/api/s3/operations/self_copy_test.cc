@@ -139,11 +139,14 @@ TEST_P(SelfCopyRace, applies_the_conditions_of_the_client_to_each_attempt) {
   }
 }
 
-TEST_P(SelfCopyRace, fails_with_a_retryable_error_after_five_attempts) {
+TEST_P(SelfCopyRace, limits_its_attempts_by_the_size_of_the_object) {
+  race(objects_->before_commit, overwrite_, 6);
+  EXPECT_EQ(copy().status, 200U);
+  overwrite_.body.resize((1 << 20) + 1);
   race(objects_->before_commit, overwrite_, 6);
   EXPECT_EQ(copy().code(), "ServiceUnavailable");
   EXPECT_EQ(races_left_, 1);
-  EXPECT_EQ(current().body, "new");
+  EXPECT_EQ(current().body.size(), overwrite_.body.size());
   EXPECT_NE(current().header("x-amz-storage-class"), "STANDARD_IA");
 }
 
