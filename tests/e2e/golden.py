@@ -5,6 +5,7 @@ As a program, stores a new one using the build in PREDASTORE_BUILD:
 
   golden.py created|grown ARCHIVE    one machine with three drives
   golden.py recovered ARCHIVE        the same after `meta recover`, with a backup and a journal
+  golden.py pooled ARCHIVE           one machine with two pools and encrypted key files
   golden.py cluster ARCHIVE          four nodes in three zones, with two drives each
   golden.py join ARCHIVE             one node and an unused join token; requires datefudge
 """
@@ -16,6 +17,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 import tomllib
 import unittest.mock
 import uuid
@@ -28,6 +30,7 @@ from joined_cluster import address_options
 from lost_metadata import wait_for_recovery_point
 from observe import only_a_drive_may_fail
 from operator_lab.machine import Machine
+from pool_fixtures import wait_for_pools
 from s3_store import Store
 
 DIRECTORY = harness.ROOT / "tests" / "golden"
@@ -37,6 +40,7 @@ BUCKET = "golden"
 VERSIONED_BUCKET, IMPORTED_BUCKET, USER = "versioned", "imported", "reader"
 ZONES = {"n1": "a", "n2": "b", "n3": "c", "n4": "c"}
 CHECKPOINT_TOO_NEW = "a checkpoint has changes that only the journal should have; run this again"
+POOL_BUCKET, DOMAIN = "on-hdd", "s3.golden.test"
 CENTURY_DAYS = 36_500
 RETAIN_UNTIL = datetime.datetime(2099, 1, 1, tzinfo=datetime.UTC)
 # No stored object matches, so the age of the archive does not matter.
@@ -108,11 +112,13 @@ class GoldenMachine(Machine, harness.Observer):
 
     @property
     def env(self):
-        key = tomllib.loads(self.config.with_name("root_key.toml").read_text())
+        moved = self.root / "root_key.toml"
+        file = moved if moved.exists() else self.config.with_name(moved.name)
+        key = tomllib.loads(file.read_text())
         return {"AWS_ACCESS_KEY_ID": key["access_key_id"], "AWS_DEFAULT_REGION": "us-east-1",
                 "AWS_SECRET_ACCESS_KEY": key["secret_access_key"]}
 
-    def endpoint(self, _number):
+    def endpoint(self, _number=1):
         return f"http://127.0.0.1:{S3_PORT}"
 
     def run_admin(self, *words):
@@ -184,6 +190,75 @@ def store_recovered_machine(archive):
         assert checkpoint_times_ms(machine.root / "mnt") <= checkpoints, CHECKPOINT_TOO_NEW
         pack(archive, machine.root, ["mnt", "replaced", "outdated", "backup"],
              manifest | {"objects": objects_of(ledger)})
+
+
+def scrub_findings(report):
+    """Of the last pass of each drive; None for a drive without a completed pass."""
+    scrubs = {each["place"]: each.get("scrub", {}) for each in report["drives"]}
+    return {place: None if scrub.get("suspect") else scrub.get("last_pass", {}).get("findings")
+            for place, scrub in scrubs.items()}
+
+
+def damage_and_scrub(machine, data):
+    """Damages the shard that contains the data, and returns the findings of a scrub."""
+    [path] = [path for path in harness.find_files(machine.root / "mnt", "*.shard")
+              if data in path.read_bytes()]
+    with path.open("r+b") as file:
+        file.seek(path.read_bytes().index(data))
+        file.write(bytes(len(data)))
+    machine.run("scrub", "start", "--config", machine.config)
+    machine.wait_for_repair(1)
+    return scrub_findings(machine.wait_for_report(
+        "scrub status", lambda report: set(scrub_findings(report).values()) == {0, 1}))
+
+
+def store_pooled_machine(archive):
+    """The certificates are extended by a century here, because their keys are then encrypted."""
+    with contextlib.closing(GoldenMachine(3)) as machine:
+        def run(*words):
+            machine.run(*words, "--config", machine.config)
+
+        def put(bucket, key, **extra):
+            ledger.put(s3, bucket, key, harness.Pattern(key, 9000), **extra)
+
+        machine.start()
+        machine.wait_healthy()
+        machine.stop()
+        extend_certificates(machine.root / "mnt", machine.points[0], CENTURY_DAYS)
+        machine.configure("\n[upkeep]\nscrub_period_hours = 0\n")  # keeps the stored pass
+        machine.start()
+        machine.wait_healthy()
+        for _ in range(3):
+            run("drive", "add", machine.add_disk(), "--pool", "hdd")
+        wait_for_pools(machine, default=3, hdd=3)
+        machine.wait_for_jobs()
+        run("cluster", "set", "--upgrade", "hold", "--inline-max", 4096)
+        run("cluster", "set", "--domains", DOMAIN)
+        run("class", "set", "STANDARD_IA", "--pool", "hdd", "--rs", "2+1")
+        run("pool", "set", "default", "--overflow", "hdd")
+        s3, ledger = machine.boto3(), harness.Ledger()
+        s3.create_bucket(Bucket=BUCKET)
+        s3.create_bucket(Bucket=POOL_BUCKET)
+        run("bucket", "set", POOL_BUCKET, "--pool", "hdd")
+        put(BUCKET, "plain")
+        put(BUCKET, "encrypted", ServerSideEncryption="AES256")
+        put(BUCKET, "by-class", StorageClass="STANDARD_IA")
+        put(POOL_BUCKET, "by-bucket")
+        damaged = harness.Pattern("plain", 100).bytes()[50:]
+        manifest = {"objects": objects_of(ledger), "user": create_user(machine),
+                    "findings": damage_and_scrub(machine, damaged), "scrubbed": time.time(),
+                    "ca_key": harness.sha256_of_file(machine.points[0] / "ca.key")}
+        shutil.move(machine.points[0] / "root_key.toml", machine.root)
+        harness.wait_for("the key files are encrypted", lambda: not plaintext_key_files(machine))
+        wait_for_recovery_point(machine.wait_healthy)
+        machine.stop()
+        pack(archive, machine.root, ["mnt", "root_key.toml"], manifest)
+
+
+def plaintext_key_files(machine):
+    return [path for name in ("*.key", "keyring", "secrets.seal")
+            for path in harness.find_files(machine.root / "mnt", name)
+            if not path.read_bytes().startswith(b"predastore-encrypted 1\n")]
 
 
 def list_versions(s3):
@@ -325,6 +400,7 @@ GENERATORS = {
     "created": lambda archive: store_machine(archive, is_grown=False),
     "grown": lambda archive: store_machine(archive, is_grown=True),
     "recovered": store_recovered_machine,
+    "pooled": store_pooled_machine,
     "cluster": store_cluster,
     "join": store_join_token,
 }

@@ -1,14 +1,20 @@
 #!/usr/bin/env python3
 """This build opens one machine with three drives as release 0.2.0 stored it, and then tolerates the
-loss of any drive without manual steps. It also restores a machine that 130ee9f stored."""
+loss of any drive without manual steps. It also restores a machine that 130ee9f stored, and opens
+one with pools and encrypted key files that c78174e5 stored."""
+import hashlib
 import shutil
 import subprocess
+import time
 import unittest
 
 import golden
 import harness
 from disks import Disk
+from iam_clients import client
 from observe import only_a_drive_may_fail
+from pool_fixtures import label_of, wait_for_pools
+from sigv4 import EMPTY, Raw, Signer
 
 STORED_LEVEL = 5
 
@@ -131,6 +137,82 @@ class RecoveredMachine(MachineTest):
         self.machine.start()
         self.machine.expect_log("nothing is mounted")
         self.assertEqual(list(point.iterdir()), [])
+
+
+def has_all_shards(placement):
+    return all(each["state"] in ("ok", "empty") for each in placement["chunks"][0]["shards"])
+
+
+class PooledMachine(unittest.TestCase):
+    """Stored by `golden.py pooled`. Its last three drives are in the pool hdd."""
+
+    def setUp(self):
+        self.machine = golden.GoldenMachine(drives=6)
+        self.addCleanup(self.machine.close)
+        self.manifest = golden.unpack("machine_c78174e5.tar.xz", self.machine.root)
+        self.ledger = golden.ledger_of(self.manifest["objects"])
+
+    def start(self):
+        self.machine.start()
+        return self.machine.wait_for_status(only_a_drive_may_fail, state="healthy")
+
+    def check_secrets_and_objects(self):
+        """The user's secret is sealed, with a key from an encrypted file."""
+        self.ledger.verify(client(self.machine, "s3", self.manifest["user"]))
+
+    def check_pools(self):
+        wait_for_pools(self.machine, default=3, hdd=3)
+        default, hdd = self.machine.report("pool ls")["pools"]
+        self.assertEqual((default["overflow"], hdd["classes"], hdd["buckets"]),
+                         ("hdd", ["STANDARD_IA"], 1))
+        self.ledger.put(self.machine.boto3(), golden.POOL_BUCKET, "new", harness.Pattern(1, 9000))
+        for bucket, key in self.ledger.objects:
+            [chunk] = self.machine.wait_for_report(
+                f"bucket placement {bucket} {key}", has_all_shards)["chunks"]
+            pools = {label_of(self.machine.points[0] / each["drive"])
+                     for each in chunk["shards"] if each["state"] != "empty"}
+            self.assertEqual(pools, {"default" if key in ("plain", "encrypted") else "hdd"}, key)
+
+    def check_shared_domain(self):
+        host = f"{golden.BUCKET}.{golden.DOMAIN}"
+        headers, _, _ = Signer(self.machine.env).sign("GET", "/plain", host, EMPTY)
+        with Raw(golden.S3_PORT) as connection:
+            connection.send_head("GET", "/plain", headers)
+            self.assertEqual(connection.answer()[2], harness.Pattern("plain", 9000).bytes())
+
+    def check_scrub_records(self):
+        age_seconds = int(time.time() - self.manifest["scrubbed"])
+        report = self.machine.wait_for_report(
+            "scrub status", lambda found: golden.scrub_findings(found) == self.manifest["findings"])
+        for drive in report["drives"]:
+            self.assertGreaterEqual(drive["scrub"]["last_pass"]["age_seconds"], age_seconds)
+
+    def test_the_stored_state_applies_before_and_after_the_level_rises(self):
+        machine = self.machine
+        for name, header in (("drive.id", "drive 2"), ("drives.list", "drives 3"),
+                             ("drives.map", "drive map 2")):
+            text = harness.find_files(machine.root / "mnt", name)[-1].read_text()
+            self.assertEqual(text.splitlines()[0], f"predastore {header}")
+        self.assertEqual(self.start()["feature_level"], 22)
+        self.check_scrub_records()
+        self.check_secrets_and_objects()
+        self.check_shared_domain()
+        machine.run("cluster", "set", "--upgrade", "now", "--config", machine.config)
+        machine.wait_for_status(lambda status: status.get("feature_level", 0) > 22)
+        self.check_pools()
+        self.check_secrets_and_objects()
+
+    def test_the_other_drives_restore_the_keys_and_the_pool_of_lost_drives(self):
+        """The drive list is lost with the first drive, so only the drive map names the pool."""
+        machine = self.machine
+        self.assertEqual(golden.plaintext_key_files(machine), [])
+        for point in (machine.points[0], machine.points[-1]):
+            machine.exchange(point, Disk(machine.root)).discard()
+        key = machine.run("cert", "decrypt", machine.points[1] / "metadata/node/ca.key").stdout
+        self.assertEqual(hashlib.sha256(key.encode()).hexdigest(), self.manifest["ca_key"])
+        self.start()
+        self.check_secrets_and_objects()
+        self.check_pools()
 
 
 if __name__ == "__main__":
