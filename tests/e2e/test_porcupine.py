@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Porcupine judges what the clients of three nodes see during kills, pauses, partitions and a
-change of voters. Run tests/porcupine/compile first."""
+change of voters. `scripts/test e2e/porcupine` also builds the checker in tests/porcupine."""
 
 import collections
 import concurrent.futures
@@ -69,7 +69,7 @@ def alterations(operations):
 
 class Consistency(JoinedClusterTest):
     def setUp(self):
-        self.assertTrue(CHECKER.exists(), "run tests/porcupine/compile first")
+        self.assertTrue(CHECKER.exists(), "build the checker with `scripts/test check/go`")
         if os.readlink("/proc/self/ns/net") == INHERITED_NETWORK:
             raise outcomes.SetupFailure("partitions require a private network namespace")
         self.bucket(PLAIN)
