@@ -93,17 +93,18 @@ class Client:
 
     def __init__(self, cluster, node, number, seed):
         self.node, self.number = node, number
+        self.has_sent = False
         self._address = cluster.endpoint(node).removeprefix("http://")
         self._signer = Signer(cluster.env)
         self._random = random.Random(f"{seed}/{number}")
         self._names = (f"{number}.{count}" for count in itertools.count())
         self._history, self._operation = None, {}
 
-    def work(self, recorder, stopping):
+    def work(self, recorder, stopping, kinds):
         while not stopping.wait(self._random.random() * 0.04):
-            history, weights = recorder.current(), READS | WRITES
+            history, weights = recorder.current(), dict(kinds)
             if history.bucket == VERSIONED:
-                del weights["rename"]
+                weights.pop("rename", None)
             [kind] = self._random.choices(list(weights), weights.values())
             if not self.perform(history, kind, self._random.choice(KEYS)):
                 stopping.wait(0.1)
@@ -135,6 +136,7 @@ class Client:
                 link.connect()
                 outcome, self._operation["begin"] = "unknown", time.monotonic_ns()
                 link.request(method, f"{path}?{query}".rstrip("?"), body, dict(signed))
+                self.has_sent = True
                 response = link.getresponse()
                 content = response.read()
             except (OSError, http.client.HTTPException):

@@ -78,14 +78,21 @@ class Consistency(JoinedClusterTest):
             Bucket=self.bucket(VERSIONED), VersioningConfiguration=enabled
         )
         self.recorder = Recorder()
-        self.clients = [Client(self.cluster, node, i, SEED) for i, node in enumerate(NODES * 2)]
+        self.clients = [Client(self.cluster, node, i, SEED) for i, node in enumerate(NODES * 3)]
 
     @contextlib.contextmanager
     def load(self):
+        """One client of each node only reads, so that blocked writes cannot hide stale reads."""
         stopping = threading.Event()
         with concurrent.futures.ThreadPoolExecutor(len(self.clients)) as pool:
             self.workers = [
-                pool.submit(each.work, self.recorder, stopping) for each in self.clients
+                pool.submit(
+                    each.work,
+                    self.recorder,
+                    stopping,
+                    READS if each.number < len(NODES) else READS | WRITES,
+                )
+                for each in self.clients
             ]
             try:
                 yield
@@ -116,6 +123,21 @@ class Consistency(JoinedClusterTest):
         counts = wait_for("the nodes acknowledge writes", count_by_node, until=is_enough)
         self.assertNotIn(unavailable, counts)
 
+    @contextlib.contextmanager
+    def pending_reads(self, node):
+        """Sends reads of keys whose writes the node has missed, before its fault ends."""
+        history = next(each for each in self.recorder.histories[::-1] if len(each.operations) > 9)
+        readers = [Client(self.cluster, node, len(self.clients) + i, SEED) for i in range(2)]
+        with concurrent.futures.ThreadPoolExecutor(len(readers)) as pool:
+            reads = [
+                pool.submit(reader.perform, history, kind, KEYS[0])
+                for reader, kind in zip(readers, ("get", "list"), strict=True)
+            ]
+            wait_for("the reads are sent", lambda: all(each.has_sent for each in readers))
+            yield
+        for read in reads:
+            read.result()
+
     def kill(self, node):
         self.cluster.kill(node)
         self.wait_for_writes(unavailable=node)
@@ -128,7 +150,8 @@ class Consistency(JoinedClusterTest):
     def pause(self, node):
         self.cluster.pause(node)
         self.wait_for_writes(unavailable=node)
-        self.cluster.resume(node)
+        with self.pending_reads(node):
+            self.cluster.resume(node)
 
     def partition(self, node):
         """Its clients still reach the node."""
@@ -138,7 +161,8 @@ class Consistency(JoinedClusterTest):
         subprocess.run(["nft", f"table inet partition {{ {chain}; }}"], check=True)
         self.wait_for_writes(unavailable=node)
         self.cluster.wait_for_probe(node, "live")
-        subprocess.run(["nft", "delete table inet partition"], check=True)
+        with self.pending_reads(node):
+            subprocess.run(["nft", "delete table inet partition"], check=True)
 
     def change_voters(self, node):
         def voters_after(command):
