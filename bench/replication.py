@@ -236,9 +236,9 @@ def smallest_caches(site: stores.Site) -> Iterator[None]:
     """Limits the memory of each new server, so that both runs fill its metadata cache."""
 
     def launcher() -> list[str]:
-        group, error = groups.enter_context(sandbox.memory_group(f"predastore-{uuid.uuid4()}"))
-        if error:
-            raise RuntimeError(error)
+        group = groups.enter_context(sandbox.memory_group(f"predastore-{uuid.uuid4()}"))
+        if group is None:
+            raise RuntimeError("cannot create a cgroup with a memory limit")
         return ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', str(group)]
 
     with contextlib.ExitStack() as groups:

@@ -38,7 +38,7 @@ if LOCALES.is_dir():
     os.environ.update(LC_ALL="de_DE.UTF-8", LOCPATH=str(LOCALES), LANGUAGE="en")
 
 # Every server has the event loops of a machine with four cores, unless its configuration names a number.
-LOOPS = int(os.environ.setdefault("PREDASTORE_THREADS", "4"))
+os.environ.setdefault("PREDASTORE_THREADS", "4")
 
 
 def log(*words):

@@ -4,6 +4,7 @@
 The node directories are named like those of a demo, so that `--dir` selects the cluster and
 `demo start`, `kill` and `pause` can stand in for a service manager.
 """
+import os
 import pathlib
 import tempfile
 
@@ -25,13 +26,15 @@ class JoinedCluster(harness.Cluster):
     event loops per node. `first_node` edits the text of the first configuration."""
 
     def __init__(self, nodes=3, rs="2+1", drive_capacity=None, drives=1, settings="",
-                 threads=harness.LOOPS, init_options=(), first_node=lambda text: text):
+                 threads=None, init_options=(), first_node=lambda text: text):
         harness.enter_ethernet()
         self.nodes, self.tls = 0, False
         self._init_options, self._first_node = init_options, first_node
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="predastore-e2e-"))
         self.dir = self.base / "cluster"
         self.s3_port = harness.free_s3_port(nodes)
+        default = os.environ["PREDASTORE_THREADS"]
+        threads = threads or (default if default.isdigit() else '"auto"')
         self._settings = f"\n{settings}\n[server]\nthreads = {threads}\n"
         self._storage = f"drives = {drives}\n" if drives > 1 else ""
         if drive_capacity:

@@ -40,8 +40,8 @@ class BrokenLink(unittest.TestCase):
     def test_new_objects_are_readable_through_every_node(self):
         follower = self.leader % 3 + 1
         third = follower % 3 + 1
-        # Two connections to each node, so that both event loops read.
-        readers = [(node, self.client(node)) for node in (self.leader, follower, third) * 2]
+        # Three connections to each node, so that each serving event loop reads.
+        readers = [(node, self.client(node)) for node in (self.leader, follower, third) * 3]
         self.network.drop(self.leader, follower)
         self.cluster.wait_for_status(lambda status: "cannot reach node" in str(status["reasons"]),
                                      partial=True, seconds=60)

@@ -20,7 +20,7 @@ class LocalTest(unittest.TestCase):
         self.base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.env = {name: value for name, value in os.environ.items()
                     if not name.startswith(("PREDASTORE_", "MINIO_"))}
-        self.env["PREDASTORE_THREADS"] = str(harness.LOOPS)
+        self.env["PREDASTORE_THREADS"] = os.environ["PREDASTORE_THREADS"]
 
     def command(self, *words, codes=(0,), cwd=None, **variables):
         done = subprocess.run([harness.BINARY.resolve(), *map(str, words)], cwd=cwd or self.base,

@@ -47,7 +47,7 @@ class Website(unittest.TestCase):
         self.s3.put_object(Bucket=self.name, Key=key, **arguments)
 
     def get(self, path, headers=None, method="GET"):
-        """The status, and the location or body. Connections stay open, so both loops get some."""
+        """The status, and the location or body. Connections stay open, so all loops get some."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
         self.addCleanup(connection.close)
         host = self.name if "." in self.name else f"{self.name}.localhost"
