@@ -11,7 +11,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/shared_settings.h"
-#include "cli/joining/first_node.h"
+#include "cli/joining/cluster_init.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
 #include "model/bulk_transport.h"

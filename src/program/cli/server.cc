@@ -14,17 +14,18 @@
 #include <sstream>
 
 #include "cli/commands.h"
-#include "cli/demo/demo_layout.h"
 #include "cli/drives/newer_files.h"
 #include "cli/drives/start_checks.h"
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
+#include "cli/joining/first_node.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_commands.h"
 #include "config/config.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
+#include "env/config_files.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -34,19 +35,16 @@ namespace {
 constexpr std::uint64_t kLogFileMaxBytes = 64 * 1024 * 1024;
 
 Result<void> take_saved_copy(const std::string& path, const std::string& text) {
-  const Result<void> written = [&] {
-    const auto stored = node::load_text(path);
-    if (!stored) return write_new_file(path, text, true);
-    // The temporary file of replace_file() is not private.
-    return path.ends_with(".key") ? drives::rewrite_file(path, *stored, text)
-                                  : replace_file(path, text);
-  }();
+  const auto stored = node::load_text(path);
+  const Result<void> written = stored && path.ends_with(".key")
+                                   ? host_files().edit(path, *stored, text)
+                                   : host_files().replace(path, text, kPrivateFile);
   if (!written)
     return make_error(
         written.error().code,
         written.error().detail +
             ". The drives have a newer configuration: run `predastore recover` as root");
-  if (!path.ends_with(drives::kPreviousConfigFile))
+  if (!path.ends_with(drives::kPreviousConfigFile) && !path.ends_with(kUpdateMark))
     fmt::print(stderr, "{} was older than its saved copy: updated it\n", path);
   return {};
 }
@@ -70,6 +68,10 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   }
   if (is_outdated) {
     PREDA_CHECK(take_saved_copy(config.path, newer.config_text));
+  }
+  if (newer.others.contains(kUpdateMark)) {
+    PREDA_CHECK(
+        host_files().remove(std::filesystem::path{config.path}.replace_filename(kUpdateMark)));
   }
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = find_read_only_reason(survey, config);
@@ -182,6 +184,8 @@ int serve(node::Config config, const std::string& log_file) {
   print_urls(config);
   if (!log_file.empty() && !telemetry::log_to_file(log_file, kLogFileMaxBytes))
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
+  // The directory may be read-only.
+  (void)finish_first_node(host_files(), std::filesystem::path{config.path}.replace_filename("."));
   config.is_saved_on_drives = true;
   const auto served = node::run_server(std::move(config));
   if (served) return kExitOk;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <optional>
 #include <vector>
 
@@ -13,7 +12,8 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/drives/start_checks.h"
 #include "cli/drives/start_plan.h"
-#include "cli/joining/node_add.h"
+#include "cli/joining/ca_files.h"
+#include "cli/joining/first_node.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/config_update.h"
 #include "cli/server/conversion_plan.h"
@@ -24,26 +24,10 @@
 #include "drives/drive_sections.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
-
-namespace fs = std::filesystem;
-
-// A certificate that was lost is made again, as long as the authority's key is there.
-Result<void> mend(const node::Config& config) {
-  std::error_code error;
-  if (fs::exists(config.certificate_file, error) && fs::exists(config.key_file, error)) return {};
-  const std::string directory = fs::path{config.ca_file}.parent_path().string();
-  if (!fs::exists(directory + "/ca.key", error)) return {};  // the start says what is missing
-  PREDA_TRY(const auto authority, load_authority(directory));
-  PREDA_TRY(const HostPort at, parse_host_port(config.cluster_address));
-  PREDA_TRY(const auto pair, authority.issue(config.node_id, {at.host, "localhost"}));
-  fs::remove(config.certificate_file, error);
-  fs::remove(config.key_file, error);
-  PREDA_CHECK(write_new_file(config.key_file, pair.key_pem, true));
-  return write_new_file(config.certificate_file, pair.cert_pem, false);
-}
 
 // The node keeps its directories, and reads its keys from the drive that saved them.
 node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
@@ -106,7 +90,7 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
     fmt::print("restored the configuration and keys in {} from {}\n", plan.files.home,
                plan.saved_on);
   } else if (is_changed) {
-    PREDA_CHECK(replace_file(config.path, text));
+    PREDA_CHECK(host_files().replace(config.path, text, kPublicFile));
     fmt::print("updated {}\n", config.path);
   }
   if (!plan.new_drives.empty())
@@ -114,7 +98,10 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
                fmt::join(plan.new_drives, ", "));
   if (config.s3_address != planned.s3_address)
     fmt::print("changed the S3 address to {}\n", config.s3_address);
-  PREDA_CHECK(mend(config));
+  PREDA_CHECK(reissue_lost_certificate(host_files(), config));
+  if (is_unfinished_first_node(host_files(), plan.files.home) && !config.root_key_file.empty())
+    fmt::print("resumed the first start; the credentials for S3 clients are in {}\n",
+               config.root_key_file);
   return config;
 }
 

@@ -7,7 +7,9 @@
 #include <fstream>
 
 #include "cli/joining/first_node.h"
+#include "cli/server/config_edit.h"
 #include "cli/server/config_update.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -29,7 +31,7 @@ class ServerDirectoryTest : public ::testing::Test {
     wanted.directory = base_ + "/" + name;
     wanted.address.host = "127.0.0.1";
     wanted.rs = rs;
-    return make_first_node(wanted);
+    return make_first_node(host_files(), wanted);
   }
   node::Config load(const std::string& name) {
     const std::string path = base_ + "/" + name + "/predastore.toml";

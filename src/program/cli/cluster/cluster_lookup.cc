@@ -10,6 +10,7 @@
 
 #include "cli/cluster/running_servers.h"
 #include "cli/demo/demo_layout.h"
+#include "cli/drives/node_directory.h"
 #include "cli/installed.h"
 #include "cli/server/data_location.h"
 #include "cli/terminal.h"

@@ -6,10 +6,10 @@
 #include <filesystem>
 
 #include "cli/cluster/admin_client.h"
-#include "cli/demo/demo_layout.h"
-#include "cli/joining/node_add.h"
+#include "cli/kms/stored_keys.h"
 #include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -33,7 +33,7 @@ crypto::CertificatePair renewed_beside(const std::filesystem::path& directory,
   const auto authority = load_authority(directory.string());
   const Result<std::string> renewed =
       authority ? authority->renew(pair.cert_pem) : Result<std::string>(authority.error());
-  if (renewed && replace_file((directory / "operator.pem").string(), *renewed))
+  if (renewed && host_files().replace((directory / "operator.pem").string(), *renewed, kPublicFile))
     pair.cert_pem = *renewed;
   return pair;
 }

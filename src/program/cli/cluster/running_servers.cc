@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "cli/drives/node_directory.h"
 #include "cli/server/data_location.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_command.h"

@@ -11,6 +11,7 @@
 #include "cli/counted.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/table.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 
@@ -91,7 +92,7 @@ void note_departed(const ClusterChoice& cluster, const std::string& name) {
   if (!layout) return;
   for (std::uint32_t number = 1; number <= layout->nodes.size(); ++number) {
     if (layout->nodes[number - 1].node_name == name)
-      (void)write_new_file(layout->departed_file(number), {}, false);
+      (void)host_files().create(layout->departed_file(number), {}, kPublicFile);
   }
 }
 

@@ -31,6 +31,7 @@
 #include "cli/terminal.h"
 #include "config/config_schema.h"
 #include "drives/saved_files.h"
+#include "env/config_files.h"
 #include "env/text_file.h"
 #include "env/utc.h"
 
@@ -231,7 +232,7 @@ int write_debug_bundle(const ClusterChoice& cluster, std::string out,
   bundle.add_cluster();
   const WallTime now = host.environment().clock.wall_now();
   if (out.empty()) out = fmt::format("predastore-debug-{}.tar", amz_date(now));
-  const auto written = write_new_file(out, bundle.finish(now), true);
+  const auto written = host_files().create(out, bundle.finish(now), kPrivateFile);
   if (!written) return fail(kExitFailed, written.error().detail + ". Choose another --out");
   fmt::print(stderr, "Review the bundle before sharing it: it contains names and addresses.\n");
   fmt::print("{}\n", out);

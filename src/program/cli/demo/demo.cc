@@ -18,7 +18,7 @@
 #include "cli/counted.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
-#include "cli/joining/first_node.h"
+#include "cli/joining/cluster_init.h"
 #include "cli/joining/node_add.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"

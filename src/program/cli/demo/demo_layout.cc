@@ -1,6 +1,5 @@
 #include "cli/demo/demo_layout.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -9,11 +8,11 @@
 #include <cstring>
 #include <filesystem>
 
-#include "cli/installed.h"
 #include "cli/joining/new_cluster.h"
 #include "crypto/certificates.h"
 #include "drives/drive_edit.h"
-#include "env/open_path.h"
+#include "drives/new_drive.h"
+#include "env/config_files.h"
 #include "env/system_random.h"
 #include "shard/drives/drive_identity.h"
 
@@ -26,14 +25,6 @@ namespace fs = std::filesystem;
 Error file_error(const std::string& what, const std::string& path) {
   const ErrorCode code = errno == EEXIST ? ErrorCode::AlreadyExists : ErrorCode::Io;
   return make_error(code, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
-}
-
-Result<void> make_directory(const std::string& path) {
-  std::error_code error;
-  fs::create_directories(path, error);
-  if (error)
-    return make_error(ErrorCode::Io, fmt::format("cannot create {}: {}", path, error.message()));
-  return {};
 }
 
 Founder demo_founder(const DemoPlan& plan, const std::string& directory, std::uint32_t index) {
@@ -69,20 +60,19 @@ Result<void> issue_s3_certificates(const std::string& directory, std::vector<Fou
     PREDA_TRY(founder.files.s3_certificate,
               authority.issue(random_node_id(), {"127.0.0.1", "localhost", "*.localhost"}));
   }
-  return write_new_file(directory + "/s3_ca.pem", authority.cert_pem(), false);
+  return host_files().create(directory + "/s3_ca.pem", authority.cert_pem(), kPublicFile);
 }
 
 Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
   std::vector<Founder> founders;
   for (std::uint32_t i = 0; i < plan.node_count; ++i) {
     founders.push_back(demo_founder(plan, directory, i));
-    PREDA_CHECK(make_directory(founders.back().directory));
+    PREDA_CHECK(host_files().create_directory(founders.back().directory, 0777));
   }
   if (plan.has_tls) {
     PREDA_CHECK(issue_s3_certificates(directory, founders));
   }
-  PREDA_CHECK(write_new_cluster(directory, std::move(founders)));
-  return {};
+  return write_new_cluster(host_files(), directory, std::move(founders));
 }
 
 }  // namespace
@@ -168,30 +158,16 @@ Result<DemoLayout> load_demo(const std::string& directory) {
   return layout;
 }
 
-Result<void> sync_directory(const std::string& directory) {
-  const Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (opened.get() < 0 || ::fsync(opened.get()) != 0) return file_error("sync", directory);
-  return {};
-}
-
 namespace {
 
 // Out of `fresh`, which lies in `whole`. A cluster is there when its first node is.
 Result<void> move_up(const fs::path& fresh, const fs::path& whole) {
-  std::error_code error;
-  std::vector<fs::path> names;
-  for (const fs::directory_entry& entry : fs::directory_iterator(fresh, error))
-    names.push_back(entry.path().filename());
-  std::ranges::sort(names);
-  std::ranges::stable_partition(names, [](const fs::path& name) { return name != "n1"; });
-  for (const fs::path& name : names) {
-    if (!error) fs::rename(fresh / name, whole / name, error);
+  PREDA_TRY(std::vector<std::string> names, host_files().list(fresh));
+  std::ranges::stable_partition(names, [](const std::string& name) { return name != "n1"; });
+  for (const std::string& name : names) {
+    PREDA_CHECK(host_files().move(fresh / name, whole / name));
   }
-  if (error)
-    return make_error(ErrorCode::Io,
-                      fmt::format("cannot create {}: {}", whole.string(), error.message()));
-  fs::remove(fresh, error);
-  return {};
+  return host_files().remove(fresh);
 }
 
 }  // namespace
@@ -202,64 +178,20 @@ Result<void> make_demo(const DemoPlan& plan) {
   const fs::path target = fs::absolute(plan.directory, error).lexically_normal();
   fs::path whole = target;
   if (!whole.has_filename()) whole = whole.parent_path();
-  if (!is_unused(whole.string()))
+  if (!drives::is_unused(whole.string()))
     return make_error(
         ErrorCode::AlreadyExists,
         fmt::format("{} is not empty and contains no demo cluster. Choose another --dir",
                     whole.string()));
   const bool is_there = fs::exists(whole, error);
   const fs::path base = is_there ? whole : whole.parent_path();
-  PREDA_CHECK(make_directory(base.string()));
+  PREDA_CHECK(host_files().create_directories(base, 0777));
   std::string fresh = (base / ".predastore-demo-XXXXXX").string();
   if (::mkdtemp(fresh.data()) == nullptr) return file_error("create directory", fresh);
   Result<void> written = write_all(plan, fresh);
-  if (written && is_there) {
-    written = move_up(fresh, whole);
-  } else if (written) {
-    fs::rename(fresh, whole, error);
-    if (error)
-      written = make_error(ErrorCode::Io,
-                           fmt::format("cannot create {}: {}", whole.string(), error.message()));
-  }
+  if (written) written = is_there ? move_up(fresh, whole) : host_files().move(fresh, whole);
   if (!written) fs::remove_all(fresh, error);
   return written;
-}
-
-Result<void> write_first_operator(const std::string& directory,
-                                  const crypto::CertificateAuthority& authority) {
-  PREDA_TRY(const auto pair, authority.issue(crypto::Role::operating, "first"));
-  PREDA_CHECK(write_new_file(directory + "/operator.key", pair.key_pem, true));
-  return write_new_file(directory + "/operator.pem", pair.cert_pem, false);
-}
-
-Result<void> replace_file(const std::string& path, const std::string& text) {
-  const std::string fresh = path + ".new";
-  std::error_code error;
-  fs::remove(fresh, error);
-  PREDA_CHECK(write_new_file(fresh, text, false));
-  PREDA_CHECK(inherit_permissions(fresh, path));
-  fs::rename(fresh, path, error);
-  if (error)
-    return make_error(ErrorCode::Io, fmt::format("cannot write {}: {}", path, error.message()));
-  return sync_directory(fs::path{path}.has_parent_path() ? fs::path{path}.parent_path().string()
-                                                         : ".");
-}
-
-Result<void> write_new_file(const std::string& path, const std::string& text, bool is_private) {
-  const Descriptor file{
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_private ? 0600 : 0644)};
-  if (file.get() < 0) return file_error("create", path);
-  std::size_t done = 0;
-  while (done < text.size()) {
-    const ssize_t count = ::write(file.get(), text.data() + done, text.size() - done);
-    if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) break;
-    done += static_cast<std::size_t>(count);
-  }
-  if (done == text.size() && ::fsync(file.get()) == 0) return {};
-  Error error = file_error("write", path);
-  ::unlink(path.c_str());  // O_EXCL proves that this call has created it
-  return error;
 }
 
 }  // namespace predastore::cli

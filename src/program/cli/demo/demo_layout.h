@@ -7,8 +7,6 @@
 #include "base/result.h"
 #include "cli/s3_client.h"
 #include "config/config.h"
-#include "crypto/certificates.h"
-#include "drives/new_drive.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::cli {
@@ -63,16 +61,5 @@ Result<DemoLayout> load_demo(const std::string& directory);
 // `directory` and are renamed to it, or where that is there (it may be a mount point) in it, and
 // the first node last. AlreadyExists when there is something in the way.
 Result<void> make_demo(const DemoPlan& plan);
-
-using drives::is_unused;
-// Makes durable which files are in it.
-Result<void> sync_directory(const std::string& directory);
-// operator.pem and operator.key, where the commands look for them: beside ca.pem.
-Result<void> write_first_operator(const std::string& directory,
-                                  const crypto::CertificateAuthority& authority);
-// Replaces what a file holds, whole or not at all.
-Result<void> replace_file(const std::string& path, const std::string& text);
-// A new file that only its owner can read, or (is_private false) everybody. AlreadyExists.
-Result<void> write_new_file(const std::string& path, const std::string& text, bool is_private);
 
 }  // namespace predastore::cli

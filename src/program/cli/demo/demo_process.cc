@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "cli/cluster/running_servers.h"
+#include "env/config_files.h"
 #include "env/text_file.h"
 
 namespace predastore::cli {
@@ -60,13 +61,7 @@ bool is_server_of(pid_t pid, const std::string& config_file) {
 }
 
 Result<void> write_pid(const std::string& path, pid_t pid) {
-  const std::string fresh = path + ".new";
-  std::ofstream stream(fresh, std::ios::trunc);
-  stream << pid << "\n";
-  stream.close();
-  if (!stream || std::rename(fresh.c_str(), path.c_str()) != 0)
-    return system_error("cannot write " + path);
-  return {};
+  return host_files().replace(path, fmt::format("{}\n", pid), kPublicFile);
 }
 
 }  // namespace

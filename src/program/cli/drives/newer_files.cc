@@ -1,5 +1,7 @@
 #include "cli/drives/newer_files.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -115,7 +117,12 @@ Result<NewerFiles> find_newer_files(DriveSurvey& survey, const std::string& text
   if (drives::absolute_path(config.path) != saved.home + "/" + drives::kHomeConfigFile)
     return newer;
   PREDA_TRY(const drives::StartupFiles home, drives::load_home_files(saved.home));
-  const bool is_unedited = has_startup_checksum(home, rollback->old_map.files_checksum);
+  const std::string mark =
+      fmt::format("{} {}\n", rollback->old_map.generation, rollback->old_map.files_checksum);
+  const auto stored_mark = load_text(saved.home + "/" + kUpdateMark);
+  const bool is_resumed = stored_mark && *stored_mark == mark;
+  const bool is_unedited =
+      is_resumed || has_startup_checksum(home, rollback->old_map.files_checksum);
   // A drive never decides which CA a node trusts.
   if (startup_text(home, "ca.pem") == startup_text(saved, "ca.pem"))
     add_newer_pair(home, saved, "node", is_unedited, newer);
@@ -126,6 +133,7 @@ Result<NewerFiles> find_newer_files(DriveSurvey& survey, const std::string& text
     newer.others[drives::kMembersFile] = members;
   newer.config_text = saved.contents.at(drives::kHomeConfigFile);
   if (newer.config_text != text) newer.others[drives::kPreviousConfigFile] = text;
+  if (is_resumed || !newer.others.empty()) newer.others[kUpdateMark] = mark;
   return newer;
 }
 

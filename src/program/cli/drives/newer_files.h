@@ -10,6 +10,10 @@
 // rolled back. The keyring needs nothing here, because its readers merge all copies.
 namespace predastore::cli {
 
+// The first of NewerFiles::others. The caller removes it after the configuration is written. Until
+// then, it records that the differences in the home directory are not an operator's edits.
+inline constexpr const char* kUpdateMark = ".predastore-updating";
+
 struct NewerFiles {
   std::string config_text;
   // By name in the home directory. Write them in this order: a key precedes its certificate.

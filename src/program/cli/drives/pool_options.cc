@@ -1,11 +1,13 @@
 #include "cli/drives/pool_options.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
 
-#include "cli/command.h"
-#include "cli/server/new_node.h"
 #include "cli/server/ranges.h"
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
@@ -81,13 +83,17 @@ std::vector<node::DriveEntry> PoolOptions::sections(const std::string& data_dir)
   return all;
 }
 
-void add_pool_option(Command& command, std::vector<std::string>& items) {
-  command
-      .option("--pool", items,
-              "Use DIR as a drive of the pool NAME; disk{1...4} is expanded. NAME alone labels all "
-              "other new drives. Can be repeated")
-      .value_name("NAME[=DIR]")
-      .one_per_use();
+Result<void> check_writable(const std::string& directory) {
+  std::filesystem::path existing{directory};
+  std::error_code error;
+  while (!std::filesystem::exists(existing, error) && existing.has_relative_path())
+    existing = existing.parent_path();
+  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
+  const std::string reason = std::generic_category().message(errno);
+  return make_error(
+      ErrorCode::Io,
+      fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
+                  reason, ::getuid()));
 }
 
 Result<void> check_pool_support(std::uint32_t feature_level) {

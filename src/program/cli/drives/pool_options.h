@@ -11,8 +11,6 @@
 // The --pool option of `server`, `cluster init` and `node join`.
 namespace predastore::cli {
 
-class Command;
-
 struct PoolOptions {
   // Each item is NAME=DIR, which may have ranges, or NAME. InvalidArgument.
   static Result<PoolOptions> parse(const std::vector<std::string>& items);
@@ -29,7 +27,8 @@ struct PoolOptions {
 // The requested pool of each directory of `server`.
 using DirectoryPools = std::map<std::string, std::optional<Pool>>;
 
-void add_pool_option(Command& command, std::vector<std::string>& items);
+// Whether this user can create or change the directory.
+Result<void> check_writable(const std::string& directory);
 
 // For a node with labels that joins a cluster of this feature level. A label would prevent the
 // node's downgrade, and older nodes would assign it shards that it cannot store.

@@ -10,6 +10,7 @@
 #include "cli/joining/first_node.h"
 #include "cluster/members/members_file.h"
 #include "drives/drive_sections.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -40,7 +41,7 @@ class StartPlanTest : public ::testing::Test {
     for (const std::string& path : paths(names.substr(1)))
       wanted.pools.drives.push_back({path, path});
     wanted.address.host = "127.0.0.1";
-    ASSERT_TRUE(make_first_node(wanted));
+    ASSERT_TRUE(make_first_node(host_files(), wanted));
     save(names[0]);
   }
   // Writes what a running node keeps on its drives.

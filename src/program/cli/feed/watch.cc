@@ -11,10 +11,10 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/s3_access.h"
 #include "cli/commands.h"
-#include "cli/demo/demo_layout.h"
 #include "cli/server/variables.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
+#include "env/config_files.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "env/text_file.h"
@@ -118,7 +118,7 @@ class BucketWatch {
       if (std::fflush(stdout) != 0) return make_error(ErrorCode::Io, "cannot write the output");
       remaining_ -= std::min<std::uint64_t>(remaining_, page.changes.size());
       if (page.token != token_ && !options_.token_file.empty()) {
-        PREDA_CHECK(replace_file(options_.token_file, page.token + '\n'));
+        PREDA_CHECK(host_files().replace(options_.token_file, page.token + '\n', kPublicFile));
       }
       token_ = page.token;
       if (!std::exchange(has_started_, true))

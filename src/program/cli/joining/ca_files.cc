@@ -1,25 +1,48 @@
 #include "cli/joining/ca_files.h"
 
+#include <fmt/format.h>
+
 #include <filesystem>
+#include <map>
 
 #include "base/host_port.h"
-#include "cli/demo/demo_layout.h"
+#include "cli/kms/stored_keys.h"
 #include "crypto/key_files.h"
-#include "drives/saved_files.h"
-#include "env/text_file.h"
 
 namespace predastore::cli {
 namespace {
 
 // The key of a replaced cluster secret must not encrypt the new keys.
-Result<void> replace_key_file(const node::Config& config, const std::string& path,
-                              const std::string& text) {
-  PREDA_CHECK(crypto::load_key_file(path));  // finds the bundle key
-  PREDA_TRY(const std::string stored, load_text(path));
+Result<void> replace_key_file(ConfigFiles& disk, const node::Config& config,
+                              const std::string& path, const std::string& text) {
+  PREDA_CHECK(load_private_key(disk, path));  // finds the bundle key
+  PREDA_TRY(const std::string stored, disk.load(path));
   std::string id = crypto::key_id_of_file(stored);
   if (!id.empty() && !config.startup.bundle_key_id.empty()) id = config.startup.bundle_key_id;
   PREDA_TRY(const std::string encrypted, crypto::encrypt_key_file(text, id));
-  return drives::rewrite_file(path, stored, encrypted);
+  return disk.edit(path, stored, encrypted);
+}
+
+// Order of writes: the key under a pending name, the other files, the key's rename. The pending key
+// proves that the other files belong to an interrupted call.
+Result<void> create_with_key(ConfigFiles& disk, const std::string& key_path, const std::string& key,
+                             const std::map<std::string, std::string>& others) {
+  const auto conflict = [](const std::string& path) {
+    return make_error(ErrorCode::AlreadyExists, fmt::format("cannot create {}: File exists", path));
+  };
+  if (disk.exists(key_path)) return conflict(key_path);
+  const std::string pending = key_path + ".predastore.pending";
+  for (const auto& [path, text] : others) {
+    if (!disk.exists(path)) continue;
+    if (!disk.exists(pending)) return conflict(path);
+    PREDA_CHECK(disk.remove(path));
+  }
+  PREDA_CHECK(disk.create_directories(std::filesystem::path{key_path}.parent_path()));
+  PREDA_CHECK(disk.replace(pending, key, kPrivateFile, Inheritance::none));
+  for (const auto& [path, text] : others) {
+    PREDA_CHECK(disk.create(path, text, path.ends_with(".pem") ? kPublicFile : kPrivateFile));
+  }
+  return disk.move(pending, key_path);
 }
 
 }  // namespace
@@ -38,27 +61,54 @@ Result<crypto::CertificatePair> issue_for_node(const node::Config& config,
   return authority.issue(config.node_id, {at.host, "localhost"});
 }
 
-Result<void> install_node_pair(const node::Config& config, const crypto::CertificatePair& pair) {
-  PREDA_CHECK(replace_key_file(config, config.key_file, pair.key_pem));
-  return replace_file(config.certificate_file, pair.cert_pem);
+Result<void> install_node_pair(ConfigFiles& disk, const node::Config& config,
+                               const crypto::CertificatePair& pair) {
+  PREDA_CHECK(replace_key_file(disk, config, config.key_file, pair.key_pem));
+  return disk.replace(config.certificate_file, pair.cert_pem, kPublicFile);
 }
 
-Result<void> install_authority(const node::Config& config,
+Result<void> install_authority(ConfigFiles& disk, const node::Config& config,
                                const crypto::CertificateAuthority& authority) {
-  std::error_code error;
-  if (const auto key = beside_ca(config, "operator.key"); std::filesystem::exists(key, error)) {
+  if (const auto key = beside_ca(config, "operator.key"); disk.exists(key)) {
     const std::string certificate = beside_ca(config, "operator.pem");
-    const auto stored = load_text(certificate);
+    const auto stored = disk.load(certificate);
     const auto holder = crypto::holder_of(stored ? *stored : "");
     const bool is_named = holder && !holder->name.empty();
     PREDA_TRY(const auto pair, is_named ? authority.issue(holder->role, holder->name)
                                         : authority.issue(crypto::Role::operating, "first"));
-    PREDA_CHECK(replace_key_file(config, key, pair.key_pem));
-    PREDA_CHECK(replace_file(certificate, pair.cert_pem));
+    PREDA_CHECK(replace_key_file(disk, config, key, pair.key_pem));
+    PREDA_CHECK(disk.replace(certificate, pair.cert_pem, kPublicFile));
   }
   const std::string key = beside_ca(config, "ca.key");
-  if (!std::filesystem::exists(key, error)) return {};
-  return replace_key_file(config, key, authority.key_pem());
+  if (!disk.exists(key)) return {};
+  return replace_key_file(disk, config, key, authority.key_pem());
+}
+
+// Order of writes: the certificate is removed first and created last, so a pair always matches.
+Result<void> reissue_lost_certificate(ConfigFiles& disk, const node::Config& config) {
+  if (disk.exists(config.certificate_file) && disk.exists(config.key_file)) return {};
+  if (!disk.exists(beside_ca(config, "ca.key"))) return {};  // the start reports the missing file
+  PREDA_TRY(const auto authority,
+            load_authority(std::filesystem::path{config.ca_file}.parent_path(), disk));
+  PREDA_TRY(const HostPort at, parse_host_port(config.cluster_address));
+  PREDA_TRY(const auto pair, authority.issue(config.node_id, {at.host, "localhost"}));
+  PREDA_CHECK(disk.remove(config.certificate_file));
+  PREDA_CHECK(disk.replace(config.key_file, pair.key_pem, kPrivateFile, Inheritance::none));
+  return disk.create(config.certificate_file, pair.cert_pem, kPublicFile);
+}
+
+Result<void> create_pair_files(ConfigFiles& disk, const std::string& stem,
+                               const crypto::CertificatePair& pair) {
+  return create_with_key(disk, stem + ".key", pair.key_pem, {{stem + ".pem", pair.cert_pem}});
+}
+
+Result<void> create_authority_files(ConfigFiles& disk, const std::string& directory,
+                                    const crypto::CertificateAuthority& authority) {
+  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
+  return create_with_key(disk, directory + "/ca.key", authority.key_pem(),
+                         {{directory + "/ca.pem", authority.cert_pem()},
+                          {directory + "/operator.key", person.key_pem},
+                          {directory + "/operator.pem", person.cert_pem}});
 }
 
 }  // namespace predastore::cli

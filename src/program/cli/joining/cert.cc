@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <functional>
 
 #include "admin/api/certificates.h"
@@ -8,13 +7,15 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
-#include "cli/demo/demo_layout.h"
+#include "cli/joining/ca_files.h"
 #include "cli/joining/ca_rotation.h"
-#include "cli/joining/node_add.h"
+#include "cli/joining/node_files.h"
 #include "cli/json_output.h"
+#include "cli/kms/stored_keys.h"
 #include "cli/table.h"
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
+#include "env/config_files.h"
 #include "env/system_random.h"
 
 namespace predastore::cli {
@@ -61,32 +62,11 @@ int exit_code_of(const Error& error) {
   return error.code == ErrorCode::NotFound ? kExitNotFound : kExitFailed;
 }
 
-// Only the owner may look into what is made.
-Result<void> make_directory(const std::filesystem::path& path) {
-  if (path.empty() || std::filesystem::is_directory(path)) return {};
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (!error) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-  if (!error) return {};
-  return make_error(ErrorCode::Io,
-                    fmt::format("cannot create {}: {}", path.string(), error.message()));
-}
-
-// OUT.pem and OUT.key.
-Result<void> write_new_pair(const std::string& out, const crypto::CertificatePair& pair) {
-  PREDA_CHECK(make_directory(std::filesystem::path(out).parent_path()));
-  PREDA_CHECK(write_new_file(out + ".key", pair.key_pem, true));
-  return write_new_file(out + ".pem", pair.cert_pem, false);
-}
-
 Result<void> init(const CertOptions& options) {
   PREDA_TRY(const ClusterId id, cluster_id_of(options.cluster_id));
   PREDA_TRY(const auto authority,
             crypto::CertificateAuthority::create(id, crypto::ClusterSetup::manual));
-  PREDA_CHECK(make_directory(options.directory));
-  PREDA_CHECK(write_new_file(options.directory + "/ca.key", authority.key_pem(), true));
-  PREDA_CHECK(write_new_file(options.directory + "/ca.pem", authority.cert_pem(), false));
-  PREDA_CHECK(write_first_operator(options.directory, authority));
+  PREDA_CHECK(create_authority_files(host_files(), options.directory, authority));
   fmt::print(
       "cluster id   {0}\n"
       "CA           {1}/ca.pem (copy it to every node)\n"
@@ -104,7 +84,7 @@ Result<void> issue(const CertOptions& options) {
   PREDA_TRY(const auto authority, load_authority(options.directory));
   PREDA_TRY(const NodeId id, node_id_of(options.node_id));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(id, options.hosts));
-  PREDA_CHECK(write_new_pair(options.out, pair));
+  PREDA_CHECK(create_pair_files(host_files(), options.out, pair));
   fmt::print(
       "node id      {:016x} (node.id of its configuration)\ncertificate  {}.pem\nkey          "
       "{}.key (only its node may read it)\n",
@@ -116,7 +96,7 @@ Result<void> issue_for(crypto::Role role, const CertOptions& options) {
   PREDA_TRY(const auto authority, load_authority(options.directory));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(role, options.name));
   const std::string out = options.out.empty() ? options.name : options.out;
-  PREDA_CHECK(write_new_pair(out, pair));
+  PREDA_CHECK(create_pair_files(host_files(), out, pair));
   fmt::print("certificate  {0}.pem\nkey          {0}.key (only {1} may read it)\n", out,
              options.name);
   if (role == crypto::Role::operating)
@@ -152,7 +132,7 @@ Result<void> renew(const CertOptions& options) {
     PREDA_TRY(const std::string pem, node::load_text(file));
     const auto renewed = authority.renew(pem, options.lifetime_days);
     if (!renewed) return make_error(renewed.error().code, file + ": " + renewed.error().detail);
-    PREDA_CHECK(replace_file(file, *renewed));
+    PREDA_CHECK(host_files().replace(file, *renewed, kPublicFile));
     PREDA_TRY(const crypto::Holder holder, crypto::holder_of(*renewed));
     fmt::print("{}: {}, valid until {} UTC\n", file, holder.to_text(), time_text(holder.ends_ms));
   }

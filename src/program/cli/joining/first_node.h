@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands.h"
 #include "cli/drives/pool_options.h"
 #include "cli/joining/new_cluster.h"
 #include "cli/joining/node_files.h"
@@ -30,23 +29,17 @@ struct FirstNode {
   std::optional<std::string> bulk_transport{};
 };
 
-// Makes certificates, keys and the configuration of the first node, into a directory that is not
-// there or empty. Answers with the first access key.
+// Creates the certificates, keys and configuration of the first node, including the CA key and an
+// operator certificate. AlreadyExists: the directory has other files.
 //
-// The authority's key and an operator's certificate are among them, for the nodes that are to join.
-// Order of writes: a mark, the files, the configuration, the mark goes. Files beside a mark and
-// without a configuration are what a crash has left, and are made anew. AlreadyExists: the
-// directory holds something else.
-Result<node::RootKey> make_first_node(const FirstNode& wanted);
-// Whether make_first_node() was interrupted in this directory.
-bool is_incomplete_node(const std::string& directory);
-
-// Options of `cluster init` that other commands share.
-void add_address_options(Command& command, NodeAddress& address);
-void add_start_option(Command& command, bool& is_started);
-void add_bulk_transport_option(Command& command, std::optional<std::string>& transport);
-
-// What S3 clients take from their environment, as a command of the shell.
-std::string client_environment(const node::Config& config, const node::RootKey& key);
+// Order of writes: a mark, the keys, the configuration. While the mark exists, the call can be
+// repeated: it replaces keys without a configuration, and keeps a node with the same settings.
+Result<void> make_first_node(ConfigFiles& disk, const FirstNode& wanted);
+// Removes the mark, after the node has been reported to the operator.
+Result<void> finish_first_node(ConfigFiles& disk, const std::string& directory);
+bool is_unfinished_first_node(ConfigFiles& disk, const std::string& directory);
+// Whether the directory has only a mark, the keys of an interrupted call, and `expected`.
+bool is_incomplete_node(ConfigFiles& disk, const std::string& directory,
+                        std::vector<std::string> expected);
 
 }  // namespace predastore::cli

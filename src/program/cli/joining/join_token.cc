@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/codec.h"
+#include "base/host_port.h"
 #include "base/text.h"
-#include "cli/cluster/admin_client.h"
 #include "crypto/sealed.h"
 #include "digest/crc.h"
 #include "model/rs_scheme.h"

@@ -1,9 +1,6 @@
 #include "cli/joining/new_cluster.h"
 
-#include <fmt/format.h>
-
 #include "access/access_keys.h"
-#include "cli/demo/demo_layout.h"
 #include "env/system_random.h"
 
 namespace predastore::cli {
@@ -19,21 +16,23 @@ Result<KnownCluster> random_cluster() {
 
 }  // namespace
 
-Result<node::RootKey> write_new_cluster(const std::string& directory, std::vector<Founder> founders,
-                                        const std::optional<KnownCluster>& known) {
+Result<void> write_new_cluster(ConfigFiles& disk, const std::string& directory,
+                               std::vector<Founder> founders,
+                               const std::optional<KnownCluster>& known) {
   PREDA_TRY(const KnownCluster cluster, known ? Result<KnownCluster>{*known} : random_cluster());
   const crypto::CertificateAuthority& authority = cluster.authority;
   PREDA_TRY(const access::AccessKey key, access::make_access_key());
-  const std::string key_text = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n",
-                                           key.id, key.secret.reveal());
-  PREDA_CHECK(write_new_file(directory + "/ca.key", authority.key_pem(), true));
-  PREDA_CHECK(write_first_operator(directory, authority));
+  const std::string key_text = root_key_text({key.id, std::string{key.secret.reveal()}});
+  PREDA_CHECK(disk.create(directory + "/ca.key", authority.key_pem(), kPrivateFile));
+  PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
+  PREDA_CHECK(disk.create(directory + "/operator.key", person.key_pem, kPrivateFile));
+  PREDA_CHECK(disk.create(directory + "/operator.pem", person.cert_pem, kPublicFile));
   if (founders.front().directory == directory) {
     founders.front().files.ca_pem = authority.cert_pem();
     if (founders.front().files.needs_root_key) founders.front().files.root_key = key_text;
   } else {
-    PREDA_CHECK(write_new_file(directory + "/ca.pem", authority.cert_pem(), false));
-    PREDA_CHECK(write_new_file(directory + "/root_key.toml", key_text, true));
+    PREDA_CHECK(disk.create(directory + "/ca.pem", authority.cert_pem(), kPublicFile));
+    PREDA_CHECK(disk.create(directory + "/root_key.toml", key_text, kPrivateFile));
   }
 
   std::vector<node::NodeEntry> nodes = cluster.members;
@@ -46,10 +45,9 @@ Result<node::RootKey> write_new_cluster(const std::string& directory, std::vecto
     files.cluster = cluster.id;
     files.others = nodes;
     PREDA_TRY(files.certificate, authority.issue(files.node.id, {founder.host, "localhost"}));
-    PREDA_CHECK(write_node_files(founder.directory, files));
-    PREDA_CHECK(sync_directory(founder.directory));
+    PREDA_CHECK(write_node_files(disk, founder.directory, files));
   }
-  return node::RootKey{key.id, std::string{key.secret.reveal()}};
+  return {};
 }
 
 }  // namespace predastore::cli

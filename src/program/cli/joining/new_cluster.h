@@ -23,9 +23,10 @@ struct KnownCluster {
 
 // Creates a cluster for `demo`, `server DIR` and `cluster init`. Writes the CA, the operator
 // certificate and the first access key to `directory`, then the files of each founder, in the same
-// way as for a node that joins. Returns the access key, which is stored only if the first founder
-// has `needs_root_key`.
-Result<node::RootKey> write_new_cluster(const std::string& directory, std::vector<Founder> founders,
-                                        const std::optional<KnownCluster>& known = {});
+// way as for a node that joins. A single node gets the access key only if it has
+// `needs_root_key`.
+Result<void> write_new_cluster(ConfigFiles& disk, const std::string& directory,
+                               std::vector<Founder> founders,
+                               const std::optional<KnownCluster>& known = {});
 
 }  // namespace predastore::cli

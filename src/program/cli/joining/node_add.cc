@@ -9,7 +9,8 @@
 #include "cli/cluster/cluster_command.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
-#include "cli/joining/first_node.h"
+#include "cli/joining/cluster_init.h"
+#include "cli/kms/stored_keys.h"
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "crypto/key_files.h"
@@ -108,20 +109,6 @@ Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer) 
     nodes.push_back(std::move(entry));
   }
   return nodes;
-}
-
-std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
-                                      std::vector<node::NodeEntry> nodes) {
-  std::erase_if(nodes, [&own](const node::NodeEntry& other) {
-    return other.cluster_address == own.cluster_address;
-  });
-  return nodes;
-}
-
-Result<crypto::CertificateAuthority> load_authority(const std::string& directory) {
-  PREDA_TRY(const std::string cert, node::load_text(directory + "/ca.pem"));
-  PREDA_TRY(const std::string key, crypto::load_key_file(directory + "/ca.key"));
-  return crypto::CertificateAuthority::load(cert, key);
 }
 
 namespace {

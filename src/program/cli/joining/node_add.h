@@ -17,12 +17,4 @@ int demo_add(const std::string& directory, bool is_spare);
 Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer);
 // `body` may have more to say of it. The exit code.
 int register_node(const ClusterChoice& cluster, const node::NodeEntry& entry, api::PutNode body);
-// The nodes to list in the configuration of `own`. A replacement machine can reuse the address of a
-// node that is still registered, and a configuration must not list an address twice.
-std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
-                                      std::vector<node::NodeEntry> nodes);
-
-// ca.pem and ca.key of a directory.
-Result<crypto::CertificateAuthority> load_authority(const std::string& directory);
-
 }  // namespace predastore::cli

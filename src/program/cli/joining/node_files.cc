@@ -6,8 +6,9 @@
 #include <filesystem>
 
 #include "base/text.h"
-#include "cli/demo/demo_layout.h"
 #include "config/console_config.h"
+#include "drives/new_drive.h"
+#include "env/config_files.h"
 #include "env/system_random.h"
 
 namespace predastore::cli {
@@ -41,9 +42,10 @@ std::string escaped(const std::string& path) {
   return text;
 }
 
-Result<void> write_pair(const std::string& path, const crypto::CertificatePair& pair) {
-  PREDA_CHECK(write_new_file(path + ".pem", pair.cert_pem, false));
-  return write_new_file(path + ".key", pair.key_pem, true);
+Result<void> write_pair(ConfigFiles& disk, const std::string& path,
+                        const crypto::CertificatePair& pair) {
+  PREDA_CHECK(disk.create(path + ".pem", pair.cert_pem, kPublicFile));
+  return disk.create(path + ".key", pair.key_pem, kPrivateFile);
 }
 
 }  // namespace
@@ -105,38 +107,59 @@ node::NodeEntry entry_at(const NodeAddress& address, const std::string& name) {
   return entry;
 }
 
-Result<void> write_node_files(const std::string& directory, const NodeFiles& files) {
-  PREDA_CHECK(write_pair(directory + "/node", files.certificate));
+std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
+                                      std::vector<node::NodeEntry> nodes) {
+  std::erase_if(nodes, [&own](const node::NodeEntry& other) {
+    return other.cluster_address == own.cluster_address;
+  });
+  return nodes;
+}
+
+Result<std::string> find_unexpected_entry(ConfigFiles& disk, const std::string& directory,
+                                          const std::vector<std::string>& expected) {
+  if (!disk.exists(directory)) return std::string{};
+  PREDA_TRY(const std::vector<std::string> names, disk.list(directory));
+  for (const std::string& name : names) {
+    if (!drives::is_ignored_entry(name) && std::ranges::count(expected, name) == 0) return name;
+  }
+  return std::string{};
+}
+
+std::string root_key_text(const node::RootKey& key) {
+  return fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n", key.access_key_id,
+                     key.secret_access_key);
+}
+
+Result<void> write_node_files(ConfigFiles& disk, const std::string& directory,
+                              const NodeFiles& files) {
+  PREDA_CHECK(write_pair(disk, directory + "/node", files.certificate));
   if (files.s3_certificate) {
-    PREDA_CHECK(write_pair(directory + "/s3", *files.s3_certificate));
+    PREDA_CHECK(write_pair(disk, directory + "/s3", *files.s3_certificate));
   }
   if (files.ca_pem) {
-    PREDA_CHECK(write_new_file(directory + "/ca.pem", *files.ca_pem, false));
+    PREDA_CHECK(disk.create(directory + "/ca.pem", *files.ca_pem, kPublicFile));
   }
   if (files.root_key) {
-    PREDA_CHECK(write_new_file(directory + "/root_key.toml", *files.root_key, true));
+    PREDA_CHECK(disk.create(directory + "/root_key.toml", *files.root_key, kPrivateFile));
   }
   const std::string path = directory + "/" + files.config_name;
   const std::string text = config_text(files);
   const node::ConfigCheck check = node::check_config(text, path);
   if (!check.config) return make_error(ErrorCode::InvalidArgument, check.report(path));
-  return write_new_file(path, text, false);
+  return disk.create(path, text, kPublicFile);
 }
 
 Result<void> make_node_directory(const std::string& directory, const NodeFiles& files) {
-  const std::string fresh = directory + ".new";
+  const std::string fresh = directory + kTemporarySuffix;
   std::error_code error;
   if (fs::exists(directory, error))
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("{} already exists. Choose a new directory", directory));
   fs::remove_all(fresh, error);
-  fs::create_directories(fresh, error);
-  if (error) return make_error(ErrorCode::Io, fmt::format("cannot create {}", fresh));
-  Result<void> written = write_node_files(fresh, files);
-  if (written) {
-    fs::rename(fresh, directory, error);
-    if (error) written = make_error(ErrorCode::Io, fmt::format("cannot create {}", directory));
-  }
+  ConfigFiles& disk = host_files();
+  PREDA_CHECK(disk.create_directories(fresh, 0777));
+  Result<void> written = write_node_files(disk, fresh, files);
+  if (written) written = disk.move(fresh, directory);
   if (!written) fs::remove_all(fresh, error);
   return written;
 }

@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "crypto/certificates.h"
+#include "env/config_files.h"
 #include "model/layout.h"
 
 namespace predastore::cli {
@@ -43,11 +44,21 @@ struct NodeAddress {
   std::uint16_t admin_port = 7800;
 };
 node::NodeEntry entry_at(const NodeAddress& address, const std::string& name);
+// The nodes to list in the configuration of `own`. A replacement machine can reuse the address of a
+// node that is still registered, and a configuration must not list an address twice.
+std::vector<node::NodeEntry> peers_of(const node::NodeEntry& own,
+                                      std::vector<node::NodeEntry> nodes);
 
+// The first entry of `directory` that is neither expected nor ignored. Empty if there is none.
+Result<std::string> find_unexpected_entry(ConfigFiles& disk, const std::string& directory,
+                                          const std::vector<std::string>& expected = {});
+
+std::string root_key_text(const node::RootKey& key);
 std::string config_text(const NodeFiles& files);
 // Writes all of them into a directory that is there and has none of them; the configuration comes
 // last, and is checked. Keys are for their owner alone.
-Result<void> write_node_files(const std::string& directory, const NodeFiles& files);
+Result<void> write_node_files(ConfigFiles& disk, const std::string& directory,
+                              const NodeFiles& files);
 // The same into a directory that is not there: whole or not at all. AlreadyExists.
 Result<void> make_node_directory(const std::string& directory, const NodeFiles& files);
 

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
@@ -15,20 +14,23 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
-#include "cli/demo/demo_layout.h"
+#include "cli/drives/pool_options.h"
 #include "cli/installed.h"
+#include "cli/joining/cluster_init.h"
 #include "cli/joining/console_notice.h"
-#include "cli/joining/first_node.h"
 #include "cli/joining/host_check.h"
+#include "cli/joining/join.h"
 #include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
+#include "cli/kms/stored_keys.h"
+#include "cli/recovery/adopt_command.h"
 #include "cli/recovery/adopt_drives.h"
-#include "cli/recovery/adoption.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
 #include "crypto/trust.h"
 #include "drives/drive_edit.h"
+#include "env/config_files.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
 #include "shard/drives/drive_handover.h"
@@ -60,12 +62,6 @@ constexpr int kAnnouncementWaitSeconds = 60;
 constexpr int kLevelAttempts = 10;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kMachineBytes = 16;
-constexpr const char* kClaimFile = "/joining";  // "<token> <machine>", as long as it has not joined
-constexpr const char* kConfigFile = "/predastore.toml";
-constexpr const char* kConfigLater = "predastore.toml.joining";  // its name until then
-constexpr const char* kClaimFresh = "joining.new";
-constexpr std::array kAttemptFiles = {"node.pem",      "node.key",   "ca.pem",
-                                      "root_key.toml", kConfigLater, kClaimFresh};
 
 std::string random_bytes(std::size_t size_bytes) {
   std::string bytes(size_bytes, '\0');
@@ -188,18 +184,6 @@ Result<std::string> read_token(const std::string& file) {
   return std::string{std::istreambuf_iterator<char>{std::cin}, {}};
 }
 
-// The number of an attempt that did not come to its end, so that the cluster knows it again.
-std::string machine_of(const std::string& directory, const JoinToken& token) {
-  for (const std::string& place :
-       {directory, directory + ".joining"}) {  // older versions: beside it
-    const auto text = node::load_text(place + kClaimFile);
-    if (text && text->starts_with(token.number + " ") &&
-        text->size() == token.number.size() + 1 + 2 * kMachineBytes)
-      return text->substr(token.number.size() + 1);
-  }
-  return random_hex(kMachineBytes);
-}
-
 // ---- the drives of a node that was removed
 
 struct OldDrives {
@@ -236,8 +220,9 @@ void keep_owner(const std::string& drive) {
 
 // When the cluster knows that they come: before, it might take their shards for leftovers. A drive
 // that is broken holds up no other one.
-Result<void> take_drives(const OldDrives& old, const JoinToken& token, const AdminAnswer& answer) {
-  if (!decode_response<api::JoinedNode>(answer.body).drives_of)
+Result<void> take_old_drives(const OldDrives& old, const JoinToken& token,
+                             const api::JoinedNode& joined) {
+  if (!joined.drives_of)
     return make_error(ErrorCode::Unsupported,
                       "the cluster's release does not support --drives-of. Upgrade the cluster and "
                       "repeat the command");
@@ -254,79 +239,10 @@ Result<void> take_drives(const OldDrives& old, const JoinToken& token, const Adm
   return {};
 }
 
-// What an attempt has left is in nobody's way.
-Result<void> check_directory(const std::string& directory) {
-  std::error_code error;
-  if (fs::exists(directory + kConfigFile, error))
-    return make_error(
-        ErrorCode::AlreadyExists,
-        fmt::format("{} already contains a node. Start that node, or choose another directory",
-                    directory));
-  const bool was_begun =
-      fs::exists(directory + kClaimFile, error) || fs::exists(directory + "/" + kClaimFresh, error);
-  if (!was_begun && !is_unused(directory))
-    return make_error(ErrorCode::AlreadyExists,
-                      fmt::format("{} is not empty. Use an empty or new directory. To reuse the "
-                                  "drives of a removed node, also pass --drives-of",
-                                  directory));
-  return {};
-}
-
-void remove_files(const std::string& directory) {
-  std::error_code error;
-  for (const char* name : kAttemptFiles) fs::remove(directory + "/" + name, error);
-}
-
-// The directory goes too if it was made for this: a mount point stays.
-void remove_attempt(const std::string& directory, bool is_ours) {
-  std::error_code error;
-  remove_files(directory);
-  fs::remove(directory + kClaimFile, error);
-  if (is_ours) fs::remove(directory, error);
-}
-
-// All files, in the directory that was given; but the node's configuration has another name until
-// the cluster has let it in. The machine's number first: it is what may not be lost once the
-// cluster has heard of it.
-Result<void> write_attempt(const std::string& directory, const JoinToken& token,
-                           const std::string& machine, const std::optional<OldDrives>& old,
-                           const PoolOptions& pools) {
-  std::error_code error;
-  if (!fs::exists(directory, error)) {
-    fs::create_directories(directory, error);
-    if (!error) fs::permissions(directory, fs::perms::owner_all, error);
-    if (error) return make_error(ErrorCode::Io, fmt::format("cannot create {}", directory));
-  }
-  remove_files(directory);
-  // By a rename, so that the number of an earlier attempt is never gone.
-  const std::string fresh = directory + "/" + kClaimFresh;
-  PREDA_CHECK(write_new_file(fresh, token.number + " " + machine, true));
-  fs::rename(fresh, directory + kClaimFile, error);
-  if (error) return make_error(ErrorCode::Io, fmt::format("cannot write to {}", directory));
-  NodeFiles files;
-  files.cluster = token.cluster;
-  files.node = token.node;
-  files.others = peers_of(token.node, token.peers);
-  files.rs = token.rs;
-  files.is_rs_automatic = token.is_rs_automatic;
-  if (directory == kInstalledDirectory) files.data_dir = kInstalledData;
-  files.region = token.region;
-  files.certificate = token.certificate;
-  files.ca_pem = token.ca_pem;
-  files.needs_root_key = token.seal_key.empty();
-  if (files.needs_root_key)
-    files.root_key = fmt::format("access_key_id = \"{}\"\nsecret_access_key = \"{}\"\n",
-                                 token.root_key.access_key_id, token.root_key.secret_access_key);
-  files.config_name = kConfigLater;
-  files.drives = old ? old->drives : pools.sections(files.data_dir);
-  PREDA_CHECK(write_node_files(directory, files));
-  PREDA_CHECK(give_to_service(directory));
-  return sync_directory(directory);
-}
-
 // The certificate of `config` is what the node is let in with; only the others are asked.
-Result<AdminAnswer> claim(const std::string& config_file, const JoinToken& token,
-                          const std::string& machine, bool is_done, const std::string& drives_of) {
+Result<AdminAnswer> send_claim(const std::string& config_file, const JoinToken& token,
+                               const std::string& machine, bool is_done,
+                               const std::string& drives_of) {
   PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
   config.nodes = token.peers;
   ProductionHost host{1};
@@ -362,81 +278,64 @@ Result<void> check_cluster_has_pools(const std::string& config_file, const JoinT
                     "of its nodes, and repeat the command");
 }
 
-// The node's own certificate and key take the place of those of the token.
-Result<void> take_identity(const std::string& directory, const JoinToken& token,
-                           const AdminAnswer& answer) {
-  const std::string text = decode_response<api::JoinedNode>(answer.body).identity.value_or("");
-  const auto sealed = from_base64(text);
-  if (text.empty() || !sealed)
-    return make_error(
-        ErrorCode::Internal,
-        "the cluster has no certificate for this node. Remove the node and create a new token");
-  PREDA_TRY(const std::string opened, crypto::unseal(token.seal_key, *sealed));
-  const std::size_t key_at = std::min(opened.find("-----BEGIN PRIVATE KEY"), opened.size());
-  std::error_code ignored;
-  fs::remove(directory + "/node.key", ignored);
-  fs::remove(directory + "/node.pem", ignored);
-  PREDA_CHECK(write_new_file(directory + "/node.key", opened.substr(key_at), true));
-  PREDA_CHECK(write_new_file(directory + "/node.pem", opened.substr(0, key_at), false));
-  PREDA_CHECK(give_to_service(directory));
-  return sync_directory(directory);
-}
+class HostJoinSite final : public JoinSite {
+ public:
+  HostJoinSite(const JoinPlan& plan, const std::optional<OldDrives>& old, const PoolOptions& pools)
+      : token_(plan.token), directory_(plan.directory), old_(old), pools_(pools) {}
 
-// The configuration is there when the cluster has written down that this machine is the node. That
-// comes last, when everything else is on the disk: only a change of a name is left to fail.
+  Result<void> check() override {
+    PREDA_CHECK(check_pool_drives(pools_, directory_));
+    return check_new_node_address(token_.node.cluster_address, directory_);
+  }
+
+  Result<void> prepare(const std::string& config_file) override {
+    PREDA_CHECK(give_to_service(directory_));
+    if (pools_.has_labels()) {
+      PREDA_CHECK(check_cluster_has_pools(config_file, token_));
+    }
+    return prepare_pool_drives(pools_, directory_);
+  }
+
+  Result<std::string> claim(const std::string& config_file, const std::string& machine) override {
+    const std::string drives_of = old_ ? fmt::format("{:016x}", old_->node.value()) : std::string{};
+    PREDA_TRY(const AdminAnswer answer, send_claim(config_file, token_, machine, false, drives_of));
+    if (answer.status >= 500) return make_error(ErrorCode::Internal, answer.error());
+    if (answer.status >= 400) return join_rejection(answer);
+    joined_ = decode_response<api::JoinedNode>(answer.body);
+    return from_base64(joined_.identity.value_or("")).value_or("");
+  }
+
+  Result<void> take_drives() override {
+    return old_ ? take_old_drives(*old_, token_, joined_) : Result<void>{};
+  }
+
+  void confirm(const std::string& config_file, const std::string& machine) override {
+    const auto done = send_claim(config_file, token_, machine, true, {});
+    if (done && done->status < 400) return;
+    fmt::print(
+        stderr,
+        "warning: failed to confirm the join to the cluster. Keep the token secret until {} UTC\n",
+        time_text(token_.expires_ms));
+  }
+
+ private:
+  const JoinToken& token_;
+  const std::string& directory_;
+  const std::optional<OldDrives>& old_;
+  const PoolOptions& pools_;
+  api::JoinedNode joined_{};
+};
+
 Result<void> join(const JoinToken& token, const std::string& directory,
                   const std::optional<OldDrives>& old, const PoolOptions& pools) {
   if (!old) {
     PREDA_CHECK(check_no_orphaned_drive(directory));
   }
-  PREDA_CHECK(check_directory(directory));
-  PREDA_CHECK(check_pool_drives(pools, directory));
-  PREDA_CHECK(check_new_node_address(token.node.cluster_address, directory));
-  std::error_code error;
-  const bool is_ours = !fs::exists(directory, error);
-  const bool is_resumed = fs::exists(directory + kClaimFile, error);
-  const std::string machine = machine_of(directory, token);
-  Result<void> prepared = write_attempt(directory, token, machine, old, pools);
-  if (prepared && pools.has_labels())
-    prepared = check_cluster_has_pools(directory + "/" + kConfigLater, token);
-  if (prepared) prepared = prepare_pool_drives(pools, directory);
-  if (!prepared) {
-    // The cluster may know the machine number of an earlier attempt.
-    if (!is_resumed) remove_attempt(directory, is_ours);
-    return prepared;
-  }
-  const std::string drives_of = old ? fmt::format("{:016x}", old->node.value()) : std::string{};
-  const auto answer = claim(directory + "/" + kConfigLater, token, machine, false, drives_of);
-  const bool is_refused = answer && answer->status >= 400;
-  const bool is_unheard = !answer && answer.error().code != ErrorCode::Internal;
-  if (is_refused || is_unheard) remove_attempt(directory, is_ours);
-  if (is_refused) return join_rejection(*answer);
-  if (!answer && !is_unheard)
-    return make_error(
-        ErrorCode::Internal,
-        answer.error().detail + "\nrepeat the command to resume the join in " + directory);
-  if (!answer) return answer.error();
-  if (!token.seal_key.empty()) {
-    PREDA_CHECK(take_identity(directory, token, *answer));
-  }
-  if (old) {
-    PREDA_CHECK(take_drives(*old, token, *answer));
-  }
-  fs::rename(directory + "/" + kConfigLater, directory + kConfigFile, error);
-  if (error)
-    return make_error(ErrorCode::Io, fmt::format("cannot write {}: {}\nrepeat the command",
-                                                 directory + kConfigFile, error.message()));
-  PREDA_CHECK(sync_directory(directory));
-  fs::remove(directory + kClaimFile, error);
-  fs::remove_all(directory + ".joining", error);  // of an older version
-  if (token.seal_key.empty()) return {};
-  const auto done = claim(directory + kConfigFile, token, machine, true, {});
-  if (!done || done->status >= 400)
-    fmt::print(
-        stderr,
-        "warning: failed to confirm the join to the cluster. Keep the token secret until {} UTC\n",
-        time_text(token.expires_ms));
-  return {};
+  JoinPlan plan{.token = token, .directory = directory, .machine = random_hex(kMachineBytes)};
+  if (directory == kInstalledDirectory) plan.data_dir = kInstalledData;
+  plan.drives = old ? old->drives : pools.sections(plan.data_dir);
+  HostJoinSite site{plan, old, pools};
+  return join_cluster(host_files(), site, plan);
 }
 
 // The first nodes of a cluster whose scheme nobody chose need no operator.
@@ -444,7 +343,7 @@ bool is_taken_in(const JoinToken& token) {
   return token.is_rs_automatic && token.peers.size() < cluster::kAutomaticNodes;
 }
 
-int finish_join(const JoinToken& token, const std::string& directory, bool is_started) {
+int start_joined_node(const JoinToken& token, const std::string& directory, bool is_started) {
   const std::string config = directory + "/predastore.toml";
   fmt::print("node {} (id {:016x}) has joined; its configuration is in {}\n", token.node.name,
              token.node.id.value(), directory);
@@ -487,7 +386,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   PREDA_TRY_EXIT(kExitUsage, const auto line, encode_join_token(token));
   // Before the node is registered: a token that could not be written would leave a name in use.
   if (!options.out.empty()) {
-    PREDA_CHECK_EXIT(kExitFailed, write_new_file(options.out, line + "\n", true));
+    PREDA_CHECK_EXIT(kExitFailed, host_files().create(options.out, line + "\n", kPrivateFile));
   }
   api::PutNode body;
   body.token = token.number;
@@ -529,10 +428,14 @@ int node_join(const NodeJoinOptions& options) {
   if (!old) return fail(exit_code_for(old.error().code), old.error().detail);
   const auto joined = join(token, directory, *old, pools);
   if (!joined) return fail(exit_code_for(joined.error().code), joined.error().detail);
-  // It is of no use any more. Not what only looks like a file, such as /dev/stdin.
+  const int exit_code = start_joined_node(token, directory, options.is_started);
+  std::fflush(stdout);
+  fs::remove_all(directory + ".joining", error);  // of an older version
+  PREDA_CHECK_EXIT(kExitFailed, finish_join(host_files(), directory));
+  // The token is of no use any more. Not what only looks like a file, such as /dev/stdin.
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
     fs::remove(options.token_file, error);
-  return finish_join(token, directory, options.is_started);
+  return exit_code;
 }
 
 }  // namespace

@@ -2,16 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "cli/kms/stored_keys.h"
 #include "cli/terminal.h"
-#include "crypto/key_files.h"
 
 namespace predastore::cli {
-
-Result<kms::Keyring> load_keyring_file(const std::string& path) {
-  PREDA_TRY(std::string text, crypto::load_key_file(path));
-  const crypto::Secret secret{std::move(text)};
-  return kms::decode_keyring(secret.reveal());
-}
 
 std::string needed_keys_text(const backup::BackupCheck& backup, const std::string& keyring_path) {
   const auto keyring = load_keyring_file(keyring_path);  // an unreadable file counts as empty

@@ -12,6 +12,4 @@ namespace predastore::cli {
 std::string needed_keys_text(const backup::BackupCheck& backup,
                              const std::string& keyring_path = {});
 
-Result<kms::Keyring> load_keyring_file(const std::string& path);
-
 }  // namespace predastore::cli

@@ -1,12 +1,10 @@
 #include "cli/kms/keyring_commands.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <system_error>
@@ -14,7 +12,7 @@
 #include "admin/api/kms.h"
 #include "base/text.h"
 #include "cli/commands.h"
-#include "env/open_path.h"
+#include "env/config_files.h"
 #include "kms/key_service.h"
 #include "kms/keyring_file.h"
 
@@ -25,24 +23,6 @@ Error last_system_error() {
   return make_error(ErrorCode::Io, std::generic_category().message(errno));
 }
 
-// Pipes cannot be synced, and report EINVAL.
-Result<void> write_and_sync(int descriptor, std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t written = ::write(descriptor, text.data(), text.size());
-    if (written < 0 && errno != EINTR) return last_system_error();
-    if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
-  }
-  if (::fsync(descriptor) != 0 && errno != EINVAL) return last_system_error();
-  return {};
-}
-
-Result<void> sync_parent_directory(const std::string& file) {
-  const std::filesystem::path parent = std::filesystem::path{file}.parent_path() / ".";
-  const Descriptor opened{::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (opened.get() < 0) return last_system_error();
-  return write_and_sync(opened.get(), {});
-}
-
 // Never replaces a file: an older export may hold the only copy of a retired key.
 Result<void> store_keyring(const std::string& file, const crypto::Secret& text) {
   if (file == "-") {
@@ -50,15 +30,10 @@ Result<void> store_keyring(const std::string& file, const crypto::Secret& text) 
       return make_error(ErrorCode::InvalidArgument, "standard output is a terminal; redirect it");
     return write_and_sync(STDOUT_FILENO, text.reveal());
   }
-  const int descriptor = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (descriptor < 0 && errno == EEXIST)
+  Result<void> stored = host_files().create(file, text.reveal(), kPrivateFile);
+  if (!stored && stored.error().code == ErrorCode::AlreadyExists)
     return make_error(ErrorCode::AlreadyExists,
                       "the file exists, and may hold keys that backups need. Choose another name");
-  if (descriptor < 0) return last_system_error();
-  Result<void> stored = write_and_sync(descriptor, text.reveal());
-  ::close(descriptor);
-  if (stored) stored = sync_parent_directory(file);
-  if (!stored) ::unlink(file.c_str());
   return stored;
 }
 

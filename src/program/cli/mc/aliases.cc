@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "base/parse.h"
-#include "cli/demo/demo_layout.h"
 #include "cli/mc/session.h"
 #include "cli/server/data_location.h"
 #include "cli/server/health_check.h"
 #include "cli/server/minio_settings.h"
 #include "cli/server/variables.h"
+#include "env/config_files.h"
 #include "env/open_path.h"
 
 namespace predastore::cli::mc {
@@ -44,12 +44,8 @@ Result<void> store_alias(const Session& session, const json::value& entry) {
   aliases.erase(session.arguments[0]);
   if (!entry.is_null()) aliases[session.arguments[0]] = entry;
   const json::object file{{"version", "10"}, {"aliases", aliases}};
-  const std::string path = directory + "/config.json";
-  std::filesystem::remove(path + ".new", error);
-  PREDA_CHECK(write_new_file(path + ".new", json::serialize(file), true));
-  std::filesystem::rename(path + ".new", path, error);
-  if (error) return error_of(error.value(), "cannot write " + path);
-  return {};
+  return host_files().replace(directory + "/config.json", json::serialize(file), kPrivateFile,
+                              Inheritance::none);
 }
 
 // Scripts repeat the command until the server is up, so it sends a request, unless --api is given.

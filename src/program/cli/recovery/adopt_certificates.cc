@@ -7,11 +7,9 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "cli/cluster/admin_client.h"
-#include "cli/joining/node_add.h"
+#include "cli/kms/stored_keys.h"
 #include "cli/recovery/adopt_files.h"
-#include "cli/server/cluster_secret.h"
-#include "cli/server/variables.h"
+#include "cli/server/derived_identity.h"
 #include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
 #include "crypto/trust.h"
@@ -21,12 +19,6 @@ namespace predastore::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-// Applies the checks of a self-renewal, which ignore only the expiry.
-Result<void> check_issued_by(const crypto::CertificatePair& pair, const std::string& ca_pem) {
-  PREDA_CHECK(crypto::self_renew(pair, ca_pem, wall_now_ms()));
-  return {};
-}
 
 class CertificatePlanner {
  public:
@@ -52,8 +44,7 @@ class CertificatePlanner {
     if (local) return issue(*local, "the existing CA in " + ca_directory_.string(), true);
     if (options_.creates_ca) return create_authority();
 
-    PREDA_TRY(const NamedValue variable,
-              Variables::of_process().load({"PREDASTORE_CLUSTER_SECRET"}));
+    PREDA_TRY(const AdoptionVariable variable, options_.cluster_secret);
     if (!variable.text.empty()) {
       const crypto::Secret secret{variable.text};
       PREDA_TRY(const auto derived, derive_authority(secret));
@@ -61,7 +52,8 @@ class CertificatePlanner {
       if (derive_cluster_id(secret) != config_.cluster_id &&
           !crypto::is_signed_by(derived.cert_pem(), previous_ca())) {
         if (!previous_ca().empty())
-          return variable.invalid("the drives belong to a cluster with another secret");
+          return make_error(ErrorCode::InvalidArgument,
+                            variable.name + ": the drives belong to a cluster with another secret");
         plan_.lines.push_back(variable.name +
                               " did not found this cluster, and no ca.pem is left to verify it");
       }
@@ -201,6 +193,13 @@ class CertificatePlanner {
       plan_.next_steps.push_back(fmt::format(
           "when the node runs, revoke its previous key as an operator: `predastore cert revoke {}`",
           lost->serial));
+  }
+
+  // Applies the checks of a self-renewal, which ignore only the expiry.
+  Result<void> check_issued_by(const crypto::CertificatePair& pair,
+                               const std::string& ca_pem) const {
+    PREDA_CHECK(crypto::self_renew(pair, ca_pem, options_.now_ms));
+    return {};
   }
 
   Error unauthorized() const {

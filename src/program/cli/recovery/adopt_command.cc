@@ -1,16 +1,19 @@
+#include "cli/recovery/adopt_command.h"
+
 #include <fmt/format.h>
 
+#include "cli/cluster/admin_client.h"
 #include "cli/drives/start_checks.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
-#include "cli/recovery/adoption.h"
+#include "cli/server/variables.h"
 #include "cli/terminal.h"
 
 namespace predastore::cli {
 namespace {
 
 int node_adopt(const AdoptionOptions& options) {
-  const Result<Adoption> adoption = plan_adoption(options);
+  const Result<Adoption> adoption = plan_adoption_here(options);
   if (!adoption) return fail(exit_code_for(adoption.error().code), adoption.error().detail);
   DriveSurvey survey;
   PREDA_CHECK_EXIT(kExitFailed, check_not_running(survey, adoption->config));
@@ -29,7 +32,21 @@ int node_adopt(const AdoptionOptions& options) {
   return kExitOk;
 }
 
+Result<AdoptionVariable> load_adoption_variable(const char* name) {
+  PREDA_TRY(const NamedValue variable, Variables::of_process().load({name}));
+  return AdoptionVariable{variable.name, variable.text};
+}
+
 }  // namespace
+
+Result<Adoption> plan_adoption_here(AdoptionOptions options) {
+  options.default_config_file =
+      drives::absolute_path(config_from_environment().value_or(kInstalledConfig));
+  options.default_drives = load_adoption_variable("PREDASTORE_DIR");
+  options.cluster_secret = load_adoption_variable("PREDASTORE_CLUSTER_SECRET");
+  options.now_ms = wall_now_ms();
+  return plan_adoption(options);
+}
 
 void add_adoption_options(Command& command, AdoptionOptions& options) {
   command.option("DRIVE", options.drives,

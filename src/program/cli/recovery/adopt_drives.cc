@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "cli/drives/drive_matching.h"
-#include "cli/installed.h"
+#include "cli/package.h"
 #include "cli/recovery/adopt_files.h"
-#include "cli/server/config_update.h"
+#include "cli/server/config_edit.h"
 #include "drives/drive_edit.h"
 #include "drives/drive_sections.h"
 #include "drives/new_drive.h"

@@ -6,14 +6,14 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <system_error>
 
-#include "cli/demo/demo_layout.h"
-#include "cli/drives/start_checks.h"
-#include "cli/recovery/adoption.h"
+#include "cli/drives/newer_files.h"
+#include "cli/joining/node_files.h"
 #include "crypto/key_files.h"
+#include "drives/saved_files.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -25,38 +25,25 @@ Error adoption_failure(const char* action, const std::string& path) {
                                                std::generic_category().message(errno)));
 }
 
-Result<void> set_file_owner(const std::string& path, FileOwner owner) {
-  if (::geteuid() != 0 || ::lchown(path.c_str(), owner.user, owner.group) == 0) return {};
-  return adoption_failure("change the owner of", path);
-}
-
 // A key is never overwritten: the operator may have chosen the wrong CA.
-Result<void> set_file_aside(const std::string& path) {
+std::string free_backup_path(ConfigFiles& disk, const std::string& path) {
   for (int number = 1;; ++number) {
-    const std::string target = fmt::format("{}.old{}", path, number);
-    if (::access(target.c_str(), F_OK) == 0) continue;
-    if (::rename(path.c_str(), target.c_str()) == 0 || errno == ENOENT) return {};
-    return adoption_failure("rename", path);
+    std::string backup = fmt::format("{}.old{}", path, number);
+    if (!disk.exists(backup)) return backup;
   }
 }
 
-Result<void> install_adopted_file(const AdoptionFiles& files, const std::string& name,
-                                  const std::string& text) {
+Result<void> install_adopted_file(ConfigFiles& disk, const AdoptionFiles& files,
+                                  const std::string& name, const std::string& text) {
   const std::string path = files.home + "/" + name;
   // The server of the package cannot read these keys, but that of `server DIR` can.
   const bool stays_with_root =
       (name == "ca.key" || name == "operator.key") && !drives::is_home_on_data_disk(files.config);
-  if (const auto stored = load_text(path); stored && *stored == text)
-    return stays_with_root ? Result<void>{} : set_file_owner(path, files.owner);
-  const std::string temporary = path + ".new";
-  (void)::unlink(temporary.c_str());
-  PREDA_CHECK(write_new_file(temporary, text, !name.ends_with(".pem")));
-  if (!stays_with_root) {
-    PREDA_CHECK(set_file_owner(temporary, files.owner));
-  }
-  PREDA_CHECK(set_file_aside(path));
-  if (::rename(temporary.c_str(), path.c_str()) != 0) return adoption_failure("write", path);
-  return sync_directory(files.home);
+  if (const auto stored = disk.load(path); stored && *stored == text)
+    return stays_with_root ? Result<void>{} : disk.set_owner(path, files.owner);
+  FileAccess access = name.ends_with(".pem") ? kPublicFile : kPrivateFile;
+  if (!stays_with_root) access.owner = files.owner;
+  return disk.replace_with_backup(path, text, access, free_backup_path(disk, path));
 }
 
 // Works on descriptors, so that a link cannot redirect it. Omits drive.id and snapshots.
@@ -82,36 +69,27 @@ Result<void> reown_tree(const AdoptionFiles& files, int parent, const fs::path& 
 
 // The owner of drive.id changes last, because it tells a repeated adoption the previous user.
 Result<void> reown_directories(const AdoptionFiles& files) {
-  const auto sync_disk = [](const std::string& directory) -> Result<void> {
-    const Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-    if (::syncfs(opened.get()) != 0) return adoption_failure("sync", directory);
-    return {};
-  };
   for (const std::string& directory : files.reowned) {
     PREDA_CHECK(reown_tree(files, AT_FDCWD, directory));
-    PREDA_CHECK(sync_disk(directory));
+    PREDA_CHECK(sync_file_system(directory));
   }
   for (const std::string& directory : files.reowned) {
     if (!drives::load_drive_identity(directory)) continue;
-    PREDA_CHECK(set_file_owner(directory + "/drive.id", files.owner));
-    PREDA_CHECK(sync_disk(directory));
+    PREDA_CHECK(host_files().set_owner(directory + "/drive.id", files.owner));
+    PREDA_CHECK(sync_file_system(directory));
   }
   return {};
 }
 
-Result<void> begin_adoption(const AdoptionFiles& files, const std::string& mark) {
-  std::error_code error;
-  if (fs::exists(mark, error)) return {};
-  if (fs::create_directories(files.home, error))
-    fs::permissions(files.home, fs::perms::owner_all, error);
-  if (error)
-    return make_error(ErrorCode::Io,
-                      fmt::format("cannot create {}: {}", files.home, error.message()));
-  if (is_unused(files.home)) {
-    PREDA_CHECK(set_file_owner(files.home, files.owner));
+Result<void> begin_adoption(ConfigFiles& disk, const AdoptionFiles& files,
+                            const std::string& mark) {
+  if (disk.exists(mark)) return disk.sync_directory(files.home);
+  PREDA_CHECK(disk.create_directories(files.home));
+  PREDA_TRY(const std::string other, find_unexpected_entry(disk, files.home));
+  if (other.empty()) {
+    PREDA_CHECK(disk.set_owner(files.home, files.owner));
   }
-  PREDA_CHECK(write_new_file(mark, {}, true));
-  return sync_directory(files.home);
+  return disk.create(mark, {}, kPrivateFile);
 }
 
 }  // namespace
@@ -127,29 +105,27 @@ bool is_lost_file(const std::string& path) {
 
 // Order of writes: the mark, the owners, the keys (ca.key before ca.pem), the configuration, and
 // the removal of the mark.
-Result<void> adopt(const Adoption& adoption) {
-  if (!adoption.is_needed) return {};
-  const AdoptionFiles& files = *adoption.files;
-  DriveSurvey survey;
-  PREDA_CHECK(check_not_running(survey, files.config));
+Result<void> write_adoption(ConfigFiles& disk, const AdoptionFiles& files) {
   const std::string mark = files.home + "/" + kAdoptionMark;
-  PREDA_CHECK(begin_adoption(files, mark));
+  PREDA_CHECK(begin_adoption(disk, files, mark));
   PREDA_CHECK(reown_directories(files));
   for (const std::string& name : files.obsolete) {
-    PREDA_CHECK(set_file_aside(files.home + "/" + name));
+    const std::string path = files.home + "/" + name;
+    if (!disk.exists(path)) continue;
+    PREDA_CHECK(disk.move(path, free_backup_path(disk, path)));
   }
   for (const auto& [name, text] : files.contents) {
-    PREDA_CHECK(install_adopted_file(files, name, text));
+    PREDA_CHECK(install_adopted_file(disk, files, name, text));
   }
-  const auto stored = load_text(files.config.path);
+  const auto stored = disk.load(files.config.path);
   if (!stored) {
-    PREDA_CHECK(
-        install_adopted_file(files, fs::path{files.config.path}.filename(), files.config_text));
+    PREDA_CHECK(install_adopted_file(disk, files, fs::path{files.config.path}.filename(),
+                                     files.config_text));
   } else if (*stored != files.config_text) {
-    PREDA_CHECK(replace_file(files.config.path, files.config_text));
+    PREDA_CHECK(disk.replace(files.config.path, files.config_text, kPublicFile));
   }
-  if (::unlink(mark.c_str()) != 0) return adoption_failure("delete", mark);
-  return sync_directory(files.home);
+  PREDA_CHECK(disk.remove(files.home + "/" + kUpdateMark));
+  return disk.remove(mark);
 }
 
 }  // namespace predastore::cli

@@ -7,16 +7,12 @@
 #include <vector>
 
 #include "config/config.h"
+#include "env/config_files.h"
 #include "env/open_path.h"
 
 namespace predastore::cli {
 
 inline constexpr const char* kAdoptionMark = ".predastore-adopting";  // until it has finished
-
-struct FileOwner {
-  uid_t user = 0;
-  gid_t group = 0;
-};
 
 // What adopt() changes. All names are of files in `home`.
 struct AdoptionFiles {
@@ -30,6 +26,9 @@ struct AdoptionFiles {
   uid_t previous_user = 0;
   std::vector<Descriptor> previews;  // the certificates of Adoption::config, in memory
 };
+
+// Can be repeated after a crash. `reowned` always names directories of this machine.
+Result<void> write_adoption(ConfigFiles& disk, const AdoptionFiles& files);
 
 // A file that this user cannot see is not lost, but one that cannot be decrypted is.
 bool is_lost_file(const std::string& path);

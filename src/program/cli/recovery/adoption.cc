@@ -15,22 +15,22 @@
 #include "base/host_port.h"
 #include "base/text.h"
 #include "cli/drives/newer_files.h"
+#include "cli/drives/node_directory.h"
 #include "cli/drives/start_checks.h"
-#include "cli/installed.h"
 #include "cli/joining/host_check.h"
 #include "cli/joining/node_files.h"
-#include "cli/kms/backup_keys.h"
+#include "cli/kms/stored_keys.h"
+#include "cli/package.h"
 #include "cli/recovery/adopt_certificates.h"
 #include "cli/recovery/adopt_drives.h"
 #include "cli/recovery/adopt_files.h"
-#include "cli/server/config_update.h"
-#include "cli/server/data_location.h"
+#include "cli/server/config_edit.h"
 #include "cli/server/ranges.h"
-#include "cli/server/variables.h"
 #include "cluster/members/members_file.h"
 #include "cluster/members/stored_members.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
+#include "env/config_files.h"
 #include "model/rs_scheme.h"
 #include "node/listen_address.h"
 
@@ -43,10 +43,6 @@ namespace fs = std::filesystem;
 FileOwner owner_of_file(const std::string& path) {
   struct stat status{};
   return ::stat(path.c_str(), &status) == 0 ? FileOwner{status.st_uid, status.st_gid} : FileOwner{};
-}
-
-std::string default_config_file() {
-  return drives::absolute_path(config_from_environment().value_or(kInstalledConfig));
 }
 
 class AdoptionPlanner {
@@ -90,7 +86,7 @@ class AdoptionPlanner {
  private:
   Result<std::vector<std::string>> default_directories() const {
     const std::string file = options_.config_file.empty()
-                                 ? default_config_file()
+                                 ? options_.default_config_file
                                  : drives::absolute_path(options_.config_file);
     if (!is_lost_file(file)) {
       PREDA_TRY(const auto stored, drives::ConfigFile::load(file));
@@ -99,8 +95,8 @@ class AdoptionPlanner {
         directories.push_back(drive.directory);
       return directories;
     }
-    PREDA_TRY(const NamedValue variable, Variables::of_process().load({"PREDASTORE_DIR"}));
-    if (!variable.text.empty() && file == default_config_file())
+    PREDA_TRY(const AdoptionVariable variable, options_.default_drives);
+    if (!variable.text.empty() && file == options_.default_config_file)
       return expand_ranges(variable.text, shard::kDrivesMax);
     return std::vector<std::string>{
         file == kInstalledConfig ? kInstalledData : fs::path{file}.parent_path().string()};
@@ -145,7 +141,7 @@ class AdoptionPlanner {
       return home + "/" + drives::kHomeConfigFile;
     };
     if (!options_.config_file.empty()) return drives::absolute_path(options_.config_file);
-    const std::string usual = default_config_file();
+    const std::string& usual = options_.default_config_file;
     if (options_.drives.empty()) return usual;
     if (!found_.home.empty()) return file_in(found_.home);
     const auto stored = drives::ConfigFile::load(usual);
@@ -551,6 +547,13 @@ class AdoptionPlanner {
 
 Result<Adoption> plan_adoption(const AdoptionOptions& options) {
   return AdoptionPlanner{options}.run();
+}
+
+Result<void> adopt(const Adoption& adoption) {
+  if (!adoption.is_needed) return {};
+  DriveSurvey survey;
+  PREDA_CHECK(check_not_running(survey, adoption.files->config));
+  return write_adoption(host_files(), *adoption.files);
 }
 
 }  // namespace predastore::cli

@@ -1,15 +1,20 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "cli/command.h"
 #include "config/config.h"
 
 // Gives a machine the configuration and keys of the node whose drives it has.
 namespace predastore::cli {
+
+struct AdoptionVariable {
+  std::string name{};
+  std::string text{};  // empty: not set
+};
 
 struct AdoptionOptions {
   std::vector<std::string> drives;  // empty: those of the configuration or the default directories
@@ -21,6 +26,12 @@ struct AdoptionOptions {
   std::string ca_directory;
   bool creates_ca = false;
   bool allows_missing_drives = false;
+
+  // From the environment. An unreadable variable is an error only if the adoption needs it.
+  std::string default_config_file;
+  Result<AdoptionVariable> default_drives = AdoptionVariable{};
+  Result<AdoptionVariable> cluster_secret = AdoptionVariable{};
+  std::int64_t now_ms = 0;
 };
 
 struct AdoptionFiles;
@@ -36,10 +47,6 @@ struct Adoption {
   std::string config_file;
   std::shared_ptr<const AdoptionFiles> files;
 };
-
-// DRIVE..., --config, --host, --keyring and the options for certificates.
-void add_adoption_options(Command& command, AdoptionOptions& options);
-void add_adopt_command(Command& node);
 
 // Changes nothing. A running server is an error only if the adoption is needed.
 Result<Adoption> plan_adoption(const AdoptionOptions& options);

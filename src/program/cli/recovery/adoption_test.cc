@@ -8,12 +8,13 @@
 
 #include "cli/drives/drive_survey.h"
 #include "cli/joining/first_node.h"
-#include "cli/joining/node_add.h"
+#include "cli/kms/stored_keys.h"
 #include "cli/recovery/adopt_drives.h"
 #include "cluster/members/members_file.h"
 #include "crypto/self_renewal.h"
 #include "drives/drive_edit.h"
 #include "drives/drive_sections.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -33,7 +34,7 @@ class AdoptionTest : public ::testing::Test {
     wanted.data_dir = at("lib");
     wanted.pools.drives = {{at("a"), {}}, {at("b"), {}}};
     wanted.address.host = "127.0.0.1";
-    ASSERT_TRUE(make_first_node(wanted));
+    ASSERT_TRUE(make_first_node(host_files(), wanted));
     files_ = drives::load_home_files(at("etc")).value();
     files_.contents.erase("ca.key");
     files_.contents.erase("operator.key");
@@ -194,7 +195,7 @@ TEST_F(AdoptionTest, an_adoption_that_failed_at_any_file_can_be_repeated) {
   for (const char* name : {"ca.key", "ca.pem", "node.key", "node.pem", "operator.key",
                            "operator.pem", "root_key.toml", "predastore.toml"}) {
     SCOPED_TRACE(name);
-    const std::string obstacle = at("etc/") + name + ".new";
+    const std::string obstacle = at("etc/") + name + kTemporarySuffix;
     fs::create_directories(obstacle);
     EXPECT_THAT(run(), HasSubstr(obstacle));
     fs::remove(obstacle);
@@ -250,6 +251,18 @@ TEST_F(AdoptionTest, a_rolled_back_system_disk_gets_the_newer_files) {
   ASSERT_EQ(run(), "");
   for (const auto& [name, contents] : files_.contents) EXPECT_EQ(text("etc/" + name), contents);
   EXPECT_EQ(text("etc/predastore.toml.previous"), text("backup/predastore.toml"));
+  EXPECT_FALSE(plan_adoption(options_).value().is_needed);
+}
+
+TEST_F(AdoptionTest, an_interrupted_update_after_a_rollback_is_not_taken_for_an_edit) {
+  roll_back();
+  const std::string obstacle = at("etc/node.pem") + kTemporarySuffix;
+  fs::create_directories(obstacle);
+  EXPECT_THAT(run(), HasSubstr(obstacle));
+  fs::remove(obstacle);
+  ASSERT_EQ(run(), "");
+  EXPECT_THAT(text("etc/predastore.toml"), HasSubstr("# newer"));
+  EXPECT_TRUE(is_trusted_by("backup"));
   EXPECT_FALSE(plan_adoption(options_).value().is_needed);
 }
 

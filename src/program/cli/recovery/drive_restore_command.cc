@@ -13,16 +13,15 @@
 #include "cli/counted.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
+#include "cli/recovery/replica_steps.h"
 #include "cli/recovery/server_user.h"
 #include "cli/recovery/source_output.h"
 #include "cli/terminal.h"
-#include "cluster/identity/group_memory.h"
-#include "drives/copies/metadata_copies.h"
 #include "drives/new_drive.h"
 #include "env/run_task.h"
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/recorded_members.h"
-#include "node/local_node.h"
+#include "kv/kv.h"
 
 namespace predastore::cli {
 namespace {
@@ -112,26 +111,16 @@ class DriveRestoreCommand {
     co_return co_await replace(&restore, *verified, journal::groups_of(sources));
   }
 
-  // An interruption leaves a node without a replica, on which the command can be repeated.
   Task<Result<void>> replace(journal::DriveRestore* restore, journal::VerifiedPlan verified,
                              std::vector<std::uint64_t> old_groups) {
     start_stage("restoring");
     PREDA_CO_CHECK(become_server_user(config_));
     PREDA_CO_CHECK(check_data_access(config_.data_dir));
-    PREDA_CO_TRY(const auto moved, co_await drives::set_metadata_aside(env_, config_));
-    print_set_aside(moved);
-    PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env_, config_));
-    const cluster::LocalNode local = node::local_node(config_);
-    auto state = co_await restore->restore(verified, local, kv::open_rocks);
-    if (state) {
-      const Result<void> taken = co_await copies->take_as_newest(config_.data_dir);
-      if (!taken) state = taken.error();
-    }
-    co_await copies->close();
-    if (!state) co_return state.error();
-    PREDA_CO_CHECK(co_await cluster::note_replaced(env_.files, config_.data_dir, config_.cluster_id,
-                                                   old_groups));
-    print_field("restored", counted(state->object_count, "object"));
+    auto replacement =
+        replace_by_journal(env_, config_, kv::open_rocks, restore, std::move(verified),
+                           std::move(old_groups), print_set_aside);
+    PREDA_CO_TRY(const std::uint64_t object_count, co_await std::move(replacement));
+    print_field("restored", counted(object_count, "object"));
     co_return Result<void>{};
   }
 

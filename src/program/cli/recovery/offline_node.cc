@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cli/kms/backup_keys.h"
+#include "cli/kms/stored_keys.h"
 #include "cli/recovery/member_search.h"
 #include "cli/server/encryption_settings.h"
 #include "crypto/key_files.h"

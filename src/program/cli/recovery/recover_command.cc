@@ -5,7 +5,7 @@
 
 #include "cli/commands.h"
 #include "cli/exit_codes.h"
-#include "cli/recovery/adoption.h"
+#include "cli/recovery/adopt_command.h"
 #include "cli/recovery/offline_node.h"
 #include "cli/recovery/replica_commands.h"
 #include "cli/recovery/source_output.h"
@@ -75,7 +75,7 @@ Result<node::Config> adopt_and_load(const Adoption& adoption) {
 int run_recover(const AdoptionOptions& machine, RecoveryOptions options) {
   options.keyring_file = machine.keyring_file;
   options.are_sources_shown = true;
-  const Result<Adoption> adoption = plan_adoption(machine);
+  const Result<Adoption> adoption = plan_adoption_here(machine);
   if (!adoption) return fail(exit_code_for(adoption.error().code), adoption.error().detail);
   for (const std::string& line : adoption->lines) print_field("configuration", line);
 

@@ -7,42 +7,13 @@
 #include "backup/notes.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
+#include "cli/recovery/replica_steps.h"
 #include "cli/recovery/server_user.h"
 #include "cli/recovery/source_output.h"
-#include "cluster/identity/group_memory.h"
-#include "cluster/members/recovery.h"
-#include "drives/copies/metadata_copies.h"
 #include "env/run_task.h"
-#include "node/local_node.h"
+#include "kv/kv.h"
 
 namespace predastore::cli {
-namespace {
-
-// The other copies belong to the previous replica, and are dropped.
-Task<Result<cluster::Recovered>> create_group(Environment env, node::Config config,
-                                              meta::JournalCutoff cutoff,
-                                              std::vector<std::uint64_t> old_groups) {
-  PREDA_CO_TRY(const drives::MetadataPlace place, co_await drives::find_what_is_left(env, config));
-  const cluster::LocalNode local = node::local_node(place.config);
-  auto recovered = co_await cluster::recover_metadata(env, local, kv::open_rocks, cutoff);
-  if (place.copies) co_await place.copies->close();
-  if (!recovered) co_return recovered;
-  PREDA_CO_CHECK(
-      co_await cluster::note_replaced(env.files, local.data_dir, local.cluster_id, old_groups));
-  co_return recovered;
-}
-
-// The records of passive copies must name the empty directory, or the node would not start.
-Task<Result<void>> replace_by_empty(Environment env, node::Config config) {
-  PREDA_CO_TRY(const auto moved, co_await drives::set_metadata_aside(env, config));
-  print_set_aside(moved);
-  PREDA_CO_TRY(const auto copies, co_await drives::ReplacedCopies::open(env, config));
-  const Result<void> taken = co_await copies->take_as_newest(config.data_dir);
-  co_await copies->close();
-  co_return taken;
-}
-
-}  // namespace
 
 // The other nodes may be stopped. The leader then makes the comparison when they return.
 int recover_replica(const node::Config& config, RecoveryOptions options) {
@@ -72,9 +43,9 @@ int recover_replica(const node::Config& config, RecoveryOptions options) {
   const Environment env = host.environment();
   const meta::JournalCutoff cutoff =
       journal::cutoff_for_recovery(sources, env.clock.wall_now(), options.accepts_loss);
-  PREDA_TRY_EXIT(
-      kExitFailed, const auto recovered,
-      run_until_done(host.loop, create_group(env, config, cutoff, journal::groups_of(sources))));
+  PREDA_TRY_EXIT(kExitFailed, const auto recovered,
+                 run_until_done(host.loop, create_group(env, config, kv::open_rocks, cutoff,
+                                                        journal::groups_of(sources))));
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n{}"
       "All temporary credentials are invalid.\n{}{}",
@@ -86,8 +57,9 @@ int recover_replica(const node::Config& config, RecoveryOptions options) {
 int discard_replica(const node::Config& config) {
   PREDA_CHECK_EXIT(kExitFailed, become_server_user(config));
   ProductionHost host{2};
-  PREDA_CHECK_EXIT(kExitFailed,
-                   run_until_done(host.loop, replace_by_empty(host.environment(), config)));
+  PREDA_CHECK_EXIT(
+      kExitFailed,
+      run_until_done(host.loop, replace_by_empty(host.environment(), config, print_set_aside)));
   fmt::print("next: start this node. It fetches the metadata, and keeps its shards.\n");
   return kExitOk;
 }

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/parse.h"
+#include "cli/drives/node_directory.h"
 #include "cli/server/minio_settings.h"
 #include "cli/server/ranges.h"
 #include "drives/new_drive.h"
@@ -25,10 +26,6 @@ constexpr const char* kBitnamiVolume = "/bitnami/minio/data";
 bool has_entry(const std::string& directory, const char* name) {
   std::error_code ignored;
   return std::filesystem::exists(directory + "/" + name, ignored);
-}
-
-bool holds_node(const std::string& directory) {
-  return has_entry(directory, drives::kHomeConfigFile) || has_entry(directory, "drive.id");
 }
 
 bool has_node_among(const DirectoryList& directories) {
@@ -154,12 +151,6 @@ Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& 
       usual,
       fmt::format("the data is in {}, not in {}, and may be lost when the container is removed",
                   fmt::join(usual, " "), fmt::join(*wanted, " "))};
-}
-
-std::string node_directory_in(const std::string& directory) {
-  if (holds_node(directory) || !has_entry(directory, features::kConvertedDirectory))
-    return directory;
-  return directory + "/" + features::kConvertedDirectory;
 }
 
 }  // namespace predastore::cli

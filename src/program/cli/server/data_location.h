@@ -21,7 +21,4 @@ Result<void> merge_minio_file(Variables& variables);
 Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& variables,
                                  const drives::MountTable& mounts = drives::MountTable::load());
 
-// DIR/.predastore on a volume that was converted from MinIO, and otherwise DIR.
-std::string node_directory_in(const std::string& directory);
-
 }  // namespace predastore::cli

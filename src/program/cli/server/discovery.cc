@@ -13,7 +13,7 @@
 #include "admin/api/topology.h"
 #include "base/json/codec.h"
 #include "base/text.h"
-#include "cli/server/cluster_secret.h"
+#include "cli/server/derived_identity.h"
 #include "cli/server/secret_rotation.h"
 #include "crypto/key_files.h"
 #include "env/host.h"

@@ -14,6 +14,7 @@
 #include "cli/server/conversion_plan.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
+#include "env/config_files.h"
 #include "env/open_path.h"
 #include "features/import/minio_volumes.h"
 #include "importer/directory/directory_plan.h"
@@ -150,12 +151,8 @@ Result<void> remove_object_files(const fs::path& directory, bool has_plain_files
 
 // Without a durable mark, a crash could make a partly deleted volume move back.
 Result<void> mark_as_verified(const fs::path& trash) {
-  std::error_code error;
-  fs::create_directory(trash / kVerifiedMark, error);
-  const Descriptor directory{::open(trash.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (error || ::fsync(directory.get()) != 0)
-    return error_of(error ? error.value() : errno, "cannot write to " + trash.string());
-  return {};
+  PREDA_CHECK(host_files().create_directory(trash / kVerifiedMark, 0777));
+  return host_files().sync_directory(trash);  // an earlier attempt may have stopped before its sync
 }
 
 Result<void> empty_trash(const fs::path& trash) {

@@ -1,25 +1,24 @@
 #include "cli/server/new_node.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "cli/demo/demo_layout.h"
+#include "cli/joining/cluster_init.h"
 #include "cli/joining/first_node.h"
 #include "cli/server/bucket_directories.h"
-#include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
+#include "cli/server/derived_identity.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/secret_rotation.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
+#include "env/config_files.h"
 #include "model/rs_scheme.h"
 #include "telemetry/log.h"
 
@@ -44,8 +43,8 @@ Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
 std::vector<std::string> expected_entries(const ServerSettings& settings,
                                           const std::string& directory,
                                           std::vector<std::string> buckets) {
-  std::erase_if(buckets,
-                [&](const std::string& name) { return !is_unused(directory + "/" + name); });
+  std::erase_if(
+      buckets, [&](const std::string& name) { return !drives::is_unused(directory + "/" + name); });
   if (settings.certs_directory.empty()) return buckets;
   const std::filesystem::path certs = drives::resolved_path(settings.certs_directory);
   // Never the node's data directory, which may hold the remains of another node.
@@ -56,8 +55,8 @@ std::vector<std::string> expected_entries(const ServerSettings& settings,
 
 Result<void> check_empty(const std::string& directory, const std::vector<std::string>& expected,
                          bool is_first) {
-  const bool is_resumable = is_first && is_incomplete_node(directory);
-  if (!is_resumable && !is_unused(directory, expected))
+  const bool is_resumable = is_first && is_incomplete_node(host_files(), directory, expected);
+  if (!is_resumable && !drives::is_unused(directory, expected))
     return make_error(
         ErrorCode::AlreadyExists,
         fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
@@ -93,26 +92,28 @@ Result<node::Config> store_settings(const ServerSettings& settings, const std::s
   PREDA_TRY(auto file, drives::ConfigFile::load(path));
   PREDA_TRY(const std::string updated, with_settings(file.text, file.config, settings));
   if (updated != file.text) {
-    PREDA_CHECK(replace_file(path, updated));
+    PREDA_CHECK(host_files().replace(path, updated, kPublicFile));
     PREDA_TRY(file, drives::ConfigFile::parse(updated, path));
   }
   return std::move(file.config);
 }
 
-void print_new_node(const FirstNode& created, node::Config config, const node::RootKey& key) {
+Result<void> print_new_node(const FirstNode& created, node::Config config) {
   if (created.cluster) {
     fmt::print("{} the cluster as node {} in {}\n",
                created.cluster->members.empty() ? "created" : "joined", created.name,
                created.directory);
-    return;
+    return {};
   }
   config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
   const std::size_t drives = created.pools.drives.size() + 1;
   fmt::print("created a new cluster of one node in {}{}\n", created.directory,
              drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)));
-  if (created.generates_key)
-    fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
-               created.directory, client_environment(config, key));
+  if (!created.generates_key) return {};
+  PREDA_TRY(const node::RootKey key, node::load_root_key(config.root_key_file));
+  fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",
+             created.directory, client_environment(config, key));
+  return {};
 }
 
 }  // namespace
@@ -144,7 +145,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   if (!settings.peers.empty()) {
     PREDA_CHECK(find_cluster(settings, wanted));
   }
-  PREDA_TRY(const node::RootKey key, make_first_node(wanted));
+  PREDA_CHECK(make_first_node(host_files(), wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
   config.startup = settings.startup;
   config.startup.minio.directory_buckets = buckets;
@@ -152,21 +153,8 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
     PREDA_CHECK(apply_cluster_secrets(settings, config));
   }
   apply_https_settings(config);
-  print_new_node(wanted, config, key);
+  PREDA_CHECK(print_new_node(wanted, config));
   return config;
-}
-
-Result<void> check_writable(const std::string& directory) {
-  std::filesystem::path existing{directory};
-  std::error_code error;
-  while (!std::filesystem::exists(existing, error) && existing.has_relative_path())
-    existing = existing.parent_path();
-  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
-  const std::string reason = std::generic_category().message(errno);
-  return make_error(
-      ErrorCode::Io,
-      fmt::format("cannot write to {}: {}. Use a directory that is writable for uid {}", directory,
-                  reason, ::getuid()));
 }
 
 }  // namespace predastore::cli

@@ -14,7 +14,4 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
                                  const std::vector<std::string>& directories,
                                  const DirectoryPools& pools);
 
-// Whether this user can create or change the directory.
-Result<void> check_writable(const std::string& directory);
-
 }  // namespace predastore::cli

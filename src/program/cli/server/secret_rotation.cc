@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "cli/demo/demo_layout.h"
 #include "cli/joining/ca_files.h"
-#include "cli/server/cluster_secret.h"
+#include "cli/server/derived_identity.h"
 #include "crypto/trust.h"
+#include "env/config_files.h"
 #include "env/text_file.h"
 
 namespace predastore::cli {
@@ -63,12 +63,12 @@ Result<void> apply_cluster_secrets(const ServerSettings& settings, const node::C
   PREDA_TRY(const std::string stored, load_text(config.ca_file));
   if (!crypto::is_signed_by(stored, authority.cert_pem())) {
     PREDA_TRY(const auto pair, issue_for_node(config, authority));
-    PREDA_CHECK(install_authority(config, authority));
-    PREDA_CHECK(install_node_pair(config, pair));
+    PREDA_CHECK(install_authority(host_files(), config, authority));
+    PREDA_CHECK(install_node_pair(host_files(), config, pair));
     fmt::print(stderr, "issued new keys and certificates from the new cluster secret\n");
   }
   PREDA_TRY(const std::string wanted, derive_trusted_cas(settings));
-  return replace_file(config.ca_file, wanted);
+  return host_files().replace(config.ca_file, wanted, kPublicFile);
 }
 
 }  // namespace predastore::cli

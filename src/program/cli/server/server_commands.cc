@@ -9,6 +9,7 @@
 #include "cli/access/policy_warnings.h"
 #include "cli/bench/options.h"
 #include "cli/commands.h"
+#include "cli/joining/cluster_init.h"
 #include "cli/server/health_check.h"
 #include "cli/server/server_settings.h"
 #include "cli/server_directory.h"

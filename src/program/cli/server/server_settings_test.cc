@@ -8,11 +8,12 @@
 
 #include "base/text.h"
 #include "cli/joining/first_node.h"
-#include "cli/server/cluster_secret.h"
 #include "cli/server/config_update.h"
 #include "cli/server/data_location.h"
+#include "cli/server/derived_identity.h"
 #include "cli/server/ranges.h"
 #include "config/setting_scopes.h"
+#include "env/config_files.h"
 
 namespace predastore::cli {
 namespace {
@@ -65,7 +66,7 @@ class ServerSettingsTest : public ::testing::Test {
     FirstNode wanted;
     wanted.directory = base_;
     wanted.address.host = "127.0.0.1";
-    EXPECT_TRUE(make_first_node(wanted));
+    EXPECT_TRUE(make_first_node(host_files(), wanted));
     const std::string path = base_ + "/predastore.toml";
     const ServerSettings settings = settings_from(std::move(values)).value();
     std::string text = node::load_text(path).value();
