@@ -3,7 +3,6 @@
 
 #include "cli/commands.h"
 #include "cli/counted.h"
-#include "cli/drives/start_checks.h"
 #include "cli/json_output.h"
 #include "cli/recovery/server_user.h"
 #include "config/config.h"
@@ -14,6 +13,7 @@
 #include "journal/compare/replica_position.h"
 #include "journal/storage/fragment_check.h"
 #include "kv/overlay_store.h"
+#include "procedures/start/start_checks.h"
 #include "shard/checks/fsck.h"
 
 namespace predastore::cli {
@@ -155,8 +155,8 @@ Task<void> check_active_replica(Environment env, std::string directory, FsckOutp
 Task<Result<std::size_t>> check_drives(Environment env, FsckCommand options) {
   PREDA_CO_TRY(const NodeDrives drives, co_await find_drives(env, options));
   PREDA_CO_CHECK(become_server_user(drives.config));  // opening an index creates files
-  DriveSurvey survey;
-  PREDA_CO_CHECK(check_not_running(survey, drives.config));
+  procedures::DriveSurvey survey;
+  PREDA_CO_CHECK(procedures::check_not_running(survey, drives.config));
   std::vector<shard::PlacedReport> reports;
   FsckOutput output{options.is_json};
   for (const shard::DrivePlace& place : drives.places) {

@@ -11,12 +11,12 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cli/drives/node_directory.h"
 #include "cli/server/data_location.h"
 #include "cli/server/minio_settings.h"
-#include "cli/server/ranges.h"
 #include "cli/server/variables.h"
 #include "node/listen_address.h"
+#include "procedures/ranges.h"
+#include "procedures/start/node_directory.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 constexpr const char* kUnit = "predastore.service";
 
 bool is_installed(const std::string& config_file) {
-  return config_file == kInstalledConfig && ::geteuid() == 0;
+  return config_file == procedures::kInstalledConfig && ::geteuid() == 0;
 }
 
 // 0 when it has done what it was asked.
@@ -53,10 +53,11 @@ std::optional<std::string> config_from_environment() {
   if (!directory || directory->text.empty()) return std::nullopt;
   if (is_minio_image(variables)) {
     if (const auto data = locate_data({}, variables))
-      return node_directory_in(data->directories.front()) + "/predastore.toml";
+      return procedures::node_directory_in(data->directories.front()) + "/predastore.toml";
   }
-  const auto drives = expand_ranges(directory->text, shard::kDrivesMax);
-  return node_directory_in(drives ? drives->front() : directory->text) + "/predastore.toml";
+  const auto drives = procedures::expand_ranges(directory->text, shard::kDrivesMax);
+  return procedures::node_directory_in(drives ? drives->front() : directory->text) +
+         "/predastore.toml";
 }
 
 Result<void> check_new_node_address(const std::string& address, const std::string& directory) {

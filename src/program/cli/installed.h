@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/package.h"
+#include "procedures/package.h"
 
 namespace predastore::cli {
 

@@ -14,11 +14,8 @@
 #include <sstream>
 
 #include "cli/commands.h"
-#include "cli/drives/newer_files.h"
-#include "cli/drives/start_checks.h"
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
-#include "cli/joining/first_node.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_commands.h"
@@ -26,6 +23,9 @@
 #include "config/console_config.h"
 #include "config/surroundings.h"
 #include "env/config_files.h"
+#include "procedures/start/first_node.h"
+#include "procedures/start/newer_files.h"
+#include "procedures/start/start_checks.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -44,23 +44,23 @@ Result<void> take_saved_copy(const std::string& path, const std::string& text) {
         written.error().code,
         written.error().detail +
             ". The drives have a newer configuration: run `predastore recover` as root");
-  if (!path.ends_with(drives::kPreviousConfigFile) && !path.ends_with(kUpdateMark))
+  if (!path.ends_with(drives::kPreviousConfigFile) && !path.ends_with(procedures::kUpdateMark))
     fmt::print(stderr, "{} was older than its saved copy: updated it\n", path);
   return {};
 }
 
 // Changes nothing unless the drives pass all checks.
 Result<node::Config> survey_drives(node::Config config, const std::string& text) {
-  DriveSurvey survey;
-  PREDA_TRY(const NewerFiles newer, find_newer_files(survey, text, config));
+  procedures::DriveSurvey survey;
+  PREDA_TRY(const procedures::NewerFiles newer, procedures::find_newer_files(survey, text, config));
   const bool is_outdated = newer.config_text != text;
   if (is_outdated) config = node::check_config(newer.config_text, config.path).config.value();
   PREDA_CHECK(survey.check(config));
   if (is_outdated || !newer.others.empty()) {
-    PREDA_CHECK(check_not_running(survey, config));
+    PREDA_CHECK(procedures::check_not_running(survey, config));
   }
   if (is_outdated) {
-    PREDA_CHECK(check_has_metadata(survey, config));
+    PREDA_CHECK(procedures::check_has_metadata(survey, config));
   }
   for (const auto& [name, contents] : newer.others) {
     PREDA_CHECK(
@@ -69,12 +69,12 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   if (is_outdated) {
     PREDA_CHECK(take_saved_copy(config.path, newer.config_text));
   }
-  if (newer.others.contains(kUpdateMark)) {
-    PREDA_CHECK(
-        host_files().remove(std::filesystem::path{config.path}.replace_filename(kUpdateMark)));
+  if (newer.others.contains(procedures::kUpdateMark)) {
+    PREDA_CHECK(host_files().remove(
+        std::filesystem::path{config.path}.replace_filename(procedures::kUpdateMark)));
   }
   config.absent_mounts = survey.absent_mounts(config);
-  config.read_only_reason = find_read_only_reason(survey, config);
+  config.read_only_reason = procedures::find_read_only_reason(survey, config);
   return config;
 }
 
@@ -111,7 +111,8 @@ void print_urls(const node::Config& config) {
 // another user or further groups. The process keeps the service's groups.
 std::vector<std::string> check_access_of_service(const node::Config& config) {
   std::error_code error;
-  if (::geteuid() != 0 || !std::filesystem::equivalent(config.path, kInstalledConfig, error))
+  if (::geteuid() != 0 ||
+      !std::filesystem::equivalent(config.path, procedures::kInstalledConfig, error))
     return {};
   const passwd* const entry = ::getpwnam("predastore");
   if (entry == nullptr) return {};
@@ -185,7 +186,8 @@ int serve(node::Config config, const std::string& log_file) {
   if (!log_file.empty() && !telemetry::log_to_file(log_file, kLogFileMaxBytes))
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
   // The directory may be read-only.
-  (void)finish_first_node(host_files(), std::filesystem::path{config.path}.replace_filename("."));
+  (void)procedures::finish_first_node(host_files(),
+                                      std::filesystem::path{config.path}.replace_filename("."));
   config.is_saved_on_drives = true;
   const auto served = node::run_server(std::move(config));
   if (served) return kExitOk;

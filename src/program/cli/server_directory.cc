@@ -10,10 +10,6 @@
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/drives/start_checks.h"
-#include "cli/drives/start_plan.h"
-#include "cli/joining/ca_files.h"
-#include "cli/joining/first_node.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/config_update.h"
 #include "cli/server/conversion_plan.h"
@@ -25,12 +21,16 @@
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "env/config_files.h"
+#include "procedures/keys/ca_files.h"
+#include "procedures/start/first_node.h"
+#include "procedures/start/start_checks.h"
+#include "procedures/start/start_plan.h"
 
 namespace predastore::cli {
 namespace {
 
 // The node keeps its directories, and reads its keys from the drive that saved them.
-node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
+node::Config with_saved_keys(node::Config config, const procedures::StartPlan& plan) {
   const std::string& home = plan.files.home;
   const std::string saved = plan.saved_on + drives::kSavedDirectory;
   fmt::print(stderr, "{} cannot be used ({}): the node starts from {}\n", home, plan.home_problem,
@@ -44,7 +44,7 @@ node::Config with_saved_keys(node::Config config, const StartPlan& plan) {
 }
 
 // Commands find the shares through the home directory, even before the server gives it a share.
-Result<void> restore_home(const StartPlan& plan) {
+Result<void> restore_home(const procedures::StartPlan& plan) {
   // See BundleKeeper: the keys next to root_key.toml stay readable.
   const drives::StartupFiles files = drives::decrypted(plan.files);
   const bool is_plain = files.contents.contains("root_key.toml") &&
@@ -58,24 +58,24 @@ Result<void> restore_home(const StartPlan& plan) {
 }
 
 // Makes the first writes of a start, after all checks.
-Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& survey,
-                                StartPlan plan) {
+Result<node::Config> apply_plan(const ServerSettings& settings, procedures::DriveSurvey& survey,
+                                procedures::StartPlan plan) {
   std::string& text = plan.files.contents.at(drives::kHomeConfigFile);
-  PREDA_TRY(const node::Config planned, parse_startup_files(plan.files));
+  PREDA_TRY(const node::Config planned, procedures::parse_startup_files(plan.files));
   const auto ca = plan.files.contents.find("ca.pem");
   PREDA_CHECK(
       check_cluster_secret(settings, planned, ca == plan.files.contents.end() ? "" : ca->second));
   PREDA_TRY(text, with_settings(text, planned, settings));
-  PREDA_TRY(node::Config config, parse_startup_files(plan.files));
+  PREDA_TRY(node::Config config, procedures::parse_startup_files(plan.files));
   if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
   const std::optional<drives::StartupFiles>& stored = survey.at(plan.files.home).home_files;
   const bool is_changed = !stored || stored->contents.at(drives::kHomeConfigFile) != text;
   if (is_changed) {
-    PREDA_CHECK(check_not_running(survey, config));
+    PREDA_CHECK(procedures::check_not_running(survey, config));
   }
   // A lost configuration is restored even without metadata, because `meta restore` needs it.
   if (is_changed && stored) {
-    PREDA_CHECK(check_has_metadata(survey, config));
+    PREDA_CHECK(procedures::check_has_metadata(survey, config));
   }
   for (const std::string& directory : plan.new_drives) {
     PREDA_CHECK(drives::prepare_drive(config, directory));
@@ -98,15 +98,16 @@ Result<node::Config> apply_plan(const ServerSettings& settings, DriveSurvey& sur
                fmt::join(plan.new_drives, ", "));
   if (config.s3_address != planned.s3_address)
     fmt::print("changed the S3 address to {}\n", config.s3_address);
-  PREDA_CHECK(reissue_lost_certificate(host_files(), config));
-  if (is_unfinished_first_node(host_files(), plan.files.home) && !config.root_key_file.empty())
+  PREDA_CHECK(procedures::reissue_lost_certificate(host_files(), config));
+  if (procedures::is_unfinished_first_node(host_files(), plan.files.home) &&
+      !config.root_key_file.empty())
     fmt::print("resumed the first start; the credentials for S3 clients are in {}\n",
                config.root_key_file);
   return config;
 }
 
 Result<std::vector<std::string>> find_directories(const ServerSettings& settings,
-                                                  DriveSurvey& survey) {
+                                                  procedures::DriveSurvey& survey) {
   if (!settings.listen && settings.s3_port != 0 && settings.s3_port <= kClusterPortBelow)
     return make_error(
         ErrorCode::InvalidArgument,
@@ -131,7 +132,8 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
 }
 
 // Not an error: disks may have exchanged their paths, and the node must start anyway.
-void warn_of_kept_pools(DriveSurvey& survey, const DirectoryPools& pools, const StartPlan& plan) {
+void warn_of_kept_pools(procedures::DriveSurvey& survey, const procedures::DirectoryPools& pools,
+                        const procedures::StartPlan& plan) {
   for (const auto& [directory, pool] : pools) {
     if (!pool || std::ranges::count(plan.new_drives, directory) > 0) continue;
     const std::string drive =
@@ -146,14 +148,15 @@ void warn_of_kept_pools(DriveSurvey& survey, const DirectoryPools& pools, const 
 }
 
 Result<node::Config> prepare_node(ServerSettings settings) {
-  DriveSurvey survey;
+  procedures::DriveSurvey survey;
   PREDA_TRY(const std::vector<std::string> named, find_directories(settings, survey));
   const std::vector<std::string> directories = select_node_directories(settings, survey, named);
   if (directories != named) settings.startup.minio.supplies_root_key = true;  // for the profile
-  DirectoryPools pools;
+  procedures::DirectoryPools pools;
   for (std::size_t i = 0; i < directories.size(); ++i)
     pools[directories[i]] = settings.pools.pool_of(settings.directories[i]);
-  PREDA_TRY(std::optional<StartPlan> plan, plan_start(survey, directories, pools));
+  PREDA_TRY(std::optional<procedures::StartPlan> plan,
+            procedures::plan_start(survey, directories, pools));
   if (!plan) {
     if (directories != named) {
       PREDA_CHECK(plan_first_start(settings, named));
@@ -163,10 +166,10 @@ Result<node::Config> prepare_node(ServerSettings settings) {
   warn_of_kept_pools(survey, pools, *plan);
   PREDA_TRY(node::Config config, apply_plan(settings, survey, *std::move(plan)));
   config.absent_mounts = survey.absent_mounts(config);
-  config.read_only_reason = find_read_only_reason(survey, config);
+  config.read_only_reason = procedures::find_read_only_reason(survey, config);
   config.startup = settings.startup;
   if (config.read_only_reason.empty() && has_changed_secrets(settings, config)) {
-    PREDA_CHECK(check_not_running(survey, config));
+    PREDA_CHECK(procedures::check_not_running(survey, config));
     PREDA_CHECK(apply_cluster_secrets(settings, config));
   }
   return config;

@@ -6,10 +6,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/joining/first_node.h"
-#include "cli/server/config_edit.h"
 #include "cli/server/config_update.h"
 #include "env/config_files.h"
+#include "procedures/config_edit.h"
+#include "procedures/start/first_node.h"
 
 namespace predastore::cli {
 namespace {
@@ -27,11 +27,11 @@ class ServerDirectoryTest : public ::testing::Test {
   }
   void TearDown() override { fs::remove_all(base_); }
   Result<node::RootKey> make(const std::string& name, std::optional<RsConfig> rs = std::nullopt) {
-    FirstNode wanted;
+    procedures::FirstNode wanted;
     wanted.directory = base_ + "/" + name;
     wanted.address.host = "127.0.0.1";
     wanted.rs = rs;
-    return make_first_node(host_files(), wanted);
+    return procedures::make_first_node(host_files(), wanted);
   }
   node::Config load(const std::string& name) {
     const std::string path = base_ + "/" + name + "/predastore.toml";
@@ -76,13 +76,13 @@ TEST_F(ServerDirectoryTest, what_a_crash_left_is_made_anew_and_other_files_are_l
 TEST_F(ServerDirectoryTest, a_node_moves_with_all_its_ports) {
   ASSERT_TRUE(make("node"));
   const node::Config before = load("node");
-  const std::string moved = with_address(text_, before, "10.0.0.1", 9100);
+  const std::string moved = procedures::with_address(text_, before, "10.0.0.1", 9100);
   EXPECT_THAT(moved, HasSubstr("\"10.0.0.1:9100\""));
   EXPECT_THAT(moved, HasSubstr("\"10.0.0.1:7800\""));
   EXPECT_THAT(moved, HasSubstr("\"10.0.0.1:7900\""));
   EXPECT_THAT(moved, Not(HasSubstr("127.0.0.1")));
-  EXPECT_EQ(with_address(text_, before, {}, 0), text_);
-  const std::string beside = with_address(text_, before, {}, 9100);
+  EXPECT_EQ(procedures::with_address(text_, before, {}, 0), text_);
+  const std::string beside = procedures::with_address(text_, before, {}, 9100);
   for (const char* address : {"127.0.0.1:9100", "127.0.0.1:7800", "127.0.0.1:7900"})
     EXPECT_THAT(beside, HasSubstr(std::string{"\""} + address + "\""));
   EXPECT_THAT(beside, Not(HasSubstr("7700")));

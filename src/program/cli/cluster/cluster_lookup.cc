@@ -10,11 +10,11 @@
 
 #include "cli/cluster/running_servers.h"
 #include "cli/demo/demo_layout.h"
-#include "cli/drives/node_directory.h"
 #include "cli/installed.h"
 #include "cli/server/data_location.h"
 #include "cli/terminal.h"
 #include "drives/drive_edit.h"
+#include "procedures/start/node_directory.h"
 
 namespace predastore::cli {
 namespace {
@@ -27,9 +27,10 @@ std::string demo_directory_variable() {
 Result<ClusterLocation> locate_in(const std::string& directory) {
   if (demo_exists(directory)) return ClusterLocation{directory + "/n1/predastore.toml", directory};
   std::error_code error;
-  const std::string file = node_directory_in(directory) + "/predastore.toml";
+  const std::string file = procedures::node_directory_in(directory) + "/predastore.toml";
   if (std::filesystem::exists(file, error)) return ClusterLocation{file};
-  const std::string saved = node_directory_in(directory) + "/metadata/node/predastore.toml";
+  const std::string saved =
+      procedures::node_directory_in(directory) + "/metadata/node/predastore.toml";
   const std::string advice =
       std::filesystem::exists(saved, error)
           ? "This is a drive of a node: pass --config " + saved
@@ -68,13 +69,13 @@ Result<ClusterLocation> locate_running(bool is_installation_unreadable) {
     return make_error(ErrorCode::NotFound,
                       fmt::format("cannot read {}: permission denied. Run the command as root, or "
                                   "pass --config or --dir",
-                                  kInstalledConfig));
+                                  procedures::kInstalledConfig));
   const auto candidates = candidates_among(servers);
   if (candidates.empty())
     return make_error(ErrorCode::NotFound,
                       fmt::format("found no cluster configuration in ./{} or {}, and no running "
                                   "server of this user. Pass --dir DIR or --config FILE",
-                                  kDemoDirectory, kInstalledConfig));
+                                  kDemoDirectory, procedures::kInstalledConfig));
   const auto& [option, location] = *candidates.begin();
   if (candidates.size() > 1 || location.config_file.empty()) {
     std::string message =
@@ -113,12 +114,13 @@ Result<ClusterLocation> locate_cluster(const std::string& config_file, const std
   if (!directory.empty()) return locate_in(directory);
   const std::optional<std::string> configured = configured_node();
   std::error_code error;
-  const bool is_installed = std::filesystem::exists(kInstalledConfig, error);
+  const bool is_installed = std::filesystem::exists(procedures::kInstalledConfig, error);
   if (order == LookupOrder::node_first && (configured || is_installed))
-    return ClusterLocation{configured.value_or(kInstalledConfig)};
+    return ClusterLocation{configured.value_or(procedures::kInstalledConfig)};
   if (const std::string named = demo_directory_variable(); !named.empty()) return locate_in(named);
   if (configured) return ClusterLocation{*configured};
-  if (is_installed && !demo_exists(kDemoDirectory)) return ClusterLocation{kInstalledConfig};
+  if (is_installed && !demo_exists(kDemoDirectory))
+    return ClusterLocation{procedures::kInstalledConfig};
   if (auto local = locate_in(kDemoDirectory)) return local;
   return locate_running(error == std::errc::permission_denied);
 }
@@ -151,7 +153,8 @@ bool is_cluster_absent(const std::string& config_file, const std::string& direct
     return is_missing(location->config_file);
   const std::string named = directory.empty() ? demo_directory_variable() : directory;
   if (!named.empty()) return is_missing(named + "/predastore.toml");
-  return is_missing(kInstalledConfig) && candidates_among(find_running_servers()).size() <= 1;
+  return is_missing(procedures::kInstalledConfig) &&
+         candidates_among(find_running_servers()).size() <= 1;
 }
 
 std::string default_demo_directory() {

@@ -6,10 +6,10 @@
 #include <filesystem>
 
 #include "cli/cluster/admin_client.h"
-#include "cli/kms/stored_keys.h"
 #include "crypto/key_files.h"
 #include "crypto/self_renewal.h"
 #include "env/config_files.h"
+#include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
 namespace {
@@ -30,7 +30,7 @@ crypto::CertificatePair renewed_beside(const std::filesystem::path& directory,
   if (!holder || holder->ends_ms - now_ms >= crypto::kRenewBeforeMs ||
       !std::filesystem::exists(directory / "ca.key", error))
     return pair;
-  const auto authority = load_authority(directory.string());
+  const auto authority = procedures::load_authority(directory.string());
   const Result<std::string> renewed =
       authority ? authority->renew(pair.cert_pem) : Result<std::string>(authority.error());
   if (renewed && host_files().replace((directory / "operator.pem").string(), *renewed, kPublicFile))

@@ -7,16 +7,16 @@
 #include <sstream>
 #include <utility>
 
-#include "cli/drives/node_directory.h"
 #include "cli/server/data_location.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_command.h"
 #include "cli/server/minio_settings.h"
-#include "cli/server/ranges.h"
 #include "cli/server/server_commands.h"
 #include "cli/server/variables.h"
 #include "drives/saved_files.h"
 #include "env/text_file.h"
+#include "procedures/ranges.h"
+#include "procedures/start/node_directory.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -47,11 +47,11 @@ std::string config_file_of(const ServerFlags& flags, const fs::path& working_dir
     return drives::absolute_path(working_directory / flags.config_file);
   for (const std::string& pattern : flags.directories) {
     std::vector<std::string> directories{pattern};
-    if (const auto expanded = expand_ranges(pattern, shard::kDrivesMax))
+    if (const auto expanded = procedures::expand_ranges(pattern, shard::kDrivesMax))
       directories.insert(directories.end(), expanded->begin(), expanded->end());
     for (const std::string& directory : directories) {
-      const fs::path file =
-          fs::path{node_directory_in(working_directory / directory)} / drives::kHomeConfigFile;
+      const fs::path file = fs::path{procedures::node_directory_in(working_directory / directory)} /
+                            drives::kHomeConfigFile;
       std::error_code ignored;
       if (fs::exists(file, ignored)) return drives::resolved_path(file);
     }

@@ -93,7 +93,7 @@ class Bundle {
   void add_local_node(const std::string& config_file) {
     add_config(config_file);
     std::error_code error;
-    if (fs::equivalent(config_file, kInstalledConfig, error))
+    if (fs::equivalent(config_file, procedures::kInstalledConfig, error))
       add("logs/journal.log", "the systemd journal", load_journal());
     std::vector<std::string> logs{fs::path{config_file}.replace_filename("server.log").string()};
     for (const RunningServer& server : servers_.own) {

@@ -8,12 +8,12 @@
 #include <cstring>
 #include <filesystem>
 
-#include "cli/joining/new_cluster.h"
 #include "crypto/certificates.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "env/config_files.h"
 #include "env/system_random.h"
+#include "procedures/start/new_cluster.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -27,14 +27,15 @@ Error file_error(const std::string& what, const std::string& path) {
   return make_error(code, fmt::format("cannot {} {}: {}", what, path, std::strerror(errno)));
 }
 
-Founder demo_founder(const DemoPlan& plan, const std::string& directory, std::uint32_t index) {
+procedures::Founder demo_founder(const DemoPlan& plan, const std::string& directory,
+                                 std::uint32_t index) {
   const auto s3_port = static_cast<std::uint16_t>(plan.s3_port + index);
-  const NodeAddress at{"127.0.0.1", s3_port,
-                       static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
-                       static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
+  const procedures::NodeAddress at{"127.0.0.1", s3_port,
+                                   static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
+                                   static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
   const std::string name = fmt::format("n{}", index + 1);
-  NodeFiles files;
-  files.node = entry_at(at, name);
+  procedures::NodeFiles files;
+  files.node = procedures::entry_at(at, name);
   if (plan.node_count < plan.rs.width()) files.node.drives = plan.drive_count;
   files.rs = plan.rs;
   files.is_rs_automatic = plan.is_rs_automatic;
@@ -50,21 +51,23 @@ Founder demo_founder(const DemoPlan& plan, const std::string& directory, std::ui
 }
 
 // An authority of its own: what it signs is no member of the cluster. Its key is not kept.
-Result<void> issue_s3_certificates(const std::string& directory, std::vector<Founder>& founders) {
+Result<void> issue_s3_certificates(const std::string& directory,
+                                   std::vector<procedures::Founder>& founders) {
   SystemRandom random;
   ClusterId unrelated;
   random.fill(unrelated.bytes);
   PREDA_TRY(auto authority, crypto::CertificateAuthority::create(unrelated));
   authority.set_end(crypto::kNeverEndsMs);  // nobody could renew them
-  for (Founder& founder : founders) {
-    PREDA_TRY(founder.files.s3_certificate,
-              authority.issue(random_node_id(), {"127.0.0.1", "localhost", "*.localhost"}));
+  for (procedures::Founder& founder : founders) {
+    PREDA_TRY(
+        founder.files.s3_certificate,
+        authority.issue(procedures::random_node_id(), {"127.0.0.1", "localhost", "*.localhost"}));
   }
   return host_files().create(directory + "/s3_ca.pem", authority.cert_pem(), kPublicFile);
 }
 
 Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
-  std::vector<Founder> founders;
+  std::vector<procedures::Founder> founders;
   for (std::uint32_t i = 0; i < plan.node_count; ++i) {
     founders.push_back(demo_founder(plan, directory, i));
     PREDA_CHECK(host_files().create_directory(founders.back().directory, 0777));
@@ -72,7 +75,7 @@ Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
   if (plan.has_tls) {
     PREDA_CHECK(issue_s3_certificates(directory, founders));
   }
-  return write_new_cluster(host_files(), directory, std::move(founders));
+  return procedures::write_new_cluster(host_files(), directory, std::move(founders));
 }
 
 }  // namespace

@@ -13,9 +13,9 @@
 #include "cli/cluster/cluster_command.h"
 #include "cli/import/import_commands.h"
 #include "cli/import/source_options.h"
-#include "cli/server/ranges.h"
 #include "cli/table.h"
 #include "importer/iam/zip_archive.h"
+#include "procedures/ranges.h"
 
 namespace predastore::cli {
 namespace {
@@ -95,7 +95,7 @@ void print_iam_report(const api::IamImportReport& report) {
 int run_iam_import(const ClusterChoice& cluster, const api::ImportDirectories& given,
                    api::ImportIam request) {
   std::error_code ignored;
-  const bool is_range = !expand_ranges(given.paths.front(), 1) &&
+  const bool is_range = !procedures::expand_ranges(given.paths.front(), 1) &&
                         !std::filesystem::exists(given.paths.front(), ignored);
   if (given.paths.size() > 1 || !given.node.empty() || is_range ||
       std::filesystem::is_directory(given.paths.front(), ignored)) {

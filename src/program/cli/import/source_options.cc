@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "cli/access/inputs.h"
 #include "cli/commands.h"
-#include "cli/server/ranges.h"
 #include "outbound/url.h"
+#include "procedures/ranges.h"
 
 namespace predastore::cli {
 namespace {
@@ -93,7 +93,7 @@ CommandResult<api::ImportDirectories> locate_directories(ImportClient& client,
   api::ImportDirectories directories{{}, node.empty() ? client.node_name() : node};
   std::error_code ignored;  // the server rejects the empty result
   for (const std::string& pattern : paths) {
-    const auto expanded = expand_ranges(pattern, kSourceDrivesMax);
+    const auto expanded = procedures::expand_ranges(pattern, kSourceDrivesMax);
     if (!expanded) return CommandError{kExitUsage, expanded.error().detail};
     for (const std::string& path : *expanded)
       directories.paths.push_back(std::filesystem::absolute(path, ignored));

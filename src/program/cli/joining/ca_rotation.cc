@@ -9,7 +9,6 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/installed.h"
-#include "cli/joining/rotation_steps.h"
 #include "cli/server/server_settings.h"
 #include "cluster/members/members_file.h"
 #include "drives/drive_edit.h"
@@ -17,6 +16,7 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "http/client.h"
+#include "procedures/keys/rotation_steps.h"
 
 namespace predastore::cli {
 namespace {
@@ -74,7 +74,7 @@ Task<std::string> probe_members(Environment env, std::vector<node::NodeEntry> no
 }
 
 Result<void> check_members(const node::Config& config, const std::vector<std::string>& skipped,
-                           const MemberCheck& check) {
+                           const procedures::MemberCheck& check) {
   ProductionHost host{1};
   std::vector<node::NodeEntry> nodes = load_known_nodes(host, config);
   cluster::MembersFile file{host.files, config.cluster_id, config.path};
@@ -106,11 +106,11 @@ Result<void> run_rotation_step(const CaRotationOptions& options) {
                       "with PREDASTORE_PEERS, the CA is derived from the cluster secret. Replace "
                       "that secret instead, starting with PREDASTORE_CLUSTER_SECRET_NEXT");
   std::string path = options.config_file;
-  if (path.empty()) path = config_from_environment().value_or(kInstalledConfig);
+  if (path.empty()) path = config_from_environment().value_or(procedures::kInstalledConfig);
   PREDA_TRY(const auto file, drives::ConfigFile::load(path));
   const node::Config& config = file.config;
-  CaRotation rotation{host_files(), config, options.ca_directory,
-                      std::bind_front(check_members, config, options.skipped)};
+  procedures::CaRotation rotation{host_files(), config, options.ca_directory,
+                                  std::bind_front(check_members, config, options.skipped)};
   if (options.step == "trust") {
     PREDA_CHECK(rotation.trust());
     fmt::print(

@@ -7,16 +7,16 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
-#include "cli/joining/ca_files.h"
 #include "cli/joining/ca_rotation.h"
-#include "cli/joining/node_files.h"
 #include "cli/json_output.h"
-#include "cli/kms/stored_keys.h"
 #include "cli/table.h"
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
 #include "env/config_files.h"
 #include "env/system_random.h"
+#include "procedures/keys/ca_files.h"
+#include "procedures/keys/stored_keys.h"
+#include "procedures/node_files.h"
 
 namespace predastore::cli {
 
@@ -49,7 +49,7 @@ Result<ClusterId> cluster_id_of(const std::string& text) {
 }
 
 Result<NodeId> node_id_of(const std::string& text) {
-  if (text.empty()) return random_node_id();
+  if (text.empty()) return procedures::random_node_id();
   const std::uint64_t value = parse_integer<std::uint64_t>(text, 16).value_or(0);
   if (text.size() != 16 || value == 0)
     return make_error(ErrorCode::InvalidArgument,
@@ -66,7 +66,7 @@ Result<void> init(const CertOptions& options) {
   PREDA_TRY(const ClusterId id, cluster_id_of(options.cluster_id));
   PREDA_TRY(const auto authority,
             crypto::CertificateAuthority::create(id, crypto::ClusterSetup::manual));
-  PREDA_CHECK(create_authority_files(host_files(), options.directory, authority));
+  PREDA_CHECK(procedures::create_authority_files(host_files(), options.directory, authority));
   fmt::print(
       "cluster id   {0}\n"
       "CA           {1}/ca.pem (copy it to every node)\n"
@@ -81,10 +81,10 @@ Result<void> init(const CertOptions& options) {
 }
 
 Result<void> issue(const CertOptions& options) {
-  PREDA_TRY(const auto authority, load_authority(options.directory));
+  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
   PREDA_TRY(const NodeId id, node_id_of(options.node_id));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(id, options.hosts));
-  PREDA_CHECK(create_pair_files(host_files(), options.out, pair));
+  PREDA_CHECK(procedures::create_pair_files(host_files(), options.out, pair));
   fmt::print(
       "node id      {:016x} (node.id of its configuration)\ncertificate  {}.pem\nkey          "
       "{}.key (only its node may read it)\n",
@@ -93,10 +93,10 @@ Result<void> issue(const CertOptions& options) {
 }
 
 Result<void> issue_for(crypto::Role role, const CertOptions& options) {
-  PREDA_TRY(const auto authority, load_authority(options.directory));
+  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(role, options.name));
   const std::string out = options.out.empty() ? options.name : options.out;
-  PREDA_CHECK(create_pair_files(host_files(), out, pair));
+  PREDA_CHECK(procedures::create_pair_files(host_files(), out, pair));
   fmt::print("certificate  {0}.pem\nkey          {0}.key (only {1} may read it)\n", out,
              options.name);
   if (role == crypto::Role::operating)
@@ -127,7 +127,7 @@ Result<void> show(const CertOptions& options) {
 }
 
 Result<void> renew(const CertOptions& options) {
-  PREDA_TRY(const auto authority, load_authority(options.directory));
+  PREDA_TRY(const auto authority, procedures::load_authority(options.directory));
   for (const std::string& file : options.files) {
     PREDA_TRY(const std::string pem, node::load_text(file));
     const auto renewed = authority.renew(pem, options.lifetime_days);

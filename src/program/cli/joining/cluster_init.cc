@@ -9,14 +9,14 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
-#include "cli/joining/first_node.h"
-#include "cli/joining/host_check.h"
-#include "cli/recovery/adopt_drives.h"
 #include "config/console_config.h"
 #include "env/config_files.h"
 #include "env/host.h"
 #include "model/bulk_transport.h"
 #include "model/rs_scheme.h"
+#include "procedures/host_check.h"
+#include "procedures/recovery/adopt_drives.h"
+#include "procedures/start/first_node.h"
 
 namespace predastore::cli {
 namespace {
@@ -38,10 +38,11 @@ bool wait_until_it_leads(const node::Config& config) {
   }
 }
 
-int cluster_init(FirstNode wanted, bool is_started, const std::vector<std::string>& pools) {
-  PREDA_TRY_EXIT(kExitUsage, wanted.pools, PoolOptions::parse(pools));
+int cluster_init(procedures::FirstNode wanted, bool is_started,
+                 const std::vector<std::string>& pools) {
+  PREDA_TRY_EXIT(kExitUsage, wanted.pools, procedures::PoolOptions::parse(pools));
   const std::string& host = wanted.address.host;
-  if (!is_bare_host(host))
+  if (!procedures::is_bare_host(host))
     return fail(
         kExitUsage,
         fmt::format(
@@ -50,25 +51,27 @@ int cluster_init(FirstNode wanted, bool is_started, const std::vector<std::strin
   std::error_code error;
   wanted.directory = fs::absolute(wanted.directory, error).lexically_normal().string();
   while (wanted.directory.size() > 1 && wanted.directory.back() == '/') wanted.directory.pop_back();
-  if (wanted.directory == kInstalledDirectory) wanted.data_dir = kInstalledData;
+  if (wanted.directory == procedures::kInstalledDirectory)
+    wanted.data_dir = procedures::kInstalledData;
   const std::string config_file = wanted.directory + "/predastore.toml";
-  if (is_started && is_run_by_systemd(config_file) && is_foreign_host(wanted.address.host))
+  if (is_started && is_run_by_systemd(config_file) &&
+      procedures::is_foreign_host(wanted.address.host))
     return fail(
         kExitUsage,
         fmt::format("cannot listen on {}: this machine does not have that address. "
                     "Correct --host, or pass --no-start if the address will be assigned later",
                     wanted.address.host));
   const auto reachable = check_new_node_address(
-      entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
+      procedures::entry_at(wanted.address, wanted.name).cluster_address, wanted.directory);
   if (!reachable) return fail(kExitUsage, reachable.error().detail);
-  PREDA_CHECK_EXIT(kExitFailed, check_no_orphaned_drive(wanted.directory));
-  PREDA_CHECK_EXIT(kExitFailed, check_pool_drives(wanted.pools, wanted.directory));
-  if (const Result<void> made = make_first_node(host_files(), wanted); !made) {
+  PREDA_CHECK_EXIT(kExitFailed, procedures::check_no_orphaned_drive(wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::check_pool_drives(wanted.pools, wanted.directory));
+  if (const Result<void> made = procedures::make_first_node(host_files(), wanted); !made) {
     const bool is_usage = made.error().code == ErrorCode::InvalidArgument;
     return fail(is_usage ? kExitUsage : kExitFailed, made.error().detail);
   }
-  PREDA_CHECK_EXIT(kExitFailed, give_to_service(wanted.directory));
-  PREDA_CHECK_EXIT(kExitFailed, prepare_pool_drives(wanted.pools, wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::give_to_service(wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::prepare_pool_drives(wanted.pools, wanted.directory));
   PREDA_TRY_EXIT(kExitFailed, const auto text, node::load_text(config_file));
   const node::ConfigCheck check = node::check_config(text, config_file);
   if (!check.config) return fail(kExitConfig, check.report(config_file));
@@ -85,7 +88,7 @@ int cluster_init(FirstNode wanted, bool is_started, const std::vector<std::strin
   PREDA_TRY_EXIT(kExitFailed, const auto started, start_node(config_file, is_started));
   if (started && !wait_until_it_leads(*check.config))
     return fail(kExitFailed, "the node is not responding yet. See `journalctl -u predastore`");
-  if (is_wildcard_host(host)) {
+  if (procedures::is_wildcard_host(host)) {
     fmt::print(stderr,
                "warning: other nodes cannot connect to {}. Before you add a node, replace it with "
                "this machine's address in {}\n",
@@ -95,7 +98,7 @@ int cluster_init(FirstNode wanted, bool is_started, const std::vector<std::strin
       "to add a machine, run `predastore node token NAME --host ADDRESS` here, then `predastore "
       "node join` on that machine\n");
   std::fflush(stdout);
-  PREDA_CHECK_EXIT(kExitFailed, finish_first_node(host_files(), wanted.directory));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::finish_first_node(host_files(), wanted.directory));
   return kExitOk;
 }
 
@@ -118,7 +121,7 @@ void add_pool_option(Command& command, std::vector<std::string>& items) {
       .one_per_use();
 }
 
-void add_address_options(Command& command, NodeAddress& address) {
+void add_address_options(Command& command, procedures::NodeAddress& address) {
   command.option("--host", address.host, "Advertise this host name or IP address for the node")
       .required();
   command.option("--s3-port", address.s3_port, "Set the S3 port").shows_default();
@@ -144,7 +147,7 @@ void add_bulk_transport_option(Command& command, std::optional<std::string>& tra
 
 void add_cluster_init_command(Command& cluster) {
   Command init = cluster.command("init", "Create a cluster with this machine as its first node");
-  auto& node = init.state<FirstNode>();
+  auto& node = init.state<procedures::FirstNode>();
   auto& is_started = init.state(true);
   auto& pools = init.state<std::vector<std::string>>();
   init.runs(cluster_init, node, is_started, pools);
@@ -155,7 +158,7 @@ void add_cluster_init_command(Command& cluster) {
       "Pass 1+0 to disable redundancy (default: the scheme grows with the cluster, to 2+1 with "
       "three nodes, and for new buckets to 3+2 with six)");
   add_bulk_transport_option(init, node.bulk_transport);
-  node.directory = kInstalledDirectory;
+  node.directory = procedures::kInstalledDirectory;
   init.option("--dir", node.directory,
               "Store the node's files here. With the default, data is stored in "
               "/var/lib/predastore and the systemd service is started")

@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "cli/commands.h"
-#include "cli/joining/node_files.h"
+#include "procedures/node_files.h"
 
 namespace predastore::cli {
 
 // Options of `cluster init` that other commands share.
-void add_address_options(Command& command, NodeAddress& address);
+void add_address_options(Command& command, procedures::NodeAddress& address);
 void add_pool_option(Command& command, std::vector<std::string>& items);
 void add_start_option(Command& command, bool& is_started);
 void add_bulk_transport_option(Command& command, std::optional<std::string>& transport);

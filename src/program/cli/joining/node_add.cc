@@ -10,10 +10,10 @@
 #include "cli/demo/demo_layout.h"
 #include "cli/demo/demo_process.h"
 #include "cli/joining/cluster_init.h"
-#include "cli/kms/stored_keys.h"
 #include "cli/s3_client.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "crypto/key_files.h"
+#include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
 
@@ -22,7 +22,7 @@ namespace {
 struct NodeAddOptions {
   std::string name;
   std::string ca_directory;  // with ca.pem and ca.key
-  NodeAddress address;
+  procedures::NodeAddress address;
   std::string out;  // the directory to make
 };
 
@@ -114,12 +114,12 @@ Result<std::vector<node::NodeEntry>> current_nodes(const api::NodeList& answer) 
 namespace {
 
 // Like an existing node but for what is its own.
-NodeFiles files_like(const node::Config& like, node::NodeEntry entry,
-                     std::vector<node::NodeEntry> others) {
-  NodeFiles files;
+procedures::NodeFiles files_like(const node::Config& like, node::NodeEntry entry,
+                                 std::vector<node::NodeEntry> others) {
+  procedures::NodeFiles files;
   files.cluster = like.cluster_id;
   files.node = std::move(entry);
-  files.others = peers_of(files.node, std::move(others));
+  files.others = procedures::peers_of(files.node, std::move(others));
   files.rs = like.rs;
   files.is_rs_automatic = like.is_rs_automatic;
   files.region = like.region;
@@ -127,11 +127,13 @@ NodeFiles files_like(const node::Config& like, node::NodeEntry entry,
   return files;
 }
 
-Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptions& options,
-                                    const api::NodeList& answer) {
+Result<procedures::NodeFiles> files_of_new_node(const node::Config& like,
+                                                const NodeAddOptions& options,
+                                                const api::NodeList& answer) {
   PREDA_TRY(auto nodes, current_nodes(answer));
-  PREDA_TRY(const auto authority, load_authority(options.ca_directory));
-  NodeFiles files = files_like(like, entry_at(options.address, options.name), std::move(nodes));
+  PREDA_TRY(const auto authority, procedures::load_authority(options.ca_directory));
+  procedures::NodeFiles files =
+      files_like(like, procedures::entry_at(options.address, options.name), std::move(nodes));
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {options.address.host, "localhost"}));
   files.ca_pem = authority.cert_pem();
   // Only nodes of release 0.1.0 require the file. Later ones read all keys from the metadata.
@@ -142,17 +144,18 @@ Result<NodeFiles> files_of_new_node(const node::Config& like, const NodeAddOptio
 }
 
 // In a local cluster everybody is 127.0.0.1: the first node's certificate of S3 is good for all.
-Result<NodeFiles> files_of_demo_node(const DemoLayout& layout, std::uint32_t number,
-                                     const api::NodeList& answer) {
+Result<procedures::NodeFiles> files_of_demo_node(const DemoLayout& layout, std::uint32_t number,
+                                                 const api::NodeList& answer) {
   const node::Config& first = layout.nodes.front();
   PREDA_TRY(auto nodes, current_nodes(answer));
   PREDA_TRY(const HostPort at, parse_host_port(first.s3_address));
-  PREDA_TRY(const auto authority, load_authority(layout.directory));
+  PREDA_TRY(const auto authority, procedures::load_authority(layout.directory));
   const auto s3_port = static_cast<std::uint16_t>(at.port + number - 1);
-  NodeAddress address{"127.0.0.1", s3_port, static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
-                      static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
-  NodeFiles files =
-      files_like(first, entry_at(address, fmt::format("n{}", number)), std::move(nodes));
+  procedures::NodeAddress address{"127.0.0.1", s3_port,
+                                  static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
+                                  static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
+  procedures::NodeFiles files = files_like(
+      first, procedures::entry_at(address, fmt::format("n{}", number)), std::move(nodes));
   PREDA_TRY(files.certificate, authority.issue(files.node.id, {"127.0.0.1", "localhost"}));
   if (layout.has_tls()) {
     files.s3_certificate.emplace();
@@ -186,7 +189,7 @@ int node_add(const ClusterChoice& cluster, const NodeAddOptions& options) {
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
   PREDA_TRY_EXIT(kExitFailed, const auto files, files_of_new_node(like, options, answer.body));
-  PREDA_CHECK_EXIT(kExitFailed, make_node_directory(options.out, files));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::make_node_directory(options.out, files));
   const int registered = register_node(cluster, files.node, {});
   if (registered != 0) return registered;
   fmt::print(
@@ -223,7 +226,8 @@ int demo_add(const std::string& directory, bool is_spare) {
   const auto answer = call_cluster(cluster, api::kListNodes);
   if (answer.exit_code != 0) return answer.exit_code;
   PREDA_TRY_EXIT(kExitFailed, const auto files, files_of_demo_node(layout, number, answer.body));
-  PREDA_CHECK_EXIT(kExitFailed, make_node_directory(layout.node_directory(number), files));
+  PREDA_CHECK_EXIT(kExitFailed,
+                   procedures::make_node_directory(layout.node_directory(number), files));
   const int registered = register_node(cluster, files.node, {});
   if (registered != 0) return registered;
   const int started = start_demo_node(directory, number, cluster, files.node);

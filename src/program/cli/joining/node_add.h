@@ -4,7 +4,7 @@
 
 #include "admin/api/topology.h"
 #include "cli/cluster/admin_call.h"
-#include "cli/joining/node_files.h"
+#include "procedures/node_files.h"
 
 namespace predastore::cli {
 

@@ -14,17 +14,11 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
-#include "cli/drives/pool_options.h"
 #include "cli/installed.h"
 #include "cli/joining/cluster_init.h"
 #include "cli/joining/console_notice.h"
-#include "cli/joining/host_check.h"
-#include "cli/joining/join.h"
-#include "cli/joining/join_token.h"
 #include "cli/joining/node_add.h"
-#include "cli/kms/stored_keys.h"
 #include "cli/recovery/adopt_command.h"
-#include "cli/recovery/adopt_drives.h"
 #include "cluster/growth/automatic_growth_plan.h"
 #include "config/console_config.h"
 #include "crypto/sealed.h"
@@ -33,6 +27,12 @@
 #include "env/config_files.h"
 #include "env/run_task.h"
 #include "env/system_random.h"
+#include "procedures/host_check.h"
+#include "procedures/join/join.h"
+#include "procedures/join/join_token.h"
+#include "procedures/keys/stored_keys.h"
+#include "procedures/pool_options.h"
+#include "procedures/recovery/adopt_drives.h"
 #include "shard/drives/drive_handover.h"
 
 namespace predastore::cli {
@@ -42,14 +42,14 @@ namespace {
 struct NodeTokenOptions {
   std::string name;
   std::string ca_directory;  // with ca.pem and ca.key; empty: beside the cluster's configuration
-  NodeAddress address;
+  procedures::NodeAddress address;
   std::uint32_t valid_hours = 24;
   std::string out;  // the file to make; empty: standard output
 };
 
 struct NodeJoinOptions {
-  std::string token_file;                       // "-": standard input
-  std::string directory = kInstalledDirectory;  // to make; of this machine's node
+  std::string token_file;                                   // "-": standard input
+  std::string directory = procedures::kInstalledDirectory;  // to make; of this machine's node
   bool is_started = true;
   std::string drives_of;  // configuration of a removed node whose drives it takes, or empty
   std::vector<std::string> pools;
@@ -106,7 +106,7 @@ Reply<api::NodeList> fetch_announced_nodes(const ClusterChoice& cluster, const n
 
 // The new node and its peers connect to each other at the addresses in the token.
 Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const std::string& host) {
-  if (is_wildcard_host(host))
+  if (procedures::is_wildcard_host(host))
     return make_error(
         ErrorCode::InvalidArgument,
         fmt::format(
@@ -114,7 +114,7 @@ Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const st
             host));
   for (const node::NodeEntry& peer : peers) {
     const auto at = parse_host_port(peer.cluster_address);
-    if (!at || !is_wildcard_host(at->host)) continue;
+    if (!at || !procedures::is_wildcard_host(at->host)) continue;
     return make_error(
         ErrorCode::InvalidArgument,
         fmt::format("cannot create a token: other machines cannot connect to node {} at {}. "
@@ -125,13 +125,13 @@ Result<void> check_reachable(const std::vector<node::NodeEntry>& peers, const st
   return {};
 }
 
-Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& options,
-                             const api::NodeList& answer, const api::Cluster& cluster) {
-  JoinToken token;
+Result<procedures::JoinToken> make_token(const node::Config& like, const NodeTokenOptions& options,
+                                         const api::NodeList& answer, const api::Cluster& cluster) {
+  procedures::JoinToken token;
   PREDA_TRY(token.peers, current_nodes(answer));
   PREDA_CHECK(check_reachable(token.peers, options.address.host));
   std::ranges::stable_partition(token.peers, &node::NodeEntry::has_meta);
-  PREDA_TRY(auto authority, load_authority(authority_of(like, options.ca_directory)));
+  PREDA_TRY(auto authority, procedures::load_authority(authority_of(like, options.ca_directory)));
   PREDA_TRY(const std::string trusted, node::load_text(like.ca_file));
   if (crypto::split_certificates(trusted).size() > 1)
     return make_error(ErrorCode::Conflict,
@@ -140,7 +140,7 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
   token.number = random_hex(kNumberBytes);
   token.expires_ms = wall_now_ms() + options.valid_hours * kMillisecondsAnHour;
   token.cluster = like.cluster_id;
-  token.node = entry_at(options.address, options.name);
+  token.node = procedures::entry_at(options.address, options.name);
   token.rs = like.rs;
   token.is_rs_automatic = like.is_rs_automatic;
   token.region = like.region;
@@ -160,9 +160,10 @@ Result<JoinToken> make_token(const node::Config& like, const NodeTokenOptions& o
 
 // The node's own certificate and key, which the cluster keeps until the node has joined; only the
 // token opens them.
-Result<void> add_identity(const node::Config& like, const JoinToken& token,
+Result<void> add_identity(const node::Config& like, const procedures::JoinToken& token,
                           const NodeTokenOptions& options, api::PutNode& body) {
-  PREDA_TRY(const auto authority, load_authority(authority_of(like, options.ca_directory)));
+  PREDA_TRY(const auto authority,
+            procedures::load_authority(authority_of(like, options.ca_directory)));
   PREDA_TRY(const auto own, authority.issue(token.node.id, {options.address.host, "localhost"}));
   PREDA_TRY(const std::string sealed, crypto::seal(token.seal_key, own.cert_pem + own.key_pem));
   PREDA_TRY(const crypto::Holder holder, crypto::holder_of(token.certificate.cert_pem));
@@ -193,7 +194,7 @@ struct OldDrives {
 
 // None where no configuration is named.
 Result<std::optional<OldDrives>> old_drives(const std::string& config_file,
-                                            const JoinToken& token) {
+                                            const procedures::JoinToken& token) {
   std::optional<OldDrives> old;
   if (config_file.empty()) return old;
   PREDA_TRY(const auto file, drives::ConfigFile::load(config_file));
@@ -220,7 +221,7 @@ void keep_owner(const std::string& drive) {
 
 // When the cluster knows that they come: before, it might take their shards for leftovers. A drive
 // that is broken holds up no other one.
-Result<void> take_old_drives(const OldDrives& old, const JoinToken& token,
+Result<void> take_old_drives(const OldDrives& old, const procedures::JoinToken& token,
                              const api::JoinedNode& joined) {
   if (!joined.drives_of)
     return make_error(ErrorCode::Unsupported,
@@ -240,7 +241,7 @@ Result<void> take_old_drives(const OldDrives& old, const JoinToken& token,
 }
 
 // The certificate of `config` is what the node is let in with; only the others are asked.
-Result<AdminAnswer> send_claim(const std::string& config_file, const JoinToken& token,
+Result<AdminAnswer> send_claim(const std::string& config_file, const procedures::JoinToken& token,
                                const std::string& machine, bool is_done,
                                const std::string& drives_of) {
   PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
@@ -260,7 +261,8 @@ Error join_rejection(const AdminAnswer& answer) {
 }
 
 // Precedes the claim, so that the token stays valid.
-Result<void> check_cluster_has_pools(const std::string& config_file, const JoinToken& token) {
+Result<void> check_cluster_has_pools(const std::string& config_file,
+                                     const procedures::JoinToken& token) {
   PREDA_TRY(node::Config config, config_of_cluster(config_file, {}));
   config.nodes = token.peers;
   ProductionHost host{1};
@@ -269,7 +271,7 @@ Result<void> check_cluster_has_pools(const std::string& config_file, const JoinT
     if (answer.status >= 400) return join_rejection(answer);
     // A node without a leader reports no level.
     if (const auto level = decode_response<api::Status>(answer.body).feature_level)
-      return check_pool_support(*level);
+      return procedures::check_pool_support(*level);
     std::ranges::rotate(config.nodes, config.nodes.begin() + 1);
     std::this_thread::sleep_for(1s);
   }
@@ -278,22 +280,23 @@ Result<void> check_cluster_has_pools(const std::string& config_file, const JoinT
                     "of its nodes, and repeat the command");
 }
 
-class HostJoinSite final : public JoinSite {
+class HostJoinSite final : public procedures::JoinSite {
  public:
-  HostJoinSite(const JoinPlan& plan, const std::optional<OldDrives>& old, const PoolOptions& pools)
+  HostJoinSite(const procedures::JoinPlan& plan, const std::optional<OldDrives>& old,
+               const procedures::PoolOptions& pools)
       : token_(plan.token), directory_(plan.directory), old_(old), pools_(pools) {}
 
   Result<void> check() override {
-    PREDA_CHECK(check_pool_drives(pools_, directory_));
+    PREDA_CHECK(procedures::check_pool_drives(pools_, directory_));
     return check_new_node_address(token_.node.cluster_address, directory_);
   }
 
   Result<void> prepare(const std::string& config_file) override {
-    PREDA_CHECK(give_to_service(directory_));
+    PREDA_CHECK(procedures::give_to_service(directory_));
     if (pools_.has_labels()) {
       PREDA_CHECK(check_cluster_has_pools(config_file, token_));
     }
-    return prepare_pool_drives(pools_, directory_);
+    return procedures::prepare_pool_drives(pools_, directory_);
   }
 
   Result<std::string> claim(const std::string& config_file, const std::string& machine) override {
@@ -319,31 +322,33 @@ class HostJoinSite final : public JoinSite {
   }
 
  private:
-  const JoinToken& token_;
+  const procedures::JoinToken& token_;
   const std::string& directory_;
   const std::optional<OldDrives>& old_;
-  const PoolOptions& pools_;
+  const procedures::PoolOptions& pools_;
   api::JoinedNode joined_{};
 };
 
-Result<void> join(const JoinToken& token, const std::string& directory,
-                  const std::optional<OldDrives>& old, const PoolOptions& pools) {
+Result<void> join(const procedures::JoinToken& token, const std::string& directory,
+                  const std::optional<OldDrives>& old, const procedures::PoolOptions& pools) {
   if (!old) {
-    PREDA_CHECK(check_no_orphaned_drive(directory));
+    PREDA_CHECK(procedures::check_no_orphaned_drive(directory));
   }
-  JoinPlan plan{.token = token, .directory = directory, .machine = random_hex(kMachineBytes)};
-  if (directory == kInstalledDirectory) plan.data_dir = kInstalledData;
+  procedures::JoinPlan plan{
+      .token = token, .directory = directory, .machine = random_hex(kMachineBytes)};
+  if (directory == procedures::kInstalledDirectory) plan.data_dir = procedures::kInstalledData;
   plan.drives = old ? old->drives : pools.sections(plan.data_dir);
   HostJoinSite site{plan, old, pools};
-  return join_cluster(host_files(), site, plan);
+  return procedures::join_cluster(host_files(), site, plan);
 }
 
 // The first nodes of a cluster whose scheme nobody chose need no operator.
-bool is_taken_in(const JoinToken& token) {
+bool is_taken_in(const procedures::JoinToken& token) {
   return token.is_rs_automatic && token.peers.size() < cluster::kAutomaticNodes;
 }
 
-int start_joined_node(const JoinToken& token, const std::string& directory, bool is_started) {
+int start_joined_node(const procedures::JoinToken& token, const std::string& directory,
+                      bool is_started) {
   const std::string config = directory + "/predastore.toml";
   fmt::print("node {} (id {:016x}) has joined; its configuration is in {}\n", token.node.name,
              token.node.id.value(), directory);
@@ -355,7 +360,7 @@ int start_joined_node(const JoinToken& token, const std::string& directory, bool
   if (is_taken_in(token)) {
     fmt::print(
         "the cluster assigns data to the running node automatically. Check `predastore status{}`\n",
-        config == kInstalledConfig ? "" : " --config " + config);
+        config == procedures::kInstalledConfig ? "" : " --config " + config);
   } else {
     fmt::print(
         "      when the node is up, run on the node where `cluster init` ran, or elsewhere with\n"
@@ -383,7 +388,7 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
   if (settings.exit_code != 0) return settings.exit_code;
   PREDA_TRY_EXIT(kExitFailed, const auto token,
                  make_token(like, options, answer.body, settings.body));
-  PREDA_TRY_EXIT(kExitUsage, const auto line, encode_join_token(token));
+  PREDA_TRY_EXIT(kExitUsage, const auto line, procedures::encode_join_token(token));
   // Before the node is registered: a token that could not be written would leave a name in use.
   if (!options.out.empty()) {
     PREDA_CHECK_EXIT(kExitFailed, host_files().create(options.out, line + "\n", kPrivateFile));
@@ -412,10 +417,10 @@ int node_token(const ClusterChoice& cluster, const NodeTokenOptions& options) {
 // Makes the node's directory from the token, once the cluster has written down that this machine
 // (and no other one) has joined with it. Can be repeated when an answer was lost.
 int node_join(const NodeJoinOptions& options) {
-  PREDA_TRY_EXIT(kExitUsage, const auto pools, PoolOptions::parse(options.pools));
+  PREDA_TRY_EXIT(kExitUsage, const auto pools, procedures::PoolOptions::parse(options.pools));
   const auto text = read_token(options.token_file);
   if (!text) return fail(exit_code_for(text.error().code), text.error().detail);
-  PREDA_TRY_EXIT(kExitFailed, const auto token, decode_join_token(*text));
+  PREDA_TRY_EXIT(kExitFailed, const auto token, procedures::decode_join_token(*text));
   // By this machine's clock, for a clear word; the cluster goes by its own.
   if (wall_now_ms() >= token.expires_ms)
     return fail(kExitFailed, fmt::format("the token expired at {} UTC. Run `predastore node rm "
@@ -431,7 +436,7 @@ int node_join(const NodeJoinOptions& options) {
   const int exit_code = start_joined_node(token, directory, options.is_started);
   std::fflush(stdout);
   fs::remove_all(directory + ".joining", error);  // of an older version
-  PREDA_CHECK_EXIT(kExitFailed, finish_join(host_files(), directory));
+  PREDA_CHECK_EXIT(kExitFailed, procedures::finish_join(host_files(), directory));
   // The token is of no use any more. Not what only looks like a file, such as /dev/stdin.
   if (fs::is_regular_file(fs::symlink_status(options.token_file, error)))
     fs::remove(options.token_file, error);

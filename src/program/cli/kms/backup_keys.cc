@@ -2,13 +2,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/kms/stored_keys.h"
 #include "cli/terminal.h"
+#include "procedures/keys/stored_keys.h"
 
 namespace predastore::cli {
 
 std::string needed_keys_text(const backup::BackupCheck& backup, const std::string& keyring_path) {
-  const auto keyring = load_keyring_file(keyring_path);  // an unreadable file counts as empty
+  const auto keyring =
+      procedures::load_keyring_file(keyring_path);  // an unreadable file counts as empty
   std::string text;
   bool is_any_missing = false;
   for (const kms::MasterKey& key : backup.master_keys) {

@@ -3,27 +3,27 @@
 #include <fmt/format.h>
 
 #include "cli/cluster/admin_client.h"
-#include "cli/drives/start_checks.h"
 #include "cli/exit_codes.h"
 #include "cli/installed.h"
 #include "cli/server/variables.h"
 #include "cli/terminal.h"
+#include "procedures/start/start_checks.h"
 
 namespace predastore::cli {
 namespace {
 
-int node_adopt(const AdoptionOptions& options) {
-  const Result<Adoption> adoption = plan_adoption_here(options);
+int node_adopt(const procedures::AdoptionOptions& options) {
+  const Result<procedures::Adoption> adoption = plan_adoption_here(options);
   if (!adoption) return fail(exit_code_for(adoption.error().code), adoption.error().detail);
-  DriveSurvey survey;
-  PREDA_CHECK_EXIT(kExitFailed, check_not_running(survey, adoption->config));
+  procedures::DriveSurvey survey;
+  PREDA_CHECK_EXIT(kExitFailed, procedures::check_not_running(survey, adoption->config));
   for (const std::string& line : adoption->lines) fmt::print("{}\n", printable(line));
   const std::string& file = adoption->config_file;
   if (!adoption->is_needed) {
     fmt::print("nothing was changed: {} already configures these drives\n", file);
     return kExitOk;
   }
-  if (const Result<void> done = adopt(*adoption); !done)
+  if (const Result<void> done = procedures::adopt(*adoption); !done)
     return fail(kExitFailed, done.error().detail + ". Correct this, and repeat the command");
   fmt::print("adopted the drives; the configuration is {}\n", file);
   for (const std::string& step : adoption->next_steps) fmt::print("next: {}\n", printable(step));
@@ -32,23 +32,23 @@ int node_adopt(const AdoptionOptions& options) {
   return kExitOk;
 }
 
-Result<AdoptionVariable> load_adoption_variable(const char* name) {
+Result<procedures::AdoptionVariable> load_adoption_variable(const char* name) {
   PREDA_TRY(const NamedValue variable, Variables::of_process().load({name}));
-  return AdoptionVariable{variable.name, variable.text};
+  return procedures::AdoptionVariable{variable.name, variable.text};
 }
 
 }  // namespace
 
-Result<Adoption> plan_adoption_here(AdoptionOptions options) {
+Result<procedures::Adoption> plan_adoption_here(procedures::AdoptionOptions options) {
   options.default_config_file =
-      drives::absolute_path(config_from_environment().value_or(kInstalledConfig));
+      drives::absolute_path(config_from_environment().value_or(procedures::kInstalledConfig));
   options.default_drives = load_adoption_variable("PREDASTORE_DIR");
   options.cluster_secret = load_adoption_variable("PREDASTORE_CLUSTER_SECRET");
   options.now_ms = wall_now_ms();
-  return plan_adoption(options);
+  return procedures::plan_adoption(options);
 }
 
-void add_adoption_options(Command& command, AdoptionOptions& options) {
+void add_adoption_options(Command& command, procedures::AdoptionOptions& options) {
   command.option("DRIVE", options.drives,
                  "Directories of the node's data disks (default: those of the configuration, "
                  "PREDASTORE_DIR or /var/lib/predastore)");
@@ -75,7 +75,7 @@ void add_adoption_options(Command& command, AdoptionOptions& options) {
 
 void add_adopt_command(Command& node) {
   Command command = node.command("adopt", "Restore a stopped node's configuration from its drives");
-  auto& options = command.state<AdoptionOptions>();
+  auto& options = command.state<procedures::AdoptionOptions>();
   command.runs(node_adopt, options);
   add_adoption_options(command, options);
   command.footer(

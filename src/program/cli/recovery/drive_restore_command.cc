@@ -13,7 +13,6 @@
 #include "cli/counted.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
-#include "cli/recovery/replica_steps.h"
 #include "cli/recovery/server_user.h"
 #include "cli/recovery/source_output.h"
 #include "cli/terminal.h"
@@ -22,6 +21,7 @@
 #include "journal/restore/drive_restore.h"
 #include "journal/restore/recorded_members.h"
 #include "kv/kv.h"
+#include "procedures/recovery/replica_steps.h"
 
 namespace predastore::cli {
 namespace {
@@ -117,8 +117,8 @@ class DriveRestoreCommand {
     PREDA_CO_CHECK(become_server_user(config_));
     PREDA_CO_CHECK(check_data_access(config_.data_dir));
     auto replacement =
-        replace_by_journal(env_, config_, kv::open_rocks, restore, std::move(verified),
-                           std::move(old_groups), print_set_aside);
+        procedures::replace_by_journal(env_, config_, kv::open_rocks, restore, std::move(verified),
+                                       std::move(old_groups), print_set_aside);
     PREDA_CO_TRY(const std::uint64_t object_count, co_await std::move(replacement));
     print_field("restored", counted(object_count, "object"));
     co_return Result<void>{};

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "cli/kms/stored_keys.h"
 #include "cli/recovery/member_search.h"
 #include "cli/server/encryption_settings.h"
 #include "crypto/key_files.h"
@@ -19,6 +18,7 @@
 #include "kms/keyring_provider.h"
 #include "kms/vault_provider.h"
 #include "kv/overlay_store.h"
+#include "procedures/keys/stored_keys.h"
 #include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
 
@@ -171,7 +171,7 @@ Task<Result<crypto::Secret>> OfflineNode::unwrap(journal::WrappedJournalKey key)
   }
   std::string problem = paths.front() + " lacks this key";
   for (const std::string& path : paths) {
-    const Result<kms::Keyring> keyring = load_keyring_file(path);
+    const Result<kms::Keyring> keyring = procedures::load_keyring_file(path);
     if (!keyring && path == paths.front()) problem = keyring.error().detail;
     const kms::KeyringEntry* entry = keyring ? keyring->find(key.reference) : nullptr;
     if (entry != nullptr)

@@ -61,9 +61,9 @@ int take_step(const RecoveryPlan& plan, const node::Config& config,
   return kExitOk;
 }
 
-Result<node::Config> adopt_and_load(const Adoption& adoption) {
+Result<node::Config> adopt_and_load(const procedures::Adoption& adoption) {
   if (!adoption.is_needed) return adoption.config;
-  PREDA_CHECK(adopt(adoption));
+  PREDA_CHECK(procedures::adopt(adoption));
   print_field("adopted", adoption.config_file);
   for (const std::string& step : adoption.next_steps) print_field("to do", step);
   PREDA_TRY(const std::string text, node::load_text(adoption.config_file));
@@ -72,10 +72,10 @@ Result<node::Config> adopt_and_load(const Adoption& adoption) {
   return make_error(ErrorCode::InvalidArgument, check.report(adoption.config_file));
 }
 
-int run_recover(const AdoptionOptions& machine, RecoveryOptions options) {
+int run_recover(const procedures::AdoptionOptions& machine, RecoveryOptions options) {
   options.keyring_file = machine.keyring_file;
   options.are_sources_shown = true;
-  const Result<Adoption> adoption = plan_adoption_here(machine);
+  const Result<procedures::Adoption> adoption = plan_adoption_here(machine);
   if (!adoption) return fail(exit_code_for(adoption.error().code), adoption.error().detail);
   for (const std::string& line : adoption->lines) print_field("configuration", line);
 
@@ -114,7 +114,7 @@ int run_recover(const AdoptionOptions& machine, RecoveryOptions options) {
 void add_recover_command(Command& root) {
   Command recover =
       root.command("recover", "Diagnose and recover lost or outdated metadata on a stopped node");
-  auto& machine = recover.state<AdoptionOptions>();
+  auto& machine = recover.state<procedures::AdoptionOptions>();
   auto& options = recover.state<RecoveryOptions>();
   recover.runs(run_recover, machine, options);
   recover.flag("--yes", options.is_confirmed, "Do this machine's part; otherwise change nothing");

@@ -7,11 +7,11 @@
 #include "backup/notes.h"
 #include "cli/exit_codes.h"
 #include "cli/recovery/offline_node.h"
-#include "cli/recovery/replica_steps.h"
 #include "cli/recovery/server_user.h"
 #include "cli/recovery/source_output.h"
 #include "env/run_task.h"
 #include "kv/kv.h"
+#include "procedures/recovery/replica_steps.h"
 
 namespace predastore::cli {
 
@@ -43,9 +43,10 @@ int recover_replica(const node::Config& config, RecoveryOptions options) {
   const Environment env = host.environment();
   const meta::JournalCutoff cutoff =
       journal::cutoff_for_recovery(sources, env.clock.wall_now(), options.accepts_loss);
-  PREDA_TRY_EXIT(kExitFailed, const auto recovered,
-                 run_until_done(host.loop, create_group(env, config, kv::open_rocks, cutoff,
-                                                        journal::groups_of(sources))));
+  PREDA_TRY_EXIT(
+      kExitFailed, const auto recovered,
+      run_until_done(host.loop, procedures::create_group(env, config, kv::open_rocks, cutoff,
+                                                         journal::groups_of(sources))));
   fmt::print(
       "replica {:016x} is the only voter of the new group {:016x}; its log ends at {}\n{}"
       "All temporary credentials are invalid.\n{}{}",
@@ -57,9 +58,9 @@ int recover_replica(const node::Config& config, RecoveryOptions options) {
 int discard_replica(const node::Config& config) {
   PREDA_CHECK_EXIT(kExitFailed, become_server_user(config));
   ProductionHost host{2};
-  PREDA_CHECK_EXIT(
-      kExitFailed,
-      run_until_done(host.loop, replace_by_empty(host.environment(), config, print_set_aside)));
+  PREDA_CHECK_EXIT(kExitFailed,
+                   run_until_done(host.loop, procedures::replace_by_empty(
+                                                 host.environment(), config, print_set_aside)));
   fmt::print("next: start this node. It fetches the metadata, and keeps its shards.\n");
   return kExitOk;
 }

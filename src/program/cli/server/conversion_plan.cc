@@ -49,7 +49,7 @@ Result<void> check_conversion_space(const std::vector<std::string>& volumes,
 }  // namespace
 
 std::vector<std::string> select_node_directories(const ServerSettings& settings,
-                                                 DriveSurvey& survey,
+                                                 procedures::DriveSurvey& survey,
                                                  std::vector<std::string> named) {
   const auto any_has = [&](const char* entry) {
     return std::ranges::any_of(
@@ -74,7 +74,7 @@ Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::s
         "cannot convert MinIO's data on several hosts. Nothing was changed. Start the cluster on "
         "empty volumes, and copy the data with `predastore import`");
   for (const std::string& volume : volumes) {
-    PREDA_CHECK(check_writable(volume + "/" + features::kConvertedDirectory));
+    PREDA_CHECK(procedures::check_writable(volume + "/" + features::kConvertedDirectory));
   }
   node::StartupOptions& startup = settings.startup;
   std::optional<http::TlsServerOptions> tls;

@@ -3,14 +3,14 @@
 #include <string>
 #include <vector>
 
-#include "cli/drives/drive_survey.h"
 #include "cli/server/server_settings.h"
+#include "procedures/start/drive_survey.h"
 
 namespace predastore::cli {
 
 // Replaces each DIR by DIR/.predastore if MinIO's volumes are converted, or will be.
 std::vector<std::string> select_node_directories(const ServerSettings& settings,
-                                                 DriveSurvey& survey,
+                                                 procedures::DriveSurvey& survey,
                                                  std::vector<std::string> named);
 
 // Checks that MinIO's data can be converted and that it fits, before the node is created. Writes

@@ -7,13 +7,13 @@
 #include <filesystem>
 
 #include "base/parse.h"
-#include "cli/drives/node_directory.h"
 #include "cli/server/minio_settings.h"
-#include "cli/server/ranges.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 #include "features/import/minio_volumes.h"
 #include "http/message.h"
+#include "procedures/ranges.h"
+#include "procedures/start/node_directory.h"
 #include "shard/drives/drive_identity.h"
 
 namespace predastore::cli {
@@ -29,7 +29,7 @@ bool has_entry(const std::string& directory, const char* name) {
 }
 
 bool has_node_among(const DirectoryList& directories) {
-  return std::ranges::any_of(directories, holds_node, node_directory_in);
+  return std::ranges::any_of(directories, procedures::holds_node, procedures::node_directory_in);
 }
 
 Result<DirectoryList> expand_directories(const DirectoryList& patterns) {
@@ -47,7 +47,7 @@ Result<DirectoryList> expand_directories(const DirectoryList& patterns) {
       directories.push_back(pattern);
       continue;
     }
-    PREDA_TRY(const auto expanded, expand_ranges(pattern, shard::kDrivesMax));
+    PREDA_TRY(const auto expanded, procedures::expand_ranges(pattern, shard::kDrivesMax));
     directories.insert(directories.end(), expanded.begin(), expanded.end());
   }
   if (directories.size() > shard::kDrivesMax)

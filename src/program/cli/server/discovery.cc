@@ -13,7 +13,6 @@
 #include "admin/api/topology.h"
 #include "base/json/codec.h"
 #include "base/text.h"
-#include "cli/server/derived_identity.h"
 #include "cli/server/secret_rotation.h"
 #include "crypto/key_files.h"
 #include "env/host.h"
@@ -23,6 +22,7 @@
 #include "node/gateway/health.h"
 #include "node/listen_address.h"
 #include "node/startup/side_server.h"
+#include "procedures/keys/derived_identity.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
@@ -218,7 +218,8 @@ class Discovery {
     if (settings_.pools.has_labels()) {
       PREDA_CO_TRY(const auto cluster, co_await call_peer(peer, admin::api::kGetCluster.path, {}));
       if (cluster.head.status != 200) co_return peer_error(cluster);
-      PREDA_CO_CHECK(check_pool_support(body_of<admin::api::Cluster>(cluster).feature_level));
+      PREDA_CO_CHECK(
+          procedures::check_pool_support(body_of<admin::api::Cluster>(cluster).feature_level));
     }
     // A member that has moved keeps the name of its first host.
     if (std::ranges::count(role.members, candidate_.name, &node::NodeEntry::name) > 0) {
@@ -289,7 +290,7 @@ Result<DiscoveredRole> discover_role(const ServerSettings& settings,
   server.client_ca_pem = client.ca_pem;
   PREDA_TRY(server.certificate, authority.issue(candidate.id, {"localhost"}));
   net::QuicOptions founder;
-  founder.self = derive_founder_id(settings.cluster_secret);
+  founder.self = procedures::derive_founder_id(settings.cluster_secret);
   PREDA_TRY(const crypto::CertificatePair pair, authority.issue(founder.self, {"localhost"}));
   founder.ca_pem = client.ca_pem;
   founder.cert_pem = pair.cert_pem;

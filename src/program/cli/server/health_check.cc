@@ -12,7 +12,6 @@
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/exit_codes.h"
-#include "cli/joining/host_check.h"
 #include "cli/json_output.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_settings.h"
@@ -23,6 +22,7 @@
 #include "env/sync.h"
 #include "http/client.h"
 #include "outbound/url.h"
+#include "procedures/host_check.h"
 
 namespace predastore::cli {
 namespace {
@@ -96,7 +96,7 @@ Result<HealthProbe> plan_probe(const HealthOptions& options) {
     PREDA_TRY(endpoint.server, parse_host_port(url, kDefaultS3Port));
   }
   probe.at = endpoint.server;
-  if (is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";
+  if (procedures::is_wildcard_host(probe.at.host)) probe.at.host = "127.0.0.1";
   if (options.checks_live) probe.path = "/-/live";
   if (options.checks_ready) probe.path = "/-/ready";
   probe.client.connect_timeout = 2s;

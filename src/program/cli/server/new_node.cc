@@ -8,10 +8,8 @@
 
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/cluster_init.h"
-#include "cli/joining/first_node.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/config_update.h"
-#include "cli/server/derived_identity.h"
 #include "cli/server/discovery.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/secret_rotation.h"
@@ -20,14 +18,16 @@
 #include "drives/saved_files.h"
 #include "env/config_files.h"
 #include "model/rs_scheme.h"
+#include "procedures/keys/derived_identity.h"
+#include "procedures/start/first_node.h"
 #include "telemetry/log.h"
 
 namespace predastore::cli {
 namespace {
 
-Result<void> check_usable(DriveSurvey& survey, const std::string& directory) {
+Result<void> check_usable(procedures::DriveSurvey& survey, const std::string& directory) {
   PREDA_CHECK(drives::check_fstab(directory));
-  const DirectoryContents& contents = survey.at(directory);
+  const procedures::DirectoryContents& contents = survey.at(directory);
   if (!contents.problem.empty()) return make_error(ErrorCode::Io, contents.problem);
   if (contents.names.contains(".minio.sys"))
     return make_error(
@@ -49,23 +49,24 @@ std::vector<std::string> expected_entries(const ServerSettings& settings,
   const std::filesystem::path certs = drives::resolved_path(settings.certs_directory);
   // Never the node's data directory, which may hold the remains of another node.
   const std::string entry = *certs.lexically_relative(directory).begin();
-  if (entry != FirstNode{}.data_dir) buckets.push_back(entry);
+  if (entry != procedures::FirstNode{}.data_dir) buckets.push_back(entry);
   return buckets;
 }
 
 Result<void> check_empty(const std::string& directory, const std::vector<std::string>& expected,
                          bool is_first) {
-  const bool is_resumable = is_first && is_incomplete_node(host_files(), directory, expected);
+  const bool is_resumable =
+      is_first && procedures::is_incomplete_node(host_files(), directory, expected);
   if (!is_resumable && !drives::is_unused(directory, expected))
     return make_error(
         ErrorCode::AlreadyExists,
         fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
                     directory, drives::example_of_other_files(directory, expected)));
-  return check_writable(directory);
+  return procedures::check_writable(directory);
 }
 
-NodeAddress first_address(const ServerSettings& settings) {
-  NodeAddress address;
+procedures::NodeAddress first_address(const ServerSettings& settings) {
+  procedures::NodeAddress address;
   address.host = settings.host.empty() ? "127.0.0.1" : settings.host;
   if (settings.s3_port != 0) address.s3_port = settings.s3_port;
   if (settings.peers.empty() && address.s3_port > kClusterPortBelow) {
@@ -75,15 +76,16 @@ NodeAddress first_address(const ServerSettings& settings) {
   return address;
 }
 
-Result<void> find_cluster(const ServerSettings& settings, FirstNode& wanted) {
-  PREDA_TRY(auto authority, derive_authority(settings.cluster_secret));
+Result<void> find_cluster(const ServerSettings& settings, procedures::FirstNode& wanted) {
+  PREDA_TRY(auto authority, procedures::derive_authority(settings.cluster_secret));
   const node::NodeEntry candidate =
-      entry_at(wanted.address, peer_name(settings.host, settings.peers));
+      procedures::entry_at(wanted.address, peer_name(settings.host, settings.peers));
   PREDA_TRY(DiscoveredRole role, discover_role(settings, authority, candidate));
   wanted.id = role.self.id;
   wanted.name = role.self.name;
-  wanted.cluster = KnownCluster{role.cluster.value_or(derive_cluster_id(settings.cluster_secret)),
-                                std::move(authority), std::move(role.members)};
+  wanted.cluster = procedures::KnownCluster{
+      role.cluster.value_or(procedures::derive_cluster_id(settings.cluster_secret)),
+      std::move(authority), std::move(role.members)};
   return {};
 }
 
@@ -98,7 +100,7 @@ Result<node::Config> store_settings(const ServerSettings& settings, const std::s
   return std::move(file.config);
 }
 
-Result<void> print_new_node(const FirstNode& created, node::Config config) {
+Result<void> print_new_node(const procedures::FirstNode& created, node::Config config) {
   if (created.cluster) {
     fmt::print("{} the cluster as node {} in {}\n",
                created.cluster->members.empty() ? "created" : "joined", created.name,
@@ -118,9 +120,9 @@ Result<void> print_new_node(const FirstNode& created, node::Config config) {
 
 }  // namespace
 
-Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
+Result<node::Config> create_node(const ServerSettings& settings, procedures::DriveSurvey& survey,
                                  const std::vector<std::string>& directories,
-                                 const DirectoryPools& pools) {
+                                 const procedures::DirectoryPools& pools) {
   for (const std::string& directory : directories) {
     PREDA_CHECK(check_usable(survey, directory));
   }
@@ -129,7 +131,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
     PREDA_CHECK(check_empty(directory, expected_entries(settings, directory, buckets),
                             directory == directories.front()));
   }
-  FirstNode wanted;
+  procedures::FirstNode wanted;
   if (std::ranges::count(buckets, wanted.data_dir) > 0)
     telemetry::log_warn(
         "used the directory of a bucket as the data directory. It stores all buckets, so never "
@@ -145,7 +147,7 @@ Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& su
   if (!settings.peers.empty()) {
     PREDA_CHECK(find_cluster(settings, wanted));
   }
-  PREDA_CHECK(make_first_node(host_files(), wanted));
+  PREDA_CHECK(procedures::make_first_node(host_files(), wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));
   config.startup = settings.startup;
   config.startup.minio.directory_buckets = buckets;

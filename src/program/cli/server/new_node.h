@@ -3,15 +3,15 @@
 #include <string>
 #include <vector>
 
-#include "cli/drives/drive_survey.h"
 #include "cli/server/server_settings.h"
+#include "procedures/start/drive_survey.h"
 
 namespace predastore::cli {
 
 // Creates a node in the first directory, with the others as further drives. Checks all directories
 // before it writes or contacts a peer.
-Result<node::Config> create_node(const ServerSettings& settings, DriveSurvey& survey,
+Result<node::Config> create_node(const ServerSettings& settings, procedures::DriveSurvey& survey,
                                  const std::vector<std::string>& directories,
-                                 const DirectoryPools& pools);
+                                 const procedures::DirectoryPools& pools);
 
 }  // namespace predastore::cli

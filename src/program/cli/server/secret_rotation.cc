@@ -4,19 +4,19 @@
 
 #include <algorithm>
 
-#include "cli/joining/ca_files.h"
-#include "cli/server/derived_identity.h"
 #include "crypto/trust.h"
 #include "env/config_files.h"
 #include "env/text_file.h"
+#include "procedures/keys/ca_files.h"
+#include "procedures/keys/derived_identity.h"
 
 namespace predastore::cli {
 
 Result<std::string> derive_trusted_cas(const ServerSettings& settings) {
-  PREDA_TRY(const auto own, derive_authority(settings.cluster_secret));
+  PREDA_TRY(const auto own, procedures::derive_authority(settings.cluster_secret));
   std::string pem = own.cert_pem();
   for (const crypto::Secret& secret : settings.other_secrets) {
-    PREDA_TRY(const auto other, derive_authority(secret));
+    PREDA_TRY(const auto other, procedures::derive_authority(secret));
     if (!crypto::is_signed_by(other.cert_pem(), pem)) pem += other.cert_pem();
   }
   return pem;
@@ -38,7 +38,7 @@ Result<void> check_cluster_secret(const ServerSettings& settings, const node::Co
   } else if (trusts_secret) {
     advice =
         "Set PREDASTORE_CLUSTER_SECRET_PREVIOUS to the old secret until every peer has restarted";
-  } else if (derive_cluster_id(settings.cluster_secret) == config.cluster_id &&
+  } else if (procedures::derive_cluster_id(settings.cluster_secret) == config.cluster_id &&
              settings.other_secrets.empty() &&
              (ca_pem.empty() || crypto::names_cluster(ca_pem, config.cluster_id))) {
     return {};  // `node adopt --new-ca` has replaced the CA
@@ -59,12 +59,12 @@ bool has_changed_secrets(const ServerSettings& settings, const node::Config& con
 
 // Order of writes: the keys and certificates, then ca.pem, whose first CA marks them as complete.
 Result<void> apply_cluster_secrets(const ServerSettings& settings, const node::Config& config) {
-  PREDA_TRY(const auto authority, derive_authority(settings.cluster_secret));
+  PREDA_TRY(const auto authority, procedures::derive_authority(settings.cluster_secret));
   PREDA_TRY(const std::string stored, load_text(config.ca_file));
   if (!crypto::is_signed_by(stored, authority.cert_pem())) {
-    PREDA_TRY(const auto pair, issue_for_node(config, authority));
-    PREDA_CHECK(install_authority(host_files(), config, authority));
-    PREDA_CHECK(install_node_pair(host_files(), config, pair));
+    PREDA_TRY(const auto pair, procedures::issue_for_node(config, authority));
+    PREDA_CHECK(procedures::install_authority(host_files(), config, authority));
+    PREDA_CHECK(procedures::install_node_pair(host_files(), config, pair));
     fmt::print(stderr, "issued new keys and certificates from the new cluster secret\n");
   }
   PREDA_TRY(const std::string wanted, derive_trusted_cas(settings));

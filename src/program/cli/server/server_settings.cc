@@ -13,17 +13,17 @@
 #include "audit/audit_sink.h"
 #include "base/parse.h"
 #include "cli/access/manifest_file.h"
-#include "cli/joining/host_check.h"
 #include "cli/server/cluster_secret.h"
 #include "cli/server/console_settings.h"
 #include "cli/server/data_location.h"
 #include "cli/server/encryption_settings.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_settings.h"
-#include "cli/server/ranges.h"
 #include "drives/saved_files.h"
 #include "model/bucket_name.h"
 #include "model/bulk_transport.h"
+#include "procedures/host_check.h"
+#include "procedures/ranges.h"
 
 namespace predastore::cli {
 namespace {
@@ -194,11 +194,12 @@ Result<void> load_endpoint(const ServerFlags& flags, Variables& variables,
 Result<std::vector<std::string>> parse_peers(const NamedValue& list) {
   std::vector<std::string> peers;
   for (const std::string& pattern : list.items()) {
-    const auto hosts = expand_ranges(pattern, kPeersMax);
+    const auto hosts = procedures::expand_ranges(pattern, kPeersMax);
     if (!hosts) return list.invalid(hosts.error().detail);
     for (const std::string& text : *hosts) {
       PREDA_TRY(std::string host, parse_host(list, text));
-      if (is_wildcard_host(host)) return list.invalid("other nodes cannot connect to " + host);
+      if (procedures::is_wildcard_host(host))
+        return list.invalid("other nodes cannot connect to " + host);
       peers.push_back(std::move(host));
     }
     if (peers.size() > kPeersMax)
@@ -282,7 +283,7 @@ Result<void> load_pools(const ServerFlags& flags, Variables& variables, ServerSe
   if (items.empty()) return {};
   if (settings.directories.empty())
     return source.invalid("requires DIR. With --config, set drive.pool in the file");
-  const auto pools = PoolOptions::parse(items);
+  const auto pools = procedures::PoolOptions::parse(items);
   if (!pools) return source.invalid(pools.error().detail);
   settings.pools = *pools;
   for (const node::DriveEntry& drive : pools->drives) {
@@ -334,7 +335,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
 Result<std::optional<HostPort>> parse_listen(const NamedValue& value) {
   if (value.text.empty()) return std::optional<HostPort>{};
   std::string_view any_host;
-  if (value.text.rfind(':') == 0) any_host = is_foreign_host("::") ? "0.0.0.0" : "[::]";
+  if (value.text.rfind(':') == 0) any_host = procedures::is_foreign_host("::") ? "0.0.0.0" : "[::]";
   const auto address = parse_host_port(fmt::format("{}{}", any_host, value.text));
   if (!address || !parse_host(value, address->host))
     return value.invalid(fmt::format("invalid address \"{}\". Use HOST:PORT or :PORT", value.text));

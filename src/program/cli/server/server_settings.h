@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/host_port.h"
-#include "cli/drives/pool_options.h"
 #include "cli/server/variables.h"
 #include "config/config.h"
 #include "crypto/secret.h"
+#include "procedures/pool_options.h"
 
 namespace predastore::cli {
 
@@ -36,7 +36,7 @@ struct ServerFlags {
 // empty member leaves the node's configuration unchanged.
 struct ServerSettings {
   std::vector<std::string> directories;  // empty with --config
-  PoolOptions pools;                     // its drives are among `directories`
+  procedures::PoolOptions pools;         // its drives are among `directories`
   std::string host;                      // advertised, as in a URL; also bound without `listen`
   std::optional<HostPort> listen;
   std::uint16_t s3_port = 0;  // equals the port of `listen`, if that is set

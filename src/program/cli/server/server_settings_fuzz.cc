@@ -1,15 +1,15 @@
 #include <algorithm>
 
 #include "cli/server/minio_command.h"
-#include "cli/server/ranges.h"
 #include "cli/server/server_settings.h"
+#include "procedures/ranges.h"
 #include "telemetry/log.h"
 
 // Accepted values must be safe to write between quotes in a configuration file.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace cli = predastore::cli;
   const std::string text{reinterpret_cast<const char*>(data), size};
-  const auto expanded = cli::expand_ranges(text, 16);
+  const auto expanded = predastore::procedures::expand_ranges(text, 16);
   PREDA_ASSERT(!expanded || (!expanded->empty() && expanded->size() <= 16));
   predastore::telemetry::set_log_level(predastore::telemetry::LogLevel::error);
   const std::vector<std::string> words = cli::NamedValue{.text = text}.items();

@@ -7,13 +7,13 @@
 #include <fstream>
 
 #include "base/text.h"
-#include "cli/joining/first_node.h"
 #include "cli/server/config_update.h"
 #include "cli/server/data_location.h"
-#include "cli/server/derived_identity.h"
-#include "cli/server/ranges.h"
 #include "config/setting_scopes.h"
 #include "env/config_files.h"
+#include "procedures/keys/derived_identity.h"
+#include "procedures/ranges.h"
+#include "procedures/start/first_node.h"
 
 namespace predastore::cli {
 namespace {
@@ -63,10 +63,10 @@ class ServerSettingsTest : public ::testing::Test {
 
   // Applies the variables to a new node's configuration, and checks that this is idempotent.
   node::Config configured(VariableMap values) const {
-    FirstNode wanted;
+    procedures::FirstNode wanted;
     wanted.directory = base_;
     wanted.address.host = "127.0.0.1";
-    EXPECT_TRUE(make_first_node(host_files(), wanted));
+    EXPECT_TRUE(procedures::make_first_node(host_files(), wanted));
     const std::string path = base_ + "/predastore.toml";
     const ServerSettings settings = settings_from(std::move(values)).value();
     std::string text = node::load_text(path).value();
@@ -80,13 +80,13 @@ class ServerSettingsTest : public ::testing::Test {
 };
 
 TEST(Ranges, expand_in_order_and_keep_leading_zeros) {
-  EXPECT_THAT(expand_ranges("d{9...10}", 4).value(), ElementsAre("d9", "d10"));
-  EXPECT_THAT(expand_ranges("{09...10}/{1...2}x", 4).value(),
+  EXPECT_THAT(procedures::expand_ranges("d{9...10}", 4).value(), ElementsAre("d9", "d10"));
+  EXPECT_THAT(procedures::expand_ranges("{09...10}/{1...2}x", 4).value(),
               ElementsAre("09/1x", "09/2x", "10/1x", "10/2x"));
-  EXPECT_THAT(expand_ranges("{a}{{0...0}...", 1).value(), ElementsAre("{a}{0..."));
+  EXPECT_THAT(procedures::expand_ranges("{a}{{0...0}...", 1).value(), ElementsAre("{a}{0..."));
   for (const char* pattern :
        {"{1..4}", "{2...1}", "{a...c}", "{...}", "{1...5}", "{0...4294967295}", "{1...3}{1...2}"})
-    EXPECT_FALSE(expand_ranges(pattern, 4)) << pattern;
+    EXPECT_FALSE(procedures::expand_ranges(pattern, 4)) << pattern;
 }
 
 TEST_F(ServerSettingsTest, a_value_file_may_have_line_ends_and_a_byte_order_mark) {
@@ -253,8 +253,9 @@ TEST(PeerName, is_the_first_label_only_if_that_identifies_the_host) {
 // The expected values were computed independently, from the description of the format.
 TEST(ClusterSecret, derived_values_never_change) {
   const crypto::Secret secret{kSharedSecret};
-  EXPECT_EQ(to_hex(derive_cluster_id(secret).span()), "fb4db0cfa7265475bd853321df2b2de3");
-  EXPECT_EQ(derive_founder_id(secret), NodeId{0x607f6409fbff83c3U});
+  EXPECT_EQ(to_hex(procedures::derive_cluster_id(secret).span()),
+            "fb4db0cfa7265475bd853321df2b2de3");
+  EXPECT_EQ(procedures::derive_founder_id(secret), NodeId{0x607f6409fbff83c3U});
   const std::string certificate = R"(-----BEGIN CERTIFICATE-----
 MIIBGDCBvwIUHV9Ynvel8uf4ugehEwOPTg0gWAAwCgYIKoZIzj0EAwIwDzENMAsG
 A1UEAwwEdGVzdDAeFw0yNjEyMjUxMTAyMDlaFw0yNzAxMjQxMTAyMDlaMA8xDTAL
@@ -264,9 +265,10 @@ NBm/IKiKXjlMdsx22XKvd9vgtqLQLV9lLFPpCwK3b+MB+Fp1UyUkxrnN1V1vwMcs
 Ul32wIFw8J+NAiEA2ydrl8WlNGCxv76lD01bgAx2FeKlPyxKnHhEMObU/lk=
 -----END CERTIFICATE-----
 )";
-  EXPECT_TRUE(crypto::check_pair({certificate, derive_authority(secret).value().key_pem()}));
+  EXPECT_TRUE(
+      crypto::check_pair({certificate, procedures::derive_authority(secret).value().key_pem()}));
   EXPECT_FALSE(crypto::check_pair(
-      {certificate, derive_authority(crypto::Secret{"other"}).value().key_pem()}));
+      {certificate, procedures::derive_authority(crypto::Secret{"other"}).value().key_pem()}));
 }
 
 TEST(ServerVariables, pools_label_directories_and_add_further_ones) {
@@ -280,15 +282,16 @@ TEST(ServerVariables, pools_label_directories_and_add_further_ones) {
     EXPECT_THAT(settings_from({{"PREDASTORE_POOLS", bad}}).error().detail,
                 HasSubstr("PREDASTORE_POOLS: "));
   EXPECT_FALSE(settings_from({}, {.config_file = "/a.toml", .pools = {"hdd"}}));
-  EXPECT_THAT(PoolOptions::parse({"hdd=/a", "/b"}).error().detail, HasSubstr("NAME=DIR"));
+  EXPECT_THAT(procedures::PoolOptions::parse({"hdd=/a", "/b"}).error().detail,
+              HasSubstr("NAME=DIR"));
 }
 
 TEST(ServerVariables, only_labels_need_the_feature_level_of_pools) {
-  EXPECT_FALSE(PoolOptions::parse({"default", "default=/a"})->has_labels());
-  EXPECT_TRUE(PoolOptions::parse({"ssd"})->has_labels());
-  EXPECT_TRUE(PoolOptions::parse({"default=/a", "hdd=/b"})->has_labels());
-  EXPECT_FALSE(check_pool_support(21));
-  EXPECT_TRUE(check_pool_support(22));
+  EXPECT_FALSE(procedures::PoolOptions::parse({"default", "default=/a"})->has_labels());
+  EXPECT_TRUE(procedures::PoolOptions::parse({"ssd"})->has_labels());
+  EXPECT_TRUE(procedures::PoolOptions::parse({"default=/a", "hdd=/b"})->has_labels());
+  EXPECT_FALSE(procedures::check_pool_support(21));
+  EXPECT_TRUE(procedures::check_pool_support(22));
 }
 
 }  // namespace

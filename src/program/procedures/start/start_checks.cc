@@ -1,0 +1,96 @@
+#include "procedures/start/start_checks.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <string>
+#include <utility>
+
+#include "cluster/members/members_file.h"
+#include "drives/copies/metadata_copies.h"
+#include "drives/unmounted_drive.h"
+#include "env/host.h"
+#include "env/open_path.h"
+#include "env/run_task.h"
+#include "model/rs_scheme.h"
+
+namespace predastore::procedures {
+namespace {
+
+// The node checks this again with its replica.
+bool is_only_member(const node::Config& config) {
+  if (const auto text = node::load_text(config.path + ".members")) {
+    const auto members = cluster::decode_known_members(as_bytes(*text));
+    if (members && members->cluster == config.cluster_id) return members->nodes.size() == 1;
+  }
+  return config.nodes.size() == 1;
+}
+
+}  // namespace
+
+// A running server holds a lock on each of its drives.
+Result<void> check_not_running(DriveSurvey& survey, const node::Config& config) {
+  for (const node::DriveEntry& drive : node::drives_of(config)) {
+    if (!survey.at(drive.directory).identity) continue;
+    const Descriptor opened{::open(drive.directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    if (opened.get() >= 0 && ::flock(opened.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+      return make_error(ErrorCode::Conflict,
+                        fmt::format("drive {}: another process uses it. Stop that server first",
+                                    drive.directory));
+  }
+  return {};
+}
+
+Result<void> check_has_metadata(DriveSurvey& survey, node::Config config) {
+  config.absent_mounts = survey.absent_mounts(config);
+  ProductionHost host{1};
+  // Without a directory, no space reserve is created.
+  drives::MakeDrive make_drive = [&host](const std::string& /*directory*/) {
+    return host.make_drive({});
+  };
+  make_drive = drives::guard_mounts(config, std::move(make_drive));
+  Result<void> found = run_until_done(
+      host.loop, drives::check_metadata_exists(host.environment(), config, std::move(make_drive)));
+  if (found) return found;
+  return make_error(
+      found.error().code,
+      fmt::format("{}. {} was not updated: correct its paths before you run a `meta` command",
+                  found.error().detail, config.path));
+}
+
+std::string find_read_only_reason(DriveSurvey& survey, const node::Config& config) {
+  std::vector<node::DriveEntry> all = node::drives_of(config);
+  // The drives of another pool fail alone, if the first pool can hold the metadata's quorum.
+  const auto is_in_other_pool =
+      [&, first = survey.pool_of(all.front(), config.node_id)](const node::DriveEntry& drive) {
+        return survey.pool_of(drive, config.node_id) != first;
+      };
+  if (std::cmp_greater_equal(std::ssize(all) - std::ranges::count_if(all, is_in_other_pool),
+                             raft::kCopyDrivesMin))
+    std::erase_if(all, is_in_other_pool);
+  std::vector<std::string> read_only;
+  std::size_t writable = 0;
+  for (const node::DriveEntry& drive : all) {
+    const DirectoryContents& found = survey.at(drive.directory);
+    if (found.is_read_only)
+      read_only.push_back(found.path);
+    else if (found.identity)
+      ++writable;
+  }
+  const RsConfig rs = config.is_rs_automatic ? automatic_rs(all.size()) : config.rs;
+  const bool has_shards = read_only.size() <= rs.parity_shards && writable >= rs.data_shards;
+  const bool has_copies = config.metadata.copies != 1 && node::copies_for(rs, all.size()) > 1;
+  const DirectoryContents& data = survey.at(config.data_dir);
+  const bool has_metadata = has_copies ? writable > all.size() / 2 : !data.is_read_only;
+  if (data.is_read_only) read_only.push_back(data.path);
+  if (read_only.empty() || (has_shards && has_metadata) || !is_only_member(config)) return {};
+  return fmt::format(
+      "node {} serves only reads, because it started with a read-only file system at {}",
+      config.node_name, fmt::join(read_only, ", "));
+}
+
+}  // namespace predastore::procedures
