@@ -17,8 +17,12 @@ BANNED = {
     "clock": (r"\b(steady_clock|system_clock|high_resolution_clock)::now\b|\bgettimeofday\b|\bclock_gettime\b|\btime\(nullptr\)",
               {"env", "telemetry"}, "env.clock"),
     "random": (r"\bstd::(random_device|mt19937(_64)?)\b|\b(s?rand|random)\(\)", {"env", "crypto", "sim"}, "env.random"),
-    "file": (r"(?<![\w>])::(open|openat|fsync|fdatasync|pread|pwrite)\(|\bstd::(o|i)?fstream\b|\bfopen\(", {"env", "cli", "node", "audit", "drives", "telemetry", "bin"},
+    "file": (r"(?<![\w>])::(open|openat|fsync|fdatasync|pread|pwrite)\(|\bstd::(o|i)?fstream\b|\bfopen\(", {"env", "cli", "node", "audit", "drives", "telemetry", "bin", "procedures"},
              "env.files"),
+    # audit and telemetry append to logs and rotate them.
+    "file-write": (r"((?<![\w>])|\b(std|fs|filesystem))::(rename|link|copy_file)\(|\bO_CREAT\b|\bstd::o?fstream\b"
+                   r"|\b(renameat2?|linkat|fsync|fdatasync|syncfs|fopen|mkstemp)\(",
+                   {"env", "audit", "telemetry"}, "ConfigFiles (env/config_files.h) or env.files"),
     "thread": (r"\bstd::(j?thread|async)\b|\bpthread_create\b", {"env", "telemetry"}, "env.blocking or a TaskGroup"),
     "sleep": (r"\bsleep_for\(std::|this_thread::sleep|\busleep\(|\bnanosleep\(", {"env", "cli"}, "sleep_for(env.clock, …)"),
     "detached": (r"\basio::detached\b", set(), "TaskGroup::spawn"),
@@ -68,7 +72,7 @@ def check_source(path, found):
         if len(line) > LINE_MAX:
             found.append((path, number, "line-length", f"{len(line)} columns"))
         for rule, (pattern, folders, instead) in BANNED.items():
-            if folder in folders or (is_test and rule in ("thread", "file", "random", "clock", "timer", "sleep", "error-text")):
+            if folder in folders or (is_test and rule in ("thread", "file", "file-write", "random", "clock", "timer", "sleep", "error-text")):
                 continue
             where = line if rule in ("todo", "tab", "path") else strip_comment(line)
             if re.search(pattern, where):

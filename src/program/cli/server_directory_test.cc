@@ -26,12 +26,13 @@ class ServerDirectoryTest : public ::testing::Test {
     base_ = path;
   }
   void TearDown() override { fs::remove_all(base_); }
-  Result<node::RootKey> make(const std::string& name, std::optional<RsConfig> rs = std::nullopt) {
+  Result<void> make(const std::string& name, std::optional<RsConfig> rs = std::nullopt) {
     procedures::FirstNode wanted;
     wanted.directory = base_ + "/" + name;
     wanted.address.host = "127.0.0.1";
     wanted.rs = rs;
-    return procedures::make_first_node(host_files(), wanted);
+    PREDA_CHECK(procedures::make_first_node(host_files(), wanted));
+    return procedures::finish_first_node(host_files(), wanted.directory);
   }
   node::Config load(const std::string& name) {
     const std::string path = base_ + "/" + name + "/predastore.toml";
@@ -45,14 +46,13 @@ class ServerDirectoryTest : public ::testing::Test {
 };
 
 TEST_F(ServerDirectoryTest, a_first_node_is_whole_and_its_scheme_is_nobodys_choice) {
-  const auto key = make("new");
-  ASSERT_TRUE(key.has_value()) << key.error().detail;
+  ASSERT_TRUE(make("new"));
   const node::Config config = load("new");
   EXPECT_TRUE(config.is_rs_automatic);
   EXPECT_EQ(config.rs, (RsConfig{1, 0}));
   EXPECT_EQ(config.nodes.size(), 1U);
   EXPECT_TRUE(config.nodes.front().has_meta);
-  EXPECT_EQ(node::load_root_key(config.root_key_file)->access_key_id, key->access_key_id);
+  EXPECT_TRUE(node::load_root_key(config.root_key_file));
   EXPECT_EQ(make("new").error().code, ErrorCode::AlreadyExists);
   ASSERT_TRUE(make("chosen", RsConfig{1, 0}));
   EXPECT_FALSE(load("chosen").is_rs_automatic);
