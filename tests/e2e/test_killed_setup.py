@@ -194,6 +194,21 @@ class KilledSetup(DeclaredServerTest):
         self.assertIn("is not empty", self.execute([BINARY, *words, "127.0.0.2"], {}).stderr)
         self.cli(*words, "127.0.0.1")
 
+    def test_concurrent_commands_create_one_consistent_node(self):
+        command = [BINARY, "cluster", "init", "--dir", self.home, "--host"]
+        processes = [self.spawn([*command, f"127.0.0.{i}"], {}) for i in range(1, 7)]
+        self.assertEqual([process.wait() for process in processes].count(0), 1)
+        self.expect_keys(self.home)
+        node = tomllib.loads(self.config.read_text())["node"]["id"]
+        self.assertIn(node, self.cli("cert", "show", self.home / "node.pem"))
+
+    def test_a_repeated_cert_init_keeps_files_of_another_ca(self):
+        words = "cert", "init", "--ca", self.home
+        self.interrupt(next(self.each_step(r"^rename .*ca\.key$")), *words)
+        self.cli("cert", "init", "--ca", "other")
+        shutil.copy(self.base / "other/operator.key", self.home)
+        self.assertIn("operator.key: File exists", self.execute([BINARY, *words], {}).stderr)
+
     def create_token(self, number):
         """Returns the command that joins the cluster in `first`."""
         token = self.base / f"n{number}.token"

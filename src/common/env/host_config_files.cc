@@ -8,12 +8,15 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "env/config_files.h"
+#include "env/directory_lock.h"
 #include "env/open_path.h"
 #include "env/text_file.h"
 
@@ -21,6 +24,8 @@ namespace predastore {
 namespace {
 
 constexpr int kWriterAttemptsMax = 3000;
+constexpr int kSetupAttemptsMax = 500;
+constexpr std::time_t kRecentSeconds = 10;
 constexpr std::chrono::milliseconds kWriterPause{10};
 
 Error call_failure(const char* action, const std::string& path) {
@@ -43,6 +48,12 @@ bool lock_temporary(const Descriptor& file, const std::string& temporary) {
   struct stat named{};
   return ::fstat(file.get(), &opened) == 0 && ::lstat(temporary.c_str(), &named) == 0 &&
          opened.st_ino == named.st_ino;
+}
+
+bool is_recently_written(const std::string& path) {
+  struct stat status{};
+  return ::lstat(path.c_str(), &status) == 0 &&
+         std::abs(std::time(nullptr) - status.st_mtime) < kRecentSeconds;
 }
 
 bool inherit_access(int file, const struct stat& previous, Inheritance inheritance) {
@@ -95,7 +106,10 @@ class HostConfigFiles final : public ConfigFiles {
   Result<void> sync_directory(const std::string& directory) override {
     const Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (opened.get() >= 0 && (::fsync(opened.get()) == 0 || errno == EINVAL)) return {};
-    return call_failure("sync", directory);
+    if (errno != EACCES || ::access(directory.c_str(), W_OK | X_OK) != 0)
+      return call_failure("sync", directory);
+    ::sync();  // a directory that is only writable cannot be opened
+    return {};
   }
 
   Result<void> set_owner(const std::string& path, FileOwner owner) override {
@@ -103,12 +117,16 @@ class HostConfigFiles final : public ConfigFiles {
     return call_failure("change the owner of", path);
   }
 
-  // A link, or a private file of another user, cannot be locked and is deleted anyway.
+  // NFS locks only a writable descriptor. Another user's private file cannot be locked at all.
   Result<void> discard_temporary(const std::string& path) override {
     const std::string temporary = path + kTemporarySuffix;
-    const Descriptor file{
-        ::open(temporary.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+    constexpr int kFlags = O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+    Descriptor file{::open(temporary.c_str(), O_RDWR | kFlags)};
+    if (file.get() < 0 && errno == EACCES)
+      file = Descriptor{::open(temporary.c_str(), O_RDONLY | kFlags)};
     if (file.get() < 0 && errno == ENOENT) return {};
+    if (file.get() < 0 && errno == EACCES && is_recently_written(temporary))
+      return other_writer(path);
     if (file.get() >= 0 && !lock_temporary(file, temporary)) return other_writer(path);
     if (::unlink(temporary.c_str()) == 0 || errno == ENOENT) return {};
     return call_failure("delete", temporary);
@@ -191,6 +209,16 @@ class HostConfigFiles final : public ConfigFiles {
 ConfigFiles& host_files() {
   static auto* const files = new HostConfigFiles;  // the thread of a hung drive may outlive main()
   return *files;
+}
+
+Result<Descriptor> lock_for_setup(const ConfigFiles& files, const std::string& directory) {
+  if (&files != &host_files()) return Descriptor{};
+  Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  for (int attempt = 0; attempt < kSetupAttemptsMax; ++attempt) {
+    if (::flock(opened.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return opened;
+    std::this_thread::sleep_for(kWriterPause);
+  }
+  return other_writer(directory);
 }
 
 Result<void> write_and_sync(int descriptor, std::string_view text) {

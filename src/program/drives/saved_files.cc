@@ -210,8 +210,8 @@ bool is_key_file(const std::string& name) {
 // Order of writes: the new file is synced, read back and renamed, the directory is synced, and then
 // the blocks of the plaintext are overwritten.
 Result<void> convert_key_file(const std::string& path, const std::string& key_id) {
-  (void)host_files().discard_temporary(path);  // it may contain plaintext
   const auto stored = read_exactly(path);
+  if (stored) (void)host_files().discard_temporary(path);  // it may contain plaintext
   if (!stored || crypto::key_id_of_file(*stored) == key_id) return {};
   const auto text = crypto::decrypt_key_file(*stored);
   if (!text) return {};

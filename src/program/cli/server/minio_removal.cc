@@ -1,6 +1,5 @@
 #include "cli/server/minio_removal.h"
 
-#include <fcntl.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

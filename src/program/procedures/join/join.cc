@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "crypto/sealed.h"
+#include "env/directory_lock.h"
 #include "procedures/node_files.h"
 
 namespace predastore::procedures {
@@ -41,9 +42,10 @@ bool is_node_of_token(ConfigFiles& disk, const JoinPlan& plan) {
 }
 
 Result<void> check_directory(ConfigFiles& disk, const JoinPlan& plan) {
-  if (disk.exists(join_path(plan, kClaimFile))) return {};
-  PREDA_TRY(const std::string other,
-            find_unexpected_entry(disk, plan.directory, {kOlderClaimFile}));
+  std::vector<std::string> expected{kClaimFile, kOlderClaimFile};
+  if (disk.exists(join_path(plan, kClaimFile)))
+    expected.insert(expected.end(), kAttemptFiles.begin(), kAttemptFiles.end());
+  PREDA_TRY(const std::string other, find_unexpected_entry(disk, plan.directory, expected));
   if (other.empty()) return {};
   return make_error(ErrorCode::AlreadyExists,
                     fmt::format("{} is not empty. Use an empty or new directory. To reuse the "
@@ -61,7 +63,6 @@ Result<void> remove_attempt_files(ConfigFiles& disk, const JoinPlan& plan) {
 // The machine number comes first: once the cluster has stored it, no other number can join.
 Result<void> write_attempt(ConfigFiles& disk, const JoinPlan& plan) {
   const JoinToken& token = plan.token;
-  PREDA_CHECK(disk.create_directories(plan.directory));
   PREDA_CHECK(
       disk.replace(join_path(plan, kClaimFile), token.number + " " + plan.machine, kPrivateFile));
   PREDA_CHECK(remove_attempt_files(disk, plan));
@@ -85,7 +86,6 @@ Result<void> write_attempt(ConfigFiles& disk, const JoinPlan& plan) {
 // A failed attempt is removed only if the cluster cannot have stored its machine number.
 Result<std::string> claim_token(ConfigFiles& disk, JoinSite& site, const JoinPlan& plan,
                                 bool is_resumed) {
-  const bool creates_directory = !disk.exists(plan.directory);
   const std::string config_file = join_path(plan, kPendingConfig);
   Result<void> prepared = write_attempt(disk, plan);
   if (prepared) prepared = site.prepare(config_file);
@@ -96,7 +96,6 @@ Result<std::string> claim_token(ConfigFiles& disk, JoinSite& site, const JoinPla
     sealed.error().detail += "\nrepeat the command to resume the join in " + plan.directory;
   } else if (!is_resumed && remove_attempt_files(disk, plan)) {
     (void)disk.remove(join_path(plan, kClaimFile));
-    if (creates_directory) (void)disk.remove(plan.directory);
   }
   return sealed;
 }
@@ -114,9 +113,7 @@ Result<void> install_identity(ConfigFiles& disk, const JoinPlan& plan, const std
   return disk.replace(join_path(plan, "node.pem"), opened.substr(0, key_at), kPublicFile);
 }
 
-}  // namespace
-
-Result<void> join_cluster(ConfigFiles& disk, JoinSite& site, JoinPlan plan) {
+Result<void> join_locked(ConfigFiles& disk, JoinSite& site, JoinPlan plan) {
   const std::optional<std::string> earlier = load_machine(disk, plan);
   if (earlier) plan.machine = *earlier;
   const std::string config_file = join_path(plan, kJoinedConfig);
@@ -137,6 +134,17 @@ Result<void> join_cluster(ConfigFiles& disk, JoinSite& site, JoinPlan plan) {
   }
   if (!plan.token.seal_key.empty()) site.confirm(config_file, plan.machine);
   return {};
+}
+
+}  // namespace
+
+Result<void> join_cluster(ConfigFiles& disk, JoinSite& site, const JoinPlan& plan) {
+  const bool creates_directory = !disk.exists(plan.directory);
+  PREDA_CHECK(disk.create_directories(plan.directory));
+  PREDA_TRY(const Descriptor lock, lock_for_setup(disk, plan.directory));
+  Result<void> joined = join_locked(disk, site, plan);
+  if (!joined && creates_directory) (void)disk.remove(plan.directory);  // only if it is empty
+  return joined;
 }
 
 Result<void> finish_join(ConfigFiles& disk, const std::string& directory) {

@@ -21,7 +21,7 @@ struct JoinPlan {
 class JoinSite {
  public:
   virtual ~JoinSite() = default;
-  virtual Result<void> check() = 0;  // before the first write
+  virtual Result<void> check() = 0;  // before the first file is written
   virtual Result<void> prepare(const std::string& config_file) = 0;
   // Uses up the token, and returns the node's sealed identity. Internal: the outcome is unknown.
   virtual Result<std::string> claim(const std::string& config_file, const std::string& machine) = 0;
@@ -32,7 +32,7 @@ class JoinSite {
 
 // Can be repeated with the same token until finish_join(). For the order of writes, see
 // docs/internals/formats/join_token.md.
-Result<void> join_cluster(ConfigFiles& disk, JoinSite& site, JoinPlan plan);
+Result<void> join_cluster(ConfigFiles& disk, JoinSite& site, const JoinPlan& plan);
 Result<void> finish_join(ConfigFiles& disk, const std::string& directory);
 
 }  // namespace predastore::procedures

@@ -3,10 +3,13 @@
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <map>
+#include <utility>
+#include <vector>
 
 #include "base/host_port.h"
 #include "crypto/key_files.h"
+#include "crypto/trust.h"
+#include "env/directory_lock.h"
 #include "procedures/keys/stored_keys.h"
 
 namespace predastore::procedures {
@@ -23,26 +26,55 @@ Result<void> replace_key_file(ConfigFiles& disk, const node::Config& config,
   return disk.edit(path, stored, encrypted);
 }
 
-// Order of writes: the key under a pending name, the other files, the key's rename. The pending key
-// proves that the other files belong to an interrupted call.
-Result<void> create_with_key(ConfigFiles& disk, const std::string& key_path, const std::string& key,
-                             const std::map<std::string, std::string>& others) {
-  const auto conflict = [](const std::string& path) {
-    return make_error(ErrorCode::AlreadyExists, fmt::format("cannot create {}: File exists", path));
+using PathsAndTexts = std::vector<std::pair<std::string, std::string>>;
+
+Error existing_file(const std::string& path) {
+  return make_error(ErrorCode::AlreadyExists, fmt::format("cannot create {}: File exists", path));
+}
+
+// Deletes only files that provably derive from the pending key: its certificate, a certificate
+// that it has signed, and the key of that certificate.
+Result<void> remove_pending_files(ConfigFiles& disk, const std::string& pending,
+                                  const PathsAndTexts& others) {
+  const auto text_of = [&disk](const std::string& path) {
+    const auto text = disk.load(path);
+    return text ? *text : std::string{};
   };
-  if (disk.exists(key_path)) return conflict(key_path);
-  const std::string pending = key_path + ".predastore.pending";
-  for (const auto& [path, text] : others) {
+  std::string previous = text_of(pending);
+  std::vector<std::string> derived;
+  for (const auto& [path, unused] : others) {
     if (!disk.exists(path)) continue;
-    if (!disk.exists(pending)) return conflict(path);
+    const std::string text = text_of(path);
+    if (!crypto::check_pair({text, previous}) && !crypto::is_signed_by(text, previous) &&
+        !crypto::check_pair({previous, text}))
+      return existing_file(path);
+    previous = text;
+    derived.insert(derived.begin(), path);
+  }
+  for (const std::string& path : derived) {
     PREDA_CHECK(disk.remove(path));
   }
-  PREDA_CHECK(disk.create_directories(std::filesystem::path{key_path}.parent_path()));
-  PREDA_CHECK(disk.replace(pending, key, kPrivateFile, Inheritance::none));
+  return disk.remove(pending);
+}
+
+// Order of writes: the key under a pending name, the other files, the key's rename.
+Result<void> create_with_key(ConfigFiles& disk, const std::string& key_path, const std::string& key,
+                             const PathsAndTexts& others) {
+  const std::filesystem::path directory = std::filesystem::path{key_path}.parent_path();
+  PREDA_CHECK(disk.create_directories(directory));
+  // A timeout is no error: a running server keeps the directories of its drives locked.
+  const Result<Descriptor> lock = lock_for_setup(disk, directory / ".");
+  if (disk.exists(key_path)) return existing_file(key_path);
+  const std::string pending = key_path + ".predastore.pending";
+  PREDA_CHECK(remove_pending_files(disk, pending, others));
+  Result<void> written = disk.create(pending, key, kPrivateFile);
   for (const auto& [path, text] : others) {
-    PREDA_CHECK(disk.create(path, text, path.ends_with(".pem") ? kPublicFile : kPrivateFile));
+    if (written)
+      written = disk.create(path, text, path.ends_with(".pem") ? kPublicFile : kPrivateFile);
   }
-  return disk.move(pending, key_path);
+  if (written) return disk.move(pending, key_path);
+  (void)remove_pending_files(disk, pending, others);
+  return written;
 }
 
 }  // namespace
@@ -107,8 +139,8 @@ Result<void> create_authority_files(ConfigFiles& disk, const std::string& direct
   PREDA_TRY(const auto person, authority.issue(crypto::Role::operating, "first"));
   return create_with_key(disk, directory + "/ca.key", authority.key_pem(),
                          {{directory + "/ca.pem", authority.cert_pem()},
-                          {directory + "/operator.key", person.key_pem},
-                          {directory + "/operator.pem", person.cert_pem}});
+                          {directory + "/operator.pem", person.cert_pem},
+                          {directory + "/operator.key", person.key_pem}});
 }
 
 }  // namespace predastore::procedures

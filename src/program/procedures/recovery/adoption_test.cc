@@ -13,6 +13,7 @@
 #include "env/config_files.h"
 #include "procedures/keys/stored_keys.h"
 #include "procedures/recovery/adopt_drives.h"
+#include "procedures/recovery/adopt_files.h"
 #include "procedures/start/drive_survey.h"
 #include "procedures/start/first_node.h"
 
@@ -260,6 +261,9 @@ TEST_F(AdoptionTest, an_interrupted_update_after_a_rollback_is_not_taken_for_an_
   fs::create_directories(obstacle);
   EXPECT_THAT(run(), HasSubstr(obstacle));
   fs::remove(obstacle);
+  std::ofstream{options_.config_file, std::ios::app} << "# edited\n";
+  EXPECT_THAT(plan_adoption(options_).value().files->config_text, HasSubstr("# edited"));
+  std::ofstream{options_.config_file} << text("backup/predastore.toml");
   ASSERT_EQ(run(), "");
   EXPECT_THAT(text("etc/predastore.toml"), HasSubstr("# newer"));
   EXPECT_TRUE(is_trusted_by("backup"));

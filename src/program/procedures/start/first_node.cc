@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/host_port.h"
+#include "env/directory_lock.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::procedures {
@@ -30,7 +31,6 @@ Result<void> prepare(ConfigFiles& disk, const std::string& directory,
         ErrorCode::AlreadyExists,
         fmt::format("{} is not empty: it has files, such as \"{}\". Use an empty or new directory",
                     directory, other));
-  PREDA_CHECK(disk.create_directories(directory));
   return disk.create(directory + "/" + kMark, {}, kPrivateFile);
 }
 
@@ -101,6 +101,8 @@ Result<void> make_first_node(ConfigFiles& disk, const FirstNode& wanted) {
   files.region = wanted.region;
   files.initial_bulk_transport = wanted.bulk_transport.value_or("");
   PREDA_TRY(const HostPort at, parse_host_port(files.node.cluster_address));
+  PREDA_CHECK(disk.create_directories(wanted.directory));
+  PREDA_TRY(const Descriptor lock, lock_for_setup(disk, wanted.directory));
   if (is_unfinished_first_node(disk, wanted.directory) &&
       has_same_settings(disk, wanted.directory, files))
     return disk.sync_directory(wanted.directory);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "crypto/certificates.h"
+#include "digest/crc.h"
 #include "drives/drive_sections.h"
 
 namespace predastore::procedures {
@@ -58,6 +59,24 @@ bool has_startup_checksum(const drives::StartupFiles& files, std::uint64_t check
 
 std::string startup_text(const drives::StartupFiles& files, const std::string& name) {
   return files.contents.contains(name) ? files.contents.at(name) : std::string{};
+}
+
+constexpr std::array kUpdatedFiles = {"node.pem", "node.key",           "s3.pem",
+                                      "s3.key",   drives::kMembersFile, drives::kHomeConfigFile};
+
+std::string update_mark_line(const HomeRollback& rollback, const drives::StartupFiles& home,
+                             const char* name) {
+  return fmt::format("{} {} {}\n", name, rollback.old_map.generation,
+                     digest::crc32(as_bytes(startup_text(home, name))));
+}
+
+// Whether each file is either unchanged since the mark, or already updated.
+bool is_interrupted_update(const HomeRollback& rollback, const drives::StartupFiles& home,
+                           const std::string& mark) {
+  return std::ranges::all_of(kUpdatedFiles, [&](const char* name) {
+    return startup_text(home, name) == startup_text(rollback.saved, name) ||
+           mark.find(update_mark_line(rollback, home, name)) != std::string::npos;
+  });
 }
 
 // A certificate returns only with its key. A link belongs to another program.
@@ -117,10 +136,8 @@ Result<NewerFiles> find_newer_files(DriveSurvey& survey, const std::string& text
   if (drives::absolute_path(config.path) != saved.home + "/" + drives::kHomeConfigFile)
     return newer;
   PREDA_TRY(const drives::StartupFiles home, drives::load_home_files(saved.home));
-  const std::string mark =
-      fmt::format("{} {}\n", rollback->old_map.generation, rollback->old_map.files_checksum);
   const auto stored_mark = load_text(saved.home + "/" + kUpdateMark);
-  const bool is_resumed = stored_mark && *stored_mark == mark;
+  const bool is_resumed = stored_mark && is_interrupted_update(*rollback, home, *stored_mark);
   const bool is_unedited =
       is_resumed || has_startup_checksum(home, rollback->old_map.files_checksum);
   // A drive never decides which CA a node trusts.
@@ -133,7 +150,12 @@ Result<NewerFiles> find_newer_files(DriveSurvey& survey, const std::string& text
     newer.others[drives::kMembersFile] = members;
   newer.config_text = saved.contents.at(drives::kHomeConfigFile);
   if (newer.config_text != text) newer.others[drives::kPreviousConfigFile] = text;
-  if (is_resumed || !newer.others.empty()) newer.others[kUpdateMark] = mark;
+  if (is_resumed) {
+    newer.others[kUpdateMark] = *stored_mark;
+  } else if (!newer.others.empty()) {
+    for (const char* const name : kUpdatedFiles)
+      newer.others[kUpdateMark] += update_mark_line(*rollback, home, name);
+  }
   return newer;
 }
 

@@ -11,7 +11,7 @@
 namespace predastore::procedures {
 
 // The first of NewerFiles::others. The caller removes it after the configuration is written. Until
-// then, it records that the differences in the home directory are not an operator's edits.
+// then, its checksums distinguish a partial update from an operator's edits.
 inline constexpr const char* kUpdateMark = ".predastore-updating";
 
 struct NewerFiles {
