@@ -165,7 +165,6 @@ TEST_F(ProceduresSim, a_join_survives_a_power_cut_at_each_operation) {
   token.certificate = authority.issue(token.node.id, {"localhost"}).value();
   const auto own = authority.issue(token.node.id, {"localhost"}).value();
   registry.identity = crypto::seal(token.seal_key, own.cert_pem + own.key_pem).value();
-  const TokenRegistry unused = registry;
   int attempt = 0;
   const auto join = [&]() -> Result<void> {
     if (has_finished("joining")) return {};
@@ -179,7 +178,8 @@ TEST_F(ProceduresSim, a_join_survives_a_power_cut_at_each_operation) {
     EXPECT_EQ(text("node.pem") + text("node.key"), own.cert_pem + own.key_pem);
     EXPECT_EQ(config().node_id, token.node.id);
     EXPECT_TRUE(registry.is_revoked);
-    registry = unused;
+    registry.record.machine.clear();
+    registry.is_revoked = false;
   });
 }
 
