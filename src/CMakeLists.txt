@@ -110,8 +110,8 @@ predastore_folder(features COLD USES drives config admin standby replication imp
 predastore_folder(node WARM USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms
                   importer copy access repair object chunk shard segment jobs meta raft rpc net http kv model telemetry env digest base)
 predastore_folder(procedures COLD USES node features drives config journal cluster kms access shard model crypto env digest base)
-predastore_folder(sim WARM LONG_TESTS USES procedures node drives config admin cluster lifecycle repair object shard meta net kv model
-                  crypto telemetry env digest base)
+predastore_folder(sim WARM LONG_TESTS USES procedures node drives config admin cluster kms lifecycle repair object shard meta raft net
+                  kv model crypto telemetry env digest base)
 predastore_folder(cli COLD READS_TIMES USES procedures node drives config audit admin importer events journal backup cluster kms
                   access shard features minio_admin net s3client outbound s3wire http kv model crypto telemetry env digest base
                   LINKS Boost::json library::cli11 library::pugixml)

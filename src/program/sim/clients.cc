@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "kms/key_service.h"
 #include "object/testing/bodies.h"
 
 namespace predastore::sim {
@@ -51,11 +52,13 @@ class PieceSource final : public object::BodySource {
   std::optional<std::uint64_t> breaks_below_;
 };
 
-Task<bool> ensure_bucket(Door at, Instant deadline) {
+Task<Result<BucketRecord>> ensure_bucket(Door at, Pool pool, Instant deadline) {
   BucketRecord bucket;
   bucket.name = Clients::kBucket;
+  bucket.pool = pool;
   const auto made = co_await at.node().meta().create_bucket(std::move(bucket), deadline);
-  co_return made || made.error().code == ErrorCode::AlreadyExists;
+  if (made || made.error().code != ErrorCode::AlreadyExists) co_return made;
+  co_return co_await at.node().meta().get_bucket(Clients::kBucket, deadline);
 }
 
 // The promise of these codes is that nothing was or will be changed.
@@ -115,10 +118,13 @@ Task<Result<void>> Clients::make_bucket(Instant deadline) {
     const Door at = pick();
     if (at != nullptr) {
       const Instant until = std::min(deadline, scheduler_.now() + 5s);
-      const auto done = start_call(at->calls, ensure_bucket(at, until));
+      const auto done = start_call(at->calls, ensure_bucket(at, options_.pool, until));
       while (!done->has_value() && scheduler_.now() < until + 1s)
         co_await sleep_for(host_.clock, 20ms);
-      if (done->value_or(false)) co_return Result<void>{};
+      if (const auto& bucket = *done; bucket && *bucket) {
+        incarnation_ = (*bucket)->incarnation;
+        co_return Result<void>{};
+      }
     }
     if (scheduler_.now() >= deadline)
       co_return make_error(ErrorCode::TimedOut, "the bucket could not be made");
@@ -182,10 +188,34 @@ void Clients::conclude(const Door& at, const std::string& key, std::uint64_t beg
   }
 }
 
+// A cluster has no master key at first, and none below feature::kEncryption.
+Task<Result<object::NewEncryption>> Clients::encryption_of(Door at, const Version* version) {
+  object::NewEncryption encryption;
+  if (!options_.encrypts || version->number % 2 == 0) co_return encryption;
+  const Instant deadline = scheduler_.now() + kPatience;
+  const kms::KeyScope scope{kBucket, incarnation_};
+  const auto key = co_await at.node().key_service().generate(scope, deadline);
+  if (key) {
+    encryption.record = {EncryptionMode::sse_s3, key->wrapped.wrapped_key,
+                         key->wrapped.bucket_key_id};
+    encryption.data_key = key->plaintext;
+  } else if (key.error().code != ErrorCode::Unsupported) {
+    ++counts_.refused;
+    co_return key.error();
+  }
+  co_return encryption;
+}
+
 Task<void> Clients::put(Door at, std::string key, bool only_if_absent, Outcome outcome) {
   const Version& version = history_.make_version(key, draw_sizes(false), false);
   PieceSource source(version.content(), at.clock(), random_);
+  const auto encryption = co_await encryption_of(at, &version);
+  if (!encryption) {
+    if (outcome) outcome->emplace(false);
+    co_return;
+  }
   object::PutRequest request;
+  request.encryption = *encryption;
   request.bucket = kBucket;
   request.key = key;
   request.user_metadata["version"] = std::to_string(version.number);
@@ -247,12 +277,21 @@ Task<Result<std::uint64_t>> Clients::read_version(Door at, std::string key) {
     range.last = random_.between(range.first, content.size() - 1);
   }
   if (content.empty()) co_return number;
+  const ObjectEncryption encryption = (*reader)->record().encryption;
+  if (encryption.is_encrypted()) {
+    const kms::WrappedKey wrapped{encryption.bucket_key_id, encryption.wrapped_key};
+    const Instant deadline = scheduler_.now() + kPatience;
+    PREDA_CO_TRY(crypto::Secret data_key,
+                 co_await at.node().key_service().unwrap(wrapped, deadline));
+    PREDA_CO_CHECK((*reader)->unlock(std::move(data_key)));
+  }
   object::testing::TextSink sink;
   PREDA_CO_CHECK(co_await (*reader)->send(range, sink));
   if (sink.text != content.substr(range.first, range.last - range.first + 1)) {
     violate("a read of " + key + " gave other bytes than were stored");
     co_return make_error(ErrorCode::Corruption, "wrong bytes");
   }
+  if (encryption.is_encrypted()) ++counts_.decrypted;
   co_return number;
 }
 
@@ -303,7 +342,8 @@ Task<void> Clients::list(Door at) {
 }
 
 Task<Result<std::vector<meta::CompletePart>>> Clients::put_parts(Door at, const Version* version,
-                                                                 std::string upload_id) {
+                                                                 std::string upload_id,
+                                                                 crypto::Secret data_key) {
   std::vector<meta::CompletePart> parts;
   for (std::size_t i = 0; i < version->part_sizes_bytes.size(); ++i) {
     const PartNumber number{static_cast<std::uint16_t>(i * 3 + 1)};
@@ -314,6 +354,7 @@ Task<Result<std::vector<meta::CompletePart>>> Clients::put_parts(Door at, const 
       request.key = version->key;
       request.upload_id = upload_id;
       request.part_number = number;
+      request.data_key = data_key;
       request.body = &source;
       const auto stored = co_await at.objects().put_part(std::move(request));
       if (stored) {
@@ -332,14 +373,17 @@ Task<Result<std::vector<meta::CompletePart>>> Clients::put_parts(Door at, const 
 
 Task<void> Clients::upload(Door at, std::string key) {
   const Version& version = history_.make_version(key, draw_sizes(true), true);
+  const auto encryption = co_await encryption_of(at, &version);
+  if (!encryption) co_return;
   meta::UploadRecord record;
+  record.encryption = encryption->record;
   record.bucket = kBucket;
   record.key = key;
   record.user_metadata["version"] = std::to_string(version.number);
   Instant deadline = scheduler_.now() + kPatience;
   const auto begun = co_await at.objects().create_upload(std::move(record), deadline);
   if (!begun) co_return;
-  auto parts = co_await put_parts(at, &version, begun->upload_id);
+  auto parts = co_await put_parts(at, &version, begun->upload_id, encryption->data_key);
   deadline = scheduler_.now() + kPatience;
   if (!parts || random_.below(8) == 0) {
     (void)co_await at.objects().abort_upload(kBucket, key, begun->upload_id, deadline);

@@ -22,6 +22,8 @@ struct ClientOptions {
   bool multipart = true;
   bool lists = true;
   bool conditions = true;
+  bool encrypts = false;       // every second version uses SSE-S3
+  Pool pool;                   // of the bucket
   Duration pause_max = 300ms;  // between two operations of a client
 };
 
@@ -49,7 +51,7 @@ class Clients {
   const std::optional<std::string>& violation() const { return violation_; }
   struct Counts {
     std::uint64_t puts = 0, reads = 0, not_found = 0, deletes = 0, lists = 0, uploads = 0;
-    std::uint64_t unknown = 0, refused = 0, failed_reads = 0;
+    std::uint64_t unknown = 0, refused = 0, failed_reads = 0, decrypted = 0;
   };
   const Counts& counts() const { return counts_; }
   // Called with a line for each operation that ended.
@@ -69,7 +71,9 @@ class Clients {
   Task<void> upload(Door at, std::string key);
   Task<Result<std::uint64_t>> read_version(Door at, std::string key);
   Task<Result<std::vector<meta::CompletePart>>> put_parts(Door at, const Version* version,
-                                                          std::string upload_id);
+                                                          std::string upload_id,
+                                                          crypto::Secret data_key);
+  Task<Result<object::NewEncryption>> encryption_of(Door at, const Version* version);
 
   Door pick() { return Door::draw(cluster_, random_); }
   std::string pick_key();
@@ -91,6 +95,7 @@ class Clients {
   SimRandom random_;
   SimDisk no_disk_;
   SimHost host_;
+  Incarnation incarnation_;  // of the bucket
   Counts counts_;
   std::optional<std::string> violation_;
 };

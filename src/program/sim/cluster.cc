@@ -9,6 +9,7 @@ namespace {
 // Every wait has a deadline, so whatever was under way ends within this.
 constexpr Duration kEndsWithin = 300s;
 constexpr Duration kWorkEndsWithin = 10ms;
+constexpr Duration kRestartDelay = 500ms;
 
 }  // namespace
 
@@ -50,24 +51,42 @@ Cluster::~Cluster() {
   PREDA_ASSERT(dead_.empty());
 }
 
-void Cluster::start(std::size_t index) {
+void Cluster::start(std::size_t index, Duration delay) {
   Machine& machine = machines_[index];
   PREDA_ASSERT(machine.life == nullptr);
   machine.is_in_play = true;
   const std::string name = "n" + std::to_string(index + 1);
   auto life = std::make_shared<Life>(scheduler_, *machine.disk, network_, machine.node, name,
                                      SimRandom::derive(seed_, "life", ++life_count_));
+  life->exit = std::bind_front(&Cluster::handle_exit, this, index, life.get());
   life->program = make_(index, *life);
   machine.life = life;
-  boost::asio::co_spawn(life->host.process.executor(), live(life), scheduler_detail::rethrow);
+  boost::asio::co_spawn(life->host.process.executor(), live(life, delay),
+                        scheduler_detail::rethrow);
 }
 
-Task<void> Cluster::live(std::shared_ptr<Life> life) {
+void Cluster::handle_exit(std::size_t machine, Life* life, const Error& reason) {
+  if (life->is_dead) return;
+  const bool is_final = reason.code == ErrorCode::Conflict || reason.code == ErrorCode::Corruption;
+  if (is_final || !may_exit || !may_exit(machine)) {
+    problem_ = life->host.process.name() + (life->open_error ? " could not open: " : " exited: ") +
+               reason.to_string();
+    return;
+  }
+  // The program cannot be stopped from inside its own call. No simulated time passes.
+  (void)life->host.clock.call_at(scheduler_.now(), [this, machine, life] {
+    if (machines_[machine].life.get() != life) return;
+    kill(machine, Death::process);
+    start(machine, kRestartDelay);
+  });
+}
+
+Task<void> Cluster::live(std::shared_ptr<Life> life, Duration delay) {
+  if (delay > 0s) co_await sleep_for(life->host.clock, delay);
   auto opened = co_await life->program->open();
   if (!opened) {
     life->open_error = opened.error();
-    if (!life->is_dead)
-      problem_ = life->host.process.name() + " could not open: " + opened.error().to_string();
+    life->exit(opened.error());
     life->is_over = true;
     co_return;
   }

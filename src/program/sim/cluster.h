@@ -63,6 +63,8 @@ class Life {
   bool is_stopping = false;
   Instant died{};
   std::optional<Error> open_error;
+  // For the program: its process exits with an error. See Cluster::may_exit.
+  std::function<void(const Error& reason)> exit;
 };
 
 // Starts `call` on the loop of `calls`. The caller, on another process, polls for the result.
@@ -99,7 +101,12 @@ class Cluster {
   // A program that could not open, or of which something ran long after its end.
   const std::optional<std::string>& problem() const { return problem_; }
 
-  void start(std::size_t machine);  // and it is in play from then on
+  // Whether a fault explains that a program exits or fails to open. It is then restarted, as by a
+  // service manager. Otherwise, or if this is empty, problem() reports it. No fault explains a
+  // Conflict or Corruption.
+  std::function<bool(std::size_t machine)> may_exit;
+
+  void start(std::size_t machine, Duration delay = {});  // and it is in play from then on
   // The disk of a machine that was retired goes into one that was never started.
   void move_disk(std::size_t from, std::size_t to);
   // Its power is cut for good.
@@ -122,7 +129,8 @@ class Cluster {
     std::shared_ptr<Life> life;
     bool is_in_play = false;
   };
-  Task<void> live(std::shared_ptr<Life> life);
+  Task<void> live(std::shared_ptr<Life> life, Duration delay);
+  void handle_exit(std::size_t machine, Life* life, const Error& reason);
   void begin_stop(const std::shared_ptr<Life>& life);
   Task<void> end(std::shared_ptr<Life> life);
 

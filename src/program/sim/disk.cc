@@ -93,6 +93,27 @@ void SimDisk::roll_back(const std::shared_ptr<Inode>& snapshot, const std::strin
   parent->entries[name] = parent->durable_entries[name] = old->clone();
 }
 
+std::shared_ptr<SimDisk::Inode> SimDisk::copy_entries(const std::string& directory,
+                                                      std::string_view kept) const {
+  const auto source = find(directory);
+  auto copy = std::make_shared<Inode>();
+  for (const auto& [name, inode] : source->entries) {
+    if (name != kept) copy->entries[name] = inode->clone();
+  }
+  return copy;
+}
+
+void SimDisk::replace_entries(const std::string& directory, const std::shared_ptr<Inode>& snapshot,
+                              std::string_view kept) {
+  const auto target = find(directory);
+  make_durable(target);
+  std::erase_if(target->entries, [kept](const auto& entry) { return entry.first != kept; });
+  if (snapshot) {
+    for (const auto& [name, inode] : snapshot->entries) target->entries[name] = inode->clone();
+  }
+  target->durable_entries = target->entries;
+}
+
 void SimDisk::wipe(const std::string& path) {
   const auto parent = find(parent_path(path));
   if (!parent) return;
@@ -181,6 +202,12 @@ Result<void> SimDisk::copy_key_value(const kv::MemoryDisk& from, const std::stri
 }
 
 namespace {
+
+std::uint64_t bytes_below(const SimDisk::Inode& inode) {
+  std::uint64_t bytes = inode.content.size();
+  for (const auto& [name, child] : inode.entries) bytes += bytes_below(*child);
+  return bytes;
+}
 
 template <class Visit>
 void walk(const std::shared_ptr<SimDisk::Inode>& inode, const std::string& path, Visit&& visit) {
@@ -321,10 +348,16 @@ std::vector<std::string> SimDisk::file_paths() const {
   return paths;
 }
 
-std::uint64_t SimDisk::used_bytes() const {
-  std::uint64_t used = 0;
-  walk(root_, "", [&](const std::string&, Inode& inode) { used += inode.content.size(); });
-  return used;
+std::string SimDisk::contents_of(const std::string& path) const {
+  const auto inode = find(path);
+  return inode ? inode->content : std::string{};
+}
+
+std::uint64_t SimDisk::used_bytes() const { return bytes_below(*root_); }
+
+Result<void> SimDisk::check_path(const std::string& path) const {
+  if (faults.failing_prefix.empty() || !path.starts_with(faults.failing_prefix)) return {};
+  return make_error(ErrorCode::Io, path + ": input/output error");
 }
 
 Result<void> SimDisk::alive(std::uint64_t incarnation) const {

@@ -41,6 +41,8 @@ struct DiskFaults {
   // Reads, writes and syncs of files with this in their path end only then: a disk that hangs.
   std::string hanging_part;
   Instant hangs_until{};
+  Duration sync_delay{};       // added to every sync
+  std::string failing_prefix;  // every operation on such a path returns EIO; empty: none
   // Only these files are damaged (bit_flip, misdirected_write); empty: all.
   std::function<bool(const std::string& path)> may_damage;
 };
@@ -78,6 +80,12 @@ class SimDisk {
   struct Inode;
   std::shared_ptr<Inode> snapshot() const;
   void roll_back(const std::shared_ptr<Inode>& snapshot, const std::string& path);
+  // A snapshot of a directory without its entry `kept`, and the return to it while no process runs.
+  // A null snapshot is an empty directory.
+  std::shared_ptr<Inode> copy_entries(const std::string& directory, std::string_view kept) const;
+  void replace_entries(const std::string& directory, const std::shared_ptr<Inode>& snapshot,
+                       std::string_view kept);
+  Result<void> check_path(const std::string& path) const;  // see DiskFaults::failing_prefix
   std::uint64_t incarnation() const { return incarnation_; }
 
   DiskOptions options;
@@ -92,6 +100,7 @@ class SimDisk {
   bool flip_bit(const std::string& path, std::uint64_t offset_bytes);
   // Paths of all files, in order.
   std::vector<std::string> file_paths() const;
+  std::string contents_of(const std::string& path) const;  // empty if the file does not exist
   std::uint64_t used_bytes() const;
   std::uint64_t operation_count() const { return operation_count_; }
   std::uint64_t damage_count() const { return damage_count_; }  // bits flipped, writes misdirected

@@ -251,5 +251,32 @@ TEST(SimStore, goes_with_its_directory) {
   EXPECT_FALSE(store->get(0, "a").value().has_value());
 }
 
+TEST(SimDisk, a_sync_delay_spares_writes) {
+  Machine machine(1);
+  machine.disk.faults.sync_delay = 1s;
+  const Instant start = machine.scheduler.now();
+  const auto file = machine.create("/f");
+  machine.write(*file, 0, "text");
+  EXPECT_LT(machine.scheduler.now(), start + 1s);
+  ASSERT_TRUE(machine.run(file->sync()));
+  ASSERT_TRUE(machine.run(machine.host->files->sync_directory("/")));
+  EXPECT_GE(machine.scheduler.now(), start + 2s);
+}
+
+TEST(SimDisk, a_directory_returns_to_its_snapshot_except_for_one_entry) {
+  Machine machine(1);
+  machine.write(*machine.create("/log"), 0, "old");
+  const auto snapshot = machine.disk.copy_entries("/", "kept");
+  for (const char* path : {"/log", "/added", "/kept"})
+    machine.write(*machine.create(path), 0, "new");
+  machine.disk.replace_entries("/", snapshot, "kept");
+  EXPECT_EQ(machine.content("/kept"), "new");
+  machine.lose_power();
+  EXPECT_EQ(machine.content("/log"), "old");
+  EXPECT_FALSE(machine.content("/added"));
+  machine.disk.replace_entries("/", nullptr, "kept");
+  EXPECT_EQ(machine.disk.file_paths(), std::vector<std::string>{"/kept"});
+}
+
 }  // namespace
 }  // namespace predastore::sim

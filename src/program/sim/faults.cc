@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "sim/metadata_drives.h"
+#include "sim/node_program.h"
+
 namespace predastore::sim {
 
 FaultMix FaultMix::draw(SimRandom& random) {
@@ -26,24 +29,45 @@ FaultMix FaultMix::draw(SimRandom& random) {
   return mix;
 }
 
+FaultMix FaultMix::draw_for_nodes(SimRandom& random) {
+  FaultMix mix = draw(random);
+  for (bool* flag : {&mix.slow_sync, &mix.slow_link, &mix.metadata_loss, &mix.metadata_rollback,
+                     &mix.metadata_errors})
+    *flag = random.chance(0.4);
+  return mix;
+}
+
+std::span<const FaultMix::Flag> FaultMix::flags() {
+  static constexpr Flag kFlags[] = {{"kill", &FaultMix::kill},
+                                    {"power", &FaultMix::power},
+                                    {"pause", &FaultMix::pause},
+                                    {"partition", &FaultMix::partition},
+                                    {"one_way", &FaultMix::one_way},
+                                    {"clog", &FaultMix::clog},
+                                    {"losses", &FaultMix::losses},
+                                    {"all_down", &FaultMix::all_down},
+                                    {"slow_disk", &FaultMix::slow_disk},
+                                    {"wrong_clock", &FaultMix::wrong_clock},
+                                    {"wipe", &FaultMix::wipe},
+                                    {"hang", &FaultMix::hang},
+                                    {"stand_still", &FaultMix::stand_still},
+                                    {"away", &FaultMix::away},
+                                    {"slow_sync", &FaultMix::slow_sync},
+                                    {"slow_link", &FaultMix::slow_link},
+                                    {"metadata_loss", &FaultMix::metadata_loss},
+                                    {"metadata_rollback", &FaultMix::metadata_rollback},
+                                    {"metadata_errors", &FaultMix::metadata_errors},
+                                    {"late_records", &FaultMix::late_records},
+                                    {"voter_rollback", &FaultMix::voter_rollback},
+                                    {"bad_sector", &FaultMix::bad_sector},
+                                    {"late_mount", &FaultMix::late_mount}};
+  return kFlags;
+}
+
 std::string FaultMix::to_string() const {
   std::string text;
-  const std::pair<bool, const char*> all[] = {{kill, "kill"},
-                                              {power, "power"},
-                                              {pause, "pause"},
-                                              {partition, "partition"},
-                                              {one_way, "one_way"},
-                                              {clog, "clog"},
-                                              {losses, "losses"},
-                                              {all_down, "all_down"},
-                                              {slow_disk, "slow_disk"},
-                                              {wrong_clock, "wrong_clock"},
-                                              {wipe, "wipe"},
-                                              {hang, "hang"},
-                                              {stand_still, "stand_still"},
-                                              {away, "away"}};
-  for (const auto& [is_on, name] : all) {
-    if (is_on) text += (text.empty() ? "" : " ") + std::string(name);
+  for (const Flag& flag : flags()) {
+    if (this->*flag.member) text += (text.empty() ? "" : " ") + std::string(flag.name);
   }
   return text.empty() ? "none" : text;
 }
@@ -74,6 +98,7 @@ void FaultInjector::stop() {
   if (!is_running_) return;
   is_running_ = false;
   scheduler_.cancel(next_);
+  scheduler_.cancel(strike_);
   while (!impaired_.empty()) relieve(impaired_.begin()->first);
   cluster_.network().heal();
   cluster_.network().faults.stream_loss = 0;
@@ -91,6 +116,7 @@ void FaultInjector::say(const std::string& line) {
 }
 
 void FaultInjector::arrange() {
+  take_snapshots();
   next_ = scheduler_.call_after(random_.between(Duration{1ms}, 2 * mix_.interval), [this] {
     act();
     arrange();
@@ -98,7 +124,7 @@ void FaultInjector::arrange() {
 }
 
 std::vector<FaultInjector::Kind> FaultInjector::kinds() const {
-  std::vector<Kind> kinds;
+  std::vector<Kind> kinds = metadata_kinds();
   if (mix_.kill) kinds.push_back(Kind::kill);
   if (mix_.power) kinds.push_back(Kind::power);
   if (mix_.pause) kinds.push_back(Kind::pause);
@@ -109,7 +135,74 @@ std::vector<FaultInjector::Kind> FaultInjector::kinds() const {
   if (mix_.hang) kinds.push_back(Kind::hang);
   if (mix_.stand_still) kinds.push_back(Kind::stand_still);
   if (mix_.away) kinds.push_back(Kind::away);
+  if (mix_.slow_sync) kinds.push_back(Kind::slow_sync);
+  if (mix_.slow_link) kinds.push_back(Kind::slow_link);
+  if (mix_.late_mount) kinds.push_back(Kind::late_mount);
   return kinds;
+}
+
+std::vector<FaultInjector::Kind> FaultInjector::metadata_kinds() const {
+  std::vector<Kind> kinds;
+  if (mix_.metadata_loss) kinds.push_back(Kind::metadata_loss);
+  if (mix_.metadata_rollback || mix_.voter_rollback) kinds.push_back(Kind::metadata_rollback);
+  if (mix_.metadata_errors) kinds.push_back(Kind::metadata_errors);
+  if (mix_.bad_sector) kinds.push_back(Kind::bad_sector);
+  return kinds;
+}
+
+// Whether the cluster promises to survive the fault now, provided that the budget allows it.
+bool FaultInjector::is_tolerated(std::size_t machine, Kind kind) const {
+  if (impaired_.contains(machine) || cluster_.life(machine) == nullptr) return false;
+  const bool is_up = cluster_.is_up(machine);
+  switch (kind) {
+    case Kind::wipe:
+      if (!is_grown) return true;
+      [[fallthrough]];
+    case Kind::metadata_loss:
+      if (!is_up) return false;
+      if (metadata->has_spare_copy(machine)) return true;
+      return metadata->has_spare_voter(machine) &&
+             (mix_.late_records || !metadata->has_standalone_record(machine));
+    case Kind::metadata_rollback:
+      if (!is_up || !metadata->has_snapshot(machine)) return false;
+      return metadata->has_spare_copy(machine) ||
+             (mix_.voter_rollback && metadata->has_spare_voter(machine));
+    case Kind::bad_sector:
+      return is_up && (metadata->has_spare_copy(machine) || metadata->has_spare_voter(machine));
+    case Kind::metadata_errors:
+    case Kind::late_mount: return is_up;
+    default: return true;
+  }
+}
+
+bool FaultInjector::explains_failure(std::size_t machine) const {
+  if (cluster_.disk(machine).faults.failing_prefix.ends_with("/meta")) return true;
+  return wiped_.contains(machine) && (mix_.bad_sector || mix_.voter_rollback);
+}
+
+void FaultInjector::take_snapshots() {
+  if (!mix_.metadata_rollback && !mix_.voter_rollback) return;
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    if (!cluster_.is_up(i) || metadata->has_snapshot(i)) continue;
+    if (mix_.voter_rollback || metadata->has_spare_copy(i)) metadata->take_snapshot(i);
+  }
+}
+
+// Copies and their records adapt within about a second, which evenly spread faults rarely hit.
+void FaultInjector::note_voter_change() {
+  if (!is_running_ || metadata_kinds().empty()) return;
+  scheduler_.cancel(strike_);
+  strike_ = scheduler_.call_after(random_.between(Duration{1ms}, Duration{1500ms}),
+                                  [this] { strike_metadata(); });
+}
+
+void FaultInjector::strike_metadata() {
+  look_at_wiped();
+  if (impaired_.size() + wiped_.size() >= budget_) return;
+  const std::vector<Kind> possible = metadata_kinds();
+  const Kind kind = possible[random_.below(possible.size())];
+  const std::size_t machine = random_.below(cluster_.size());
+  if (is_tolerated(machine, kind)) impair(machine, kind);
 }
 
 void FaultInjector::act() {
@@ -121,16 +214,15 @@ void FaultInjector::act() {
   std::size_t machine = random_.below(cluster_.size());
   const Kind kind = possible[random_.below(possible.size())];
   if (kind == Kind::hang && find_leader) machine = find_leader().value_or(machine);
-  if (impaired_.contains(machine) || cluster_.life(machine) == nullptr) return;
-  impair(machine, kind);
+  if (is_grown && !cluster_.is_in_play(machine)) machine = 0;
+  if (is_tolerated(machine, kind)) impair(machine, kind);
 }
 
 // A machine may lose its metadata again before it has its place back: nobody else is impaired.
 void FaultInjector::wipe_again() {
-  if (wiped_.empty() || random_.below(3) != 0) return;
+  if (!mix_.wipe || wiped_.empty() || random_.below(3) != 0) return;
   const std::size_t machine = *wiped_.begin();
-  if (!impaired_.contains(machine) && cluster_.life(machine) != nullptr)
-    impair(machine, Kind::wipe);
+  if (is_tolerated(machine, Kind::wipe)) impair(machine, Kind::wipe);
 }
 
 Duration FaultInjector::draw_duration(Kind kind) {
@@ -142,7 +234,8 @@ Duration FaultInjector::draw_duration(Kind kind) {
 void FaultInjector::impair(std::size_t machine, Kind kind) {
   Impairment impairment{kind};
   const NodeId node = cluster_.node_of(machine);
-  impairment.other = (machine + 1 + random_.below(cluster_.size() - 1)) % cluster_.size();
+  if (cluster_.size() > 1)
+    impairment.other = (machine + 1 + random_.below(cluster_.size() - 1)) % cluster_.size();
   const NodeId other = cluster_.node_of(impairment.other);
   const std::string name = "n" + std::to_string(machine + 1);
   ++fault_count_;
@@ -173,16 +266,15 @@ void FaultInjector::impair(std::size_t machine, Kind kind) {
       say("cut the way from " + name + " to n" + std::to_string(impairment.other + 1));
       cluster_.network().block(node, other);
       break;
-    case Kind::wipe:
-      say("wipe the metadata of " + name);
-      cluster_.kill(machine, Cluster::Death::process);
-      cluster_.disk(machine).wipe("/data/meta");
-      wiped_.insert(machine);
+    case Kind::slow_link:
+      say("throttle the link of " + name);
+      cluster_.network().throttle(node, random_.between(250'000, 2'500'000));
       break;
     case Kind::clog:
       say("clog the way from " + name + " to n" + std::to_string(impairment.other + 1));
       cluster_.network().clog(node, other, random_.between(Duration{50ms}, Duration{2s}));
       break;
+    default: impair_storage(machine, kind);
   }
   const Duration lasts = draw_duration(kind);
   if (kind == Kind::hang) {
@@ -191,6 +283,49 @@ void FaultInjector::impair(std::size_t machine, Kind kind) {
   }
   impairment.end_timer = scheduler_.call_after(lasts, [this, machine] { relieve(machine); });
   impaired_[machine] = impairment;
+}
+
+void FaultInjector::impair_storage(std::size_t machine, Kind kind) {
+  const std::string name = "n" + std::to_string(machine + 1);
+  SimDisk& disk = cluster_.disk(machine);
+  const std::string directory = metadata != nullptr && cluster_.is_up(machine)
+                                    ? metadata->directory(machine)
+                                    : NodeProgram::kDataDirectory;
+  switch (kind) {
+    case Kind::wipe:
+      say("wipe the metadata of " + name);
+      cluster_.kill(machine, Cluster::Death::process);
+      disk.wipe(directory + "/meta");
+      wiped_.insert(machine);
+      break;
+    case Kind::metadata_loss:
+      say("lose the metadata drive of " + name);
+      metadata->lose(machine);
+      wiped_.insert(machine);
+      break;
+    case Kind::metadata_rollback:
+      say("roll back the metadata drive of " + name);
+      metadata->roll_back(machine);
+      wiped_.insert(machine);
+      break;
+    case Kind::bad_sector: wiped_.insert(machine); [[fallthrough]];
+    case Kind::metadata_errors:
+      say("return EIO from the metadata drive of " + name);
+      disk.faults.failing_prefix = directory + "/meta";
+      break;
+    case Kind::late_mount: {
+      const std::size_t count = node_at(cluster_.life(machine)).drives().drives().size();
+      disk.faults.failing_prefix = NodeProgram::drive_directory(random_.below(count));
+      say("restart " + name + " before " + disk.faults.failing_prefix + " is mounted");
+      cluster_.kill(machine, Cluster::Death::process);
+      cluster_.start(machine);
+      break;
+    }
+    default:
+      PREDA_ASSERT(kind == Kind::slow_sync);
+      say("delay the syncs of " + name);
+      disk.faults.sync_delay = random_.between(Duration{100ms}, Duration{1s});
+  }
 }
 
 void FaultInjector::relieve(std::size_t machine) {
@@ -203,6 +338,16 @@ void FaultInjector::relieve(std::size_t machine) {
   const NodeId other = cluster_.node_of(impairment.other);
   say("relieve n" + std::to_string(machine + 1));
   switch (impairment.kind) {
+    case Kind::slow_sync: cluster_.disk(machine).faults.sync_delay = {}; break;
+    case Kind::slow_link: cluster_.network().throttle(node, 0); break;
+    case Kind::bad_sector:
+    case Kind::late_mount: cluster_.disk(machine).faults.failing_prefix.clear(); break;
+    case Kind::metadata_errors:
+      cluster_.disk(machine).faults.failing_prefix.clear();
+      if (cluster_.life(machine) != nullptr) cluster_.kill(machine, Cluster::Death::process);
+      [[fallthrough]];
+    case Kind::metadata_loss:
+    case Kind::metadata_rollback:
     case Kind::kill:
     case Kind::power:
     case Kind::wipe:

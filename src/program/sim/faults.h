@@ -4,12 +4,15 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "sim/cluster.h"
 
 namespace predastore::sim {
+
+class MetadataDrives;
 
 // Which faults a run may have. Each run draws which are on, so that some are seen alone and some
 // together.
@@ -28,10 +31,32 @@ struct FaultMix {
   bool hang = false;         // a disk under Raft's log, mostly a leader's: nothing on it ends
   bool stand_still = false;  // as pause, for up to 45 s
   bool away = false;         // as kill, for so long that the others' logs go on without it
-  Duration interval = 1s;    // between faults, on average
-  Duration longest = 6s;     // that one lasts
+  bool slow_sync = false;    // every sync of a machine takes up to a second
+  bool slow_link = false;    // a machine has 2 to 20 Mbit/s
 
+  // These strike the drive with the active metadata, also just after a change of voters.
+  bool metadata_loss = false;      // while a passive copy or other voters can replace it
+  bool metadata_rollback = false;  // while a passive copy is in sync
+  bool metadata_errors = false;    // EIO, until an operator restarts the node
+
+  // A node does not always recover from these without an operator, so no seed draws them.
+  bool late_records = false;  // a loss does not wait until the drives have recorded three voters
+  bool bad_sector = false;    // as metadata_errors, without the restart
+  bool late_mount = false;    // a data drive appears after the node has started
+
+  // A rollback without a passive copy. No seed draws it: Raft assumes that votes are durable.
+  bool voter_rollback = false;
+
+  Duration interval = 1s;  // between faults, on average
+  Duration longest = 6s;   // that one lasts
+
+  struct Flag {
+    const char* name;  // in scenario files
+    bool FaultMix::* member;
+  };
+  static std::span<const Flag> flags();
   static FaultMix draw(SimRandom& random);
+  static FaultMix draw_for_nodes(SimRandom& random);  // adds the slow parts and the metadata drive
   std::string to_string() const;
 };
 
@@ -47,7 +72,12 @@ class FaultInjector {
   // happens to anybody beyond the budget. Before start().
   std::function<bool(std::size_t machine)> is_whole;
   std::function<std::optional<std::size_t>()> find_leader;  // may be empty
+  MetadataDrives* metadata = nullptr;  // required by the faults of metadata and mounts
+  bool is_grown = false;               // the cluster started with fewer than three voters
   void start();
+  void note_voter_change();
+  // Whether a fault explains that the machine's replica has failed, or that its process exits.
+  bool explains_failure(std::size_t machine) const;
   // No further faults; what lasts is ended, and whoever is down is started.
   void stop();
   std::uint64_t fault_count() const { return fault_count_; }
@@ -70,7 +100,14 @@ class FaultInjector {
     wipe,
     hang,
     stand_still,
-    away
+    away,
+    slow_sync,
+    slow_link,
+    metadata_loss,
+    metadata_rollback,
+    metadata_errors,
+    bad_sector,
+    late_mount
   };
   struct Impairment {
     Kind kind;
@@ -81,6 +118,10 @@ class FaultInjector {
   void arrange();
   void act();
   void impair(std::size_t machine, Kind kind);
+  void impair_storage(std::size_t machine, Kind kind);
+  bool is_tolerated(std::size_t machine, Kind kind) const;
+  void take_snapshots();
+  void strike_metadata();
   void wipe_again();
   Duration draw_duration(Kind kind);
   void relieve(std::size_t machine);
@@ -88,6 +129,7 @@ class FaultInjector {
   void look_at_wiped();
   void say(const std::string& line);
   std::vector<Kind> kinds() const;
+  std::vector<Kind> metadata_kinds() const;
 
   Scheduler& scheduler_;
   Cluster& cluster_;
@@ -96,6 +138,7 @@ class FaultInjector {
   std::size_t budget_;
   bool is_running_ = false;
   Scheduler::TimerId next_ = 0;
+  Scheduler::TimerId strike_ = 0;
   std::map<std::size_t, Impairment> impaired_;
   std::set<std::size_t> wiped_;  // and not whole yet
   std::uint64_t fault_count_ = 0;

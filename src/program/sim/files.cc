@@ -64,6 +64,7 @@ Result<void> SimDisk::begin(DiskOperation operation, const std::string& path,
                             std::uint64_t incarnation) {
   PREDA_CHECK(alive(incarnation));
   ++operation_count_;
+  PREDA_CHECK(check_path(path));
   return hook ? hook(operation, path) : Result<void>{};
 }
 
@@ -145,6 +146,7 @@ Task<Result<void>> SimFile::sync(Shared state) {
   for (const auto& change : state->inode->changes) {
     if (change->is_complete) covered.push_back(change);
   }
+  if (disk.faults.sync_delay > 0s) co_await sleep_for(state->mount->clock, disk.faults.sync_delay);
   PREDA_CO_CHECK(co_await finish(state));
   if (disk.random_.chance(disk.faults.lying_sync)) co_return Result<void>{};
   const bool failed = disk.random_.chance(disk.faults.sync_error);
@@ -311,6 +313,8 @@ Task<Result<void>> SimFileSystem::sync_directory(std::string path) {
   // As with a file, what changes while it is under way need not be covered.
   const std::vector<std::shared_ptr<NameChange>> before(mount_->disk.name_changes_.begin(),
                                                         mount_->disk.name_changes_.end());
+  const Duration delay = mount_->disk.faults.sync_delay;
+  if (delay > 0s) co_await sleep_for(mount_->clock, delay);
   PREDA_CO_CHECK(co_await finish());
   mount_->disk.make_durable(directory, before);
   co_return Result<void>{};
@@ -318,6 +322,7 @@ Task<Result<void>> SimFileSystem::sync_directory(std::string path) {
 
 Task<Result<SpaceInfo>> SimFileSystem::space(std::string path) {
   PREDA_CO_CHECK(mount_->disk.alive(mount_->incarnation));
+  PREDA_CO_CHECK(mount_->disk.check_path(path));
   for (const auto& [directory, separate] : mount_->disk.separate_spaces) {
     if ((path + "/").starts_with(directory + "/")) co_return separate;
   }

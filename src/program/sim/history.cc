@@ -26,10 +26,13 @@ std::string Version::content() const {
 }
 
 std::string Version::etag() const {
-  if (!is_multipart) return to_hex(as_bytes(digest::md5(content())));
+  if (!cached_etag.empty()) return cached_etag;
+  if (!is_multipart) return cached_etag = to_hex(as_bytes(digest::md5(content())));
   std::string hashes;
   for (std::size_t i = 0; i < part_sizes_bytes.size(); ++i) hashes += digest::md5(part(i));
-  return to_hex(as_bytes(digest::md5(hashes))) + "-" + std::to_string(part_sizes_bytes.size());
+  cached_etag =
+      to_hex(as_bytes(digest::md5(hashes))) + "-" + std::to_string(part_sizes_bytes.size());
+  return cached_etag;
 }
 
 std::string Version::part_etag(std::size_t index) const {

@@ -25,6 +25,8 @@ struct Version {
   std::string content() const;
   std::string etag() const;  // as AWS makes it, without quotes
   std::string part_etag(std::size_t index) const;
+
+  mutable std::string cached_etag{};  // every read and listing compares the ETag
 };
 
 // Every version and every operation of a run, as the clients saw it.

@@ -10,8 +10,9 @@ namespace {
 
 class SimStore final : public kv::KeyValueStore, public kv::Checkpoints {
  public:
-  SimStore(SimDisk& disk, std::shared_ptr<kv::MemoryDisk> content)
+  SimStore(SimDisk& disk, std::string path, std::shared_ptr<kv::MemoryDisk> content)
       : disk_(disk),
+        path_(std::move(path)),
         incarnation_(disk.incarnation()),
         content_(content),
         store_(kv::open_memory(std::move(content))) {}
@@ -39,11 +40,12 @@ class SimStore final : public kv::KeyValueStore, public kv::Checkpoints {
 
  private:
   Result<void> alive() const {
-    if (disk_.incarnation() == incarnation_) return {};
+    if (disk_.incarnation() == incarnation_) return disk_.check_path(path_);
     return make_error(ErrorCode::Io, "the machine is off");
   }
 
   SimDisk& disk_;
+  std::string path_;
   std::uint64_t incarnation_;
   std::shared_ptr<kv::MemoryDisk> content_;
   std::unique_ptr<kv::KeyValueStore> store_;
@@ -53,8 +55,10 @@ class SimStore final : public kv::KeyValueStore, public kv::Checkpoints {
 
 Result<std::unique_ptr<kv::KeyValueStore>> open_sim_store(SimDisk& disk, kv::RocksOptions options) {
   const std::size_t family_count = std::max<std::size_t>(options.families.size(), 1);
+  PREDA_CHECK(disk.check_path(options.path));
   PREDA_TRY(auto content, disk.key_value_disk(options.path, family_count));
-  return std::unique_ptr<kv::KeyValueStore>{std::make_unique<SimStore>(disk, std::move(content))};
+  return std::unique_ptr<kv::KeyValueStore>{
+      std::make_unique<SimStore>(disk, options.path, std::move(content))};
 }
 
 }  // namespace predastore::sim

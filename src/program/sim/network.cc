@@ -44,6 +44,7 @@ struct Pipe : std::enable_shared_from_this<Pipe> {
     Buffer bytes;
     bool is_end = false;
     bool is_reset = false;
+    bool is_throttled = false;  // `when` includes the time on a slow link
   };
   std::shared_ptr<Connection> connection;
   std::shared_ptr<Endpoint> from;
@@ -276,6 +277,32 @@ Task<Result<std::unique_ptr<net::Stream>>> SimTransport::accept(
   co_return stream;
 }
 
+class SimProber final : public net::Prober {
+ public:
+  SimProber(SimNetwork& network, std::shared_ptr<Endpoint> endpoint)
+      : network_(network), endpoint_(std::move(endpoint)) {}
+
+  Task<Result<net::Listener>> identify(std::string address, Instant deadline) override {
+    for (const NodeId peer : network_.known_) {
+      if (!address.starts_with("n" + std::to_string(peer.value()) + ":")) continue;
+      PREDA_CO_CHECK(co_await network_.connect(endpoint_, peer, net::Lane::data, deadline));
+      if (network_.is_reachable(endpoint_->node, peer)) co_return net::Listener{peer, address};
+    }
+    co_return make_error(ErrorCode::Unavailable, "no node responds at " + address);
+  }
+  bool is_connected(NodeId peer) const override {
+    return network_.connections_.contains({std::minmax(endpoint_->node, peer), net::Lane::data});
+  }
+
+ private:
+  SimNetwork& network_;
+  std::shared_ptr<Endpoint> endpoint_;
+};
+
+std::unique_ptr<net::Prober> SimNetwork::make_prober(NodeId node) {
+  return std::make_unique<SimProber>(*this, endpoints_.at(node));
+}
+
 SimNetwork::SimNetwork(Scheduler& scheduler, std::uint64_t seed, NetworkOptions network_options)
     : options(network_options), scheduler_(scheduler), random_(seed) {}
 
@@ -430,6 +457,7 @@ void SimNetwork::deliver(std::shared_ptr<Pipe> pipe) {
     return;
   }
   while (!pipe->underway.empty() && pipe->underway.front().when <= scheduler_.now()) {
+    if (queue_on_slow_link(*pipe)) break;
     Pipe::Item item = std::move(pipe->underway.front());
     pipe->underway.pop_front();
     if (item.is_reset) {
@@ -444,6 +472,28 @@ void SimNetwork::deliver(std::shared_ptr<Pipe> pipe) {
     pipe->readable.notify_all();
   }
   send(pipe);
+}
+
+void SimNetwork::throttle(NodeId node, std::uint64_t bytes_per_second) {
+  slow_links_[node].bytes_per_second = bytes_per_second;
+  if (bytes_per_second == 0) slow_links_.erase(node);
+}
+
+// Delays the next burst of the stream, if a link is slow. Streams take turns, one burst at a time.
+bool SimNetwork::queue_on_slow_link(Pipe& pipe) {
+  constexpr std::size_t kBurstBytes = 8192;
+  Pipe::Item& next = pipe.underway.front();
+  const bool is_sender = slow_links_.contains(pipe.from->node);
+  const auto link = slow_links_.find(is_sender ? pipe.from->node : pipe.to->node);
+  if (link == slow_links_.end() || next.is_throttled || next.bytes.empty()) return false;
+  const std::size_t size = std::min(next.bytes.size(), kBurstBytes);
+  Instant& busy_until = is_sender ? link->second.sends_until : link->second.receives_until;
+  busy_until = std::max(busy_until, scheduler_.now()) +
+               std::chrono::microseconds(size * 1'000'000 / link->second.bytes_per_second);
+  Pipe::Item burst{.when = busy_until, .bytes = next.bytes.slice(0, size), .is_throttled = true};
+  next.bytes = next.bytes.slice(size);
+  pipe.underway.push_front(std::move(burst));
+  return true;
 }
 
 void SimNetwork::block(NodeId from, NodeId to) {
@@ -468,6 +518,7 @@ void SimNetwork::isolate(NodeId node) {
 void SimNetwork::heal() {
   blocked_.clear();
   clogged_.clear();
+  slow_links_.clear();
   pump_all();
 }
 

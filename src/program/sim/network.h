@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "net/prober.h"
 #include "net/transport.h"
 #include "sim/scheduler.h"
 
@@ -52,6 +53,8 @@ class SimNetwork {
   std::unique_ptr<net::Transport> attach(NodeId node, Process& process, Clock& clock);
   // For another event loop of the same process: it calls others, and nobody calls it.
   std::unique_ptr<net::Transport> attach_loop(NodeId node, Process& process, Clock& clock);
+  // For the transport that attach() has returned last. Node N listens at "nN:PORT".
+  std::unique_ptr<net::Prober> make_prober(NodeId node);
   // The process of `node` is gone: everything of its transports fails. Its peers notice after the
   // idle time, or when the node is there again.
   void detach(NodeId node);
@@ -61,9 +64,11 @@ class SimNetwork {
   void block(NodeId from, NodeId to);
   void unblock(NodeId from, NodeId to);
   void isolate(NodeId node);  // both directions, to and from everybody
-  void heal();                // nothing is blocked or clogged any more
+  void heal();                // nothing is blocked, clogged or throttled any more
   // Adds to the latency of one direction.
   void clog(NodeId from, NodeId to, Duration delay) { clogged_[{from, to}] = delay; }
+  // Limits the bandwidth of a node in each direction; its streams share it. 0: no limit.
+  void throttle(NodeId node, std::uint64_t bytes_per_second);
   void break_connections(NodeId a, NodeId b);
   // To be called when a node's process was paused: its connections may run into the idle time.
   void watch(NodeId node);
@@ -72,6 +77,7 @@ class SimNetwork {
   NetworkFaults faults;
 
  private:
+  friend class SimProber;
   friend class SimStream;
   friend class SimTransport;
 
@@ -81,6 +87,11 @@ class SimNetwork {
     net::Lane lane;
     std::uint64_t loop = 0;  // whose connection it is; 0: of the nodes
     auto operator<=>(const Between&) const = default;
+  };
+  struct SlowLink {
+    std::uint64_t bytes_per_second = 0;
+    Instant sends_until{};
+    Instant receives_until{};
   };
   bool is_open(NodeId from, NodeId to) const { return !blocked_.contains({from, to}); }
   bool is_reachable(NodeId from, NodeId to) const;
@@ -95,6 +106,7 @@ class SimNetwork {
   void watch_all();
   void send(std::shared_ptr<Pipe> pipe);  // arranges that what is next in it arrives
   void deliver(std::shared_ptr<Pipe> pipe);
+  bool queue_on_slow_link(Pipe& pipe);
   void pump_all();
 
   Scheduler& scheduler_;
@@ -108,6 +120,7 @@ class SimNetwork {
   std::vector<std::shared_ptr<Pipe>> waiting_;  // for their link
   std::set<Pair> blocked_;
   std::map<Pair, Duration> clogged_;
+  std::map<NodeId, SlowLink> slow_links_;
 };
 
 }  // namespace predastore::sim

@@ -167,5 +167,33 @@ TEST(SimNetwork, a_writer_whose_peer_does_not_read_waits_for_the_window) {
   world.host_b.process.resume();
 }
 
+TEST(SimNetwork, a_slow_link_delays_messages_by_their_size) {
+  World world;
+  const auto round_trip = [&world](std::size_t size) {
+    const Instant start = world.scheduler.now();
+    EXPECT_EQ(world.ask(std::string(size, 'x')).value().size(), size);
+    return world.scheduler.now() - start;
+  };
+  world.network.throttle(kB, 10'000);
+  EXPECT_LT(round_trip(10), 100ms);
+  EXPECT_GT(round_trip(20'000), 2s);
+  world.network.throttle(kB, 0);
+  EXPECT_LT(round_trip(20'000), 100ms);
+}
+
+TEST(SimNetwork, a_probe_identifies_only_a_reachable_node) {
+  World world;
+  const auto prober = world.network.make_prober(kA);
+  const auto identify = [&](const char* address) {
+    return try_run(world.host_a.process, prober->identify(address, kNever)).value();
+  };
+  EXPECT_FALSE(prober->is_connected(kB));
+  EXPECT_EQ(identify("n2:7700").value().node, kB);
+  EXPECT_TRUE(prober->is_connected(kB));
+  EXPECT_FALSE(identify("n3:7700"));
+  world.network.isolate(kB);
+  EXPECT_FALSE(identify("n2:7700"));
+}
+
 }  // namespace
 }  // namespace predastore::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/node_start.h"
 #include "sim/key_value.h"
 
 namespace predastore::sim {
@@ -18,6 +19,90 @@ void configure_drives(node::Config& config, const Tunables& tunables, std::size_
     if (!pools[drive].is_default()) config.drives[drive].pool = pools[drive];
   }
 }
+
+class SimPlatform final : public node::Platform {
+ public:
+  SimPlatform(SimDisk& disk, Life& life, std::size_t machine, const Tunables& tunables)
+      : disk_(disk),
+        life_(life),
+        machine_(machine),
+        tunables_(tunables),
+        prober_(tunables.has_presence ? life.network.make_prober(life.node) : nullptr) {}
+
+  drives::MakeDrive drive_factory() override { return {}; }
+
+  raft::CopiesOptions copy_limits() const override {
+    raft::CopiesOptions limits;
+    limits.log_file_bytes = 64U << 10;
+    limits.log_bytes = 256U << 10;
+    limits.retry_after = 5s;
+    return limits;
+  }
+
+  Task<Result<Endpoint>> open_endpoint(node::Config config) override {
+    Endpoint endpoint{life_.transport.get(), prober_.get()};
+    if (tunables_.has_presence)
+      endpoint.presence = cluster::Presence{.place = machine_ + 1, .where = config.node_name};
+    co_return endpoint;
+  }
+
+  Result<void> equip(node::NodeOptions& options) override {
+    // NodeSaver does not use the environment's files, and would write to the real machine.
+    PREDA_ASSERT(!options.config.is_saved_on_drives);
+    options.open_kv = std::bind_front(&SimPlatform::open_kv, this);
+    if (!tunables_.has_keyring) {
+      options.keyring_path.clear();
+      options.sealing_paths.clear();
+    } else if (!tunables_.is_installed) {
+      options.keyring_path = options.config.data_dir + "/" + node::kKeyringFile;
+      options.sealing_paths = {options.sealing_paths.back()};
+    }
+    if (!tunables_.is_installed) options.refuse = nullptr;
+    shrink(options);
+    return {};
+  }
+
+  void exit_process(node::ExitCause cause, const std::string& reason) override {
+    const bool is_failover = cause == node::ExitCause::failover;
+    life_.exit(make_error(is_failover ? ErrorCode::Io : ErrorCode::Conflict, reason));
+  }
+
+ private:
+  Result<std::unique_ptr<kv::KeyValueStore>> open_kv(kv::RocksOptions store) {
+    if (life_.is_dead) return make_error(ErrorCode::Io, "the machine is off");
+    return open_sim_store(disk_, std::move(store));
+  }
+
+  // Sizes and times that are smaller than a configuration allows.
+  void shrink(node::NodeOptions& options) const {
+    options.limits = tunables_.limits;
+    options.run_repair = tunables_.run_repair;
+    options.chunk_size_bytes = tunables_.chunk_size_bytes;
+    options.election_timeout = tunables_.election_timeout;
+    options.heartbeat_interval = tunables_.heartbeat_interval;
+    options.flush.interval = tunables_.flush_interval;
+    options.write_epoch_interval = tunables_.write_epoch_interval;
+    options.repair_interval = tunables_.repair_interval;
+    options.drive_give_up_after = tunables_.drive_give_up_after;
+    options.first_level = tunables_.first_level;
+    if (machine_ < tunables_.known_levels.size())
+      options.known_level = tunables_.known_levels[machine_];
+    options.checkpoint_interval = tunables_.checkpoint_interval;
+    options.upgrade_interval = 1s;
+    options.upgrade_wait = tunables_.upgrade_wait;
+    options.care.sweep.interval = tunables_.sweep_interval;
+    options.care.reconcile.interval = tunables_.reconcile_interval;
+    options.care.reconcile.again_after = {5s, 40s};
+    options.balance.interval = 1s;
+    options.balance.rest = 20s;
+  }
+
+  SimDisk& disk_;
+  Life& life_;
+  std::size_t machine_;
+  const Tunables& tunables_;
+  std::unique_ptr<net::Prober> prober_;
+};
 
 }  // namespace
 
@@ -56,14 +141,18 @@ std::string Tunables::to_string() const {
          std::to_string(shard_file_size_bytes / 1024) + " KiB, drives " +
          std::to_string(drive_count) + ", raft log " + std::to_string(raft_log_bytes / 1024) +
          " KiB, feature level " + std::to_string(static_cast<std::uint32_t>(first_level)) +
-         (loop_count == 1 ? "" : ", event loops " + std::to_string(loop_count));
+         (loop_count == 1 ? "" : ", event loops " + std::to_string(loop_count)) +
+         (drive_pools.empty() ? "" : ", pools") + (has_presence ? ", presence" : "") +
+         (has_keyring ? ", key files" : "");
 }
 
 NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::size_t machine_count,
                          const Tunables& tunables, std::size_t voter_count)
-    : life_(life), loops_call_others_(tunables.loops_call_others) {
+    : life_(life),
+      tunables_(tunables),
+      platform_(std::make_unique<SimPlatform>(disk, life, machine, tunables_)) {
   while (life.loops.size() + 1 < tunables.loop_count) life.add_loop();
-  node::Config& config = options_.config;
+  node::Config& config = config_;
   config.cluster_id = cluster_id();
   config.cluster_id.bytes[1] = tunables.site;
   const auto add = [&](std::size_t i) {
@@ -90,33 +179,16 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   config.region = "us-east-1";
   config.limits.put_memory_bytes = 32u << 20;
   config.limits.get_memory_bytes = 32u << 20;
-  options_.open_kv = [&disk](kv::RocksOptions store) { return open_sim_store(disk, store); };
-  options_.limits = tunables.limits;
-  options_.run_repair = tunables.run_repair;
-  if (tunables.has_keyring) {
-    options_.keyring_path = std::string{kDataDirectory} + "/keyring";
-    options_.sealing_paths = {std::string{kDataDirectory} + "/" + node::kSealingFile};
-  }
-  options_.shard_file_size_bytes = tunables.shard_file_size_bytes;
-  options_.chunk_size_bytes = tunables.chunk_size_bytes;
-  options_.election_timeout = tunables.election_timeout;
-  options_.heartbeat_interval = tunables.heartbeat_interval;
-  options_.raft_log_bytes = tunables.raft_log_bytes;
-  options_.flush.interval = tunables.flush_interval;
-  options_.write_epoch_interval = tunables.write_epoch_interval;
-  options_.repair_interval = tunables.repair_interval;
-  options_.drive_give_up_after = tunables.drive_give_up_after;
-  options_.first_level = tunables.first_level;
-  if (machine < tunables.known_levels.size()) options_.known_level = tunables.known_levels[machine];
-  options_.checkpoint_interval = tunables.checkpoint_interval;
-  options_.upgrade_interval = 1s;
-  options_.upgrade_wait = tunables.upgrade_wait;
-  options_.care.sweep.interval = tunables.sweep_interval;
-  options_.care.reconcile.interval = tunables.reconcile_interval;
-  options_.care.reconcile.again_after = {5s, 40s};
-  options_.balance.interval = 1s;
-  options_.balance.rest = 20s;
+  config.tunables.shard_file_bytes = tunables.shard_file_size_bytes;
+  config.tunables.is_shard_file_size_set = true;
+  config.metadata.log_bytes = tunables.raft_log_bytes;
+  if (!tunables.is_installed) return;
+  config.path = std::string{kHomeDirectory} + "/predastore.toml";
+  config.configured_data_dir = config.data_dir;
+  config.metadata.copies = 0;  // the default of a configuration file
 }
+
+NodeProgram::~NodeProgram() = default;
 
 std::string NodeProgram::drive_directory(std::size_t drive) {
   return std::string{kDataDirectory} + "/drives/" + std::to_string(drive);
@@ -128,9 +200,21 @@ ClusterId NodeProgram::cluster_id() {
   return id;
 }
 
-Task<Result<void>> NodeProgram::open() {
+Task<Result<std::unique_ptr<node::Node>>> NodeProgram::open_node() {
   const Environment env = life_.host.environment();
-  PREDA_CO_TRY(node_, co_await node::Node::open(env, *life_.transport, options_));
+  if (!tunables_.is_installed) {
+    const drives::MetadataPlace place{config_, nullptr};
+    co_return co_await node::open_node_at(env, place, platform_.get());
+  }
+  // A node writes key files only next to an existing configuration file.
+  const FileMode create{.write = true, .create = true};
+  PREDA_CO_CHECK(co_await env.files.create_directories(kHomeDirectory));
+  PREDA_CO_CHECK(co_await env.files.open(config_.path, create));
+  co_return co_await node::start_node(env, config_, platform_.get());
+}
+
+Task<Result<void>> NodeProgram::open() {
+  PREDA_CO_TRY(node_, co_await open_node());
   dispatcher_ = std::make_unique<admin::Dispatcher>(node_->admin_services());
   for (const auto& loop : life_.loops) {
     const auto connect = [this,
@@ -138,7 +222,7 @@ Task<Result<void>> NodeProgram::open() {
       co_return life_.network.attach_loop(life_.node, own->process, own->clock);
     };
     node::Node::Connect own_connections;
-    if (loops_call_others_) own_connections = connect;
+    if (tunables_.loops_call_others) own_connections = connect;
     PREDA_CO_TRY(node::LoopStore * store,
                  co_await node_->open_store(loop->environment(), std::move(own_connections)));
     stores_.push_back(store);

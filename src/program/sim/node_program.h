@@ -12,6 +12,10 @@
 #include "node/node.h"
 #include "sim/cluster.h"
 
+namespace predastore::node {
+class Platform;
+}  // namespace predastore::node
+
 namespace predastore::sim {
 
 inline Pool hdd_pool() { return Pool::parse("hdd").value(); }
@@ -27,6 +31,10 @@ struct Tunables {
   Duration write_epoch_interval = 5s;
   Duration repair_interval = 500ms;
   bool run_repair = true;
+  // The node has a configuration file and a members file, searches its drives for the metadata, and
+  // keeps metadata copies. Fixtures that edit a node's files leave this off.
+  bool is_installed = false;
+  bool has_presence = false;  // clone detection and the address exchange
   bool has_keyring = false;
   std::uint32_t drive_count = 1;  // of each node
   std::uint32_t loop_count = 1;   // event loops of each node
@@ -61,6 +69,7 @@ class NodeProgram final : public Program {
   // replica of the metadata; a machine beyond them joins later, without one.
   NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::size_t machine_count,
               const Tunables& tunables, std::size_t voter_count = kAllVote);
+  ~NodeProgram() override;
   static constexpr std::size_t kAllVote = ~std::size_t{0};
   Task<Result<void>> open() override;
   Task<void> run() override { return node_->run(); }
@@ -73,13 +82,17 @@ class NodeProgram final : public Program {
   cluster::ClusterView& view() { return node_->view(); }
 
   static constexpr const char* kDataDirectory = "/data";
+  static constexpr const char* kHomeDirectory = "/etc/predastore";  // of an installed node
   static ClusterId cluster_id();
   static std::string drive_directory(std::size_t drive);
 
  private:
+  Task<Result<std::unique_ptr<node::Node>>> open_node();
+
   Life& life_;
-  node::NodeOptions options_;
-  const bool loops_call_others_;
+  const Tunables tunables_;
+  node::Config config_;
+  std::unique_ptr<node::Platform> platform_;
   std::unique_ptr<node::Node> node_;
   std::vector<node::LoopStore*> stores_;  // of the node, one for each other loop
   std::unique_ptr<admin::Dispatcher> dispatcher_;

@@ -10,6 +10,7 @@
 #include "repair/healing/repair_settings.h"
 #include "repair/jobs/ring_change.h"
 #include "repair/shape/shape_steps.h"
+#include "sim/metadata_drives.h"
 
 namespace predastore::sim {
 namespace {
@@ -50,7 +51,8 @@ Result<Step> parse_step(std::string_view text) {
       {"add", Step::Kind::add},         {"drain", Step::Kind::drain},
       {"remove", Step::Kind::remove},   {"lose", Step::Kind::lose},
       {"replace", Step::Kind::replace}, {"migrate", Step::Kind::migrate},
-      {"renew", Step::Kind::renew},     {"outage", Step::Kind::outage}};
+      {"renew", Step::Kind::renew},     {"outage", Step::Kind::outage},
+      {"wait", Step::Kind::wait},       {"lose_disk", Step::Kind::lose_disk}};
   const auto* const found =
       std::ranges::find(verbs, verb, [](const auto& entry) { return std::string{entry.first}; });
   if (found == std::end(verbs))
@@ -67,6 +69,11 @@ Result<Step> parse_step(std::string_view text) {
     if (std::string name; words >> name) {
       PREDA_TRY(step.pool, Pool::parse(name));
     }
+    return step;
+  }
+  if (std::string word; step.kind == Step::Kind::wait && words >> word) {
+    PREDA_TRY(const std::size_t seconds, number_of(word));
+    step.duration = std::chrono::seconds(seconds);
     return step;
   }
   for (std::string word; words >> word;) {
@@ -100,6 +107,8 @@ Task<Result<void>> Operator::perform(Step step, Instant deadline) {
     case Step::Kind::migrate: co_return co_await migrate(step.rs, step.pool, deadline);
     case Step::Kind::renew: co_return co_await renew(step.machines[0], step.machines[1], deadline);
     case Step::Kind::outage: co_return co_await outage(step.machines[0], deadline);
+    case Step::Kind::lose_disk: co_return co_await lose_disk(step.machines[0], deadline);
+    case Step::Kind::wait: co_await sleep_for(clock_, step.duration); co_return Result<void>{};
     case Step::Kind::remove: break;
   }
   PREDA_CO_CHECK(co_await leave_group(step.machines[0], deadline));
@@ -167,6 +176,20 @@ Task<Result<void>> Operator::renew(std::size_t machine, std::size_t added, Insta
   cluster_.start(machine);
   if (faults_ != nullptr) faults_->start();
   co_return co_await watch_job(id, deadline);
+}
+
+Task<Result<void>> Operator::lose_disk(std::size_t machine, Instant deadline) {
+  if (faults_ != nullptr) faults_->stop();
+  MetadataDrives drives{cluster_};
+  for (bool is_redundant = false; !is_redundant;) {
+    PREDA_CO_CHECK(co_await await_whole(deadline));
+    is_redundant = drives.has_spare_copy(machine) || drives.has_spare_voter(machine);
+  }
+  say("n" + std::to_string(machine + 1) + " loses the disk with " + drives.directory(machine));
+  drives.lose_with_shards(machine);
+  cluster_.start(machine);
+  if (faults_ != nullptr) faults_->start();
+  co_return Result<void>{};
 }
 
 Task<Result<void>> Operator::outage(std::size_t machine, Instant deadline) {

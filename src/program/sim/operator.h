@@ -15,18 +15,31 @@ namespace predastore::sim {
 
 // What an operator does to a cluster. Machines are counted from 0.
 struct Step {
-  enum class Kind : std::uint8_t { add, drain, remove, lose, replace, migrate, renew, outage };
+  enum class Kind : std::uint8_t {
+    add,
+    drain,
+    remove,
+    lose,
+    replace,
+    migrate,
+    renew,
+    outage,
+    wait,
+    lose_disk
+  };
   Kind kind = Kind::add;
   // replace: the old one and the new one; renew: whose drives, and which one is added.
   std::vector<std::size_t> machines;
   RsConfig rs;                 // migrate
   std::optional<Pool> pool{};  // migrate
+  Duration duration{};         // wait
 };
 // "add 4", "drain 2", "remove 2", "lose 3 5", "replace 3 6" (names of nodes are their numbers, from
 // 1), "migrate 3+2"; "renew 2 4": the drives of node 2 are replaced by empty ones while chunks move
 // to node 4, which is new; "outage 4": node 4 is down until its shards are rebuilt elsewhere, and
 // from then on any node is rebuilt after a few seconds; "migrate 2+1 hdd" also selects a pool.
-// InvalidArgument.
+// "wait 5" takes seconds. "lose_disk 1": node 1 loses the disk with its active metadata, including
+// the shards there. InvalidArgument.
 Result<Step> parse_step(std::string_view text);
 
 // Grows, shrinks and migrates a cluster through whichever of its nodes is up, step after step, as
@@ -73,6 +86,7 @@ class Operator {
   Task<Result<void>> give_share(std::size_t machine, Instant deadline);
   Task<Result<void>> outage(std::size_t machine, Instant deadline);
   Task<Result<void>> renew(std::size_t machine, std::size_t added, Instant deadline);
+  Task<Result<void>> lose_disk(std::size_t machine, Instant deadline);
   Task<Result<void>> drain(std::size_t machine, Instant deadline);
   Task<Result<void>> lose(std::vector<std::size_t> machines, Instant deadline);
   Task<Result<void>> replace(std::size_t before, std::size_t after, Instant deadline);

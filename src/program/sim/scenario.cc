@@ -29,7 +29,8 @@ Setter number(T& target) {
   };
 }
 
-Setter flag(bool& target) {
+template <class T>
+Setter flag(T& target) {
   return [&target](const toml::node& node) {
     const auto value = node.value_exact<bool>();
     if (value) target = *value;
@@ -81,7 +82,10 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& name) 
                     {"spares", number(scenario.spare_count)},
                     {"drive_faults", number(scenario.drive_faults)},
                     {"versions", flag(scenario.has_versions)},
-                    {"pools", flag(scenario.has_pools)},
+                    {"copies", flag(scenario.layout.has_copies)},
+                    {"pools", flag(scenario.layout.has_pools)},
+                    {"presence", flag(scenario.layout.has_presence)},
+                    {"key_files", flag(scenario.layout.has_key_files)},
                     {"steps", steps(scenario.steps)},
                     {"shape_commands", number(scenario.shape_commands)},
                     {"steps_within_s", seconds(scenario.steps_within)},
@@ -104,30 +108,19 @@ Result<Scenario> parse_scenario(std::string_view text, const std::string& name) 
                        "clients."));
     } else if (section == "faults") {
       FaultMix& mix = scenario.faults.emplace();
-      PREDA_CHECK(fill(*value.as_table(),
-                       {{"kill", flag(mix.kill)},
-                        {"power", flag(mix.power)},
-                        {"pause", flag(mix.pause)},
-                        {"partition", flag(mix.partition)},
-                        {"one_way", flag(mix.one_way)},
-                        {"clog", flag(mix.clog)},
-                        {"losses", flag(mix.losses)},
-                        {"all_down", flag(mix.all_down)},
-                        {"slow_disk", flag(mix.slow_disk)},
-                        {"wrong_clock", flag(mix.wrong_clock)},
-                        {"wipe", flag(mix.wipe)},
-                        {"hang", flag(mix.hang)},
-                        {"stand_still", flag(mix.stand_still)},
-                        {"away", flag(mix.away)},
-                        {"interval_s", seconds(mix.interval)},
-                        {"longest_s", seconds(mix.longest)}},
-                       "faults."));
+      Setters setters{{"interval_s", seconds(mix.interval)}, {"longest_s", seconds(mix.longest)}};
+      for (const FaultMix::Flag& each : FaultMix::flags())
+        setters[each.name] = flag(mix.*each.member);
+      PREDA_CHECK(fill(*value.as_table(), setters, "faults."));
     } else {
       return make_error(ErrorCode::InvalidArgument, "no section " + section);
     }
   }
-  if (scenario.node_count < 3)
-    return make_error(ErrorCode::InvalidArgument, "a cluster has at least three nodes");
+  if (scenario.node_count < (scenario.layout.has_copies.value_or(false) ? 1U : 3U))
+    return make_error(ErrorCode::InvalidArgument,
+                      "a cluster has at least three nodes, or one with `copies`");
+  if (scenario.shape_commands > 0 && scenario.layout.has_copies.value_or(false))
+    return make_error(ErrorCode::InvalidArgument, "`shape_commands` excludes `copies`");
   for (const Step& step : scenario.steps) {
     for (const std::size_t machine : step.machines) {
       if (machine >= scenario.node_count + scenario.spare_count)

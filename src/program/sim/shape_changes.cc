@@ -343,12 +343,15 @@ Task<void> ShapeChanges::bring_back(std::size_t machine) {
   std::erase(away_, machine);
   cluster_.move_disk(machine, *next);
   SimDisk& disk = cluster_.disk(*next);
-  for (const char* path : {"/data/meta", "/data/drives.list", "/data/metadata_groups"})
+  for (const char* path :
+       {"/data/meta", "/data/drives.list", "/data/metadata_groups", NodeProgram::kHomeDirectory})
     disk.wipe(path);
   const std::unique_ptr<FileSystem> files = disk.mount(clock_);
   const Environment own = clients_.environment();
   const Environment env{own.executor, own.clock, own.random, *files, own.blocking};
-  for (const char* drive : {"drives/0", "drives/1"}) {
+  const auto names = co_await files->list("/data/drives");
+  for (const std::string& name : names.value()) {
+    const std::string drive = "drives/" + name;
     shard::DriveHandover handover{NodeProgram::cluster_id(), from, to, drive};
     const std::string directory = std::string{NodeProgram::kDataDirectory} + "/" + drive;
     const auto done = co_await shard::hand_drive_over(env, directory, std::move(handover));

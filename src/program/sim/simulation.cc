@@ -8,78 +8,41 @@
 #include <vector>
 
 #include "base/text.h"
+#include "cluster/members/member_replica.h"
 #include "meta/state/keys.h"
 #include "meta/state/state_machine.h"
+#include "raft/copies/copies.h"
 #include "sim/drive_faults.h"
-#include "sim/key_value.h"
+#include "sim/metadata_drives.h"
+#include "sim/run_plan.h"
+#include "sim/seeded_keys.h"
 
 namespace predastore::sim {
 namespace {
 
 constexpr Duration kStep = 25ms;  // between two looks of the observer
-
-// Of runs that do not say what an operator does, every fourth has one who adds a node, and
-// meanwhile replaces the drives of one: of an old node, or of the new one. Every fourth, drawn
-// independently, has a versioned bucket.
-Scenario drawn(std::uint64_t seed, Scenario scenario) {
-  if (!scenario.steps.empty() || scenario.spare_count > 0 || scenario.faults) return scenario;
-  if (!scenario.tunables && SimRandom{SimRandom::derive(seed, "versions")}.below(4) == 0)
-    scenario.has_versions = true;
-  SimRandom random{SimRandom::derive(seed, "operator")};
-  if (random.below(4) != 0) return scenario;
-  scenario.spare_count = 1;
-  Step step;
-  step.kind = Step::Kind::renew;
-  step.machines = {random.below(scenario.node_count + 1), scenario.node_count};
-  scenario.steps = {std::move(step)};
-  return scenario;
-}
-
-// Below the second feature level a rebalance forgets which shards were lost.
-Tunables tunables_of(std::uint64_t seed, const Scenario& scenario, SimRandom& random) {
-  Tunables tunables = scenario.tunables ? *scenario.tunables : Tunables::draw(random);
-  const bool loses_drives = std::ranges::any_of(
-      scenario.steps, [](const Step& step) { return step.kind == Step::Kind::renew; });
-  if (loses_drives || scenario.shape_commands > 0)
-    tunables.first_level = std::max(tunables.first_level, FeatureLevel::second);
-  if (scenario.has_versions)
-    tunables.first_level = std::max(tunables.first_level, feature::kObjectLock);
-  if (scenario.has_pools) {
-    tunables.first_level = std::max(tunables.first_level, feature::kPools);
-    tunables.drive_pools = {{Pool{}, hdd_pool()}};
-    tunables.drive_count = 2;
-  }
-  SimRandom loops{SimRandom::derive(seed, "loops")};
-  if (!scenario.tunables && loops.below(3) == 0) {
-    tunables.loop_count = static_cast<std::uint32_t>(loops.between(2, 3));
-    tunables.loops_call_others = loops.below(3) != 0;
-  }
-  return tunables;
-}
-
-// Locks rely on a majority of correct clocks.
-FaultMix faults_of(const Scenario& scenario, SimRandom& random) {
-  FaultMix mix = scenario.faults ? *scenario.faults : FaultMix::draw(random);
-  if (scenario.has_versions) mix.wrong_clock = false;
-  return mix;
-}
+// Dense faults can keep the only voter down, so that the cluster never grows. In a run that starts
+// with one node, they therefore end this long after the busy time.
+constexpr Duration kGrowthOvertime = 30s;
 
 // One run, from the first start to the last check.
 class Simulation {
  public:
-  Simulation(std::uint64_t seed, const Scenario& scenario)
+  Simulation(std::uint64_t seed, const RunPlan& plan)
       : seed_(seed),
-        scenario_(drawn(seed, scenario)),
+        scenario_(plan.scenario),
+        founder_count_(plan.founder_count),
         scheduler_(seed),
-        random_(SimRandom::derive(seed, "simulation")),
-        tunables_(tunables_of(seed, scenario_, random_)),
-        mix_(faults_of(scenario_, random_)),
+        random_(SimRandom::derive(seed, "clocks")),
+        tunables_(plan.tunables),
+        mix_(plan.faults),
         cluster_(scheduler_, seed, scenario_.node_count + scenario_.spare_count, NetworkOptions{},
                  DiskOptions{},
                  [this](std::size_t machine, Life& life) { return make_program(machine, life); }),
-        clients_(scheduler_, cluster_, history_, seed, scenario.clients),
+        clients_(scheduler_, cluster_, history_, seed, scenario_.clients),
         versions_(cluster_, clients_.clock(), seed),
-        faults_(scheduler_, cluster_, seed, mix_, (scenario.node_count - 1) / 2),
+        faults_(scheduler_, cluster_, seed, mix_,
+                founder_count_ < 3 ? 1 : (founder_count_ - 1) / 2),
         drive_faults_(scheduler_, cluster_, seed, drive_fault_options()),
         operator_(scheduler_, cluster_, &faults_, clients_.clock(), Clients::kBucket),
         shape_(scheduler_, cluster_, clients_, seed,
@@ -99,6 +62,10 @@ class Simulation {
   Task<void> work_until_done(Instant until);
   Task<bool> wait_for_clients();
   void observe();
+  void observe_copies(std::size_t machine);
+  void observe_voters();
+  Result<void> check_copies() const;
+  Result<void> check_drives() const;
   void compare_states();
   void fail(const std::string& what) {
     if (!failure_) failure_ = what;
@@ -122,6 +89,7 @@ class Simulation {
 
   std::uint64_t seed_;
   const Scenario scenario_;
+  const std::size_t founder_count_;
   Scheduler scheduler_;
   SimRandom random_;
   Tunables tunables_;
@@ -130,6 +98,7 @@ class Simulation {
   Cluster cluster_;
   Clients clients_;
   VersionClients versions_;
+  MetadataDrives metadata_{cluster_};
   FaultInjector faults_;
   DriveFaults drive_faults_;
   Operator operator_;
@@ -138,6 +107,8 @@ class Simulation {
   std::map<std::uint64_t, std::string> states_;  // content hash by applied index
   Instant next_comparison_{};
   std::map<std::size_t, std::chrono::milliseconds> clock_errors_;  // by machine
+  std::map<std::size_t, std::string> data_directories_;            // by machine
+  RunResult observed_;
   bool are_faults_over_ = false;
   bool are_steps_done_ = false;
   bool have_clients_ended_ = false;
@@ -153,15 +124,15 @@ std::unique_ptr<Program> Simulation::make_program(std::size_t machine, Life& lif
   }
   Tunables tunables = tunables_;
   tunables.leaving_drives = drive_faults_.leaving(machine);
-  return std::make_unique<NodeProgram>(cluster_.disk(machine), life, machine, scenario_.node_count,
+  return std::make_unique<NodeProgram>(cluster_.disk(machine), life, machine, founder_count_,
                                        tunables);
 }
 
 DriveFaults::Options Simulation::drive_fault_options() const {
   const std::size_t shards =
-      (tunables_.rs.width() + scenario_.node_count - 1) / scenario_.node_count;  // of one node
+      (tunables_.rs.width() + founder_count_ - 1) / founder_count_;  // of one node
   return {tunables_.drive_count, scenario_.drive_faults,
-          !scenario_.has_pools && tunables_.drive_count > shards};
+          tunables_.drive_pools.empty() && tunables_.drive_count > shards};
 }
 
 // Two equal indexes have equal states, whoever applied them, and a term has one leader.
@@ -169,7 +140,10 @@ void Simulation::observe() {
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.is_up(i)) continue;
     const raft::ReplicaStatus status = node(i).replica().status();
-    if (!status.failure.empty())
+    observe_copies(i);
+    const bool is_expected = faults_.explains_failure(i) &&
+                             (!status.is_damaged || mix_.voter_rollback || mix_.bad_sector);
+    if (!status.failure.empty() && !is_expected)
       fail("the voter of n" + std::to_string(i + 1) + " stopped: " + status.failure);
     if (status.role != raft::ReplicaRole::leader) continue;
     const auto [found, is_new] = leaders_.emplace(status.term, cluster_.node_of(i));
@@ -181,7 +155,48 @@ void Simulation::observe() {
     compare_states();
     next_comparison_ = scheduler_.now() + 20 * kStep;
   }
+  observe_voters();
   cluster_.bury();
+}
+
+void Simulation::observe_copies(std::size_t machine) {
+  observed_.copies_max = std::max(observed_.copies_max, node(machine).copies()->status().whole);
+  const std::string& directory = node(machine).config().data_dir;
+  if (std::exchange(data_directories_[machine], directory) != directory &&
+      directory != NodeProgram::kDataDirectory)
+    ++observed_.failovers;
+}
+
+void Simulation::observe_voters() {
+  const auto at = leader();
+  if (!at) return;
+  const std::size_t count = cluster::count_voters(node(*at).replica().group());
+  if (std::exchange(observed_.voter_count, count) == count) return;
+  say("voters: " + std::to_string(count));
+  faults_.note_voter_change();
+}
+
+Result<void> Simulation::check_copies() const {
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    if (!cluster_.is_up(i)) continue;
+    const raft::CopiesStatus status = node(i).copies()->status();
+    if (status.whole < status.wanted)
+      return make_error(ErrorCode::Unavailable,
+                        node(i).config().node_name + " lacks a metadata copy: " + status.problem);
+  }
+  return {};
+}
+
+Result<void> Simulation::check_drives() const {
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    if (!cluster_.is_up(i)) continue;
+    for (const shard::DriveInfo& drive : node(i).drives().drives()) {
+      if (drive.state == shard::DriveState::failed)
+        return make_error(ErrorCode::Unavailable,
+                          node(i).config().node_name + " does not use " + drive.directory);
+    }
+  }
+  return {};
 }
 
 void Simulation::compare_states() {
@@ -237,6 +252,11 @@ bool Simulation::is_whole(std::size_t machine) {
   }
   if (replicas == 0) return true;
   if (replicas > 1 || !cluster_.is_up(machine)) return false;
+  // These faults keep the replica's id, so the leader's view can predate them.
+  if (mix_.voter_rollback || mix_.bad_sector) {
+    const raft::ReplicaStatus own = node(machine).replica().status();
+    if (!own.failure.empty() || own.commit_index < group.last_index) return false;
+  }
   if (is_learner) return other_voters >= 3 && other_voters % 2 == 1;
   return votes && node(machine).replica().status().is_voter;
 }
@@ -255,11 +275,14 @@ std::optional<std::size_t> Simulation::leader() const {
 }
 
 void Simulation::work() {
-  for (std::size_t i = 0; i < scenario_.node_count; ++i) cluster_.start(i);
+  for (std::size_t i = 0; i < founder_count_; ++i) cluster_.start(i);
   const auto made = run_observed(clients_.process(), clients_.make_bucket(scheduler_.now() + 60s),
                                  scheduler_.now() + 120s);
   if (!made || !*made) return fail("a new cluster did not become ready");
   say("the bucket is made");
+  if (founder_count_ == 1 &&
+      !scheduler_.run([this] { return metadata_.has_spare_copy(0); }, scheduler_.now() + 60s))
+    return fail("a single node did not create a metadata copy");
   if (scenario_.has_versions) start_versions();
   for (std::size_t i = 0; i < cluster_.size(); ++i)
     cluster_.disk(i).faults.lying_sync = scenario_.lying_sync;
@@ -267,6 +290,9 @@ void Simulation::work() {
   faults_.on_event = [this](const std::string& line) { say(line); };
   faults_.is_whole = [this](std::size_t machine) { return is_whole(machine); };
   faults_.find_leader = [this] { return leader(); };
+  faults_.metadata = &metadata_;
+  faults_.is_grown = founder_count_ < 3;
+  cluster_.may_exit = std::bind_front(&FaultInjector::explains_failure, &faults_);
   drive_faults_.on_event = faults_.on_event;
   drive_faults_.start();
   faults_.start();
@@ -299,6 +325,8 @@ void Simulation::start_versions() {
 // The error outlasts restarts. It starts on the leader, whose clock matters most.
 Task<void> Simulation::step_one_clock() {
   SimRandom random{SimRandom::derive(seed_, "clock steps")};
+  // Two correct clocks must outvote the wrong one.
+  while (!are_faults_over_ && observed_.voter_count < 3) co_await sleep_for(clients_.clock(), 1s);
   const std::size_t machine = leader().value_or(0);
   while (!are_faults_over_) {
     const int days = 200 * (static_cast<int>(random.below(3)) - 1);
@@ -336,8 +364,10 @@ void Simulation::operate(Instant until, Task<Result<void>> steps, Instant limit)
 }
 
 Task<void> Simulation::work_until_done(Instant until) {
-  while (scheduler_.now() < until || !are_steps_done_)
+  while (scheduler_.now() < until || !are_steps_done_) {
     co_await clients_.work(scheduler_.now() + 1s);
+    if (founder_count_ == 1 && scheduler_.now() > until + kGrowthOvertime) faults_.stop();
+  }
   have_clients_ended_ = true;
 }
 
@@ -352,7 +382,7 @@ void Simulation::heal() {
   const Instant deadline = scheduler_.now() + scenario_.heals_within;
   for (std::size_t i = 0; i < cluster_.size() && !failure_; ++i) {
     auto is_up = [this, i] { return !cluster_.is_in_play(i) || cluster_.is_up(i); };
-    if (!scheduler_.run(is_up, deadline))
+    if (!scheduler_.run(is_up, deadline) && !is_wrong())
       return fail("n" + std::to_string(i + 1) + " is not up after the faults");
   }
   if (is_wrong()) return;
@@ -387,7 +417,9 @@ Task<Result<void>> Simulation::await_healed(Instant deadline) {
     const auto at = leader();
     if (at) {
       const Instant limit = std::min(deadline, scheduler_.now() + 20s);
-      last = co_await check_chunks(limit);
+      last = check_drives();
+      if (last) last = check_copies();
+      if (last) last = co_await check_chunks(limit);
       if (last) co_return last;
     }
     co_await sleep_for(clients_.clock(), 500ms);
@@ -462,7 +494,7 @@ RunResult Simulation::run() {
   work();
   if (!is_wrong()) heal();
   if (scenario_.has_versions && !is_wrong()) verify_versions();
-  RunResult result;
+  RunResult result = observed_;
   std::uint64_t inconclusive = 0;
   if (!failure_) {
     if (const auto wrong = history_.find_wrong(&inconclusive)) fail(*wrong);
@@ -495,6 +527,11 @@ RunResult Simulation::run() {
       std::to_string(result.counts.failed_reads) + " failed reads, " +
       std::to_string(result.fault_count) + " faults, " + std::to_string(inconclusive) +
       " inconclusive";
+  if (result.counts.decrypted > 0)
+    result.summary += ", " + std::to_string(result.counts.decrypted) + " decrypted";
+  if (result.copies_max > 1)
+    result.summary += "; " + std::to_string(result.copies_max) + " metadata copies, " +
+                      std::to_string(result.failovers) + " failovers";
   if (scenario_.shape_commands > 0) result.summary += "; " + shape_.counts().to_string();
   if (scenario_.has_versions) result.summary += "; " + result.version_counts.to_string();
   return result;
@@ -503,7 +540,8 @@ RunResult Simulation::run() {
 }  // namespace
 
 RunResult simulate(std::uint64_t seed, const Scenario& scenario) {
-  auto simulation = std::make_unique<Simulation>(seed, scenario);
+  const SeededKeys keys{seed};
+  auto simulation = std::make_unique<Simulation>(seed, RunPlan::draw(seed, scenario));
   RunResult result = simulation->run();
   if (result.failure) {  // see run(); kept where the leak check finds it
     static auto& kept = *new std::vector<std::unique_ptr<Simulation>>;

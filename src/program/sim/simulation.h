@@ -13,6 +13,15 @@
 
 namespace predastore::sim {
 
+// How the nodes are installed. The seed selects the values that are not set.
+struct Layout {
+  // One node with three or more drives founds the cluster, and the others join during the run.
+  std::optional<bool> has_copies;
+  std::optional<bool> has_pools;  // half of each node's drives are in the pool `hdd`
+  std::optional<bool> has_presence;
+  std::optional<bool> has_key_files;  // and clients write encrypted objects
+};
+
 // A run of a whole cluster: everything that is not given is drawn from the seed. Where neither
 // steps nor faults nor spares are given, steps and versions are drawn as well.
 struct Scenario {
@@ -28,7 +37,7 @@ struct Scenario {
   // A second bucket has versions and locks, and the clock of one machine is at times 200 days
   // wrong.
   bool has_versions = false;
-  bool has_pools = false;  // each node has a drive in `default`, and one in `hdd`
+  Layout layout;
   std::optional<FaultMix> faults;
   std::optional<Tunables> tunables;
   std::size_t drive_faults = 0;  // so many drives of a node may be impaired at once
@@ -45,6 +54,9 @@ struct RunResult {
   VersionClients::Counts version_counts;
   std::uint64_t fault_count = 0;
   std::uint64_t operation_count = 0;
+  std::size_t copies_max = 1;   // in-sync metadata copies of one node, including the active copy
+  std::uint64_t failovers = 0;  // starts from a passive copy
+  std::size_t voter_count = 0;  // at the end, or at the failure
 };
 
 // The same seed and scenario at the same commit give the same history_hash.

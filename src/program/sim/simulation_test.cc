@@ -64,7 +64,7 @@ TEST_F(Simulation, nodes_with_several_event_loops_keep_their_promises) {
     Scenario scenario;
     scenario.busy = 12s;
     scenario.tunables = Tunables::draw(random);
-    scenario.tunables->loop_count = 3;
+    scenario.tunables->loop_count = 4;
     scenario.tunables->loops_call_others = seed % 2 == 0;
     const RunResult result = simulate(seed, scenario);
     ASSERT_FALSE(result.failure.has_value()) << *result.failure;

@@ -1,0 +1,119 @@
+// Nodes that start as the server does, with faults of their metadata drives and mounts.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+
+#include "sim/run_plan.h"
+#include "sim/scenario.h"
+#include "telemetry/log.h"
+
+namespace predastore::sim {
+namespace {
+
+class SimulatedStarts : public ::testing::Test {
+ protected:
+  SimulatedStarts() { telemetry::set_log_level(telemetry::LogLevel::error); }
+
+  // The load is light, because these tests run many seeds.
+  static Scenario light(const std::string& text) {
+    Scenario scenario = parse_scenario(text, "test").value();
+    scenario.clients.client_count = 1;
+    scenario.clients.object_size_max_bytes = 50'000;
+    scenario.heals_within = 40s;
+    return scenario;
+  }
+
+  static RunResult first_failure(const Scenario& scenario, std::uint64_t seed_count) {
+    RunResult result;
+    for (std::uint64_t seed = 1; seed <= seed_count && !result.failure; ++seed)
+      result = simulate(seed, scenario);
+    return result;
+  }
+};
+
+TEST_F(SimulatedStarts, seeds_draw_each_layout_and_only_the_faults_that_nodes_survive) {
+  std::map<std::string, int> counts;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    const RunPlan plan = RunPlan::draw(seed, Scenario{});
+    counts["three drives"] += plan.tunables.drive_count >= 3 ? 1 : 0;
+    counts["four loops"] += plan.tunables.loop_count == 4 ? 1 : 0;
+    counts["pools"] += plan.tunables.drive_pools.empty() ? 0 : 1;
+    counts["presence"] += plan.tunables.has_presence ? 1 : 0;
+    counts["key files"] += plan.tunables.has_keyring ? 1 : 0;
+    for (const FaultMix::Flag& flag : FaultMix::flags())
+      counts[flag.name] += plan.faults.*flag.member ? 1 : 0;
+  }
+  for (const char* name : {"late_records", "voter_rollback", "bad_sector", "late_mount"})
+    EXPECT_EQ(counts.extract(name).mapped(), 0) << name;
+  for (const auto& [name, count] : counts) EXPECT_GE(count, 15) << name;
+}
+
+TEST_F(SimulatedStarts, a_third_of_the_seeds_have_metadata_copies_in_sync) {
+  constexpr std::uint64_t kSeeds = 5;
+  std::uint64_t with_copies = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunResult result = simulate(seed, light("busy_s = 2"));
+    ASSERT_EQ(result.failure.value_or(""), "");
+    if (result.copies_max > 1) ++with_copies;
+  }
+  EXPECT_GE(3 * with_copies, kSeeds);
+}
+
+TEST_F(SimulatedStarts, a_single_node_fails_over_and_decrypts_its_objects) {
+  for (const std::string fault : {"metadata_loss", "metadata_errors"}) {
+    const Scenario scenario = light(
+        "nodes = 1\ncopies = true\npools = true\nkey_files = true\nbusy_s = 20\n"
+        "[faults]\ninterval_s = 2\nlongest_s = 2\n" +
+        fault + " = true");
+    const RunResult result = simulate(1, scenario);
+    ASSERT_EQ(result.failure.value_or(""), "");
+    EXPECT_GT(result.failovers, 0U) << fault;
+    EXPECT_GT(result.counts.decrypted, 0U) << fault;
+    EXPECT_EQ(result.history_hash, simulate(1, scenario).history_hash) << fault;
+  }
+}
+
+TEST_F(SimulatedStarts, one_of_three_voters_returns_after_a_rollback) {
+  const RunResult result =
+      simulate(1, light("copies = false\nbusy_s = 10\nfaults.voter_rollback = true"));
+  ASSERT_EQ(result.failure.value_or(""), "");
+  EXPECT_GT(result.fault_count, 0U);
+}
+
+// The following tests find known faults of the product. After a fix, expect no failure, and draw
+// the fault in FaultMix::draw_for_nodes().
+
+TEST_F(SimulatedStarts, a_loss_just_after_the_third_promotion_prevents_the_next_start) {
+  // Most seeds find it: the replacement of each lost replica promotes a third voter again.
+  const Scenario scenario = light(R"(
+      copies = true
+      pools = false
+      presence = false
+      key_files = false
+      busy_s = 4
+      steps = ["wait 30"]
+      clients.pause_max_s = 5
+      faults = { metadata_loss = true, late_records = true, interval_s = 0.5, longest_s = 1 })");
+  const RunResult result = first_failure(scenario, 20);
+  EXPECT_THAT(result.failure.value_or(""),
+              ::testing::HasSubstr("no in-sync metadata copy is usable"));
+  EXPECT_EQ(result.voter_count, 3U);
+}
+
+TEST_F(SimulatedStarts, a_voter_stays_failed_after_an_io_error) {
+  const RunResult result =
+      first_failure(light("copies = false\nbusy_s = 5\nfaults.bad_sector = true"), 10);
+  EXPECT_THAT(result.failure.value_or(""),
+              ::testing::ContainsRegex("does not vote after|stopped: .*input/output error"));
+}
+
+TEST_F(SimulatedStarts, a_drive_that_is_mounted_late_stays_unused) {
+  const RunResult result =
+      first_failure(light("nodes = 1\ncopies = true\nbusy_s = 5\nfaults.late_mount = true"), 10);
+  EXPECT_THAT(result.failure.value_or(""), ::testing::HasSubstr("n1 does not use /data/drives/"));
+}
+
+}  // namespace
+}  // namespace predastore::sim
