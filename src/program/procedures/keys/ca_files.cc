@@ -72,6 +72,8 @@ Result<void> create_with_key(ConfigFiles& disk, const std::string& key_path, con
     if (written)
       written = disk.create(path, text, path.ends_with(".pem") ? kPublicFile : kPrivateFile);
   }
+  if (const auto stored = disk.load(pending); written && stored && *stored != key)
+    return existing_file(pending);  // another command has replaced it
   if (written) return disk.move(pending, key_path);
   (void)remove_pending_files(disk, pending, others);
   return written;
