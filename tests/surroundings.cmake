@@ -14,6 +14,11 @@ add_custom_target(test_locale DEPENDS ${test_locales}/${test_locale}/LC_NUMERIC)
 set(test_surroundings "LC_ALL=${test_locale}" "LOCPATH=${test_locales}" "LANGUAGE=en"
     "LSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/leaks.supp:print_suppressions=0")
 
+# The default quarantine of 256 MB and stack traces of 30 frames for each allocation double the time of the checked links.
+if(NOT is_instrumented)
+  list(APPEND test_surroundings "ASAN_OPTIONS=quarantine_size_mb=16:malloc_context_size=5")
+endif()
+
 if(PREDASTORE_SANITIZE_THREADS)
   list(APPEND test_surroundings "TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/threads.supp")
   # ThreadSanitizer cannot start where the kernel randomizes many address bits. Containers may deny setarch.
