@@ -191,7 +191,7 @@ class KilledSetup(DeclaredServerTest):
     def test_cluster_init_resumes_only_with_the_same_options(self):
         words = "cluster", "init", "--dir", self.home, "--host"
         self.interrupt(next(self.each_step("^unlink .*begun")), *words, "127.0.0.1")
-        self.assertIn("is not empty", self.execute([BINARY, *words, "127.0.0.2"], {}).stderr)
+        self.assertIn("existing node", self.execute([BINARY, *words, "127.0.0.2"], {}).stderr)
         self.cli(*words, "127.0.0.1")
 
     def test_concurrent_commands_create_one_consistent_node(self):

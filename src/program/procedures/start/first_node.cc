@@ -25,6 +25,12 @@ Result<void> prepare(ConfigFiles& disk, const std::string& directory,
     }
     return disk.sync_directory(directory);  // the mark must be durable before the keys
   }
+  if (disk.exists(directory + "/predastore.toml"))
+    return make_error(ErrorCode::AlreadyExists,
+                      fmt::format("{0} is not empty: it has files of an existing node. Unless that "
+                                  "node is running, start it with `predastore server --config "
+                                  "{0}/predastore.toml`",
+                                  directory));
   PREDA_TRY(const std::string other, find_unexpected_entry(disk, directory, expected));
   if (!other.empty())
     return make_error(
