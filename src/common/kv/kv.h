@@ -42,6 +42,8 @@ class Iterator {
  public:
   virtual ~Iterator() = default;
   virtual void seek(std::string_view key) = 0;  // first key >= key
+  // Replaces the `end` that the iterator was created with. The next call must be seek().
+  virtual void move_end(std::string_view /*end*/) {}
   virtual bool valid() const = 0;
   virtual void next() = 0;
   virtual std::string_view key() const = 0;  // until the next move
@@ -85,7 +87,7 @@ class KeyValueStore {
   virtual Result<std::optional<std::string>> get_cached(Family, std::string_view) {
     return not_in_memory();
   }
-  virtual std::unique_ptr<Iterator> iterate_cached(Family);
+  virtual std::unique_ptr<Iterator> iterate_cached(Family, std::string_view end);  // empty: none
 
  protected:
   static Error not_in_memory() {
@@ -108,7 +110,7 @@ class FailedIterator final : public Iterator {
   Error error_;
 };
 
-inline std::unique_ptr<Iterator> KeyValueStore::iterate_cached(Family) {
+inline std::unique_ptr<Iterator> KeyValueStore::iterate_cached(Family, std::string_view /*end*/) {
   return std::make_unique<FailedIterator>(not_in_memory());
 }
 

@@ -32,6 +32,9 @@ class OverlayIterator final : public Iterator {
     change_ = keys_.lower_bound(from);
     settle(lock);
   }
+  void move_end(std::string_view end) override {
+    if (stored_) stored_->move_end(end);
+  }
   void next() override {
     if (changed_value_ == nullptr) stored_->next();
     std::unique_lock lock(mutex_);

@@ -159,6 +159,11 @@ class RocksIterator final : public Iterator {
     iterator_.reset(db.NewIterator(options, family));
   }
   void seek(std::string_view key) override { iterator_->Seek(slice_of(key)); }
+  // RocksDB reads the bound again at each seek.
+  void move_end(std::string_view end) override {
+    end_ = end;
+    end_slice_ = end_;
+  }
   bool valid() const override { return iterator_->Valid(); }
   void next() override {
     if (meter_)
@@ -178,8 +183,8 @@ class RocksIterator final : public Iterator {
   }
 
  private:
-  const std::string end_;
-  const rocksdb::Slice end_slice_;  // RocksDB keeps a pointer to it
+  std::string end_;
+  rocksdb::Slice end_slice_;  // RocksDB keeps a pointer to it
   std::unique_ptr<rocksdb::Iterator> iterator_;
   mutable FoundDamage damage_;
   std::optional<ScanCompaction::Meter> meter_;
@@ -269,8 +274,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   std::unique_ptr<Iterator> iterate_before(Family family, std::string_view end) override {
     return iterate_with(read_options(), family, end);
   }
-  std::unique_ptr<Iterator> iterate_cached(Family family) override {
-    return iterate_with(from_memory(), family);
+  std::unique_ptr<Iterator> iterate_cached(Family family, std::string_view end) override {
+    return iterate_with(from_memory(), family, end);
   }
 
   // After a failed write of its own, RocksDB may wait here for ever.

@@ -147,7 +147,7 @@ TEST_F(RocksFaults, memory_does_not_tell_of_a_table_that_is_not_open) {
     }
   }
   EXPECT_GT(untold, 0U);
-  const auto scan = store_->iterate_cached(0);
+  const auto scan = store_->iterate_cached(0, {});
   int seen = 0;
   for (scan->seek(""); scan->valid(); scan->next()) ++seen;
   if (scan->status()) {

@@ -158,7 +158,7 @@ TEST_P(KvContract, what_memory_tells_is_what_the_store_tells) {
         EXPECT_EQ(*cached, store->get(family, key).value());
       }
       const auto whole = store->iterate(family);
-      const auto cached = store->iterate_cached(family);
+      const auto cached = store->iterate_cached(family, {});
       whole->seek("");
       for (cached->seek(""); cached->valid(); cached->next(), whole->next()) {
         ASSERT_TRUE(whole->valid());

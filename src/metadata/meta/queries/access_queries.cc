@@ -33,7 +33,7 @@ Result<void> answer_access_page(State& state, const pb::ListAccess& query, pb::A
   start_access_page(state, out);
   const std::string prefix = keys::access_record("");
   std::size_t size_bytes = 0;
-  Cursor cursor{state.view(), kTopology};
+  Cursor cursor{state.view(), kTopology, keys::after_prefix(prefix)};
   for (cursor.seek(prefix + query.after() + '\0'); cursor.valid_within(prefix); cursor.next()) {
     const std::string_view name = cursor.key().substr(prefix.size());
     if (!add_access_row(out, size_bytes, name, std::string{cursor.value()})) break;

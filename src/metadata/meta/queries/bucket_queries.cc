@@ -30,7 +30,7 @@ Result<void> answer_bucket(State& state, const pb::GetBucket& query, pb::BucketL
 
 Result<void> answer_buckets(State& state, const pb::ListBuckets& query, pb::BucketList& out) {
   const std::uint32_t count_max = query.max_entries() == 0 ? ~0U : query.max_entries();
-  Cursor cursor{state.view(), kBuckets};
+  Cursor cursor{state.view(), kBuckets, keys::after_prefix(query.prefix())};
   for (cursor.seek(std::max(query.prefix(), query.after()));
        cursor.valid_within(query.prefix()) &&
        static_cast<std::uint32_t>(out.buckets_size()) < count_max;
@@ -106,7 +106,7 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
 
 Result<void> answer_bucket_uses(State& state, const pb::GetBucketUses& query, pb::BucketUses& out) {
   std::vector<pb::NamedUse> found;
-  Cursor cursor{state.view(), kBuckets};
+  Cursor cursor{state.view(), kBuckets, kEndOfFamily};
   for (cursor.seek({}); cursor.valid(); cursor.next()) {
     const auto bucket = state.view().decode<pb::Bucket>(cursor.value());
     if (!bucket) break;

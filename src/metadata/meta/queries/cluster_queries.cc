@@ -94,7 +94,7 @@ Result<void> answer_topology(State& state, const pb::GetTopology& /*query*/,
   *out.mutable_schemes() = system.layout_counts().schemes();
   for (const StorageClass& each : load_storage_classes(state))
     *out.add_classes() = to_message(each);
-  Cursor cursor{state.view(), kTopology};
+  Cursor cursor{state.view(), kTopology, keys::after_prefix("r")};
   for (cursor.seek("r"); cursor.valid_within("r"); cursor.next()) {
     const auto ring = state.view().decode<pb::Ring>(cursor.value());
     if (!ring) break;
@@ -135,7 +135,7 @@ Result<void> answer_setting_page(State& state, const pb::ListSettings& query,
   const int count_max = static_cast<int>(std::min(query.max_entries(), kPageEntriesMax));
   const std::string prefix = keys::setting(query.prefix());
   const std::string after = keys::setting(query.after()) + '\0';
-  Cursor cursor{state.view(), kTopology};
+  Cursor cursor{state.view(), kTopology, keys::after_prefix(prefix)};
   for (cursor.seek(query.after().empty() ? prefix : std::max(prefix, after));
        cursor.valid_within(prefix); cursor.next()) {
     if (out.settings_size() == count_max) {

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "meta/queries/listing.h"
 #include "meta/queries/queries.h"
 #include "meta/state/lifecycle_rows.h"
 #include "meta/state/version_rows.h"
@@ -40,7 +41,7 @@ void collect_keys(Cursor& cursor, Incarnation range, const Prefixes& prefixes,
   const std::size_t size_max = found.size() + kLifecyclePageKeys;
   for (const std::string& prefix : prefixes) {
     const std::string within = keys::object_prefix(range, prefix);
-    cursor.seek(std::max(within, behind_key(after)));
+    cursor.seek_within(within, behind_key(after));
     while (cursor.valid_within(within)) {
       std::optional<std::string> key = keys::object_name(cursor.key());
       if (!key || found.size() == size_max) return;
@@ -55,10 +56,10 @@ void collect_keys(Cursor& cursor, Incarnation range, const Prefixes& prefixes,
 std::vector<std::string> keys_after(State& state, const BucketRecord& bucket,
                                     const Prefixes& prefixes, const std::string& after) {
   std::vector<std::string> found;
-  Cursor objects{state.view(), kObjects};
+  Cursor objects{state.view(), kObjects, behind(bucket.incarnation, {})};
   collect_keys(objects, bucket.incarnation, prefixes, after, found);
   if (bucket.was_versioned()) collect_keys(objects, bucket.history, prefixes, after, found);
-  Cursor uploads{state.view(), kUploads};
+  Cursor uploads{state.view(), kUploads, behind(bucket.incarnation, {})};
   collect_keys(uploads, bucket.incarnation, prefixes, after, found);
   std::ranges::sort(found);
   found.erase(std::unique(found.begin(), found.end()), found.end());

@@ -38,7 +38,7 @@ void list_objects(State& state, const BucketRecord& bucket, const pb::ListObject
   const std::uint32_t count_max = entries_max(query.max_entries());
   if (count_max == 0) return;
   const std::string within = keys::object_prefix(incarnation, query.prefix());
-  Cursor cursor{state.view(), kObjects};
+  Cursor cursor{state.view(), kObjects, keys::after_prefix(within)};
   cursor.seek(first_after(incarnation, query.prefix(), query.delimiter(), query.start_after()));
   std::uint32_t count = 0;
   std::size_t bytes = 0;
@@ -84,7 +84,7 @@ pb::UploadPage list_uploads(State& state, Incarnation incarnation, const pb::Lis
   if (!query.upload_id_marker().empty() && !is_group && query.key_marker() >= query.prefix())
     first =
         keys::after_prefix(keys::upload(incarnation, query.key_marker(), query.upload_id_marker()));
-  Cursor cursor{state.view(), kUploads};
+  Cursor cursor{state.view(), kUploads, keys::after_prefix(within)};
   cursor.seek(first);
   std::uint32_t count = 0;
   std::size_t bytes = 0;

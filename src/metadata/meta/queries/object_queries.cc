@@ -33,7 +33,8 @@ bool add_layouts(State& state, const ObjectPart& part, std::uint64_t begin,
   const auto base = static_cast<std::uint32_t>(part.part_number.value()) * kChunksPerPartMax;
   const auto first_chunk = static_cast<std::uint32_t>(first / part.plain_bytes_per_chunk());
   const auto last_chunk = static_cast<std::uint32_t>(last / part.plain_bytes_per_chunk());
-  Cursor cursor{state.view(), kLayouts};
+  Cursor cursor{state.view(), kLayouts,
+                keys::after_prefix(std::string{as_text(part.object_id.span())})};
   cursor.seek(chunk_key(part.object_id, ChunkIndex{base + first_chunk}));
   for (std::uint32_t chunk = first_chunk; chunk <= last_chunk; ++chunk) {
     if (answer.layouts_size() == static_cast<int>(kLayoutsMax)) {
@@ -182,7 +183,7 @@ Result<void> answer_upload_page(State& state, const pb::ListUploads& query, pb::
 Result<void> answer_open_uploads(State& state, const pb::GetOpenUploads& query,
                                  pb::OpenUploads& out) {
   constexpr std::size_t kCountedMax = 200'000;  // records of each kind
-  Cursor uploads{state.view(), kUploads};
+  Cursor uploads{state.view(), kUploads, kEndOfFamily};
   for (uploads.seek({}); uploads.valid(); uploads.next()) {
     const auto upload = state.view().decode<pb::Upload>(uploads.value());
     if (!upload) break;
@@ -196,7 +197,7 @@ Result<void> answer_open_uploads(State& state, const pb::GetOpenUploads& query,
       out.set_oldest_ms(upload->initiated_ms());
   }
   std::size_t counted = 0;
-  Cursor parts{state.view(), kParts};
+  Cursor parts{state.view(), kParts, kEndOfFamily};
   for (parts.seek({}); parts.valid(); parts.next()) {
     const auto part = state.view().decode<pb::StoredPart>(parts.value());
     if (!part) break;

@@ -44,7 +44,7 @@ void add_origin(State& state, pb::Bucket bucket, std::uint64_t log_time_ms, pb::
 Result<void> add_origin_documents(State& state, pb::OriginBucket& origin) {
   const Incarnation incarnation{origin.bucket().incarnation()};
   const std::string prefix = keys::bucket_document(incarnation, {});
-  Cursor cursor{state.view(), kTopology};
+  Cursor cursor{state.view(), kTopology, keys::after_prefix(prefix)};
   for (cursor.seek(prefix + '\0'); cursor.valid_within(prefix); cursor.next()) {
     pb::Pair& document = *origin.add_documents();
     document.set_key(std::string{cursor.key().substr(prefix.size())});
@@ -82,7 +82,7 @@ Result<void> answer_origins(State& state, const pb::ListOrigins& query, pb::Orig
     add_origin(state, to_message(bucket), system.log_time_ms(), out);
     return add_origin_documents(state, *out.mutable_buckets(0));
   }
-  Cursor cursor{state.view(), kBuckets};
+  Cursor cursor{state.view(), kBuckets, kEndOfFamily};
   for (cursor.seek(query.after() + '\0'); cursor.valid(); cursor.next()) {
     out.set_is_truncated(out.buckets_size() == kOriginsPerPage);
     auto bucket = state.view().decode<pb::Bucket>(cursor.value());

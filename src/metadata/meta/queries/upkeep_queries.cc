@@ -23,7 +23,7 @@ bool is_held(State& state, const pb::GarbageEntry& entry, const pb::System& syst
 
 void expand_released(State& state, const pb::GarbageEntry& entry, pb::GarbageItem& item) {
   for (const std::string& object_id : entry.object_ids()) {
-    Cursor cursor{state.view(), kLayouts};
+    Cursor cursor{state.view(), kLayouts, keys::after_prefix(object_id)};
     for (cursor.seek(object_id); cursor.valid_within(object_id); cursor.next()) {
       if (item.layouts_size() == static_cast<int>(kGarbageStep)) return;
       const auto found = state.decode_layout(cursor.key(), cursor.value());
@@ -38,7 +38,7 @@ using ChunksByEpoch = std::map<std::uint32_t, std::uint64_t>;
 // Takes the chunks of one deleted object out of the counts, and as many from `room`.
 void leave_out(State& state, const std::string& object_id, ChunksByEpoch& counts,
                std::size_t& room) {
-  Cursor cursor{state.view(), kLayouts};
+  Cursor cursor{state.view(), kLayouts, keys::after_prefix(object_id)};
   for (cursor.seek(object_id); room > 0 && cursor.valid_within(object_id); cursor.next()) {
     --room;
     const auto stored = state.view().decode<pb::StoredLayout>(cursor.value());
@@ -69,7 +69,7 @@ Result<void> answer_layouts_after(State& state, const pb::LayoutsAfter& query,
   ObjectId looked_at{};
   bool is_released = false;
   bool is_first = true;
-  Cursor cursor{state.view(), kLayouts};
+  Cursor cursor{state.view(), kLayouts, kEndOfFamily};
   // The smallest key above a key is that key with a zero byte.
   cursor.seek(query.chunk_key().empty() ? std::string{} : query.chunk_key() + '\0');
   while (cursor.valid() && out.layouts_size() < static_cast<int>(count_max)) {
@@ -128,7 +128,7 @@ Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::Lay
              return exception.node() == node.value();
            });
   };
-  Cursor cursor{state.view(), kLayouts};
+  Cursor cursor{state.view(), kLayouts, kEndOfFamily};
   // The smallest key above a key is that key with a zero byte.
   for (cursor.seek(query.after().empty() ? std::string{} : query.after() + '\0'); cursor.valid();
        cursor.next()) {
@@ -151,7 +151,7 @@ Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::Lay
 
 Result<void> answer_repair_queue(State& state, const pb::RepairQueue& query, pb::RepairItems& out) {
   const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
-  Cursor cursor{state.view(), kRepair};
+  Cursor cursor{state.view(), kRepair, kEndOfFamily};
   cursor.seek(query.after().empty() ? std::string{} : query.after() + '\0');
   for (; cursor.valid() && out.items_size() < static_cast<int>(count_max); cursor.next()) {
     const auto entry = state.view().decode<pb::RepairEntry>(cursor.value());
@@ -173,7 +173,7 @@ Result<void> answer_garbage_queue(State& state, const pb::GarbageQueue& query,
   const pb::System system = state.system();
   const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
   std::size_t layout_count = 0;
-  Cursor cursor{state.view(), kGarbage};
+  Cursor cursor{state.view(), kGarbage, keys::after_prefix("g")};
   for (cursor.seek("g"); cursor.valid_within("g"); cursor.next()) {
     if (out.items_size() == static_cast<int>(count_max) || layout_count >= kGarbageStep) break;
     const auto entry = state.view().decode<pb::GarbageEntry>(cursor.value());
@@ -192,7 +192,7 @@ Result<void> answer_garbage_queue(State& state, const pb::GarbageQueue& query,
 
 Result<void> answer_drive_marks(State& state, const pb::GetDriveMarks& query, pb::DriveMarks& out) {
   const std::string prefix = keys::drive_mark_prefix(NodeId{query.node()});
-  Cursor cursor{state.view(), kTopology};
+  Cursor cursor{state.view(), kTopology, keys::after_prefix(prefix)};
   for (cursor.seek(prefix); cursor.valid_within(prefix); cursor.next()) {
     auto mark = state.view().decode<pb::StoredDriveMark>(cursor.value());
     if (!mark) break;
@@ -211,7 +211,7 @@ Result<void> answer_old_rings(State& state, const pb::GetOldRings& /*query*/, pb
       counts[each.epoch()] = each.count();
   }
   std::size_t room = kReadMax;
-  Cursor cursor{state.view(), kGarbage};
+  Cursor cursor{state.view(), kGarbage, keys::after_prefix("g")};
   for (cursor.seek("g"); !counts.empty() && room > 0 && cursor.valid_within("g"); cursor.next()) {
     const auto entry = state.view().decode<pb::GarbageEntry>(cursor.value());
     if (!entry) break;

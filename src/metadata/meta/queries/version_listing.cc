@@ -28,7 +28,7 @@ class RowRange {
   const std::string& value() const { return value_; }
 
   void seek(const std::string& row_key) {
-    cursor_.seek(std::max(row_key, within_));
+    cursor_.seek_within(within_, row_key);
     load();
   }
   void next() {
@@ -79,7 +79,7 @@ class VersionListing {
       : bucket_(bucket),
         query_(query),
         rows_(state, bucket),
-        cursor_(state.view(), kObjects),
+        cursor_(state.view(), kObjects, behind(bucket.incarnation, query.prefix())),
         current_(state.view(), cursor_, bucket.incarnation, query),
         history_(state.view(), cursor_, bucket.history, query),
         retained_(state.view(), cursor_, keys::retained_range(bucket.incarnation), query) {}

@@ -17,7 +17,7 @@ constexpr std::size_t kAccessChangeMaxBytes = 16 << 10;
 // Keys without the prefix, and values.
 access_records::KeySettings rows_under(StateView& view, const std::string& prefix) {
   access_records::KeySettings rows;
-  Cursor cursor{view, kTopology};
+  Cursor cursor{view, kTopology, keys::after_prefix(prefix)};
   for (cursor.seek(prefix); cursor.valid_within(prefix); cursor.next())
     rows.emplace_back(cursor.key().substr(prefix.size()), cursor.value());
   return rows;

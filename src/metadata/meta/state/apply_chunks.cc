@@ -199,9 +199,10 @@ void release(Transaction& txn, const std::vector<ObjectPart>& parts) {
     }
     entry.add_object_ids(text_of(part.object_id));
     txn.state.view().put(kGarbage, keys::released(part.object_id), {});
+    forget_placement(txn, part);
+    if (txn.system.repair_pending() == 0) continue;
     for (const std::string& key : txn.state.chunk_keys(kRepair, part.object_id, kChunksPerPartMax))
       erase_repair(txn, key);
-    forget_placement(txn, part);
   }
   if (entry.object_ids_size() > 0) add_garbage(txn, std::move(entry));
 }

@@ -15,7 +15,7 @@ constexpr std::int64_t kMinutesPerDay = 1440;
 constexpr std::int64_t kReplicationChecksPerDay = 24;
 
 bool has_buckets(State& state) {
-  Cursor cursor{state.view(), kBuckets};
+  Cursor cursor{state.view(), kBuckets, kEndOfFamily};
   cursor.seek({});
   return cursor.valid();
 }

@@ -20,7 +20,7 @@ void forget_oldest_drives(Transaction& txn, NodeId node) {
   std::vector<std::pair<std::uint64_t, std::string>> marks;
   {
     const std::string prefix = keys::drive_mark_prefix(node);
-    Cursor cursor{view, kTopology};
+    Cursor cursor{view, kTopology, keys::after_prefix(prefix)};
     for (cursor.seek(prefix); cursor.valid_within(prefix); cursor.next()) {
       const auto mark = view.decode<pb::StoredDriveMark>(cursor.value());
       if (!mark) return;
@@ -107,7 +107,7 @@ Result<void> put_document(Transaction& txn, Incarnation incarnation, const std::
   if (!view.has(kTopology, key)) {
     const std::string first = keys::bucket_document(incarnation, {});
     std::size_t count = 0;
-    Cursor cursor{view, kTopology};
+    Cursor cursor{view, kTopology, keys::after_prefix(first)};
     for (cursor.seek(first + '\0'); cursor.valid_within(first); cursor.next()) ++count;
     if (count >= kDocumentsMax)
       return make_error(ErrorCode::InvalidArgument, "too many documents of a bucket");
@@ -131,7 +131,7 @@ void erase_documents(Transaction& txn, Incarnation incarnation) {
   std::vector<std::string> found;
   {
     const std::string first = keys::bucket_document(incarnation, {});
-    Cursor cursor{txn.state.view(), kTopology};
+    Cursor cursor{txn.state.view(), kTopology, keys::after_prefix(first)};
     for (cursor.seek(first); cursor.valid_within(first); cursor.next())
       found.emplace_back(cursor.key());
   }

@@ -63,7 +63,7 @@ Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command
   const std::size_t count_max = std::clamp(command.layouts_max(), 1U, kCheckedLayoutsMax);
   std::vector<ChunkLayout> layouts;
   {
-    Cursor cursor{txn.state.view(), kLayouts};
+    Cursor cursor{txn.state.view(), kLayouts, kEndOfFamily};
     cursor.seek(check->cursor().empty() ? std::string{} : check->cursor() + '\0');
     for (; cursor.valid() && layouts.size() < count_max; cursor.next()) {
       auto layout = txn.state.decode_layout(cursor.key(), cursor.value());

@@ -34,7 +34,7 @@ std::vector<BucketRecord> load_distinct_buckets(Transaction& txn) {
   StateView& view = txn.state.view();
   std::set<Selection> seen;
   std::vector<BucketRecord> buckets;
-  Cursor cursor{view, kBuckets};
+  Cursor cursor{view, kBuckets, kEndOfFamily};
   for (cursor.seek({}); cursor.valid(); cursor.next()) {
     const auto message = view.decode<pb::Bucket>(cursor.value());
     auto bucket = message ? view.kept(from_message(*message)) : std::nullopt;

@@ -46,7 +46,7 @@ void abort_uploads_of_deleted_buckets(Transaction& txn) {
   StateView& view = txn.state.view();
   std::vector<Incarnation> deleted;
   {
-    Cursor cursor{view, kTopology};
+    Cursor cursor{view, kTopology, keys::after_prefix("d")};
     for (cursor.seek("d"); cursor.valid_within("d") && deleted.size() < kAbortedPerTick;
          cursor.next()) {
       Decoder key{as_bytes(cursor.key().substr(1))};

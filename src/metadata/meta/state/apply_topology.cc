@@ -45,7 +45,7 @@ Result<void> check_ring(Transaction& txn, const RingRecord& record) {
                                                std::to_string(each.rs->width()) + places +
                                                ", the ring would have " + std::to_string(count));
   }
-  Cursor cursor{txn.state.view(), kBuckets};
+  Cursor cursor{txn.state.view(), kBuckets, kEndOfFamily};
   for (cursor.seek({}); cursor.valid(); cursor.next()) {
     const auto bucket = txn.state.view().decode<pb::Bucket>(cursor.value());
     if (!bucket) break;

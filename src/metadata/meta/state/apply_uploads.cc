@@ -174,7 +174,7 @@ void expire_completed_uploads(Transaction& txn, std::size_t count_max) {
   const std::size_t head_size = end.size();
   std::vector<std::string> expired;
   {
-    Cursor cursor{view, kCompleted};
+    Cursor cursor{view, kCompleted, end};
     // Behind what is gone: the store passes over every key that was deleted a moment ago.
     const std::string& gone = txn.system.completed_expired();
     for (cursor.seek(gone.empty() ? "t" : gone); cursor.valid() && cursor.key() < end;

@@ -19,7 +19,7 @@ std::uint64_t plus(std::uint64_t now, std::int64_t change) {
 }
 
 std::optional<BucketRecord> bucket_after(Transaction& txn, const std::string& name) {
-  Cursor cursor{txn.state.view(), kBuckets};
+  Cursor cursor{txn.state.view(), kBuckets, kEndOfFamily};
   cursor.seek(name.empty() ? std::string{} : name + '\0');
   if (!cursor.valid()) return std::nullopt;
   const auto message = txn.state.view().decode<pb::Bucket>(cursor.value());
@@ -38,7 +38,7 @@ bool count_bucket(Transaction& txn, Incarnation incarnation, std::size_t& left) 
   const std::string prefix = keys::object_prefix(incarnation, {});
   const auto next = [&](kv::Family family, const std::string& counted, auto&& add) {
     std::string last = counted;
-    Cursor cursor{txn.state.view(), family};
+    Cursor cursor{txn.state.view(), family, keys::after_prefix(prefix)};
     cursor.seek(counted.empty() ? prefix : counted + '\0');
     for (; cursor.valid_within(prefix) && left > 0; cursor.next(), --left) {
       add(cursor.value());

@@ -124,8 +124,8 @@ void State::put_layout(const ChunkLayout& layout) {
 std::vector<std::string> State::chunk_keys(kv::Family family, const ObjectId& object_id,
                                            std::size_t count_max) {
   std::vector<std::string> found;
-  Cursor cursor{view_, family};
   const std::string prefix{as_text(object_id.span())};
+  Cursor cursor{view_, family, keys::after_prefix(prefix)};
   for (cursor.seek(prefix); cursor.valid_within(prefix) && found.size() < count_max; cursor.next())
     found.emplace_back(cursor.key());
   return found;

@@ -78,7 +78,7 @@ void Sessions::expire() {
   std::vector<std::string> expired;
   std::uint64_t count = 0;
   {
-    Cursor cursor{view, kSessions};
+    Cursor cursor{view, kSessions, kEndOfFamily};
     cursor.seek({});
     while (cursor.valid()) {
       const std::string prefix{cursor.key()};

@@ -44,7 +44,7 @@ void State::put_use(Incarnation incarnation, pb::BucketUse use) {
 
 bool State::has_uploads(Incarnation incarnation) {
   const std::string prefix = keys::object_prefix(incarnation, {});
-  Cursor cursor{view_, kUploads};
+  Cursor cursor{view_, kUploads, keys::after_prefix(prefix)};
   cursor.seek(prefix);
   return cursor.valid_within(prefix);
 }
@@ -68,7 +68,7 @@ std::optional<UploadRecord> State::find_upload(Incarnation incarnation, const st
 }
 std::optional<UploadRecord> State::first_upload(Incarnation incarnation) {
   const std::string prefix = keys::object_prefix(incarnation, {});
-  Cursor cursor{view_, kUploads};
+  Cursor cursor{view_, kUploads, keys::after_prefix(prefix)};
   cursor.seek(prefix);
   if (!cursor.valid_within(prefix)) return std::nullopt;
   const auto message = view_.kept(decode_record<pb::Upload>(cursor.value()));
@@ -83,7 +83,7 @@ void State::erase_upload(const UploadRecord& record) {
   std::vector<std::string> parts;
   {
     const std::string prefix = keys::part_prefix(record.incarnation, record.upload_id);
-    Cursor cursor{view_, kParts};
+    Cursor cursor{view_, kParts, keys::after_prefix(prefix)};
     for (cursor.seek(prefix); cursor.valid_within(prefix); cursor.next())
       parts.emplace_back(cursor.key());
   }
@@ -109,7 +109,7 @@ std::vector<PartRecord> State::parts_after(Incarnation incarnation, const std::s
   std::vector<PartRecord> found;
   if (after >= 0xFFFF) return found;
   const std::string prefix = keys::part_prefix(incarnation, upload_id);
-  Cursor cursor{view_, kParts};
+  Cursor cursor{view_, kParts, keys::after_prefix(prefix)};
   const PartNumber first{static_cast<PartNumber::raw_type>(after + 1)};
   for (cursor.seek(keys::part(incarnation, upload_id, first));
        cursor.valid_within(prefix) && found.size() < count_max; cursor.next()) {
@@ -143,7 +143,7 @@ std::vector<NodeId> State::ring_candidates(RingEpoch epoch, std::uint64_t placem
 
 std::vector<NodeRecord> State::nodes() {
   std::vector<NodeRecord> found;
-  Cursor cursor{view_, kTopology};
+  Cursor cursor{view_, kTopology, keys::after_prefix("n")};
   for (cursor.seek("n"); cursor.valid_within("n"); cursor.next()) {
     const auto message = view_.decode<pb::Node>(cursor.value());
     if (!message) break;
@@ -155,7 +155,7 @@ std::vector<NodeRecord> State::nodes() {
 
 std::vector<JobRecord> State::jobs() {
   std::vector<JobRecord> found;
-  Cursor cursor{view_, kTopology};
+  Cursor cursor{view_, kTopology, keys::after_prefix("j")};
   for (cursor.seek("j"); cursor.valid_within("j"); cursor.next()) {
     const auto message = view_.decode<pb::Job>(cursor.value());
     if (!message) break;

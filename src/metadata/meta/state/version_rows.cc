@@ -137,7 +137,7 @@ bool VersionRows::parse_listed(std::string_view value, pb::Object& into) {
 bool VersionRows::is_empty() {
   const auto has_rows = [&](Incarnation range) {
     const std::string prefix = keys::object_prefix(range, {});
-    Cursor cursor{view_, kObjects};
+    Cursor cursor{view_, kObjects, keys::after_prefix(prefix)};
     cursor.seek(prefix);
     return cursor.valid_within(prefix);
   };

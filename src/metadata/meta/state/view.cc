@@ -1,5 +1,7 @@
 #include "meta/state/view.h"
 
+#include <algorithm>
+
 #include "base/codec.h"
 #include "digest/crc.h"
 
@@ -84,9 +86,9 @@ std::uint64_t StateView::hash(std::uint64_t before) const {
   return hash;
 }
 
-Cursor::Cursor(StateView& view, kv::Family family, std::string_view end) : view_(view) {
+Cursor::Cursor(StateView& view, kv::Family family, std::string_view end) : view_(view), end_(end) {
   if (view.from_ == StateView::From::memory)
-    stored_ = view.store_.iterate_cached(family);
+    stored_ = view.store_.iterate_cached(family, end);
   else
     stored_ = end.empty() ? view.store_.iterate(family) : view.store_.iterate_before(family, end);
   const auto changes = view.changes_.find(family);
@@ -97,6 +99,13 @@ void Cursor::seek(std::string_view key) {
   stored_->seek(key);
   if (changes_ != nullptr) changed_ = changes_->lower_bound(key);
   settle();
+}
+
+void Cursor::seek_within(const std::string& prefix, const std::string& key) {
+  end_ = keys::after_prefix(prefix);
+  PREDA_ASSERT(!end_.empty());
+  stored_->move_end(end_);
+  seek(std::max(prefix, key));
 }
 
 void Cursor::next() {
@@ -112,12 +121,13 @@ void Cursor::next() {
 // Chooses the smaller of the two sides; a change hides what is stored under its key.
 void Cursor::settle() {
   for (;;) {
-    const bool has_stored = stored_->valid();
+    const bool has_stored = stored_->valid() && is_before_end(stored_->key());
     if (!has_stored) {
       auto status = stored_->status();
       if (!status) view_.fail(std::move(status).error());
     }
-    const bool has_changed = changes_ != nullptr && changed_ != changes_->end();
+    const bool has_changed =
+        changes_ != nullptr && changed_ != changes_->end() && is_before_end(changed_->first);
     is_valid_ = !view_.failure() && (has_stored || has_changed);
     is_changed_ = has_changed && (!has_stored || changed_->first <= stored_->key());
     if (!is_valid_ || !is_changed_ || changed_->second) return;

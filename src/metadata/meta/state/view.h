@@ -78,14 +78,20 @@ class StateView {
   std::optional<Error> failure_;
 };
 
+// The bound of a cursor whose caller uses every row that follows its position.
+inline constexpr std::string_view kEndOfFamily;
+
 // An ordered walk over one family of a view, with its changes. The view must not be changed while a
 // cursor is used.
 class Cursor {
  public:
-  // With an `end`, the caller must ignore all keys from there on.
-  Cursor(StateView& view, kv::Family family, std::string_view end = {});
+  // Stops before `end`. The store steps over every deleted row up to there, so the bound must be
+  // as tight as possible.
+  Cursor(StateView& view, kv::Family family, std::string_view end);
 
   void seek(std::string_view key);
+  // Moves to another range of the same snapshot: the keys with this prefix, from `key` on.
+  void seek_within(const std::string& prefix, const std::string& key);
   bool valid() const { return is_valid_; }
   bool valid_within(std::string_view prefix) const {
     return is_valid_ && key().starts_with(prefix);
@@ -96,8 +102,10 @@ class Cursor {
 
  private:
   void settle();
+  bool is_before_end(std::string_view key) const { return end_.empty() || key < end_; }
 
   StateView& view_;
+  std::string end_;
   std::unique_ptr<kv::Iterator> stored_;
   const StateView::Changes* changes_ = nullptr;
   StateView::Changes::const_iterator changed_;
