@@ -70,7 +70,7 @@ Task<Result<Buffer>> call_bulk(Client& client, Clock& clock, NodeId peer, Messag
                                BufferChain body, Instant deadline) {
   PREDA_CO_TRY(auto stream,
                co_await client.begin(peer, type, std::move(body), deadline, net::Lane::shard));
-  PREDA_CO_CHECK(co_await stream->finish());
+  (void)co_await stream->finish();  // as in Client::call
   PREDA_CO_TRY(Buffer head, co_await read_exactly(*stream, kAnswerHeadBytes, deadline));
   const Instant body_deadline = std::max(deadline, clock.now() + kTransferTimeout);
   co_return co_await read_answer_body(*stream, std::move(head), body_deadline);
@@ -316,7 +316,8 @@ Task<Result<std::unique_ptr<net::Stream>>> Client::begin(NodeId peer, MessageTyp
 Task<Result<Buffer>> Client::call(NodeId peer, MessageType type, BufferChain body, Instant deadline,
                                   net::Lane lane) {
   PREDA_CO_TRY(auto stream, co_await begin(peer, type, std::move(body), deadline, lane));
-  PREDA_CO_CHECK(co_await stream->finish());
+  // This fails if the peer has already responded. The read reports a real failure.
+  (void)co_await stream->finish();
   co_return co_await read_answer(*stream, deadline);
 }
 

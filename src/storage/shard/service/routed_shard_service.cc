@@ -94,11 +94,12 @@ class RemoteShardWriter final : public ShardWriter {
                             static_cast<std::uint32_t>(std::max<std::int64_t>(left_ms, 1)), yields};
     auto written =
         co_await stream_->write(BufferChain{Buffer::take(encode_commit_frame(frame))}, deadline);
-    if (written) written = co_await stream_->finish();
     if (!written) {
       auto reason = co_await reason_of(written.error());
       co_return fail(std::move(reason));
     }
+    // This fails if the peer has already responded. The read reports a real failure.
+    (void)co_await stream_->finish();
     auto answer = co_await rpc::read_answer(*stream_, deadline);
     if (!answer) co_return fail(answer.error());
     co_return answer;

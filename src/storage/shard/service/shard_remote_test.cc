@@ -97,6 +97,61 @@ TEST_F(ShardRemoteTest, the_caller_cannot_tell_local_from_remote) {
   EXPECT_EQ(fetch(local, 1, 0, 0, 1).error().code, ErrorCode::NotFound);
 }
 
+// A caller whose thread is suspended between its last write and the end of its stream.
+class LateFinishStream final : public net::Stream {
+ public:
+  LateFinishStream(Clock& clock, std::unique_ptr<net::Stream> inner)
+      : clock_(clock), inner_(std::move(inner)) {}
+  NodeId peer() const override { return inner_->peer(); }
+  net::Lane lane() const override { return inner_->lane(); }
+  Task<Result<void>> write(BufferChain chain, Instant deadline) override {
+    return inner_->write(std::move(chain), deadline);
+  }
+  Task<Result<void>> finish() override {
+    co_await sleep_for(clock_, 500ms);
+    const Result<void> finished = co_await inner_->finish();
+    EXPECT_FALSE(finished) << "the peer must have closed the stream";
+    co_return finished;
+  }
+  Task<Result<Buffer>> read(std::size_t max_bytes, Instant deadline) override {
+    return inner_->read(max_bytes, deadline);
+  }
+  void reset() override { inner_->reset(); }
+
+ private:
+  Clock& clock_;
+  std::unique_ptr<net::Stream> inner_;
+};
+
+class LateFinishTransport final : public net::Transport {
+ public:
+  LateFinishTransport(Clock& clock, net::Transport& inner) : clock_(clock), inner_(inner) {}
+  void set_address(NodeId node, std::string address) override {
+    inner_.set_address(node, std::move(address));
+  }
+  Task<Result<std::unique_ptr<net::Stream>>> open(NodeId peer, net::Lane lane,
+                                                  Instant deadline) override {
+    PREDA_CO_TRY(auto stream, co_await inner_.open(peer, lane, deadline));
+    stream = std::make_unique<LateFinishStream>(clock_, std::move(stream));
+    co_return std::move(stream);
+  }
+  Task<Result<std::unique_ptr<net::Stream>>> accept() override { return inner_.accept(); }
+  Task<void> stop() override { return inner_.stop(); }
+
+ private:
+  Clock& clock_;
+  net::Transport& inner_;
+};
+
+TEST_F(ShardRemoteTest, a_response_counts_if_it_arrives_before_the_request_has_ended) {
+  LateFinishTransport transport{machine_.clock, *other_end_};
+  rpc::Client client{machine_.env(), transport};
+  RoutedShardService late{machine_.env(), kOtherNode, nullptr, client};
+  EXPECT_TRUE(put(late, 1, 5, 70000));
+  EXPECT_TRUE(fetch(late, 1, 5, 0, 2));
+  EXPECT_TRUE(machine_.run(late.stat(kStoreNode, key_of(1), machine_.soon())));
+}
+
 TEST_F(ShardRemoteTest, a_writer_that_goes_away_leaves_nothing) {
   auto writer =
       machine_.run(remote_.create(kStoreNode, key_of(1), stamp_of(5), RoleSet{}, machine_.soon()));
