@@ -1,6 +1,6 @@
 """Measure clients beside a node with slow disks, and during a verification of the metadata.
 
-Four nodes store 2+1 in a private network. Needs root and a C compiler, and takes three minutes.
+Four nodes store 2+1 in a private network. Needs root and a C compiler, and takes five minutes.
 
 verification  Small requests must keep 0.9 of their rate during a priority scrub of the metadata.
 slow          Every sync of the leader's disks takes a second. After 30 seconds, clients of the
@@ -23,7 +23,7 @@ from common.report import print_header, print_row, ratio_cell, report_missed
 PARTS = ("verification", "slow")
 NODES = (1, 2, 3, 4)
 RATE_RATIO_MIN, P99_RATIO_MAX = 0.9, 2
-LOAD_SECONDS, DETECTION_SECONDS = 3, 30
+LOAD_SECONDS, DETECTION_SECONDS = 6, 30
 # Stored in the metadata, so that the scrub has no shards to read.
 INLINE = {"bucket": "inline", "size": "4KiB", "keep": True, "warm_up": "0s", "concurrency": 16}
 # A fixed rate, so that a delayed request does not hold back the following ones.

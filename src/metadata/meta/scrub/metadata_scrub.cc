@@ -15,6 +15,7 @@ constexpr Duration kScrubRetryDelay = 1min;
 constexpr Duration kScrubSaveInterval = 1min;
 // The scrub works for one part in 32 of the time. Unlike a rate, a share suits any disk.
 constexpr int kPausesPerStep = 31;
+constexpr int kPausesWithClients = 99;    // a write waits for several voters, which all scrub
 constexpr Duration kScrubPauseMax = 30s;  // a step may have been suspended with its process
 constexpr Duration kRecheckInterval = 10s;
 constexpr Duration kBusyAfterClient = 3s;
@@ -84,24 +85,29 @@ Task<Result<void>> MetadataScrub::run_once() {
   co_await save_if_due();
   const Instant began = env_.clock.now();
   if (options_.has_clients()) busy_until_ = began + kBusyAfterClient;
-  if (began < step_at_) co_return Result<void>{};
+  if (began < next_step(began)) co_return Result<void>{};
   if (progress_.is_running) {
     co_await verify_next_file();
   } else if (began >= compare_at_ && comparison_.is_coordinator()) {
     co_await compare();
     if (!is_comparing_) co_return Result<void>{};
   }
-  const Instant now = env_.clock.now();
-  const bool hurries = (progress_.has_priority || has_comparison_priority_) && began >= busy_until_;
-  step_at_ =
-      now + std::min<Duration>((now - began) * (hurries ? 1 : kPausesPerStep), kScrubPauseMax);
+  stepped_at_ = env_.clock.now();
+  step_duration_ = stepped_at_ - began;
   co_return Result<void>{};
+}
+
+// The current load decides, so a pause becomes shorter when the clients leave.
+Instant MetadataScrub::next_step(Instant now) const {
+  int pauses = progress_.has_priority || has_comparison_priority_ ? 1 : kPausesPerStep;
+  if (now < busy_until_) pauses = kPausesWithClients;
+  return stepped_at_ + std::min<Duration>(step_duration_ * pauses, kScrubPauseMax);
 }
 
 Instant MetadataScrub::next_run(Instant now) {
   const Instant beat = PeriodicTask::next_run(now);
   if (!progress_.is_running && !is_comparing_ && !has_comparison_priority_) return beat;
-  return std::min(beat, std::max<Instant>(step_at_, now + 1ms));
+  return std::min(beat, std::max<Instant>(next_step(now), now + 1ms));
 }
 
 bool MetadataScrub::is_irreplaceable() const {
@@ -140,7 +146,8 @@ void MetadataScrub::start_pass_if_due() {
   progress_.has_priority = std::exchange(is_requested_, false);
   progress_.last_file.clear();
   pass_ = {};
-  step_at_ = save_at_ = env_.clock.now();
+  step_duration_ = {};
+  save_at_ = env_.clock.now();
 }
 
 // Later files are left to the next pass: their data is new, or compaction has just verified it.

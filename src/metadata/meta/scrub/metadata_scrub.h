@@ -49,6 +49,7 @@ class MetadataScrub final : public PeriodicTask {
 
   Task<Result<void>> run_once() override;
   Instant next_run(Instant now) override;
+  Instant next_step(Instant now) const;
   bool has_replica() const { return !replica_.group().members.empty(); }
   bool is_irreplaceable() const;
   std::optional<std::chrono::seconds> active_period() const;
@@ -76,7 +77,8 @@ class MetadataScrub final : public PeriodicTask {
   std::optional<std::string> failure_;  // of the last pass
   std::optional<std::string> comparison_problem_;
   Instant started_at_;
-  Instant step_at_{};
+  Instant stepped_at_{};
+  Duration step_duration_{};
   Instant busy_until_{};
   Instant retry_at_{};
   Instant recheck_at_{};
