@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "digest/hash.h"
-#include "model/storage_class.h"
 
 namespace predastore::s3::origin {
 
@@ -13,7 +12,6 @@ namespace predastore::s3::origin {
 std::string version_digest(const ObjectRecord& record) {
   constexpr std::size_t kDigestChars = 32;
   auto headers = record.headers;
-  headers.erase(kStorageClassHeader);
   headers.try_emplace("content-type", "binary/octet-stream");  // a copy omits the default
   const ObjectLock& lock = record.lock;
   const bool has_id = record.version_selector() != kNullVersionId;

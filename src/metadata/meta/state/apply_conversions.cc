@@ -54,6 +54,22 @@ void queue_conversion(Transaction& txn, const BucketRecord& bucket, const std::s
   put_conversion(txn, bucket, key, std::move(entry));
 }
 
+void queue_transition(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                      const ObjectRecord& record) {
+  const Selection intended = selection_of_class(txn, bucket, storage_class_of(record.headers));
+  for (const ObjectPart& part : record.parts) {
+    const ChunkIndex first{std::uint32_t{part.part_number.value()} << 16};
+    const auto layout = txn.state.find_layout(part.object_id, first);
+    if (!layout || (layout->pool == intended.pool && layout->rs == intended.rs)) continue;
+    pb::Conversion entry;
+    entry.set_width(intended.rs.width());
+    entry.set_pool(intended.pool.stored());
+    entry.set_has_overflowed(layout->pool != intended.pool);
+    put_conversion(txn, bucket, key, std::move(entry));
+    return;
+  }
+}
+
 void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& from,
                        const std::string& to) {
   if (txn.system.conversion_pending() == 0) return;

@@ -12,6 +12,7 @@
 #include "meta/state/retained_rows.h"
 #include "meta/state/versions.h"
 #include "model/limits.h"
+#include "model/storage_class.h"
 
 namespace predastore::meta {
 namespace {
@@ -193,6 +194,20 @@ std::int64_t erase_indexed_changes(StateView& view, const BucketRecord& bucket,
   return until_ms;
 }
 
+// The data moves later, so that a slow or full pool does not hold up the standby.
+Result<void> follow_storage_class(Transaction& txn, const BucketRecord& bucket,
+                                  const pb::FollowAttributes& command, StoredVersion& version) {
+  const std::string& name = command.storage_class();
+  if (name.empty() || name == storage_class_of(version.record.headers)) return {};
+  if (!is_storage_class(name))
+    return make_error(ErrorCode::InvalidArgument, "unsupported storage class");
+  version.record.headers.erase(kStorageClassHeader);
+  if (name != kStandardClass) version.record.headers[kStorageClassHeader] = name;
+  Versions{txn, bucket}.update(command.key(), version, ChangeKind::transition);
+  queue_transition(txn, bucket, command.key(), version.record);
+  return {};
+}
+
 }  // namespace
 
 Result<pb::DeleteResults> apply_move_retained(Transaction& txn, pb::MoveRetained& command) {
@@ -224,6 +239,7 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
   PREDA_CHECK(check_not_rewound(txn, bucket));
   Versions versions{txn, bucket};
   PREDA_TRY(StoredVersion version, versions.find_object(command.key(), command.version_id()));
+  PREDA_CHECK(follow_storage_class(txn, bucket, command, version));
   const AttributeState before = attributes_of(version.record);
   AttributeState state{.tagging = command.state().tagging()};
   PREDA_TRY(state.lock, from_message(command.state().lock()));

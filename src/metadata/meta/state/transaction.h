@@ -192,6 +192,9 @@ void release(Transaction& txn, const std::vector<ObjectPart>& parts);
 // Queues the key if one of its new layouts has the narrowed scheme of its class, or another pool.
 void queue_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,
                       const std::string& storage_class, const std::vector<ChunkLayout>& layouts);
+// Queues the key if the data of `record`, whose class has changed, needs another pool or scheme.
+void queue_transition(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                      const ObjectRecord& record);
 void rename_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& from,
                        const std::string& to);
 

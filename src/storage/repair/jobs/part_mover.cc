@@ -128,7 +128,8 @@ bool PartMover::is_narrowed(const ChunkLayout& layout) const {
 bool PartMover::is_outdated(const ObjectPart& part, const ChunkLayout& layout) const {
   const RsConfig wanted = context_.bucket.rs;
   const bool is_elsewhere = layout.pool != context_.ring.pool;
-  if (options_.is_conversion)
+  // In a standby, a conversion also completes the transitions of the source.
+  if (options_.is_conversion && !context_.bucket.is_standby)
     return is_narrowed(layout) || (is_elsewhere && layout.rs.parity_shards <= wanted.parity_shards);
   return is_elsewhere || layout.rs != wanted || (recompresses_ && !part.is_encrypted());
 }

@@ -17,7 +17,7 @@ constexpr std::uint64_t kMultipartMinBytes = std::uint64_t{5} << 20;
 
 bool changes_only_attributes(ChangeKind kind) {
   return kind == ChangeKind::tagging_put || kind == ChangeKind::tagging_removal ||
-         kind == ChangeKind::retention || kind == ChangeKind::legal_hold;
+         kind == ChangeKind::retention || kind == ChangeKind::legal_hold || kind == ChangeKind::transition;
 }
 
 // The copy of a multipart object has another ETag.
@@ -47,7 +47,7 @@ void ChangeWindow::add(Round round, std::span<const s3::origin::Change> rows,
 
 void ChangeWindow::add_row(const s3::origin::Change& row, std::int64_t after_ms) {
   const auto kind = static_cast<ChangeKind>(row.kind);
-  if (kind == ChangeKind::test || kind == ChangeKind::transition) return;
+  if (kind == ChangeKind::test) return;
   OpenRound& open = rounds_.at(last_round_);
   const VersionName name{row.key, row.version_id.empty() ? kNullVersionId : row.version_id};
   Entry& entry = waiting_[name];

@@ -36,8 +36,10 @@ std::vector<std::string> split_at_commas(std::string_view text) {
   return items;
 }
 
-std::string record_value(const pb::Bucket& bucket) {
+// The pool `default` is named only if it is one of several, because it is no choice otherwise.
+std::string record_value(const pb::Bucket& bucket, bool has_pools = false) {
   pb::Bucket kept;
+  kept.set_pool(has_pools && bucket.pool().empty() ? Pool{}.name() : bucket.pool());
   kept.set_created_ms(bucket.created_ms());
   kept.set_quota_bytes(bucket.quota_bytes());
   kept.set_versioning(bucket.versioning());
@@ -145,7 +147,10 @@ class Answer {
     const pb::OriginBucket& origin = found.buckets(0);
     if (origin.bucket().incarnation() != incarnation) co_return make_error(Reason::no_bucket);
     Settings result{.digest = listed_bucket(origin).settings_digest};
-    result.values.emplace_back(kRecordValue, to_base64(as_bytes(record_value(origin.bucket()))));
+    pb::GetClusterState state_request;
+    PREDA_CO_TRY(const auto state, co_await meta_.fetch(std::move(state_request), deadline_));
+    const std::string record = record_value(origin.bucket(), !state.pools().rings().empty());
+    result.values.emplace_back(kRecordValue, to_base64(as_bytes(record)));
     result.values.emplace_back(kAccountBlockValue, to_base64(as_bytes(origin.account_block())));
     for (const pb::Pair& document : origin.documents()) {
       if (document.key() == meta::kChosenRs) continue;  // each cluster has its own scheme

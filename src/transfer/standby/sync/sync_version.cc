@@ -273,6 +273,7 @@ class VersionPair {
     if (!present_ || !content_difference().empty()) return LocalCopy::other_or_none;
     if (needs_repair()) return LocalCopy::unreadable;
     if (local_->is_diverged) return LocalCopy::other_attributes;  // an equal lock ends that
+    if (is_transitioned()) return LocalCopy::other_attributes;
     return attribute_difference().empty() ? LocalCopy::equal : LocalCopy::other_attributes;
   }
 
@@ -414,6 +415,10 @@ class VersionPair {
     return record.user_metadata == details().user_metadata &&
            immutable_headers(record.headers) == immutable_headers(details().headers);
   }
+  bool is_transitioned() const {
+    return scope_.context().source_bucket.is_origin && has_local_object() &&
+           storage_class_of(local_->headers) != storage_class_of(details().headers);
+  }
   std::string attribute_difference() const {
     if (tagging_in(local_->headers) != tagging_in(details().headers)) return "the tags differ";
     if (local_->lock != details().lock) return "the retention or the legal hold differs";
@@ -462,6 +467,10 @@ class VersionPair {
                                             : std::max(sync.after_ms + 1, now_ms()));
     state.set_tagging(tagging_in(details().headers));
     *state.mutable_lock() = meta::to_message(details().lock);
+    PREDA_CO_TRY(const bool has_class,
+                 co_await metadata.has_reached(feature::kFollowedTransitions, scope_.deadline()));
+    if (has_class && is_transitioned())
+      command.set_storage_class(storage_class_of(details().headers));
     co_return co_await metadata.submit(std::move(command), scope_.write_deadline());
   }
 
