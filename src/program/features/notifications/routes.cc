@@ -166,7 +166,7 @@ Task<Result<std::optional<std::string>>> find_target_failure(const TargetCall& c
   }
   auto& sinks = call.feature.sinks;
   events::Target tested = target;
-  if (tested.timeout_seconds > kTestTimeoutMaxSeconds)
+  if (notify::send_timeout_of(tested) > std::chrono::seconds{kTestTimeoutMaxSeconds})
     tested.timeout_seconds = kTestTimeoutMaxSeconds;
   PREDA_CO_TRY(auto created, notify::make_sink(call.env, tested));
   const auto sink = sinks.insert(sinks.end(), std::move(created));

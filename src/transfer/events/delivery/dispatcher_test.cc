@@ -175,6 +175,7 @@ TEST_F(DispatcherTest, a_former_leader_stores_no_progress) {
 }
 
 TEST_F(DispatcherTest, a_hanging_probe_does_not_delay_another_bucket) {
+  define({.timeout_seconds = 15});
   subscribe("c");
   hook_.delay = [] { return 1min; };
   put_many(5, "k");
@@ -256,6 +257,7 @@ TEST_F(DispatcherTest, a_failing_test_event_is_dropped_without_a_gap) {
 }
 
 TEST_F(DispatcherTest, a_receiver_with_one_worker_gets_each_event_once) {
+  define({.timeout_seconds = 15});
   use_one_worker(1s);
   put_many(200, "k");
   EXPECT_EQ(accepted_after(210s).size(), 200U);
@@ -263,12 +265,21 @@ TEST_F(DispatcherTest, a_receiver_with_one_worker_gets_each_event_once) {
 }
 
 TEST_F(DispatcherTest, delivery_recovers_when_a_fast_receiver_becomes_slow) {
+  define({.timeout_seconds = 15});
   put_many(100, "fast");
   world_.run_for(5s);
   use_one_worker(1s);
   put_many(100, "slow");
   EXPECT_LE(accepted_after(4min).size(), 240U);
   EXPECT_EQ(stored().counts().delivered(), 200U);
+}
+
+TEST_F(DispatcherTest, by_default_a_receiver_that_works_for_a_minute_gets_each_event_once) {
+  use_one_worker(61s);
+  put_many(12, "k");
+  EXPECT_EQ(accepted_after(15min).size(), 12U);
+  EXPECT_EQ(stored().counts().delivered(), 12U);
+  EXPECT_EQ(stored().last_error(), "");
 }
 
 TEST_F(DispatcherTest, concurrency_and_timeout_are_settings) {
@@ -316,7 +327,7 @@ TEST_F(DispatcherTest, a_backlog_does_not_delay_another_bucket) {
 
 TEST_F(DispatcherTest, a_hanging_target_delays_no_other_and_reports_a_timeout) {
   other_.delay = [] { return 1min; };
-  define({.name = "other"});
+  define({.name = "other", .timeout_seconds = 15});
   subscribe("c", {"other", "hook"});
   put_many(50, "k", "c");
   EXPECT_EQ(accepted_after(1s).size(), 50U);

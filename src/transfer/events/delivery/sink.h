@@ -10,8 +10,11 @@
 
 namespace predastore::notify {
 
+// Many webhooks respond only after their work, which a timeout would repeat. Their default covers a
+// minute for each of the first concurrent messages, even if the receiver has a single worker.
 inline Duration send_timeout_of(const events::Target& target) {
-  return std::chrono::seconds{target.timeout_seconds.value_or(15)};
+  const bool is_webhook = target.type == events::TargetType::webhook;
+  return std::chrono::seconds{target.timeout_seconds.value_or(is_webhook ? 300 : 15)};
 }
 
 struct Message {
