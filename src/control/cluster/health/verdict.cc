@@ -192,7 +192,8 @@ void explain_missing_state(const ClusterReport& report, Verdict& verdict) {
 std::string conversion_text(const meta::ClusterState& state) {
   return fmt::format("{}: {} left",
                      state.has_pools()
-                         ? "objects that overflowed to another pool, changed their class at the standby's source, or got a narrower scheme "
+                         ? "objects that overflowed to another pool, changed their class at the "
+                           "standby's source, or got a narrower scheme "
                            "during an outage, wait for their conversion"
                          : "objects that were written during an outage have a narrower scheme and "
                            "use more space until they are converted",

@@ -154,7 +154,8 @@ void add_target_settings(Command& add, TargetArguments& given) {
   add.option("--concurrency", given.settings.concurrency,
              "Keep at most this many messages in flight (default: 32, or 256 for a broker)");
   add.option("--timeout-seconds", given.settings.timeout_seconds,
-             "Wait this long for the acknowledgement of a message (default: 300 for a webhook, 15 for a broker)");
+             "Wait this long for the acknowledgement of a message (default: 300 for a webhook, 15 "
+             "for a broker)");
   add.option("--batch", given.settings.batch,
              "Send up to this many records in one request to a webhook (default: 1)");
   add.option("--skip-status", given.settings.skip_statuses,

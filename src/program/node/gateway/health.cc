@@ -12,6 +12,7 @@ namespace predastore::node {
 namespace {
 
 constexpr Duration kLooksApart = 500ms;
+constexpr Duration kRoleQueryPause = 50ms;
 constexpr Duration kLookTimeout = 1500ms;  // load balancers wait for 2 s or more
 
 std::optional<Probe> probe_at(const http::RequestHead& request) {
@@ -19,6 +20,7 @@ std::optional<Probe> probe_at(const http::RequestHead& request) {
   if (path == "/-/live") return Probe::live;
   if (path == "/-/health") return Probe::health;
   if (path == "/-/ready") return Probe::ready;
+  if (path == "/-/writable") return Probe::writable;
   if (!path.starts_with("/minio/health/")) return std::nullopt;
   // A signed request addresses an object in a bucket named "minio".
   if (request.headers.find("Authorization") != nullptr ||
@@ -72,7 +74,10 @@ Health::Health(Environment env, Sources sources)
     : env_(env),
       sources_(std::move(sources)),
       looked_(env.clock),
-      may_stop_(env.clock, kLooksApart, sources_.may_stop) {}
+      may_stop_(env.clock, kLooksApart, sources_.may_stop),
+      is_active_site_(env.clock, kRoleQueryPause,
+                      [this] { return sources_.is_active_site(env_.clock.now() + kLookTimeout); }) {
+}
 
 http::Handler Health::around(http::Handler next) {
   return answer_health([this](Probe probe) { return problem(probe); }, std::move(next));
@@ -91,6 +96,10 @@ Task<std::string> Health::problem(Probe probe) {
     looked_at_ = env_.clock.now();
     is_looking_ = false;
     looked_.notify_all();
+  }
+  if (probe == Probe::writable && problem_.empty() && !is_stopping_) {
+    const bool is_active = co_await is_active_site_.fetch();
+    if (!is_active) co_return "the cluster is a standby or demoted";
   }
   const bool needs_catch_up = probe == Probe::ready && problem_.empty() && !is_stopping_;
   if (needs_catch_up) co_await check_caught_up();

@@ -21,6 +21,7 @@ enum class Probe : std::uint8_t {
   ready,
   // MinIO's ?maintenance=true: the cluster can do without this node. It fails with 412.
   maintenance,
+  writable,  // /-/writable: it serves, and its cluster is neither a standby nor demoted
 };
 // Why the probe fails; empty if it succeeds.
 using ProbeCheck = std::function<Task<std::string>(Probe)>;
@@ -46,6 +47,7 @@ class Health {
     std::function<std::size_t()> node_count;                              // this one included
     std::function<Task<Result<void>>(Instant deadline)> check_caught_up;  // see CatchUp
     std::function<Task<bool>()> may_stop{};
+    std::function<Task<bool>(Instant deadline)> is_active_site{};  // false if unknown
   };
 
   Health(Environment env, Sources sources);
@@ -72,6 +74,7 @@ class Health {
   std::string catch_up_problem_ = "not checked yet";  // stays empty once the node has caught up
   Signal looked_;
   SharedQuery<bool> may_stop_;
+  SharedQuery<bool> is_active_site_;
 };
 
 }  // namespace predastore::node

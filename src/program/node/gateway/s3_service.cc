@@ -14,6 +14,7 @@
 #include "node/gateway/activity_hooks.h"
 #include "node/gateway/loop_store.h"
 #include "s3/refusals.h"
+#include "standby/store.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
@@ -59,6 +60,14 @@ void limit_connections(http::ServerOptions& server, std::size_t connections_max,
                           }};
 }
 
+Task<bool> is_active_site(meta::MetaService* metadata, Instant deadline) {
+  const std::string demotion_name{meta::kDemotionName};
+  const auto demotion = co_await metadata->get_setting(demotion_name, deadline);
+  if (!demotion || demotion->has_value()) co_return false;
+  const auto spec = co_await standby::kSpecDocument.get(*metadata, deadline);
+  co_return spec && !spec->has_value();
+}
+
 }  // namespace
 
 S3Service::S3Service(Environment env, Node& node, const s3::LiveSettings& settings)
@@ -82,7 +91,8 @@ Health::Sources S3Service::health_sources() {
           [this](Instant deadline) { return node_.clock_offsets(deadline); },
           [this] { return node_.registry().nodes().size(); },
           [catch_up](Instant deadline) { return catch_up->check(deadline); },
-          [this] { return dispatcher_->may_stop_node(); }};
+          [this] { return dispatcher_->may_stop_node(); },
+          [this](Instant deadline) { return is_active_site(&node_.meta(), deadline); }};
 }
 
 // For one of the loops.

@@ -17,7 +17,8 @@ constexpr std::uint64_t kMultipartMinBytes = std::uint64_t{5} << 20;
 
 bool changes_only_attributes(ChangeKind kind) {
   return kind == ChangeKind::tagging_put || kind == ChangeKind::tagging_removal ||
-         kind == ChangeKind::retention || kind == ChangeKind::legal_hold || kind == ChangeKind::transition;
+         kind == ChangeKind::retention || kind == ChangeKind::legal_hold ||
+         kind == ChangeKind::transition;
 }
 
 // The copy of a multipart object has another ETag.
