@@ -51,6 +51,14 @@ void add_metadata_integrity(Page& page, const meta::MetadataIntegrity& integrity
              "1 if the scrub of this node's metadata is overdue.", integrity.is_overdue ? 1 : 0);
 }
 
+void add_databases(Page& page, const LocalNumbers& local) {
+  const std::string rows = "predastore_rows_read_total";
+  page.counter(rows, "Database rows and tombstones read. Backups and scrubs count as bulk.",
+               local.metadata_rows, {{"kind", "metadata"}});
+  page.counter(rows, "", local.metadata_bulk_rows, {{"kind", "metadata_bulk"}});
+  page.counter(rows, "", local.drive_index_rows, {{"kind", "drive_index"}});
+}
+
 double bytes_without_parity(const cluster::ClusterReport& report) {
   double bytes = 0;
   for (const cluster::ClusterReport& part : pool_reports(report)) {
@@ -305,6 +313,7 @@ void add_process(Page& page, const LocalNumbers& local) {
                local.audit_lines_lost);
   page.counter("predastore_s3_rate_limited_total", "Requests rejected by a user's rate limit.",
                local.rate_limited_requests);
+  add_databases(page, local);
   page.gauge("process_resident_memory_bytes", "Resident memory.", local.resident_memory_bytes);
   page.gauge("process_open_fds", "Open file descriptors.", local.open_files);
   page.counter("predastore_log_lines_dropped_total",

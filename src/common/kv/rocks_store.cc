@@ -1,6 +1,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/options.h>
+#include <rocksdb/perf_context.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
 
@@ -24,6 +25,7 @@
 #include "kv/rocks_damage.h"
 #include "kv/rocks_env.h"
 #include "kv/rocks_log.h"
+#include "kv/rows_read.h"
 #include "kv/scan_compaction.h"
 
 namespace predastore::kv {
@@ -40,6 +42,7 @@ constexpr std::chrono::seconds kFlushesWithin{45};
 constexpr std::uint64_t kFlushFreeMinBytes = 64u << 10;
 // Optional writes need this much free space, so that they never wait for more.
 constexpr std::uint64_t kSpareSpaceBytes = 128u << 20;
+constexpr std::uint64_t kRowsPerReport = 256;  // threads share the counter
 constexpr int kTableCacheShardBits = 4;
 // What RocksDB writes of an operation besides its key and value, at most.
 constexpr std::size_t kOperationHeadBytes = 16;
@@ -99,12 +102,15 @@ class RocksIterator final : public Iterator {
   // An empty `end` is no bound.
   RocksIterator(rocksdb::DB& db, rocksdb::ReadOptions options, rocksdb::ColumnFamilyHandle* family,
                 std::string_view end, FoundDamage damage,
-                std::optional<ScanCompaction::Meter> meter)
-      : end_(end), end_slice_(end_), damage_(std::move(damage)), meter_(meter) {
+                std::optional<ScanCompaction::Meter> meter, std::atomic<std::uint64_t>& rows)
+      : end_(end), end_slice_(end_), damage_(std::move(damage)), meter_(meter), rows_(rows) {
     if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
     iterator_.reset(db.NewIterator(options, family));
   }
-  void seek(std::string_view key) override { iterator_->Seek(slice_of(key)); }
+  ~RocksIterator() override { rows_ += unreported_rows_; }
+  void seek(std::string_view key) override {
+    count_rows([&] { iterator_->Seek(slice_of(key)); });
+  }
   // RocksDB reads the bound again at each seek.
   void move_end(std::string_view end) override {
     end_ = end;
@@ -112,10 +118,7 @@ class RocksIterator final : public Iterator {
   }
   bool valid() const override { return iterator_->Valid(); }
   void next() override {
-    if (meter_)
-      meter_->next(*iterator_);
-    else
-      iterator_->Next();
+    count_rows([this] { meter_ ? meter_->next(*iterator_) : iterator_->Next(); });
   }
   std::string_view key() const override {
     return {iterator_->key().data(), iterator_->key().size()};
@@ -129,11 +132,21 @@ class RocksIterator final : public Iterator {
   }
 
  private:
+  void count_rows(const auto& step) {
+    const std::uint64_t& tombstones = rocksdb::get_perf_context()->internal_delete_skipped_count;
+    const std::uint64_t before = tombstones;
+    step();
+    unreported_rows_ += 1 + tombstones - before;
+    if (unreported_rows_ >= kRowsPerReport) rows_ += std::exchange(unreported_rows_, 0);
+  }
+
   std::string end_;
   rocksdb::Slice end_slice_;  // RocksDB keeps a pointer to it
   std::unique_ptr<rocksdb::Iterator> iterator_;
   mutable FoundDamage damage_;
   std::optional<ScanCompaction::Meter> meter_;
+  std::atomic<std::uint64_t>& rows_;
+  std::uint64_t unreported_rows_ = 0;
 };
 
 class RocksStore final : public KeyValueStore, public Checkpoints {
@@ -212,7 +225,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     rocksdb::ReadOptions options = read_options();
     options.fill_cache = false;
     return std::make_unique<RocksIterator>(*db_, options, handle_of(family), "", damage_,
-                                           std::nullopt);
+                                           std::nullopt, use_wal_ ? row_counter() : rows_read().metadata_bulk);
   }
   std::unique_ptr<Iterator> iterate(Family family) override {
     return iterate_with(read_options(), family);
@@ -284,6 +297,9 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   }
 
  private:
+  std::atomic<std::uint64_t>& row_counter() const {
+    return use_wal_ ? rows_read().drive_index : rows_read().metadata;
+  }
   Result<void> prepare_flush() {
     PREDA_CHECK(check_can_flush());
     PREDA_CHECK(adjust_write_stalls(/*is_opening=*/false));
@@ -316,6 +332,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
   }
   Result<std::optional<std::string>> get_with(const rocksdb::ReadOptions& options, Family family,
                                               std::string_view key) {
+    ++row_counter();
     std::string value;
     const rocksdb::Status status = db_->Get(options, handle_of(family), slice_of(key), &value);
     if (status.IsNotFound()) return std::optional<std::string>{};
@@ -328,7 +345,7 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     std::optional<ScanCompaction::Meter> meter;
     if (options.read_tier == rocksdb::kReadAllTier && !use_wal_)
       meter.emplace(scan_compaction_, handle_of(family));
-    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_, meter);
+    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_, meter, row_counter());
   }
   Result<bool> has_range_deletions(Family family) {
     rocksdb::TablePropertiesCollection tables;

@@ -63,7 +63,7 @@ Result<Buffer> BackupSource::next_piece() {
   const std::vector<std::string> names = meta::family_names();
   while (encoder_->size() < kPieceBytes && family_ < names.size()) {
     if (records_ == nullptr) {
-      records_ = copy_->iterate(static_cast<kv::Family>(family_));
+      records_ = copy_->iterate_once(static_cast<kv::Family>(family_));
       records_->seek({});
     }
     for (; records_->valid() && encoder_->size() < kPieceBytes; records_->next())

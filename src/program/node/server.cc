@@ -47,6 +47,7 @@
 #include "node/node_start.h"
 #include "node/open_files.h"
 #include "node/process_end.h"
+#include "kv/rows_read.h"
 #include "node/process_numbers.h"
 #include "node/process_setup.h"
 #include "node/service_manager.h"
@@ -501,6 +502,9 @@ class Process final : public Platform {
     numbers.resident_memory_bytes = process.resident_memory_bytes;
     numbers.cpu_seconds = process.cpu_seconds;
     numbers.open_files = process.open_files;
+    numbers.metadata_rows = kv::rows_read().metadata;
+    numbers.metadata_bulk_rows = kv::rows_read().metadata_bulk;
+    numbers.drive_index_rows = kv::rows_read().drive_index;
     numbers.dropped_log_lines = telemetry::dropped_log_lines();
     numbers.audit_lines_lost = audit_.lost_lines();
     if (!is_s3_open_) return numbers;
