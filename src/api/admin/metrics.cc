@@ -52,6 +52,10 @@ void add_metadata_integrity(Page& page, const meta::MetadataIntegrity& integrity
 }
 
 void add_databases(Page& page, const LocalNumbers& local) {
+  page.gauge("predastore_metadata_bytes", "Size of this node's metadata, excluding the log.",
+             local.metadata_bytes);
+  page.gauge("predastore_metadata_inline_bytes", "Size of this node's inline objects.",
+             local.inline_bytes);
   const std::string rows = "predastore_rows_read_total";
   page.counter(rows, "Database rows and tombstones read. Backups and scrubs count as bulk.",
                local.metadata_rows, {{"kind", "metadata"}});

@@ -53,6 +53,8 @@ struct LocalNumbers {
   std::uint64_t resident_memory_bytes = 0;
   double cpu_seconds = 0;
   std::uint64_t open_files = 0;
+  std::uint64_t metadata_bytes = 0;
+  std::uint64_t inline_bytes = 0;
   std::uint64_t metadata_rows = 0;  // see kv::RowsRead
   std::uint64_t metadata_bulk_rows = 0;
   std::uint64_t drive_index_rows = 0;

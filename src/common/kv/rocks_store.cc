@@ -210,6 +210,16 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     damage_.forget_read_error();
     return {};
   }
+  std::uint64_t family_bytes(Family family) override {
+    using Properties = rocksdb::DB::Properties;
+    const auto property = [&](const std::string& name) -> std::uint64_t {
+      std::uint64_t value = 0;
+      return db_->GetIntProperty(handle_of(family), name, &value) ? value : 0;
+    };
+    const std::uint64_t bytes =
+        property(Properties::kLiveSstFilesSize) + property(Properties::kLiveBlobFileSize);
+    return bytes - std::min(bytes, property(Properties::kLiveBlobFileGarbageSize));
+  }
   Result<std::vector<std::string>> live_files() override {
     std::vector<std::string> paths;
     std::uint64_t manifest_bytes = 0;

@@ -40,6 +40,8 @@ class StateMachine {
   virtual std::uint64_t applied_index() const = 0;
   // What a restart would find applied, at least; the log up to it may go. Zero keeps all of it.
   virtual std::uint64_t durable_index() const { return 0; }
+  // About the size of a snapshot. 0: unknown.
+  virtual std::uint64_t stored_bytes() const { return 0; }
   // Of the cluster, as far as this state knows: what replicas may say to each other.
   virtual FeatureLevel feature_level() const { return FeatureLevel::first; }
   // Before a checkpoint() that is not urgent, so that this has little left to do; beside apply.

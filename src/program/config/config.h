@@ -77,6 +77,7 @@ struct MetadataBounds {
   std::uint64_t log_bytes = 0;
   // 0: derived from drives and parity; 1: no standby copies; N: at least N.
   std::uint32_t copies = 1;
+  std::uint64_t inline_bytes = std::uint64_t{16} << 30;  // of all inline objects together
 };
 
 // Times of the cluster, and of what a node does on its own drives.

@@ -119,7 +119,7 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
      "limits.peer_streams upkeep.compaction_bytes_per_second upkeep.scrub_period_hours "
      "upkeep.scrub_bytes_per_second repair.sweep_seconds repair.reconcile_seconds metadata.copies "
      "metadata.log_bytes access_log.interval_seconds audit.file_bytes audit.old_files "
-     "vault.timeout_seconds cluster.large_packets",
+     "metadata.inline_bytes vault.timeout_seconds cluster.large_packets",
      "PREDASTORE_BULK_TRANSPORT PREDASTORE_LARGE_PACKETS PREDASTORE_THREADS"},
     // Written to the metadata, at the creation of the cluster or at each start.
     {Scope::local,

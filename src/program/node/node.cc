@@ -298,6 +298,7 @@ Task<Result<void>> Node::open_state() {
   const OpenKv open_kv = options_.open_metadata_kv ? options_.open_metadata_kv : options_.open_kv;
   PREDA_CO_TRY(parts_->state_machine,
                co_await meta::StateMachine::open_or_damaged(metadata_env_, directory, open_kv));
+  parts_->state_machine->set_inline_budget(config().metadata.inline_bytes);
   co_return Result<void>{};
 }
 

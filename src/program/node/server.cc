@@ -502,6 +502,8 @@ class Process final : public Platform {
     numbers.resident_memory_bytes = process.resident_memory_bytes;
     numbers.cpu_seconds = process.cpu_seconds;
     numbers.open_files = process.open_files;
+    numbers.metadata_bytes = node_->state().stored_bytes();
+    numbers.inline_bytes = node_->state().inline_bytes();
     numbers.metadata_rows = kv::rows_read().metadata;
     numbers.metadata_bulk_rows = kv::rows_read().metadata_bulk;
     numbers.drive_index_rows = kv::rows_read().drive_index;

@@ -11,9 +11,10 @@
 namespace predastore::meta {
 namespace {
 
-// 0 unless the voters tolerate as many node failures as the scheme.
-std::uint32_t inline_max_bytes(const std::vector<NodeRecord>& nodes, const pb::System& system,
+// 0 unless the voters tolerate as many node failures as the scheme, and the budget has room.
+std::uint32_t inline_max_bytes(const State& state, const std::vector<NodeRecord>& nodes, const pb::System& system,
                                RsConfig rs) {
+  if (state.is_inline_budget_used()) return 0;
   const auto voters = std::ranges::count_if(
       nodes, [](const NodeRecord& node) { return node.is_voter && !node.is_departed; });
   if (voters == 0 || (voters - 1) / 2 < rs.parity_shards) return 0;
@@ -87,13 +88,13 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
                                       : found.compression;
   out.set_compression(static_cast<std::uint32_t>(compression));
   const std::vector<NodeRecord> nodes = state.nodes();
-  out.set_inline_max_bytes(inline_max_bytes(nodes, system, found.rs));
+  out.set_inline_max_bytes(inline_max_bytes(state, nodes, system, found.rs));
   for (StorageClass& each : load_storage_classes(state)) {
     if (each.compression == Compression::by_default) each.compression = compression;
     pb::ClassContext& context = *out.add_classes();
     const auto ring = each.pool ? current_ring(state, system, *each.pool) : nullptr;
     each.rs = selection_of({found.pool, found.rs}, each, ring ? ring->place_count() : 0).rs;
-    context.set_inline_max_bytes(inline_max_bytes(nodes, system, *each.rs));
+    context.set_inline_max_bytes(inline_max_bytes(state, nodes, system, *each.rs));
     *context.mutable_settings() = to_message(each);
   }
   out.set_feature_level(system.feature_level());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -30,6 +31,7 @@ struct StateCache {
   RingCache rings;
   BucketCache buckets;
   RepairFeed repair_feed;
+  std::atomic<bool> is_inline_budget_used = false;  // differs between replicas: not for apply
 };
 
 }  // namespace predastore::meta

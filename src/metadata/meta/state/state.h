@@ -59,6 +59,7 @@ class State {
                                       std::size_t count_max);
 
   std::optional<pb::RepairEntry> find_repair(std::string_view chunk_key);
+  bool is_inline_budget_used() const { return cache_.is_inline_budget_used; }
   RepairFeed& repair_feed() { return cache_.repair_feed; }
   bool is_released(const ObjectId& object_id);
   std::optional<RingRecord> find_ring(RingEpoch epoch);

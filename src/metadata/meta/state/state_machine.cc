@@ -265,6 +265,7 @@ Result<void> StateMachine::load() {
   safe_time_ms_ = safe_time_ms_of(system);
   is_time_agreed_ = system.is_time_agreed();
   hashes_.restart(hash_in(system));
+  measure_store();
   return {};
 }
 
@@ -445,7 +446,11 @@ Task<Result<void>> StateMachine::flush() {
   const std::uint64_t before = generation();
   const std::uint64_t index = applied_index_;
   const std::uint64_t bytes = bytes_since_flush_;
-  auto work = [this] { return store_->flush(); };
+  auto work = [this] {
+    Result<void> flushed = store_->flush();
+    if (flushed) measure_store();
+    return flushed;
+  };
   PREDA_CO_CHECK(co_await use(std::move(work)));
   if (generation() != before) co_return Result<void>{};  // `index` belongs to the old state
   durable_index_ = std::max<std::uint64_t>(durable_index_, index);

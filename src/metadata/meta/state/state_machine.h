@@ -80,6 +80,11 @@ class StateMachine final : public raft::StateMachine {
   std::int64_t safe_time_ms() const { return safe_time_ms_; }
   bool is_time_agreed() const { return is_time_agreed_; }
   std::uint64_t bytes_since_flush() const { return bytes_since_flush_; }
+  // As of the last flush. Any thread.
+  std::uint64_t stored_bytes() const override { return stored_bytes_; }
+  std::uint64_t inline_bytes() const { return inline_bytes_; }
+  // From this size of all inline objects on, write contexts permit no further ones.
+  void set_inline_budget(std::uint64_t bytes);
 
   // A serialised pb::Query, answered from the state as it is: the caller has passed a read barrier.
   // An Error is a failure of the store, or of this replica; refusals are in the answer. On any
@@ -139,6 +144,8 @@ class StateMachine final : public raft::StateMachine {
  private:
   StateMachine(Environment env, std::unique_ptr<kv::KeyValueStore> store, std::string directory);
   Result<void> load();
+  void measure_store();
+  void check_inline_budget();
   Task<Result<void>> open_directory();
   Task<Result<void>> forget_read_error();
   Result<void> check_usable() const;
@@ -203,6 +210,9 @@ class StateMachine final : public raft::StateMachine {
   std::atomic<std::int64_t> safe_time_ms_ = 0;
   std::atomic<bool> is_time_agreed_ = false;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
+  std::atomic<std::uint64_t> stored_bytes_ = 0;
+  std::atomic<std::uint64_t> inline_bytes_ = 0;
+  std::atomic<std::uint64_t> inline_budget_bytes_ = UINT64_MAX;
   LogClock log_clock_;  // on the loop
   std::function<void(Incarnation)> feed_listener_;
   std::set<Incarnation> woken_feeds_;  // by the running apply()
