@@ -125,12 +125,12 @@ struct ReplicaOptions {
   std::size_t pending_max = 4096;           // proposals waiting; more are refused with Unavailable
   std::uint64_t log_file_bytes = 8u << 20;  // the log goes in whole files
   std::size_t cache_bytes_max = 16u << 20;  // the end of the log in memory, for those who keep up
-  // So much of the log is kept for those who are away; who was away for longer fetches a snapshot.
+  // The log that is kept for absent members. A larger state keeps more, if there is space.
   std::uint64_t log_bytes_max = 256u << 20;
   std::uint32_t snapshot_piece_bytes = 1u << 20;  // one is on its way at a time
   Copies* copies = nullptr;  // of log, vote and state on other drives; none; outlives the replica
   std::uint64_t snapshot_bytes_per_second = 128u * 1024 * 1024;  // that a fetch asks for, at most
-  // The log after this index is kept for read_applied(), up to `log_bytes_max`. May be empty.
+  // The log after this index is kept for read_applied(), within the same limit. May be empty.
   std::function<std::uint64_t()> retained_after{};
 };
 

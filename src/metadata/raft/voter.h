@@ -139,6 +139,7 @@ class Voter final : public LinkOwner {
   Task<Result<Message>> read_message(net::Stream& stream);
   void accept(Message message);
   bool speaks_for(NodeId peer, const Message& message);
+  std::uint64_t retained_log_bytes() const;
   std::uint64_t index_to_trim() const;
 
   // voter_health.cc
@@ -177,7 +178,7 @@ class Voter final : public LinkOwner {
   std::optional<FetchedSnapshot> fetched_;  // to be installed
   bool is_install_pending_ = false;         // the log does not know of it durably yet
   LogNeed log_need_;
-  bool has_room_ = false;  // for as much again as the log takes
+  std::uint64_t free_bytes_ = 0;  // measured while the log exceeds `log_bytes_max`
   std::set<NodeId> lost_;
   bool is_pumping_ = false;
 

@@ -18,6 +18,10 @@ constexpr std::size_t kApplyEntriesMax = 1024;
 constexpr std::size_t kUnsavedBytesMax = 128u << 20;
 constexpr std::size_t kStreamsPerPeerMax = 8;
 constexpr Duration kTickMin = 1ms;
+// A start reads the complete log.
+constexpr std::uint64_t kRetainedLogMaxBytes = std::uint64_t{16} << 30;
+// Appends wait while files are deleted.
+constexpr std::uint64_t kTrimStepBytes = 512U << 20;
 
 }  // namespace
 
@@ -85,25 +89,34 @@ Task<void> Voter::write_loop() {
   }
 }
 
+// Up to the size of the state, replaying the log transfers less than a snapshot.
+std::uint64_t Voter::retained_log_bytes() const {
+  const std::uint64_t affordable_bytes = free_bytes_ / 4 + log_->size_bytes() / 4;
+  return std::max(options_.log_bytes_max,
+                  std::min({state_machine_.stored_bytes(), affordable_bytes, kRetainedLogMaxBytes}));
+}
+
 // Nothing that the own state machine has not made durable; of the rest what every voter has stored,
 // and more than that when it is much: a member that was away for so long fetches a snapshot. The
 // log that it needs after that is kept for as long as there is room.
 std::uint64_t Voter::index_to_trim() const {
   std::uint64_t index = core_.stored_everywhere();
   const std::uint64_t bytes = log_->size_bytes();
-  if (bytes > options_.log_bytes_max) {
-    std::uint64_t beyond = log_->index_before_last(options_.log_bytes_max);
+  const std::uint64_t retained_bytes = retained_log_bytes();
+  if (bytes > retained_bytes) {
+    std::uint64_t beyond = log_->index_before_last(retained_bytes);
     const auto needed = source_.needed_log();
-    if (needed.has_value() && (has_room_ || bytes < 4 * options_.log_bytes_max))
+    if (needed.has_value() && (free_bytes_ > bytes || bytes < 4 * options_.log_bytes_max))
       beyond = std::min(beyond, *needed);
     index = std::max(index, beyond);
   }
   if (options_.copies != nullptr)
     index = std::min(index, options_.copies->needed_log().value_or(index));
   if (options_.retained_after) {
-    const std::uint64_t oldest = log_->index_before_last(options_.log_bytes_max);
+    const std::uint64_t oldest = log_->index_before_last(retained_bytes);
     index = std::min(index, std::max(options_.retained_after(), oldest));
   }
+  if (bytes > kTrimStepBytes) index = std::min(index, log_->index_before_last(bytes - kTrimStepBytes));
   return std::min({index, state_machine_.durable_index(), applied_});
 }
 
@@ -125,9 +138,9 @@ Task<Result<void>> Voter::tidy_log() {
     const std::function tidy = [this] { return options_.copies->tidy(vote_->state()); };
     PREDA_CO_CHECK(co_await store(tidy));
   }
-  if (source_.needed_log().has_value()) {
+  if (log_->size_bytes() > options_.log_bytes_max) {
     const auto space = co_await env_.files.space(options_.directory);
-    has_room_ = space.has_value() && space->free_bytes > log_->size_bytes();
+    if (space) free_bytes_ = space->free_bytes;
   }
   // After a reset of the core the log follows with the next save.
   const std::uint64_t index = index_to_trim();
