@@ -13,8 +13,10 @@ namespace predastore::raft {
 // Decides from which node a replica fetches a state, and how soon.
 class FetchPlan {
  public:
-  // The leader first, then the other nodes in turn. Starts over when all have failed.
+  // The source of an interrupted transfer, the leader, then the other nodes in turn. Starts over
+  // when all have failed.
   std::optional<NodeId> next_source(std::optional<NodeId> leader, std::set<NodeId> nodes) {
+    if (partial_) return partial_->source;
     nodes.insert(named_.begin(), named_.end());
     if (leader) nodes.insert(*leader);
     if (std::ranges::includes(failed_, nodes)) {
@@ -33,7 +35,20 @@ class FetchPlan {
     named_ = nodes;
     is_blocked_ = false;
   }
-  void note_failure(NodeId source) { failed_.insert(source); }
+  // The source may be restarting. It is awaited for as long as its transfer has run, because
+  // another source would need that time again.
+  void note_progress(NodeId source, Instant started, Instant now) {
+    constexpr Duration kWaitMax = std::chrono::minutes{5};
+    const Duration spent = now - started + (partial_ ? partial_->spent : Duration{});
+    partial_ = Partial{source, spent, now + std::min(spent, kWaitMax)};
+  }
+  bool awaits(NodeId source, Instant now) const {
+    return partial_ && partial_->source == source && now < partial_->awaited_until;
+  }
+  void note_failure(NodeId source) {
+    partial_.reset();
+    failed_.insert(source);
+  }
   // Another source would start from nothing, so an interrupted one gets several attempts.
   void note_interruption(NodeId source, bool has_progress) {
     constexpr int kStallsMax = 10;
@@ -41,6 +56,7 @@ class FetchPlan {
     if (stalls_ >= kStallsMax) note_failure(source);
   }
   void note_success() {
+    partial_.reset();
     failed_.clear();
     stalls_ = 0;
     is_blocked_ = false;
@@ -63,6 +79,13 @@ class FetchPlan {
   bool is_blocked() const { return is_blocked_; }
 
  private:
+  struct Partial {
+    NodeId source;
+    Duration spent;
+    Instant awaited_until;
+  };
+
+  std::optional<Partial> partial_;
   std::set<NodeId> named_;
   std::set<NodeId> failed_;
   bool is_blocked_ = false;

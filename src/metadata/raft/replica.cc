@@ -155,6 +155,10 @@ Task<Result<StatePoint>> StateMachine::checkpoint(std::string) {
   co_return make_error(ErrorCode::Unsupported, "this state machine does not support checkpoints");
 }
 
+Task<Result<void>> StateMachine::discard(std::uint64_t /*bytes_min*/) {
+  co_return make_error(ErrorCode::Unsupported, "this state machine cannot discard its state");
+}
+
 Task<Result<void>> StateMachine::install(std::string) {
   co_return make_error(ErrorCode::Unsupported, "this state machine cannot install snapshots");
 }

@@ -52,6 +52,9 @@ class StateMachine {
   // The state becomes what checkpoint() made, on another node perhaps: `directory` is moved from.
   // Durable when it returns; after a crash it is the old one or the new one.
   virtual Task<Result<void>> install(std::string directory);
+  // Deletes the state to make space for a snapshot, if that frees `bytes_min`. It then has damage()
+  // until install(). May run beside any call but install().
+  virtual Task<Result<void>> discard(std::uint64_t bytes_min);
   // Why the stored state cannot be trusted. Polled often. It lasts, also across restarts, until an
   // install() succeeds or a read error proves temporary. Meanwhile applied_index() keeps its value,
   // or is 0 if it is unreadable.

@@ -15,6 +15,7 @@ constexpr int kTriesMax = 5;  // of one piece
 constexpr std::uint32_t kPieceMinBytes = 4096;
 constexpr std::uint64_t kSyncEvery = 16u << 20;
 constexpr std::size_t kManifestMaxBytes = 32u << 20;
+constexpr std::uint64_t kSpareMaxBytes = std::uint64_t{2} << 30;
 
 bool is_passing(ErrorCode code) {
   return code == ErrorCode::Unavailable || code == ErrorCode::TimedOut ||
@@ -51,6 +52,7 @@ Task<void> SnapshotFetch::reject(NodeId from, std::uint64_t id) {
 }
 
 Task<Result<FetchedSnapshot>> SnapshotFetch::run(NodeId from, std::uint64_t index_min) {
+  shortage_.reset();
   PREDA_CO_TRY(const SnapshotManifest wanted, co_await manifest(from, index_min));
   on_begin_(wanted);
   PREDA_CO_CHECK(co_await prepare(wanted));
@@ -79,6 +81,22 @@ Task<Result<SnapshotManifest>> SnapshotFetch::manifest(NodeId from, std::uint64_
   co_return manifest;
 }
 
+Task<std::optional<NodeId>> SnapshotFetch::find_source(NodeId self) {
+  const auto bytes = co_await read_file(env_.files, directory_ + "/manifest", kManifestMaxBytes);
+  if (!bytes) co_return std::nullopt;
+  const auto held = decode_manifest(*bytes);
+  if (!held) co_return std::nullopt;
+  const SnapshotRequest request{.group = group_, .id = held->id, .size_bytes = 1};
+  for (const Member& member : held->snapshot.configuration.configuration.members) {
+    if (member.node == self || stop_.is_stopping()) continue;
+    BufferChain body{Buffer::take(encode_snapshot_request(request))};
+    const auto piece = co_await client_.call(member.node, rpc::MessageType::snapshot,
+                                             std::move(body), env_.clock.now() + kPieceTimeout);
+    if (piece) co_return member.node;
+  }
+  co_return std::nullopt;
+}
+
 // Order of writes: the description is durable before the first file that it describes.
 Task<Result<void>> SnapshotFetch::prepare(SnapshotManifest manifest) {
   const std::string path = directory_ + "/manifest";
@@ -102,9 +120,10 @@ Task<Result<void>> SnapshotFetch::check_space(const SnapshotManifest* manifest) 
     PREDA_CO_TRY(const bool is_there, co_await has_file(file));
     if (!is_there) missing_bytes += file.size_bytes;
   }
-  const std::uint64_t needed_bytes = missing_bytes + missing_bytes / 8;
+  const std::uint64_t needed_bytes = missing_bytes + std::min(missing_bytes / 8, kSpareMaxBytes);
   const auto space = co_await env_.files.space(directory_);
   if (!space || space->free_bytes >= needed_bytes) co_return Result<void>{};
+  shortage_ = Shortage{manifest->snapshot, needed_bytes - space->free_bytes};
   co_return make_error(
       ErrorCode::NoSpace,
       directory_ + ": the snapshot needs " + std::to_string(needed_bytes) + " bytes of free space");

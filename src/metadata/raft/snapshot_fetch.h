@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "env/environment.h"
@@ -32,6 +33,16 @@ class SnapshotFetch {
   // Of an entry not before `index_min`. NotFound: the other one has given this snapshot up; begin
   // anew. Cancelled after stop().
   Task<Result<FetchedSnapshot>> run(NodeId from, std::uint64_t index_min);
+  // Why the last run() has not started its transfer, if the reason was space.
+  struct Shortage {
+    Snapshot snapshot;
+    std::uint64_t bytes = 0;
+  };
+  const std::optional<Shortage>& shortage() const { return shortage_; }
+  // Succeeds only if the node has an intact state that has reached `index_min`.
+  Task<Result<SnapshotManifest>> manifest(NodeId from, std::uint64_t index_min);
+  // The node that still offers the snapshot whose transfer a restart has interrupted.
+  Task<std::optional<NodeId>> find_source(NodeId self);
   // What was fetched is of no use any more.
   Task<Result<void>> discard();
   // Discards a damaged snapshot, and tells its source.
@@ -40,7 +51,6 @@ class SnapshotFetch {
   std::uint64_t fetched_bytes() const { return fetched_bytes_; }  // by all runs
 
  private:
-  Task<Result<SnapshotManifest>> manifest(NodeId from, std::uint64_t index_min);
   Task<Result<void>> prepare(SnapshotManifest manifest);
   Task<Result<void>> fetch_file(NodeId from, const SnapshotManifest* manifest, std::uint32_t file);
   Task<Result<void>> check_space(const SnapshotManifest* manifest);
@@ -58,6 +68,7 @@ class SnapshotFetch {
   OnBegin on_begin_;
   Instant next_at_{};
   std::uint64_t fetched_bytes_ = 0;
+  std::optional<Shortage> shortage_;
   StopSignal stop_;
 };
 

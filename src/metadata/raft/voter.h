@@ -154,6 +154,8 @@ class Voter final : public LinkOwner {
   void start_fetch(std::uint64_t index_min);
   Task<void> fetch_snapshot(NodeId from, std::uint64_t index_min);
   Task<Result<FetchedSnapshot>> fetch_verified(NodeId from, std::uint64_t index_min);
+  bool contradicts_log(const Snapshot& snapshot) const;
+  Task<Result<void>> discard_state(SnapshotFetch::Shortage shortage, std::uint64_t index_min);
   Task<Result<void>> install_fetched();
   Task<Result<void>> end_install();
   void begin_log_need(const SnapshotManifest& manifest);
@@ -175,6 +177,7 @@ class Voter final : public LinkOwner {
   std::optional<Error> damage_;  // of the state; nothing is applied until it is replaced
   bool lacks_fetch_space_ = false;
   bool is_fetching_ = false;
+  bool is_first_fetch_ = true;
   std::optional<FetchedSnapshot> fetched_;  // to be installed
   bool is_install_pending_ = false;         // the log does not know of it durably yet
   LogNeed log_need_;

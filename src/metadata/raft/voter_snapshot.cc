@@ -67,11 +67,45 @@ void Voter::start_fetch(std::uint64_t index_min) {
   tasks_.spawn(fetch_snapshot(*from, std::max(index_min, snapshot_index_min())));
 }
 
+bool Voter::contradicts_log(const Snapshot& snapshot) const {
+  return snapshot.index <= core_.commit_index() &&
+         core_.log().term_at(snapshot.index).value_or(snapshot.term) != snapshot.term;
+}
+
+// Only if a majority of the voters, without this one, has intact states that are at least as new.
+// The log and the vote stay, so the replica continues like one with a damaged state.
+Task<Result<void>> Voter::discard_state(SnapshotFetch::Shortage shortage, std::uint64_t index_min) {
+  const Configuration& configuration = shortage.snapshot.configuration.configuration;
+  std::size_t intact_count = 0;
+  for (const Member& member : configuration.members) {
+    if (!member.is_voter || member.node == options_.self || is_stopping_) continue;
+    const auto offer = co_await fetch_.manifest(member.node, index_min);
+    if (offer && !contradicts_log(offer->snapshot)) ++intact_count;
+  }
+  const bool is_led = core_.role() == ReplicaRole::follower && core_.leader().has_value();
+  if (intact_count <= configuration.voter_count() / 2 || !is_led || is_sole_voter() || is_stopping_)
+    co_return make_error(ErrorCode::Unavailable,
+                         "the old state stays until a majority of the voters works without it");
+  if (snapshot_index_min() > index_min)
+    co_return make_error(ErrorCode::Unavailable, "the old state has advanced meanwhile");
+  PREDA_CO_CHECK(co_await state_machine_.discard(shortage.bytes));
+  telemetry::log_warn("deleted the metadata state to make space for a snapshot",
+                      {{"node", telemetry::node_name(options_.self)}});
+  lacks_fetch_space_ = false;
+  check_state();
+  co_return co_await source_.discard();  // it has hard links to the old files
+}
+
 Task<Result<FetchedSnapshot>> Voter::fetch_verified(NodeId from, std::uint64_t index_min) {
-  PREDA_CO_TRY(FetchedSnapshot fetched, co_await fetch_.run(from, index_min));
-  const Snapshot& snapshot = fetched.snapshot;
-  if (snapshot.index <= core_.commit_index() &&
-      core_.log().term_at(snapshot.index).value_or(snapshot.term) != snapshot.term) {
+  Result<FetchedSnapshot> attempt = co_await fetch_.run(from, index_min);
+  if (const auto shortage = fetch_.shortage()) {
+    const Result<void> discarded = co_await discard_state(*shortage, index_min);
+    if (!discarded)
+      co_return make_error(ErrorCode::NoSpace, attempt.error().detail + "; " + discarded.error().detail);
+    attempt = co_await fetch_.run(from, index_min);
+  }
+  PREDA_CO_TRY(FetchedSnapshot fetched, std::move(attempt));
+  if (contradicts_log(fetched.snapshot)) {
     fetch_plan_.back_off(env_.clock.now());
     co_return make_error(ErrorCode::Conflict, "the snapshot contradicts a committed entry");
   }
@@ -86,6 +120,11 @@ Task<Result<FetchedSnapshot>> Voter::fetch_verified(NodeId from, std::uint64_t i
 }
 
 Task<void> Voter::fetch_snapshot(NodeId from, std::uint64_t index_min) {
+  if (std::exchange(is_first_fetch_, false)) {
+    const std::optional<NodeId> previous = co_await fetch_.find_source(options_.self);
+    from = previous.value_or(from);
+  }
+  const Instant started = env_.clock.now();
   if (!fetch_plan_.is_blocked()) {
     telemetry::log_info("started fetching a metadata snapshot",
                         {{"node", telemetry::node_name(options_.self)},
@@ -104,8 +143,10 @@ Task<void> Voter::fetch_snapshot(NodeId from, std::uint64_t index_min) {
   }
   const ErrorCode code = fetched.error().code;
   const bool has_progress = fetch_.fetched_bytes() > bytes_before;
-  if (status().leader == from && is_interruption(code)) {
-    fetch_plan_.note_interruption(from, has_progress);
+  if (has_progress) fetch_plan_.note_progress(from, started, env_.clock.now());
+  const bool is_awaited = fetch_plan_.awaits(from, env_.clock.now());
+  if ((status().leader == from || is_awaited) && is_interruption(code)) {
+    fetch_plan_.note_interruption(from, has_progress || is_awaited);
   } else {
     fetch_plan_.note_failure(from);
   }

@@ -50,6 +50,7 @@ Task<Result<void>> DamageRecord::load() {
   damage_ = std::move(marked);
   if (!bytes || !decode_json(bytes->text(), fault_.emplace())) {
     fault_ = damage_;
+    if (fault_ && fault_->is_discarded.has_value()) fault_.reset();
     is_fault_unsaved_ = fault_.has_value();
   }
   co_return Result<void>{};
@@ -96,6 +97,18 @@ void DamageRecord::note(const kv::Damage& found, Severity severity) {
   }
   if (severity != Severity::partial || !is_irreplaceable_) block();
   if (severity == Severity::unopenable) is_damage_unsaved_ = false;
+}
+
+// The marker names a file, so that the installation does not keep the empty state.
+Task<Result<void>> DamageRecord::note_discarded(std::string successor) {
+  MetadataDamage marker = describe({directory_, "the state was deleted to make space for a snapshot"});
+  marker.is_discarded = true;
+  Buffer bytes = Buffer::take(encode_json(marker));
+  PREDA_CO_CHECK(co_await write_file_durably(env_.files, successor + kDamageMarker, std::move(bytes)));
+  const std::lock_guard lock(mutex_);
+  damage_ = std::move(marker);
+  blocks_ = true;
+  co_return Result<void>{};
 }
 
 void DamageRecord::block() {

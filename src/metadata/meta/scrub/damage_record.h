@@ -35,6 +35,8 @@ class DamageRecord {
 
   // Keeps the first finding, and the highest severity.
   void note(const kv::Damage& found, Severity severity);
+  // Blocks the state, and stores the marker in the empty directory that will replace it.
+  Task<Result<void>> note_discarded(std::string successor);
   // For damage outside the state.
   void note_fault(const kv::Damage& found);
   // While no other replica or copy can take over, partial damage does not block the state.

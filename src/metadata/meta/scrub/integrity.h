@@ -19,9 +19,11 @@ struct MetadataDamage {
   bool is_read_error = false;  // unlike a wrong checksum, this can be temporary
   // No other replica or copy exists, so the state still serves the records that it can read.
   bool is_tolerated = false;
+  // The state was deleted to make space for a snapshot, which is no fault of the disk.
+  std::optional<bool> is_discarded{};
 };
 BOOST_DESCRIBE_STRUCT(MetadataDamage, (),
-                      (directory, file, detail, found_ms, is_read_error, is_tolerated))
+                      (directory, file, detail, found_ms, is_read_error, is_tolerated, is_discarded))
 
 struct MetadataIntegrity {
   std::optional<MetadataDamage> damage{};  // of the current state

@@ -152,7 +152,7 @@ bool StateMachine::has_users() {
 
 // Order of writes: the new state under a name that says that it is whole; the old one goes; the new
 // one gets its name. From the first of these names on it is the new one, also after a crash.
-Task<Result<void>> StateMachine::replace(std::string ready, bool keeps_old) {
+Task<Result<void>> StateMachine::replace(std::string ready, OldState old) {
   PREDA_CO_CHECK(co_await writing_.acquire(1, kNever));
   const SemaphoreHold hold{writing_, 1};
   co_await record_.save();
@@ -169,13 +169,12 @@ Task<Result<void>> StateMachine::replace(std::string ready, bool keeps_old) {
   if (replaced) {
     range_.release();
     store_.reset();
-    if (keeps_old) replaced = co_await set_aside();
+    if (old == OldState::kept) replaced = co_await set_aside();
     if (replaced) replaced = co_await finish_replacing();
   }
   if (replaced) replaced = co_await open_store();
-  if (replaced)
-    record_.forget();
-  else if (store_ == nullptr && replaced.error().code != ErrorCode::Unsupported)
+  if (replaced && old != OldState::discarded) record_.forget();
+  if (!replaced && store_ == nullptr && replaced.error().code != ErrorCode::Unsupported)
     record_.note({.detail = replaced.error().detail}, DamageRecord::Severity::unopenable);
   ++generation_;
   set_replacing(false);
@@ -221,18 +220,24 @@ Task<Result<void>> StateMachine::install(std::string directory) {
   // Without a bad file, this state may be the correct one: snapshots can spread a lost record to a
   // majority.
   const std::optional<MetadataDamage> found = record_.damage();
-  const bool keeps_old = found && found->file.empty();
-  co_return co_await replace(std::move(directory), keeps_old);
+  const OldState old = found && found->file.empty() ? OldState::kept : OldState::deleted;
+  co_return co_await replace(std::move(directory), old);
+}
+
+Task<Result<std::string>> StateMachine::create_empty_directory() {
+  if (directory_.empty())
+    co_return make_error(ErrorCode::Unsupported, "the metadata store has no directory");
+  std::string empty = directory_ + ".empty";
+  PREDA_CO_CHECK(co_await env_.files.remove_tree(empty));
+  PREDA_CO_CHECK(co_await env_.files.create_directories(empty));
+  co_return empty;
 }
 
 Task<Result<void>> StateMachine::clear() {
-  if (directory_.empty())
-    co_return make_error(ErrorCode::Unsupported, "the metadata store has no directory");
-  const std::string empty = directory_ + ".empty";
-  PREDA_CO_CHECK(co_await env_.files.remove_tree(empty));
-  PREDA_CO_CHECK(co_await env_.files.create_directories(empty));
-  const bool is_damaged = record_.damage().has_value();
-  co_return co_await replace(empty, is_damaged);
+  PREDA_CO_TRY(const std::string empty, co_await create_empty_directory());
+  const std::optional<MetadataDamage> found = record_.damage();
+  const OldState old = found && !found->is_discarded.has_value() ? OldState::kept : OldState::deleted;
+  co_return co_await replace(empty, old);
 }
 
 Task<Result<raft::StatePoint>> StateMachine::checkpoint(std::string directory) {

@@ -67,6 +67,7 @@ class StateMachine final : public raft::StateMachine {
   Task<Result<void>> prepare_checkpoint() override { co_return co_await flush(); }
   Task<Result<raft::StatePoint>> checkpoint(std::string directory) override;
   Task<Result<void>> install(std::string directory) override;
+  Task<Result<void>> discard(std::uint64_t bytes_min) override;
   std::optional<Error> damage() const override;
   Task<Result<void>> verify_checkpoint(std::string directory) override;
   Task<void> check_for_damage() override;
@@ -161,7 +162,9 @@ class StateMachine final : public raft::StateMachine {
   Task<std::invoke_result_t<Work&>> use(Work work);
   Task<Result<void>> finish_replacing();
   Task<Result<void>> open_store();
-  Task<Result<void>> replace(std::string ready, bool keeps_old);
+  enum class OldState : std::uint8_t { deleted, kept, discarded };  // the last: see discard()
+  Task<Result<void>> replace(std::string ready, OldState old);
+  Task<Result<std::string>> create_empty_directory();
   Task<Result<void>> set_aside();
   Result<std::vector<std::string>> apply_all(const std::vector<raft::CommittedEntry>& entries);
   // By a batch of entries, and not told to anybody before it is written.
