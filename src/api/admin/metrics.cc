@@ -44,9 +44,10 @@ void add_metadata_delays(Page& page, const cluster::ClusterReport& report) {
 }
 
 void add_metadata_integrity(Page& page, const meta::MetadataIntegrity& integrity) {
-  page.gauge("predastore_metadata_damage_found",
-             "1 if this node has found damaged metadata within 30 days.",
-             (integrity.damage && !integrity.damage->is_discarded.has_value()) || integrity.fault ? 1 : 0);
+  page.gauge(
+      "predastore_metadata_damage_found",
+      "1 if this node has found damaged metadata within 30 days.",
+      (integrity.damage && !integrity.damage->is_discarded.has_value()) || integrity.fault ? 1 : 0);
   page.gauge("predastore_metadata_scrub_overdue",
              "1 if the scrub of this node's metadata is overdue.", integrity.is_overdue ? 1 : 0);
 }

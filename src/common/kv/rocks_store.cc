@@ -235,7 +235,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     rocksdb::ReadOptions options = read_options();
     options.fill_cache = false;
     return std::make_unique<RocksIterator>(*db_, options, handle_of(family), "", damage_,
-                                           std::nullopt, use_wal_ ? row_counter() : rows_read().metadata_bulk);
+                                           std::nullopt,
+                                           use_wal_ ? row_counter() : rows_read().metadata_bulk);
   }
   std::unique_ptr<Iterator> iterate(Family family) override {
     return iterate_with(read_options(), family);
@@ -355,7 +356,8 @@ class RocksStore final : public KeyValueStore, public Checkpoints {
     std::optional<ScanCompaction::Meter> meter;
     if (options.read_tier == rocksdb::kReadAllTier && !use_wal_)
       meter.emplace(scan_compaction_, handle_of(family));
-    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_, meter, row_counter());
+    return std::make_unique<RocksIterator>(*db_, options, handle_of(family), end, damage_, meter,
+                                           row_counter());
   }
   Result<bool> has_range_deletions(Family family) {
     rocksdb::TablePropertiesCollection tables;

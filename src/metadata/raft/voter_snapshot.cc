@@ -101,7 +101,8 @@ Task<Result<FetchedSnapshot>> Voter::fetch_verified(NodeId from, std::uint64_t i
   if (const auto shortage = fetch_.shortage()) {
     const Result<void> discarded = co_await discard_state(*shortage, index_min);
     if (!discarded)
-      co_return make_error(ErrorCode::NoSpace, attempt.error().detail + "; " + discarded.error().detail);
+      co_return make_error(ErrorCode::NoSpace,
+                           attempt.error().detail + "; " + discarded.error().detail);
     attempt = co_await fetch_.run(from, index_min);
   }
   PREDA_CO_TRY(FetchedSnapshot fetched, std::move(attempt));

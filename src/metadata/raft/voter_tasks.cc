@@ -92,8 +92,8 @@ Task<void> Voter::write_loop() {
 // Up to the size of the state, replaying the log transfers less than a snapshot.
 std::uint64_t Voter::retained_log_bytes() const {
   const std::uint64_t affordable_bytes = free_bytes_ / 4 + log_->size_bytes() / 4;
-  return std::max(options_.log_bytes_max,
-                  std::min({state_machine_.stored_bytes(), affordable_bytes, kRetainedLogMaxBytes}));
+  return std::max(options_.log_bytes_max, std::min({state_machine_.stored_bytes(), affordable_bytes,
+                                                    kRetainedLogMaxBytes}));
 }
 
 // Nothing that the own state machine has not made durable; of the rest what every voter has stored,
@@ -116,7 +116,8 @@ std::uint64_t Voter::index_to_trim() const {
     const std::uint64_t oldest = log_->index_before_last(retained_bytes);
     index = std::min(index, std::max(options_.retained_after(), oldest));
   }
-  if (bytes > kTrimStepBytes) index = std::min(index, log_->index_before_last(bytes - kTrimStepBytes));
+  if (bytes > kTrimStepBytes)
+    index = std::min(index, log_->index_before_last(bytes - kTrimStepBytes));
   return std::min({index, state_machine_.durable_index(), applied_});
 }
 

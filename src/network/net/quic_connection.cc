@@ -16,6 +16,7 @@ constexpr std::size_t kHoldBackBytes = 4096;
 constexpr std::size_t kQuietMaxBytes = 64;  // of a datagram that only acknowledges or keeps alive
 constexpr Duration kBlockedPatience = 100ms;
 constexpr std::size_t kFirstIdBytes = 16;
+constexpr std::size_t kWatchedPeersMax = 12;
 
 Error gone(std::string why) { return make_error(ErrorCode::Unavailable, std::move(why)); }
 
@@ -223,6 +224,7 @@ bool QuicConnection::flush(Instant now) {
   auto self = shared_from_this();
   unanswered_datagrams_ = unanswered_bytes_ = 0;
   slots_used_ -= std::exchange(slots_unsent_, 0);
+  update_resting(now);
   const ngtcp2_tstamp ts = timestamp(now);
   if (ngtcp2_conn_get_expiry(connection_) <= ts) {
     const int code = ngtcp2_conn_handle_expiry(connection_, ts);
@@ -296,10 +298,24 @@ void QuicConnection::on_timer() {
   arm_timer(now);
 }
 
+// In a large cluster, watching every connection would be much of an idle node's work. A connection
+// without streams therefore only prevents its idle timeout.
+void QuicConnection::update_resting(Instant now) {
+  const QuicOptions& options = host_->options();
+  const bool may_rest = streams_.empty() && is_ready_ && !is_server_ && lane_ == Lane::data &&
+                        host_->peer_count() > kWatchedPeersMax;
+  if (may_rest == is_resting_) return;
+  if (may_rest && now - last_received_at_ > options.silence_max / 2) return;
+  is_resting_ = may_rest;
+  if (!is_resting_) last_received_at_ = silence_looked_at_ = now;
+  const Duration interval = is_resting_ ? options.idle_timeout * 6 / 10 : options.keep_alive;
+  ngtcp2_conn_set_keep_alive_timeout(connection_, nanoseconds(interval));
+}
+
 // The side that dialled keeps the connection alive, so that it hears something all the time. What
 // waits for a host that was switched off is better told soon than at the idle time-out: other nodes
 // can do it.
-bool QuicConnection::looks_for_silence() const { return is_ready_ && !is_server_; }
+bool QuicConnection::looks_for_silence() const { return is_ready_ && !is_server_ && !is_resting_; }
 Duration QuicConnection::silence_look_interval() const { return host_->options().silence_max / 4; }
 
 bool QuicConnection::is_peer_silent(Instant now) {

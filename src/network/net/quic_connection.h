@@ -34,6 +34,7 @@ class QuicHost {
   virtual const Environment& env() const = 0;
   virtual const QuicOptions& options() const = 0;
   virtual std::uint64_t connection_window_bytes() const = 0;
+  virtual std::size_t peer_count() const = 0;
   virtual QuicSocket::Sent send(const SocketAddress& to, ByteSpan bytes,
                                 std::size_t segment_bytes) = 0;
   virtual const SocketAddress& local() const = 0;
@@ -140,6 +141,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   void note_acknowledged(QuicStreamState& stream, std::size_t size_bytes);
   void stream_is_over(std::int64_t id);
   void on_timer();
+  void update_resting(Instant now);
   bool looks_for_silence() const;
   Duration silence_look_interval() const;
   bool is_peer_silent(Instant now);
@@ -171,6 +173,7 @@ class QuicConnection : public std::enable_shared_from_this<QuicConnection> {
   std::unique_ptr<TlsSession> tls_;
   ngtcp2_conn* connection_ = nullptr;
   bool is_ready_ = false;
+  bool is_resting_ = false;
   bool is_peer_restarted_ = false;
   Instant began_at_;
   Instant last_received_at_;

@@ -50,6 +50,7 @@ class QuicEndpoint final : public QuicHost, public std::enable_shared_from_this<
   QuicSocket::Sent send(const SocketAddress& to, ByteSpan bytes,
                         std::size_t segment_bytes) override;
   const SocketAddress& local() const override { return socket_->local(); }
+  std::size_t peer_count() const override { return addresses_.size(); }
   bool can_probe() const override { return socket_->can_probe(); }
   MutableByteSpan send_memory() override { return send_memory_; }
   PacketAssembler& assembler() override { return assembler_; }

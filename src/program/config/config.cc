@@ -450,11 +450,13 @@ class Checker : private ConfigReader {
 
   void read_metadata(const toml::table& root) {
     constexpr std::uint64_t kMebi = 1 << 20;
-    const toml::table& metadata = section(root, "metadata", {"log_bytes", "copies", "inline_bytes"});
+    const toml::table& metadata =
+        section(root, "metadata", {"log_bytes", "copies", "inline_bytes"});
     config_.metadata.copies = static_cast<std::uint32_t>(
         number(metadata, "metadata", "copies", 0, 1, kParityShardsMax + 1));
-    config_.metadata.inline_bytes = number(metadata, "metadata", "inline_bytes",
-        MetadataBounds{}.inline_bytes, kMebi, 64 * kMebi * kMebi);
+    config_.metadata.inline_bytes =
+        number(metadata, "metadata", "inline_bytes", MetadataBounds{}.inline_bytes, kMebi,
+               64 * kMebi * kMebi);
     config_.metadata.log_bytes =
         number(metadata, "metadata", "log_bytes", 256 * kMebi, 32 * kMebi, 64 * 1024 * kMebi);
   }

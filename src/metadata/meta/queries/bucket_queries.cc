@@ -12,8 +12,8 @@ namespace predastore::meta {
 namespace {
 
 // 0 unless the voters tolerate as many node failures as the scheme, and the budget has room.
-std::uint32_t inline_max_bytes(const State& state, const std::vector<NodeRecord>& nodes, const pb::System& system,
-                               RsConfig rs) {
+std::uint32_t inline_max_bytes(const State& state, const std::vector<NodeRecord>& nodes,
+                               const pb::System& system, RsConfig rs) {
   if (state.is_inline_budget_used()) return 0;
   const auto voters = std::ranges::count_if(
       nodes, [](const NodeRecord& node) { return node.is_voter && !node.is_departed; });

@@ -101,10 +101,12 @@ void DamageRecord::note(const kv::Damage& found, Severity severity) {
 
 // The marker names a file, so that the installation does not keep the empty state.
 Task<Result<void>> DamageRecord::note_discarded(std::string successor) {
-  MetadataDamage marker = describe({directory_, "the state was deleted to make space for a snapshot"});
+  MetadataDamage marker =
+      describe({directory_, "the state was deleted to make space for a snapshot"});
   marker.is_discarded = true;
   Buffer bytes = Buffer::take(encode_json(marker));
-  PREDA_CO_CHECK(co_await write_file_durably(env_.files, successor + kDamageMarker, std::move(bytes)));
+  PREDA_CO_CHECK(
+      co_await write_file_durably(env_.files, successor + kDamageMarker, std::move(bytes)));
   const std::lock_guard lock(mutex_);
   damage_ = std::move(marker);
   blocks_ = true;

@@ -23,7 +23,8 @@ struct MetadataDamage {
   std::optional<bool> is_discarded{};
 };
 BOOST_DESCRIBE_STRUCT(MetadataDamage, (),
-                      (directory, file, detail, found_ms, is_read_error, is_tolerated, is_discarded))
+                      (directory, file, detail, found_ms, is_read_error, is_tolerated,
+                       is_discarded))
 
 struct MetadataIntegrity {
   std::optional<MetadataDamage> damage{};  // of the current state

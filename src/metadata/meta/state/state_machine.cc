@@ -236,7 +236,8 @@ Task<Result<std::string>> StateMachine::create_empty_directory() {
 Task<Result<void>> StateMachine::clear() {
   PREDA_CO_TRY(const std::string empty, co_await create_empty_directory());
   const std::optional<MetadataDamage> found = record_.damage();
-  const OldState old = found && !found->is_discarded.has_value() ? OldState::kept : OldState::deleted;
+  const OldState old =
+      found && !found->is_discarded.has_value() ? OldState::kept : OldState::deleted;
   co_return co_await replace(empty, old);
 }
 
