@@ -62,18 +62,18 @@ std::string_view bulk_transport(const cluster::LaneStatus& lane) {
   return lane.is_unencrypted ? kBulkOverUnencryptedTcp : kBulkOverTcp;
 }
 
-std::uint32_t most_drives_on_one_file_system(const cluster::NodeReport& node) {
+std::uint32_t most_drives_on_one_disk(const cluster::NodeReport& node) {
   std::map<std::uint64_t, std::uint32_t> counts;
   std::uint32_t most = 1;
   for (const shard::DriveInfo& drive : node.drives) {
-    if (drive.status.file_system != 0 && drive.state != shard::DriveState::failed)
-      most = std::max(most, ++counts[drive.status.file_system]);
+    if (drive.status.failure_domain() != 0 && drive.state != shard::DriveState::failed)
+      most = std::max(most, ++counts[drive.status.failure_domain()]);
   }
   return most;
 }
 
-// The verdict counts directories, but the directories of one file system fail together.
-// Returns how many file systems may fail if that is fewer, and then rewrites `may_fail`.
+// The verdict counts directories, but the directories of one disk fail together.
+// Returns how many disks may fail if that is fewer, and then rewrites `may_fail`.
 std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::ClusterReport> parts,
                                                    const cluster::Verdict& verdict,
                                                    std::string& may_fail) {
@@ -85,7 +85,7 @@ std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::Clus
     for (const meta::SharedNodes& shared : part.state->shared_nodes)
       on_one_node = std::max(on_one_node, shared.shards);
     for (const cluster::NodeReport& node : part.nodes) {
-      const std::uint32_t shards = std::min(on_one_node, most_drives_on_one_file_system(node));
+      const std::uint32_t shards = std::min(on_one_node, most_drives_on_one_disk(node));
       if (!node.may_hold_data || shards <= shards_lost) continue;
       shards_lost = shards;
       name = node.name;
@@ -94,8 +94,8 @@ std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::Clus
   const std::uint32_t left =
       std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
   if (left >= verdict.drive_failures_left) return std::nullopt;
-  const std::string count = fmt::format("any {} file system{}", left, left == 1 ? "" : "s");
-  may_fail = fmt::format("{}: the drives of node {} share a file system (on separate disks: {})",
+  const std::string count = fmt::format("any {} disk{}", left, left == 1 ? "" : "s");
+  may_fail = fmt::format("{}: the drives of node {} share a disk (on separate disks: {})",
                          left == 0 ? std::string{"nothing"} : count, name, verdict.may_fail);
   return left;
 }

@@ -69,7 +69,10 @@ struct FileMode {
 struct SpaceInfo {
   std::uint64_t capacity_bytes = 0;
   std::uint64_t free_bytes = 0;   // none where no file can be made any more
-  std::uint64_t file_system = 0;  // which one it is, on this machine; 0: not known
+  std::uint64_t file_system = 0;  // see DiskIdentity
+  std::uint64_t disk = 0;
+
+  std::uint64_t failure_domain() const { return disk != 0 ? disk : file_system; }
 };
 
 // Files as a seam: every byte that is stored goes through it, so that the simulator can lose, tear

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "env/direct_read.h"
+#include "env/disk_identity.h"
 #include "env/huge_pages.h"
 #include "env/kernel.h"
 #include "env/large_folios.h"
@@ -574,8 +575,9 @@ Task<Result<SpaceInfo>> PosixFiles::space(std::string path) {
     space.capacity_bytes = static_cast<std::uint64_t>(info.f_blocks) * info.f_frsize;
     if (has_free_inodes(info, kInodesMin))
       space.free_bytes = static_cast<std::uint64_t>(info.f_bavail) * info.f_frsize;
-    struct stat status{};
-    if (::stat(path.c_str(), &status) == 0) space.file_system = status.st_dev;
+    const DiskIdentity identity = identify_disk(path);
+    space.file_system = identity.file_system;
+    space.disk = identity.disk;
     return space;
   };
   return on_thread(lane_, "query free space", std::move(call));

@@ -8,11 +8,13 @@
 #include <array>
 #include <filesystem>
 #include <map>
+#include <set>
 
 #include "base/host_port.h"
 #include "cluster/identity/group_memory.h"
 #include "crypto/certificates.h"
 #include "crypto/key_files.h"
+#include "env/disk_identity.h"
 
 namespace predastore::node {
 namespace {
@@ -138,17 +140,19 @@ std::vector<std::string> exposed_secrets(const Config& config) {
 }
 
 std::vector<std::string> shared_file_systems(const Config& config) {
-  std::map<dev_t, std::vector<std::string>> directories;
+  std::map<std::uint64_t, std::vector<std::string>> directories;
+  std::map<std::uint64_t, std::set<std::uint64_t>> file_systems;
   for (const DriveEntry& drive : drives_of(config)) {
-    struct stat status{};
-    if (::stat(drive.directory.c_str(), &status) == 0)
-      directories[status.st_dev].push_back(drive.directory);
+    const DiskIdentity identity = identify_disk(drive.directory);
+    directories[identity.disk].push_back(drive.directory);
+    file_systems[identity.disk].insert(identity.file_system);
   }
   std::vector<std::string> shared;
-  for (const auto& [file_system, names] : directories) {
-    if (names.size() > 1)
-      shared.push_back(fmt::format("the drives {} share one file system and would fail together",
-                                   fmt::join(names, ", ")));
+  for (const auto& [disk, names] : directories) {
+    if (disk == 0 || names.size() < 2) continue;
+    shared.push_back(fmt::format("the drives {} share one {} and would fail together",
+                                 fmt::join(names, ", "),
+                                 file_systems[disk].size() > 1 ? "disk" : "file system"));
   }
   return shared;
 }

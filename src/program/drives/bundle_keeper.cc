@@ -1,6 +1,5 @@
 #include "drives/bundle_keeper.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 
 #include "crypto/key_wrap.h"
 #include "drives/saved_files.h"
+#include "env/disk_identity.h"
 #include "env/text_file.h"
 #include "telemetry/log.h"
 
@@ -26,11 +26,11 @@ struct StoredShares {
 Result<StoredShares> load_shares(const DriveId& id, const std::string& root) {
   PREDA_CHECK(check_still_at(id, root));
   const bool is_home = id == DriveId{};
-  struct stat status{};
-  if (::stat(root.c_str(), &status) != 0 || ::access(root.c_str(), W_OK) != 0 ||
+  const std::uint64_t disk = identify_disk(root).disk;
+  if (disk == 0 || ::access(root.c_str(), W_OK) != 0 ||
       (is_home && ::access((root + "/" + kHomeConfigFile).c_str(), F_OK) != 0))
     return make_error(ErrorCode::Io, "cannot write to " + root);
-  return StoredShares{status.st_dev, crypto::load_bundle(is_home ? root : root + kSavedDirectory)};
+  return StoredShares{disk, crypto::load_bundle(is_home ? root : root + kSavedDirectory)};
 }
 
 std::vector<std::string> list_key_files(const std::string& directory) {
@@ -50,8 +50,7 @@ Result<void> check_encrypted(const std::string& directory, std::vector<std::stri
   for (const char* const name : {node::kKeyringFile, node::kSealingFile})
     paths.push_back(directory + "/" + name);
   for (const std::string& path : paths) {
-    struct stat status{};
-    if (::stat(path.c_str(), &status) != 0 || std::ranges::count(devices, status.st_dev) == 0)
+    if (std::ranges::count(devices, identify_disk(path).disk) == 0)
       continue;
     if (const auto stored = load_text(path); !stored || crypto::key_id_of_file(*stored).empty())
       return make_error(ErrorCode::Conflict, path + " is not encrypted");

@@ -28,17 +28,17 @@ std::set<std::string> ids_in_majority(const std::vector<KeyringCopy>& copies) {
 }
 
 Task<bool> is_any_copy_on_drive(const std::vector<KeyringCopy>* copies) {
-  std::set<std::uint64_t> with_keys;  // file systems
+  std::set<std::uint64_t> with_keys;  // disks
   for (const KeyringCopy& copy : *copies) {
     if (copy.stored().entries.empty() || copy.is_encrypted()) continue;
     if (!copy.location().drive.empty()) co_return true;
     const auto space = co_await copy.location().files->space(copy.location().path);
-    if (space && space->file_system != 0) with_keys.insert(space->file_system);
+    if (space && space->failure_domain() != 0) with_keys.insert(space->failure_domain());
   }
   for (const KeyringCopy& copy : *copies) {
     if (with_keys.empty() || copy.location().drive.empty()) continue;
     const auto space = co_await copy.location().files->space(copy.location().drive);
-    if (space && with_keys.contains(space->file_system)) co_return true;
+    if (space && with_keys.contains(space->failure_domain())) co_return true;
   }
   co_return false;
 }

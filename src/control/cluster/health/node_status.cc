@@ -136,6 +136,10 @@ void integrity_field(auto& io, auto& integrity) {
 
 bool is_labelled(const shard::DriveInfo& info) { return !info.pool.is_default(); }
 
+bool has_disk(const shard::DriveInfo& info) {
+  return info.status.disk != 0 || info.status.size_bytes != 0 || info.status.limit_bytes != 0;
+}
+
 bool has_condition(const shard::DriveInfo& info) {
   return info.scrub != shard::ScrubStatus{} || info.is_slow || info.status.reclaimable_bytes > 0;
 }
@@ -188,7 +192,8 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool has_checks = status.integrity || !status.replica.state_damage.empty() ||
+  const bool has_disks = std::ranges::any_of(status.drives, has_disk);
+  const bool has_checks = has_disks || status.integrity || !status.replica.state_damage.empty() ||
                           std::ranges::any_of(status.drives, &shard::DriveInfo::has_slow_syncs);
   const bool has_pools = has_checks || std::ranges::any_of(status.drives, is_labelled);
   const bool has_flags = has_pools || status.is_metadata_near_full || status.is_metadata_full;
@@ -209,6 +214,9 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   io.text(status.replica.state_damage, kFailureMaxBytes);
   io(status.replica.is_repair_blocked);
   integrity_field(io, status.integrity);
+  if (!io.has_more(has_disks)) return;
+  for (auto& info : status.drives)
+    io(info.status.disk, info.status.size_bytes, info.status.limit_bytes);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

@@ -75,18 +75,20 @@ void explain_drives(const NodeReport& node, Verdict& verdict) {
                        fmt::format("the drive of node {} has failed", node.name));
 }
 
-// Drives that are not what they seem: with the file system all of them are gone.
 void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
   std::map<std::uint64_t, std::vector<std::string>> places;
+  std::map<std::uint64_t, std::set<std::uint64_t>> file_systems;
   for (const shard::DriveInfo& drive : node.drives) {
-    if (drive.status.file_system != 0) places[drive.status.file_system].push_back(drive.place);
+    places[drive.status.failure_domain()].push_back(drive.place);
+    file_systems[drive.status.failure_domain()].insert(drive.status.file_system);
   }
-  for (const auto& [file_system, names] : places) {
-    if (names.size() < 2) continue;
+  for (const auto& [disk, names] : places) {
+    if (disk == 0 || names.size() < 2) continue;
     verdict.add_warning(
         {ProblemKind::shared_file_system, node.name},
-        fmt::format("the drives {} of node {} share one file system and would fail together",
-                    fmt::join(names, ", "), node.name));
+        fmt::format("the drives {} of node {} share one {} and would fail together",
+                    fmt::join(names, ", "), node.name,
+                    file_systems[disk].size() > 1 ? "disk" : "file system"));
   }
 }
 

@@ -9,6 +9,7 @@
 #include "base/size_text.h"
 #include "cli/server/new_node.h"
 #include "drives/new_drive.h"
+#include "env/disk_identity.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "features/import/minio_volumes.h"
@@ -23,11 +24,11 @@ namespace {
 Result<void> check_conversion_space(const std::vector<std::string>& volumes,
                                     std::uint64_t stored_bytes) {
   constexpr std::uint64_t kEmptyDriveBytes = std::uint64_t{64} << 20;
-  std::map<dev_t, std::vector<std::string>> file_systems;
+  std::map<std::uint64_t, std::vector<std::string>> file_systems;
   for (std::filesystem::path path : volumes) {
     struct stat info{};
     while (::stat(path.c_str(), &info) != 0 && path.has_relative_path()) path = path.parent_path();
-    file_systems[info.st_dev].push_back(path);
+    file_systems[identify_disk(path).file_system].push_back(path);
   }
   for (const auto& [device, paths] : file_systems) {
     std::error_code error;

@@ -90,7 +90,7 @@ void DriveWriter::note_compaction(bool has_freed_space) {
 Task<Result<void>> DriveWriter::refresh_capacity() {
   const auto space = co_await env_.files.space(options_->directory);
   if (space) {
-    file_system_ = space->file_system;
+    file_system_ = *space;
     file_system_free_bytes_ = space->free_bytes;
     capacity_bytes_ = used_bytes_ + space->free_bytes;
     if (options_->capacity_bytes != 0)

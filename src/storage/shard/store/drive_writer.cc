@@ -377,7 +377,10 @@ void DriveWriter::fill(DriveStatus& status) const {
   status = counters_;
   status.is_available = !failed_ || is_read_only();
   status.capacity_bytes = capacity_bytes_;
-  status.file_system = file_system_;
+  status.file_system = file_system_.file_system;
+  status.disk = file_system_.disk;
+  status.size_bytes = file_system_.capacity_bytes;
+  status.limit_bytes = options_->capacity_bytes;
   status.used_bytes = used_bytes_;
   status.queued_bytes = queued_bytes_;
   status.durable_sequence = last_decision_.value();

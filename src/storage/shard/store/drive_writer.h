@@ -223,7 +223,7 @@ class DriveWriter {
   std::uint64_t file_system_free_bytes_ = 0;
   SpaceLimits limits_;
   std::uint64_t rejected_bytes_ = 0;  // the space that a rejected shard needed, until it is free
-  std::uint64_t file_system_ = 0;
+  SpaceInfo file_system_;
   Semaphore index_lock_;
   FileUsage usage_;
   std::set<const ShardTry*> open_tries_;

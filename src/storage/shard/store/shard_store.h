@@ -128,7 +128,7 @@ struct DriveStatus {
   std::uint64_t replayed_file_count = 0;   // read at open to complete an index that was behind
   bool is_near_full = false;
   bool is_full = false;
-  std::uint64_t file_system = 0;  // drives of a node with the same one fail together; 0: not known
+  std::uint64_t file_system = 0;  // drives with the same one share their free space; 0: unknown
   std::uint64_t capacity_bytes = 0;
   std::uint64_t used_bytes = 0;         // by shard files, garbage included
   std::uint64_t live_bytes = 0;         // of these, records that count
@@ -145,6 +145,13 @@ struct DriveStatus {
   std::uint64_t abandoned_file_count = 0;  // files given up after a failed write or sync
   std::uint64_t read_error_count = 0;      // input/output errors of reads
   std::uint64_t write_error_count = 0;     // and of writes, syncs and new files
+  // Older nodes report zeros.
+  std::uint64_t disk = 0;         // see DiskIdentity
+  std::uint64_t size_bytes = 0;   // of the file system; see nominal_bytes()
+  std::uint64_t limit_bytes = 0;  // the configured capacity; 0: none
+
+  // Drives of a node with the same one fail together; 0: unknown.
+  std::uint64_t failure_domain() const { return disk != 0 ? disk : file_system; }
 };
 
 // The shards of one drive: docs/internals/formats/shard_file.md. Used on the loop of `env` only.
