@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "shard/drives/drive_size.h"
 #include "shard/space/space_rules.h"
 
 namespace predastore::cluster {
@@ -12,6 +13,13 @@ bool is_in_service(const shard::DriveInfo& drive) {
          !drive.is_leaving;
 }
 
+shard::SpaceLimits limits_at(const ClusterReport& report, std::uint64_t capacity_bytes) {
+  shard::ShardStoreOptions options;
+  options.near_full_share = report.near_full_share;
+  options.full_share = report.full_share;
+  return shard::space_limits(options, capacity_bytes);
+}
+
 // A drive reports the sum of its files and of all free space of its file system.
 shard::SpaceLimits own_limits(const ClusterReport& report, const NodeReport& node,
                               const shard::DriveStatus& status) {
@@ -19,10 +27,7 @@ shard::SpaceLimits own_limits(const ClusterReport& report, const NodeReport& nod
     return status.file_system != 0 && other.status.file_system == status.file_system &&
            is_in_service(other);
   });
-  shard::ShardStoreOptions options;
-  options.near_full_share = report.near_full_share;
-  options.full_share = report.full_share;
-  shard::SpaceLimits limits = shard::space_limits(options, status.capacity_bytes);
+  shard::SpaceLimits limits = limits_at(report, status.capacity_bytes);
   for (std::uint64_t* limit : {&limits.full_bytes, &limits.near_full_bytes}) {
     if (sharers < 2 || *limit < status.used_bytes) continue;
     *limit = status.used_bytes + (*limit - status.used_bytes) / static_cast<std::uint64_t>(sharers);
@@ -57,7 +62,7 @@ ring::Rooms empty_rooms(const ClusterReport& report) {
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up || std::ranges::any_of(node.drives, may_return)) continue;
     for (const shard::DriveInfo& drive : node.drives) {
-      const shard::SpaceLimits limits = own_limits(report, node, drive.status);
+      const shard::SpaceLimits limits = drive.status.size_bytes == 0 ? own_limits(report, node, drive.status) : limits_at(report, shard::nominal_bytes(drive.status, node.drives));
       if (is_in_service(drive) && limits.full_bytes > 0)
         rooms[node.id].push_back({limits.full_bytes, limits.near_full_bytes});
     }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <vector>
 
 #include "shard/drives/drive_set.h"
@@ -23,5 +25,24 @@ std::vector<DriveId> crowded_drives(const std::vector<shard::DriveInfo>& drives)
 // more than its share.
 std::vector<DriveId> takers_for(const std::vector<shard::DriveInfo>& drives, const DriveId& from,
                                 Watermarks watermarks);
+
+// Crowded drives whose last scan found no shard that can move. Another scan is useful only with a
+// new taker, or after the drive has written a twentieth of its size.
+class StuckDrives {
+ public:
+  explicit StuckDrives(Watermarks watermarks) : watermarks_(watermarks) {}
+
+  void add(const std::vector<shard::DriveInfo>& drives, const DriveId& id);  // as before the scan
+  bool contains(const std::vector<shard::DriveInfo>& drives, const DriveId& id) const;
+  void clear() { scans_.clear(); }
+
+ private:
+  struct Scan {
+    std::vector<DriveId> takers;
+    std::uint64_t written_bytes = 0;
+  };
+  Watermarks watermarks_;
+  std::map<DriveId, Scan> scans_;
+};
 
 }  // namespace predastore::repair

@@ -7,6 +7,7 @@
 
 #include "base/count_text.h"
 #include "base/text.h"
+#include "meta/pools.h"
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
 
@@ -19,6 +20,21 @@ constexpr Duration kCallTimeout = 30s;
 constexpr std::uint64_t kNamedWithin = 2;
 // A drive that leaves does not get empty any more: its pass ends.
 constexpr std::size_t kHomelessMax = 1000;
+
+// Whether each chunk of the pool has a shard on each of its drives, so that none can move.
+bool do_chunks_span_all_drives(const meta::Topology& topology,
+                               const std::vector<shard::DriveInfo>& drives, const DriveId& from) {
+  const auto source = std::ranges::find(drives, from, &shard::DriveInfo::id);
+  if (source == drives.end()) return false;
+  const RingRecord* const ring = topology.ring_of(source->pool);
+  const auto schemes = topology.pools.chunks.find(source->pool);
+  if (ring == nullptr || meta::holder_count(*ring) != 1 || schemes == topology.pools.chunks.end())
+    return false;
+  const auto count = std::ranges::count(drives, source->pool, &shard::DriveInfo::pool);
+  return std::ranges::all_of(schemes->second, [count](const auto& scheme) {
+    return std::cmp_greater_equal(scheme.first.width(), count);
+  });
+}
 
 }  // namespace
 
@@ -34,6 +50,7 @@ DriveBalance::DriveBalance(Environment env, DriveBalanceOptions options, meta::M
 
 void DriveBalance::look_now() {
   rests_until_ = {};
+  stuck_.clear();
   wake();
 }
 
@@ -71,6 +88,7 @@ Task<void> DriveBalance::look() {
   };
   std::erase_if(obstacles_, [&](const auto& obstacle) { return is_relieved(obstacle.first); });
   std::erase_if(damaged_, is_relieved);
+  std::erase_if(crowded, [&](const DriveId& id) { return stuck_.contains(drives, id); });
   if (crowded.empty()) co_return;
   if (env_.clock.now() < rests_until_ && shape() == shape_at_rest_) co_return;
   bool is_at_work = false;
@@ -81,7 +99,10 @@ Task<void> DriveBalance::look() {
     // A drive that is still opening, as after a restart, may take the shards later.
     if (std::ranges::count(drives, shard::DriveState::rebuilding, &shard::DriveInfo::state) > 0)
       obstacles_.erase(from);
-    is_at_work = is_at_work || pass.moved + pass.waiting + pass.failed > 0;
+    if (pass.moved + pass.waiting + pass.failed > 0)
+      is_at_work = true;
+    else if (!pass.is_leaving)
+      stuck_.add(drives, from);
   }
   if (is_at_work) co_return;
   // All chunks have a shard on the other drives already, as where there are K+M of them.
@@ -129,6 +150,11 @@ Task<DriveBalance::Pass> DriveBalance::relieve(DriveId from) {
 
 // `pass` is the caller's, who waits for this; likewise below.
 Task<Result<void>> DriveBalance::move_all(Pass* pass) {
+  if (!pass->is_leaving) {
+    PREDA_CO_TRY(const meta::Topology topology,
+                 co_await meta_.topology(env_.clock.now() + kCallTimeout));
+    if (do_chunks_span_all_drives(topology, drives_.drives(), pass->from)) co_return Result<void>{};
+  }
   PREDA_CO_CHECK(co_await moves_.begin());
   std::optional<ShardKey> after;
   while (!is_stopping() && !pass->is_hopeless()) {

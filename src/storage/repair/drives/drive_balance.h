@@ -83,6 +83,7 @@ class DriveBalance final : public PeriodicTask {
   std::set<DriveId> damaged_;
   Instant rests_until_{};
   Shape shape_at_rest_;
+  StuckDrives stuck_{options_.watermarks};
 };
 
 }  // namespace predastore::repair

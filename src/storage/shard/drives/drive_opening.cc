@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "shard/drives/drive_budgets.h"
 #include "shard/drives/drive_set_parts.h"
+#include "shard/drives/drive_size.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
@@ -158,7 +159,7 @@ Task<void> DriveSet::open_drive(Drive* drive) {
     drive->store = std::move(*opened);
     const DriveStatus status = drive->store->status();
     drive->opened_sequence = status.durable_sequence;
-    drive->weight = static_cast<double>(std::max<std::uint64_t>(1, status.capacity_bytes));
+    drive->weight = static_cast<double>(std::max<std::uint64_t>(1, nominal_bytes(status, {})));
   } else {
     drive->open_error = opened.error();
     // A rebuild that runs out of space near its end must not keep the disk busy.
