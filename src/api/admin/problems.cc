@@ -39,8 +39,8 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
      "restart the node. If the disk is broken, mount an empty one at the same path and replace it.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_lost, "drive_lost",
-     "If its file system is full, free some space. If the disk works again, restart the node. "
-     "Otherwise mount an empty disk at the same path and replace the drive.",
+     "Mount the disk, or free space on it, and the drive returns. After I/O errors, restart the "
+     "node. If the disk is broken, mount an empty one at the same path and replace the drive.",
      "drive replace {1} --node {0}"},
     {ProblemKind::drive_rebuilding, "drive_rebuilding",
      "Wait for the rebuild before you stop a node or remove a drive.", "drive ls --node {0}"},

@@ -212,8 +212,8 @@ Task<Result<void>> DriveManager::finish_removal(admin::api::Drive drive) {
   // The disk may only be unmounted, and may hold shards that cannot be rebuilt.
   if (!drained_.contains(drive.place))
     co_return make_error(ErrorCode::Conflict,
-                         "the drive was unusable when the node started. Mount it and restart the "
-                         "node, or repeat `predastore drive rm` to discard its shards");
+                         "the drive was unusable when the node started. Mount it, "
+                         "or repeat `predastore drive rm` to discard its shards");
   const admin::DriveCall call{DriveVerb::remove, drive.place};
   PREDA_CO_CHECK(co_await change(std::move(file), call));
   co_return Result<void>{};

@@ -16,7 +16,7 @@ Result<void> check_mounted(const node::Config& config, const std::string& direct
 // An empty directory name stands for storage.data_dir.
 using DriveFactory = std::function<std::shared_ptr<DriveAccess>(const std::string& directory)>;
 
-// Wraps `factory` so that every file operation fails on a drive that check_mounted() rejects. The
+// Wraps `factory` so that every file operation fails while check_mounted() rejects a drive. The
 // drive then counts as failed, and nothing is written to the file system beneath its mount point.
 DriveFactory guard_mounts(const node::Config& config, DriveFactory factory);
 

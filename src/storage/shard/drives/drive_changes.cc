@@ -80,9 +80,10 @@ Result<void> DriveSet::check_leavers(const std::vector<Drive*>& leavers) const {
 Task<Result<void>> DriveSet::take_in(DrivePart part, Drive* replaced) {
   part.at.files = nullptr;
   if (replaced != nullptr) {
-    replaced->is_taken_out = true;  // it is not opened again by itself
+    replaced->is_taken_out = true;  // its store is not opened again
     // The new one has to be locked, and the old one may be the same.
     if (replaced->access) replaced->access->give_up();
+    replaced->is_access_spent = replaced->access != nullptr;
     if (replaced->store != nullptr) (void)co_await replaced->store->close();
     replaced->lock.reset();
   }

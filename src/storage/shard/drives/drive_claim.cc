@@ -131,7 +131,7 @@ class Claim {
     const Instant until = env_.clock.now() + kLockedFor;
     for (;;) {
       auto locked = co_await files.lock(seen->at.directory);
-      if (!locked && locked.error().code == ErrorCode::NotFound) {
+      if (!locked && locked.error().code == ErrorCode::NotFound && !seen->at.needs_identity) {
         const auto made = co_await files.create_directories(seen->at.directory);
         if (!made) co_return Result<void>{};
         locked = co_await files.lock(seen->at.directory);
@@ -219,6 +219,8 @@ class Claim {
     for (const KnownDrive& drive : in_use_)
       found.push_back({cluster_, node_, drive.id, drive.place});
     for (const Seen& seen : seen_) {
+      if (seen.at.needs_identity && !seen.identity)
+        return refusal(seen, "drive.id is missing or unreadable");
       if (seen.has_files && find_known_at(seen.at.place) == nullptr)
         return refusal(seen,
                        "found shard files, but no drive.id. Restore that file (`predastore "

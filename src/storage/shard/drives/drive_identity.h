@@ -86,6 +86,7 @@ struct DrivePlace {
   FileSystem* files = nullptr;  // with which it is looked at; none: those of the environment
   // Labels a drive when it is added. A drive in use keeps its pool, and so does its replacement.
   std::optional<Pool> pool{};
+  bool needs_identity = false;  // without one, the claim fails instead of creating a drive
 };
 
 // One drive as it was found at start.

@@ -93,7 +93,9 @@ void DriveSet::take_claim(Drive& drive, ClaimedDrive claimed) {
   drive.pool = claimed.pool;
   drive.lock = std::move(claimed.lock);
   drive.is_unreconciled = claimed.is_unreconciled;
-  if (claimed.problem.empty()) return;
+  drive.is_claimed = claimed.problem.empty();
+  drive.is_absent = !drive.is_claimed;
+  if (drive.is_claimed) return;
   drive.problem = std::move(claimed.problem);
   drive.open_error = make_error(ErrorCode::Io, drive.part.at.place + ": " + drive.problem);
 }
@@ -252,6 +254,7 @@ Task<void> DriveSet::watch_space(Drive* drive) {
     if (is_time && takes_part(*drive)) co_await verify_identity(drive);
     if (is_time && drive->access && !drive->is_taken_out) co_await drive->access->tend();
     if (is_time || drive->is_told || drive->open_error) co_await look_after(drive);
+    if (is_time) co_await retry_if_absent(drive);
   }
 }
 
@@ -269,8 +272,9 @@ Task<void> DriveSet::verify_identity(Drive* drive) {
     co_return;
   }
   drive->problem =
-      "the drive was unmounted, erased or exchanged while in use. Mount a disk there and run "
-      "`predastore drive replace`";
+      "the drive was unmounted, erased or exchanged while in use. Mount it again, or mount "
+      "another disk there and run `predastore drive replace`";
+  drive->is_absent = true;
   drive->is_taken_out = true;
   if (drive->store != nullptr) drive->store->take_out(make_error(ErrorCode::Io, drive->problem));
   note_failure(*drive);

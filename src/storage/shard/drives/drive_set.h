@@ -220,6 +220,8 @@ class DriveSet final : public LocalShards {
   Drive* find(const DriveId& id) const;
   Drive* find_in(const std::string& directory) const;
   Task<void> reopen(Drive* drive);
+  Task<void> retry_if_absent(Drive* drive);
+  Task<Result<void>> open_returned(Drive* drive);
   bool may_reopen(const Drive& drive) const;
   bool may_give_up(const Drive& drive) const;
   Task<Result<void>> give_up(Drive* drive);
