@@ -22,6 +22,7 @@ struct NodeCapacity {
   std::uint32_t open_drives = std::numeric_limits<std::uint32_t>::max();  // that accept new shards
   bool is_near_full = false;
   std::uint64_t swept_bytes = 0;  // that its sweep has freed since it started
+  std::uint32_t offline_drives = 0;
 };
 using NodeCapacities = std::map<NodeId, NodeCapacity>;
 using PoolCapacities = std::map<Pool, NodeCapacities>;

@@ -1,5 +1,6 @@
 #include "cluster/health/heal_peers.h"
 
+#include "cluster/health/offline_drives.h"
 #include <algorithm>
 #include <utility>
 
@@ -22,6 +23,7 @@ repair::NodeCapacity capacity_of(const NodeStatus& status, Pool pool,
   bool has_ample_space = false;
   bool serves = status.drives.empty();
   for (const shard::DriveInfo& drive : status.drives) {
+    if (drive.pool == pool && is_offline(drive)) ++capacity.offline_drives;
     if (drive.pool != pool || drive.state == shard::DriveState::failed) continue;
     serves = true;
     if (drive.state == shard::DriveState::rebuilding) continue;

@@ -12,6 +12,7 @@
 #include "cluster/health/drive_checks.h"
 #include "cluster/health/drive_space.h"
 #include "cluster/health/may_fail.h"
+#include "cluster/health/offline_drives.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/pool_verdict.h"
 #include "cluster/health/repair_outlook.h"
@@ -369,6 +370,7 @@ Verdict judge(const ClusterReport& report) {
   const std::vector<ClusterReport> parts = pool_reports(report);
   warn_of_tcp_fallbacks(report, verdict);
   explain(report, parts, verdict);
+  explain_offline_data(report, verdict);
   explain_lost_chunks(report, verdict);
   explain_repair_queue(report, verdict);
   explain_outages(report, parts, verdict);

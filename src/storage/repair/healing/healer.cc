@@ -18,6 +18,21 @@ std::set<NodeId> full_nodes(const NodeCapacities& capacities) {
   return full;
 }
 
+std::size_t count_offline_drives(const NodeCapacities& capacities) {
+  std::size_t count = 0;
+  for (const auto& [node, capacity] : capacities) count += capacity.offline_drives;
+  return count;
+}
+
+// The shards of a drive that was given up are NotFound, although the drive may return with them.
+bool may_be_on_offline_drive(const RepairPlanner& planner, const ChunkLayout& layout) {
+  return std::ranges::any_of(layout.places, [&planner](const ShardPlace& place) {
+    const auto node = planner.capacities.find(place.node);
+    return place.is_stored && !place.is_missing && node != planner.capacities.end() &&
+           node->second.offline_drives > 0;
+  });
+}
+
 }  // namespace
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
@@ -117,7 +132,8 @@ Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
   Outages& outages =
       pools_.try_emplace(pool, env_.clock, options_, meta_, planner).first->second.outages;
   std::set<NodeId> up = serving_nodes(up_, capacities);
-  if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities))
+  if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities) ||
+ count_offline_drives(capacities) < count_offline_drives(planner.capacities))
     have_nodes_changed_ = true;
   planner.up = std::move(up);
   planner.capacities = std::move(capacities);
@@ -258,8 +274,11 @@ Task<std::size_t> Healer::work_off() {
 // `repaired` is the caller's, who waits for this.
 Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
                            std::vector<NodeId> destinations, std::size_t* repaired) {
-  const auto answer =
-      co_await nodes_.repair(worker, order, env_.clock.now() + options_.chunk_timeout);
+  const bool may_return = may_be_on_offline_drive(planners_.of(chunk.item), chunk.item.layout);
+  auto answer = co_await nodes_.repair(worker, order, env_.clock.now() + options_.chunk_timeout);
+  if (may_return && answer && answer->outcome == RepairOutcome::unrepairable &&
+      answer->shards_good < answer->shards_needed)
+    answer->outcome = RepairOutcome::waiting;
   if (--busy_[worker] == 0) busy_.erase(worker);
   for (const NodeId node : destinations)
     receiving_.erase(receiving_.find({node, chunk.item.layout.pool}));
