@@ -182,12 +182,16 @@ std::string count_of(int count, const char* what) {
   return fmt::format("any {} {}{}", count, what, count == 1 ? "" : "s");
 }
 
+// The leader promotes one node at a time, and the first promotion makes both voters necessary.
+bool may_promote_second_voter(const ClusterReport& report) {
+  return std::ranges::count_if(report.nodes, &NodeReport::is_voter) == 1 &&
+         std::ranges::count_if(report.nodes, &NodeReport::is_up) >= 3;
+}
+
 // A node without standby copies stops when the drive with its data directory fails. That drive is
 // excluded if the metadata needs the node's vote, or a chunk the shards on its other drives.
 std::string excluded_drives(const ClusterReport& report, const Verdict& verdict) {
-  // The leader promotes one node at a time, and the first promotion makes both voters necessary.
-  if (std::ranges::count_if(report.nodes, &NodeReport::is_voter) == 1 &&
-      std::ranges::count_if(report.nodes, &NodeReport::is_up) >= 3)
+  if (may_promote_second_voter(report))
     return " but those with a data directory, until three nodes vote";
   const bool has_copies = copied_drives_to_spare(report) > 0;
   const bool are_voters_needed = voters_to_spare(report) <= 0 && !has_copies;
@@ -289,6 +293,14 @@ Tolerance data_tolerance(const ClusterReport& report) {
   return worst;
 }
 
+bool does_metadata_need_every_drive(const ClusterReport& report) {
+  if (voters_to_spare(report) > 0) return false;
+  const bool may_all_vote = may_promote_second_voter(report);
+  return std::ranges::all_of(report.nodes, [may_all_vote](const NodeReport& node) {
+    return !node.is_up || (node.drives.size() == 1 && (node.is_voter || may_all_vote));
+  });
+}
+
 bool may_stop(const ClusterReport& report, const Verdict& verdict, NodeId id) {
   if (!verdict.is_readable || verdict.failures_left == 0) return false;
   // A second outage can leave all data readable, but too few nodes for a write.
@@ -312,6 +324,8 @@ std::string may_fail(const ClusterReport& report, const Verdict& verdict) {
     if (report.state && report.rs.parity_shards == 0)
       return fmt::format("nothing: {}+0 has no redundancy", report.rs.data_shards);
     if (has_unprotected_chunks(report)) return unprotected_text(report);
+    if (verdict.reasons.empty() && !report.pool && does_metadata_need_every_drive(report))
+      return "nothing: each node has one drive, and the metadata cannot lose a voter";
     if (verdict.reasons.empty()) return "nothing more";
     return "nothing more: " + verdict.reasons.front();
   }

@@ -22,6 +22,8 @@ bool may_lack_narrowed_chunks(const ClusterReport& report);
 int voters_to_spare(const ClusterReport& report);
 // How many drives a sole voter can lose without losing the metadata.
 int copied_drives_to_spare(const ClusterReport& report);
+// Whether the only drive of each running node holds a vote that the quorum needs.
+bool does_metadata_need_every_drive(const ClusterReport& report);
 
 // A node that has no part in anything is not missed while it is down: it has not joined yet, or is
 // a spare one.

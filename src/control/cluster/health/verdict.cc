@@ -381,6 +381,7 @@ Verdict judge(const ClusterReport& report) {
   // A node without a zone counts as one.
   if (verdict.zone_failures_left > verdict.failures_left)
     verdict.zone_failures_left = verdict.failures_left;
+  if (does_metadata_need_every_drive(report)) verdict.drive_failures_left = 0;
   verdict.may_fail = may_fail(with_weakest_layout(report, parts), verdict);
   verdict.is_impaired = verdict.state != State::healthy || !verdict.reasons.empty();
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
