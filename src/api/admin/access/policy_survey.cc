@@ -42,10 +42,6 @@ Task<Result<std::vector<std::string>>> PolicySurvey::fetch_warnings(Instant dead
     warnings.push_back(fmt::format("{} more policies have a Deny that can never match",
                                    count - kListedPoliciesMax));
   }
-  if (!has_scanned_all_ && is_scanning)
-    warnings.push_back(
-        fmt::format("the policies of {} buckets are not checked yet. Run `predastore status` again",
-                    unscanned_.size()));
   co_return warnings;
 }
 

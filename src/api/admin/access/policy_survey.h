@@ -20,6 +20,8 @@ class PolicySurvey {
   // One sentence for each policy. A scan of many buckets continues over several calls, and is
   // repeated after a minute. The reported buckets are read again each time.
   Task<Result<std::vector<std::string>>> fetch_warnings(Instant deadline);
+  // The buckets that the first scan has not read yet.
+  std::size_t unchecked_count() const { return has_scanned_all_ ? 0 : unscanned_.size(); }
 
  private:
   Task<Result<void>> scan_buckets(access::AccessStatePtr state, Instant deadline);

@@ -25,6 +25,8 @@ constexpr cluster::Advice kNodeCertificateAdvice{
     "node_certificate", "To renew it with the CA, use the host that holds ca.key.", "cert renew"};
 constexpr cluster::Advice kS3CertificateAdvice{"s3_certificate",
                                                "Replace the file in `s3.tls_certificate`."};
+constexpr cluster::Advice kUncheckedPoliciesAdvice{
+    "check_unknown", "Each status request continues the check.", "status"};
 constexpr cluster::Advice kMembersFileAdvice{
     "members_file",
     "Make the directory writable, or set `meta = false` in the node's own `[[nodes]]` section."};
@@ -68,6 +70,9 @@ Task<Result<FeatureHealth>> check_policies(PolicySurvey* survey, Instant deadlin
   FeatureHealth health;
   for (const std::string& text : warnings)
     health.findings.push_back({{cluster::ProblemKind::ineffective_policy}, text});
+  if (const std::size_t count = survey->unchecked_count(); count > 0)
+    health.findings.push_back({{.advice = &kUncheckedPoliciesAdvice},
+                               fmt::format("the policies of {} buckets are not checked yet", count)});
   co_return health;
 }
 
