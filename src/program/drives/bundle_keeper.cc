@@ -50,8 +50,7 @@ Result<void> check_encrypted(const std::string& directory, std::vector<std::stri
   for (const char* const name : {node::kKeyringFile, node::kSealingFile})
     paths.push_back(directory + "/" + name);
   for (const std::string& path : paths) {
-    if (std::ranges::count(devices, identify_disk(path).disk) == 0)
-      continue;
+    if (std::ranges::count(devices, identify_disk(path).disk) == 0) continue;
     if (const auto stored = load_text(path); !stored || crypto::key_id_of_file(*stored).empty())
       return make_error(ErrorCode::Conflict, path + " is not encrypted");
   }

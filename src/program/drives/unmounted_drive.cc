@@ -104,8 +104,9 @@ DriveFactory guard_mounts(const node::Config& config, DriveFactory factory) {
     if (directory.empty())
       return std::make_shared<UnmountedDrive>(inner({}), [mounted] { return mounted; });
     auto check = [points = config.absent_mounts, directory] {
-      return check_mount_points(points, directory,
-                                "Mount the disk, or mount a replacement and run `predastore drive replace`");
+      return check_mount_points(
+          points, directory,
+          "Mount the disk, or mount a replacement and run `predastore drive replace`");
     };
     return std::make_shared<UnmountedDrive>(inner(directory), std::move(check));
   };

@@ -71,8 +71,9 @@ Task<Result<FeatureHealth>> check_policies(PolicySurvey* survey, Instant deadlin
   for (const std::string& text : warnings)
     health.findings.push_back({{cluster::ProblemKind::ineffective_policy}, text});
   if (const std::size_t count = survey->unchecked_count(); count > 0)
-    health.findings.push_back({{.advice = &kUncheckedPoliciesAdvice},
-                               fmt::format("the policies of {} buckets are not checked yet", count)});
+    health.findings.push_back(
+        {{.advice = &kUncheckedPoliciesAdvice},
+         fmt::format("the policies of {} buckets are not checked yet", count)});
   co_return health;
 }
 

@@ -1,10 +1,10 @@
 #include "cluster/health/heal_peers.h"
 
-#include "cluster/health/offline_drives.h"
 #include <algorithm>
 #include <utility>
 
 #include "base/codec.h"
+#include "cluster/health/offline_drives.h"
 #include "rpc/respond.h"
 #include "shard/drives/move_room.h"
 

@@ -85,11 +85,10 @@ void warn_of_shared_file_systems(const NodeReport& node, Verdict& verdict) {
   }
   for (const auto& [disk, names] : places) {
     if (disk == 0 || names.size() < 2) continue;
-    verdict.add_warning(
-        {ProblemKind::shared_file_system, node.name},
-        fmt::format("the drives {} of node {} share one {} and would fail together",
-                    fmt::join(names, ", "), node.name,
-                    file_systems[disk].size() > 1 ? "disk" : "file system"));
+    verdict.add_warning({ProblemKind::shared_file_system, node.name},
+                        fmt::format("the drives {} of node {} share one {} and would fail together",
+                                    fmt::join(names, ", "), node.name,
+                                    file_systems[disk].size() > 1 ? "disk" : "file system"));
   }
 }
 

@@ -62,7 +62,10 @@ ring::Rooms empty_rooms(const ClusterReport& report) {
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up || std::ranges::any_of(node.drives, may_return)) continue;
     for (const shard::DriveInfo& drive : node.drives) {
-      const shard::SpaceLimits limits = drive.status.size_bytes == 0 ? own_limits(report, node, drive.status) : limits_at(report, shard::nominal_bytes(drive.status, node.drives));
+      const shard::SpaceLimits limits =
+          drive.status.size_bytes == 0
+              ? own_limits(report, node, drive.status)
+              : limits_at(report, shard::nominal_bytes(drive.status, node.drives));
       if (is_in_service(drive) && limits.full_bytes > 0)
         rooms[node.id].push_back({limits.full_bytes, limits.near_full_bytes});
     }

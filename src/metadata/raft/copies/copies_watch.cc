@@ -14,21 +14,42 @@ constexpr Duration kWatchInterval = 1s;
 constexpr Duration kMarkInterval = 10s;
 constexpr Duration kMarkTimeout = 300ms;  // also delays a shutdown
 
-// With too few drives for standby copies, only the drive of the active copy is a witness. If the
-// preferred drives tolerate as many failures as the copies, the node does not depend on the others.
-// Only drives that store the record count, so the others make up for a failed one.
-std::vector<std::string> witness_places(const CopyPlan& plan, const CopyRecords& records) {
+// The preferred drives, if they are a majority and the quorum tolerates as many failures as the
+// copies. Other drives break ties: two SSDs get one hard disk, and start without any. Only drives
+// that store the record count. Empty if there is no such quorum.
+std::vector<std::string> preferred_witnesses(const CopyPlan& plan, const CopyRecords& records) {
   std::vector<std::string> places;
+  std::vector<std::string> others;
+  std::size_t stored = 0;
+  std::size_t with_active_copy = 0;
   for (const PlannedDrive& drive : plan.drives) {
-    if (drive.is_preferred) places.push_back(drive.place);
+    const bool has_stored = std::ranges::any_of(records.slots(), [&drive](const auto& slot) {
+      return slot.drive->place() == drive.place && slot.has_stored && !slot.drive->is_given_up();
+    });
+    if (drive.is_preferred) {
+      places.push_back(drive.place);
+      if (has_stored) ++stored;
+      if (drive.holds_active_copy) ++with_active_copy;
+    } else if (has_stored && !drive.holds_active_copy) {
+      others.push_back(drive.place);
+    }
   }
-  const auto stored = static_cast<std::size_t>(
-      std::ranges::count_if(records.slots(), [&places](const CopyRecords::Slot& slot) {
-        return slot.has_stored && !slot.drive->is_given_up() &&
-               std::ranges::count(places, slot.drive->place()) > 0;
-      }));
-  if (places.size() >= kCopyDrivesMin && stored >= places.size() / 2 + plan.wanted) return places;
-  places.clear();
+  if (with_active_copy > 1) return {};  // one disk would take several witnesses along
+  const std::size_t needed = std::max(kCopyDrivesMin, 2 * plan.wanted - 1);
+  const bool may_break_ties = stored == places.size() && 2 * stored > needed;
+  for (std::string& other : others) {
+    if (!may_break_ties || places.size() >= needed) break;
+    places.push_back(std::move(other));
+    ++stored;
+  }
+  if (places.size() < kCopyDrivesMin || stored < places.size() / 2 + plan.wanted) return {};
+  return places;
+}
+
+// With too few drives for standby copies, only the drive of the active copy is a witness.
+std::vector<std::string> witness_places(const CopyPlan& plan, const CopyRecords& records) {
+  std::vector<std::string> places = preferred_witnesses(plan, records);
+  if (!places.empty()) return places;
   for (const PlannedDrive& drive : plan.drives) places.push_back(drive.place);
   if (places.size() >= kCopyDrivesMin) return places;
   const auto rank = [](const PlannedDrive& drive) {

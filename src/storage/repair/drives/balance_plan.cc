@@ -14,7 +14,8 @@ using Drives = std::vector<const shard::DriveInfo*>;
 constexpr double kGap = 0.1;
 
 double capacity_of(const shard::DriveInfo& drive, const std::vector<shard::DriveInfo>& drives) {
-  return static_cast<double>(std::max<std::uint64_t>(1, shard::nominal_bytes(drive.status, drives)));
+  return static_cast<double>(
+      std::max<std::uint64_t>(1, shard::nominal_bytes(drive.status, drives)));
 }
 
 double share_of(const shard::DriveInfo& drive, const std::vector<shard::DriveInfo>& drives) {
@@ -31,7 +32,8 @@ Drives staying(const std::vector<shard::DriveInfo>& drives, Pool pool) {
   for (const shard::DriveInfo& drive : drives) {
     if (drive.pool == pool && works(drive) && !drive.is_leaving) found.push_back(&drive);
   }
-  std::ranges::stable_sort(found, {}, [&drives](const auto* drive) { return share_of(*drive, drives); });
+  std::ranges::stable_sort(found, {},
+                           [&drives](const auto* drive) { return share_of(*drive, drives); });
   return found;
 }
 
@@ -62,9 +64,12 @@ std::vector<DriveId> crowded_drives(const std::vector<shard::DriveInfo>& drives)
   }
   for (const Pool pool : kept) {
     const Drives others = staying(drives, pool);
-    if (others.empty() || share_of(*others.back(), drives) - share_of(*others.front(), drives) < kGap) continue;
+    if (others.empty() ||
+        share_of(*others.back(), drives) - share_of(*others.front(), drives) < kGap)
+      continue;
     const double fair = fair_share(drives, pool);
-    for (auto drive = others.rbegin(); drive != others.rend() && share_of(**drive, drives) > fair; ++drive)
+    for (auto drive = others.rbegin(); drive != others.rend() && share_of(**drive, drives) > fair;
+         ++drive)
       crowded.push_back((*drive)->id);
   }
   return crowded;
@@ -79,7 +84,8 @@ std::vector<DriveId> takers_for(const std::vector<shard::DriveInfo>& drives, con
   if (!source->is_leaving && share_of(*source, drives) <= fair) return takers;
   for (const shard::DriveInfo* const drive : staying(drives, source->pool)) {
     const bool has_room = shard::room_for_moves(*drive, watermarks.near_full, watermarks.full) > 0;
-    const bool is_wanted = source->is_leaving || (drive->state == shard::DriveState::ok && share_of(*drive, drives) < fair);
+    const bool is_wanted = source->is_leaving || (drive->state == shard::DriveState::ok &&
+                                                  share_of(*drive, drives) < fair);
     if (drive->id != from && has_room && is_wanted) takers.push_back(drive->id);
   }
   return takers;
@@ -98,9 +104,11 @@ bool StuckDrives::contains(const std::vector<shard::DriveInfo>& drives, const Dr
   // The counter restarts when the drive is reopened, and the difference then wraps.
   const std::uint64_t new_bytes = drive->status.written_bytes - scan->second.written_bytes;
   return static_cast<double>(new_bytes) < kGap / 2 * capacity_of(*drive, drives) &&
-         std::ranges::all_of(takers_for(drives, id, watermarks_), [&scan](const DriveId& taker) {
-           return std::ranges::count(scan->second.takers, taker) > 0;
-         });
+         std::ranges::all_of(
+             takers_for(drives, id, watermarks_),
+             [&scan](const DriveId& taker) {
+               return std::ranges::count(scan->second.takers, taker) > 0;
+             });
 }
 
 }  // namespace predastore::repair

@@ -133,7 +133,7 @@ Task<Result<void>> Healer::refresh_pool(Pool pool, NodeCapacities capacities,
       pools_.try_emplace(pool, env_.clock, options_, meta_, planner).first->second.outages;
   std::set<NodeId> up = serving_nodes(up_, capacities);
   if (up != planner.up || full_nodes(capacities) != full_nodes(planner.capacities) ||
- count_offline_drives(capacities) < count_offline_drives(planner.capacities))
+      count_offline_drives(capacities) < count_offline_drives(planner.capacities))
     have_nodes_changed_ = true;
   planner.up = std::move(up);
   planner.capacities = std::move(capacities);

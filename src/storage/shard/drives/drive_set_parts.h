@@ -17,11 +17,11 @@ struct DriveSet::Drive {
   // Another attempt to open it is running. It counts as failed until an index rebuild starts.
   bool is_retrying() const { return is_opening && open_error && rebuild.files_total == 0; }
 
-  std::shared_ptr<DriveAccess> access;  // may be none
+  std::shared_ptr<DriveAccess> access;        // may be none
   std::shared_ptr<DriveAccess> first_access;  // after `access` was renewed; the stores refer to it
   bool is_access_spent = false;               // given up by a replacement that failed
-  std::shared_ptr<void> lock;           // that no other process uses it
-  bool is_silent = false;               // it does not answer, and nobody waits for it
+  std::shared_ptr<void> lock;                 // that no other process uses it
+  bool is_silent = false;                     // it does not answer, and nobody waits for it
   DriveId id;
   Pool pool;
   DrivePart part;
@@ -40,8 +40,8 @@ struct DriveSet::Drive {
   std::deque<Instant> errors;  // within the window
   bool is_told = false;        // that it failed
   bool is_taken_out = false;   // for its errors
-  bool is_claimed = false;  // its identity was found or created
-  bool is_absent = false;   // its identity was unreadable at the start, or has vanished
+  bool is_claimed = false;     // its identity was found or created
+  bool is_absent = false;      // its identity was unreadable at the start, or has vanished
   bool is_given_up = false;
   bool is_former = false;                  // let go: the node does not have it any more
   Instant failed_at;                       // once is_told

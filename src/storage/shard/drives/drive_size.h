@@ -21,8 +21,9 @@ inline std::uint64_t nominal_bytes(const DriveStatus& status, std::span<const Dr
     reachable_bytes += other.status.used_bytes;
     if (!other.is_leaving) ++sharers;
   }
-  const std::uint64_t bytes = std::max({status.size_bytes, status.capacity_bytes, reachable_bytes}) /
-                              std::max<std::uint64_t>(1, sharers);
+  const std::uint64_t bytes =
+      std::max({status.size_bytes, status.capacity_bytes, reachable_bytes}) /
+      std::max<std::uint64_t>(1, sharers);
   return status.limit_bytes == 0 ? bytes : std::min(bytes, status.limit_bytes);
 }
 
