@@ -16,6 +16,18 @@ constexpr Duration kOverdueAfter = 15min;
 constexpr Duration kGarbagePoll = 20ms;
 constexpr Duration kElectionAllowance = 3s;
 
+std::string pool_problem(const Tenure& tenure, Instant now) {
+  for (const auto& [pool, since] : tenure.incomplete_pools) {
+    if (now - since <= kStalledAfter) continue;
+    const auto error = tenure.pool_errors.find(pool);
+    return fmt::format(
+        "the drives of pool {} cannot restore the metadata without another pool: {}", pool.name(),
+        error == tenure.pool_errors.end() ? "they need the checkpoint that is in progress"
+                                          : error->second.detail);
+  }
+  return {};
+}
+
 }  // namespace
 
 Journal::Journal(Environment env, Parts parts)
@@ -213,6 +225,8 @@ std::string Journal::problem() const {
            tenure->checkpoint_error->detail;
   if (tenure && tenure->has_damage)
     return "the metadata journal has damaged files, which new checkpoints are replacing";
+  if (std::string text = tenure ? pool_problem(*tenure, env_.clock.now()) : ""; !text.empty())
+    return text;
   const std::string failure = survey_.persistent_failure();
   return failure.empty() ? failure : "the metadata journal uses fewer drives: " + failure;
 }

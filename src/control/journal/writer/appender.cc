@@ -206,17 +206,21 @@ Task<Result<void>> Appender::flush(JournalKey key) {
                        .link = link_of(batch_.last),
                        .time_ms = static_cast<std::uint64_t>(time_ms)};
   const Buffer bytes = Buffer::take(std::exchange(batch_.bytes, {}));
-  const Result<Piece> piece = co_await parts_.writer.write(name, bytes, key);
-  if (!piece) {
+  Written written;
+  const Result<void> stored = co_await parts_.writer.write(name, bytes, key, &written);
+  if (!stored) {
     batch_.bytes = bytes.text();
-    co_return piece.error();
+    co_return stored.error();
   }
   batch_ = {};
   tenure_->index = name.last;
   tenure_->link = name.link;
   tenure_->complete_ms = std::max(tenure_->complete_ms, time_ms);
   tenure_->appended_bytes += bytes.size();
-  tenure_->stored_bytes += piece->name.fragment_bytes() * piece->fragments.size();
+  for (const auto& pool : written.pieces) {
+    for (const Piece& piece : pool.second)
+      tenure_->stored_bytes += piece.name.fragment_bytes() * piece.fragments.size();
+  }
   tenure_->key_versions.insert(key.stored.version);
   const Duration age = env_.clock.wall_now() - WallTime{std::chrono::milliseconds{time_ms}};
   if (tenure_->is_restorable)

@@ -1,6 +1,7 @@
 #include "journal/writer/checkpointer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "journal/writer/retention.h"
@@ -20,6 +21,7 @@ constexpr std::uint64_t kJournalLimitMaxBytes = std::uint64_t{4} << 30;
 constexpr std::size_t kSegmentsGoal = 5000;  // keeps listings short
 constexpr std::string_view kUnprotected = "no complete checkpoint";
 constexpr std::string_view kEncryptionChanged = "encryption changed";
+constexpr std::string_view kPoolLags = "no complete checkpoint in a pool";
 constexpr std::string_view kDriveLeaves = "a drive is leaving";
 
 // The interval at which repeated work takes at most 1 % of the time.
@@ -112,6 +114,7 @@ Task<Result<void>> Checkpointer::audit() {
       .keeps_previous = !needs_space,
       .keeps_other_histories = cluster.is_sweep_off || (is_history_new && !needs_space)};
   std::vector<Piece> obsolete = obsolete_pieces(listing.catalog, retention);
+  std::erase_if(obsolete, [this](const Piece& each) { return audit_.spared.contains(each.name); });
   tenure_->has_damage = retains_damage(listing.catalog, obsolete, tenure_->history);
   tenure_->stored_bytes = listing.catalog.stored_bytes();
   for (const Piece& piece : obsolete)
@@ -126,7 +129,8 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
   tenure_->is_audited = true;
   tenure_->is_restorable = false;
   audit_.released.clear();
-  audit_.uses_leaving_drive = false;
+  audit_.uses_leaving_drive = audit_.has_lagging_pool = false;
+  audit_.spared.clear();
   std::vector<Checkpoint> checkpoints = catalog.checkpoints();
   std::erase_if(checkpoints, [](const Checkpoint& each) { return each.pieces.empty(); });
   if (checkpoints.empty()) return;
@@ -144,15 +148,40 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
   }
   for (const DriveAddress& drive : view.drives) {
     if (std::ranges::count(view.holders, drive, &Holder::address) > 0) continue;
-    if (has_fragment_on(chain, drive))
+    if (has_fragment_since(catalog, chain.checkpoint.name, drive))
       audit_.uses_leaving_drive = true;
     else if (tenure_->is_restorable)
       audit_.released.insert(drive);
   }
-  if (!is_weakened(chain, view.holders, view.objects))
+  const bool has_pools = holders_by_pool(view.holders).size() > 1;
+  if (!has_pools) tenure_->incomplete_pools.clear();
+  const bool is_weak = has_pools ? judge_pools(catalog, view, chain.checkpoint.name, index)
+                                 : is_weakened(chain, view.holders, view.objects);
+  if (!is_weak)
     audit_.weakened_since.reset();
   else if (!audit_.weakened_since)
     audit_.weakened_since = env_.clock.now();
+}
+
+bool Checkpointer::judge_pools(const Catalog& catalog, const DriveSurvey::View& view,
+                               const PieceName& newest, std::uint64_t index) {
+  const std::map<Pool, Instant> before = std::exchange(tenure_->incomplete_pools, {});
+  bool is_any_weakened = false;
+  for (const auto& [pool, holders] : holders_by_pool(view.holders)) {
+    const std::optional<Chain> chain = chain_in_pool(catalog, holders, tenure_->history, index);
+    // Retention deletes a chain in plaintext or with an old key.
+    if (!chain || chain->checkpoint.name.key_version != newest.key_version) {
+      tenure_->incomplete_pools[pool] = before.contains(pool) ? before.at(pool) : env_.clock.now();
+      audit_.has_lagging_pool = true;
+    } else if (chain->checkpoint.name.run == newest.run) {
+      is_any_weakened |= is_weakened(*chain, holders, view.objects);
+    } else {
+      audit_.has_lagging_pool |= is_weakened(*chain, holders, view.objects);
+      for (const Piece& piece : chain->checkpoint.pieces) audit_.spared.insert(piece.name);
+      for (const Piece& piece : chain->segments) audit_.spared.insert(piece.name);
+    }
+  }
+  return is_any_weakened;
 }
 
 std::string_view Checkpointer::reason_for_checkpoint() const {
@@ -161,6 +190,7 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
   if (tenure_->key_versions != std::set{parts_.writer.key_version()}) return kEncryptionChanged;
   if (tenure_->has_damage) return "damaged files";
   if (audit_.uses_leaving_drive) return kDriveLeaves;
+  if (audit_.has_lagging_pool) return kPoolLags;
   if (audit_.weakened_since &&
       (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
     return "redundancy changed";
@@ -181,7 +211,7 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
 
 Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
   const Instant started = env_.clock.now();
-  std::vector<Piece> written;
+  Written written;
   const Result<PieceName> end = co_await write_checkpoint(&written);
   finished_at_ = env_.clock.now();
   duration_ = finished_at_ - started;
@@ -191,25 +221,37 @@ Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
   audit_.repeat_at = {};
   wake();
   if (end) {
-    std::uint64_t size_bytes = 0;
-    for (const Piece& piece : written) size_bytes += piece.name.size_bytes;
     const auto duration_ms = static_cast<std::uint64_t>(duration_ / 1ms);
     telemetry::log_info("wrote a metadata checkpoint to the drives",
                         {{"reason", reason},
                          {"index", end->last},
-                         {"bytes", size_bytes},
+                         {"bytes", written.size_bytes},
                          {"duration_ms", duration_ms}});
     tenure_->checkpoint_error.reset();
+    tenure_->pool_errors = written.failures;
+    for (const auto& failure : written.failures)
+      telemetry::log_warn("failed to write a metadata checkpoint to a pool",
+                          {{"pool", failure.first.name()}, {"error", failure.second.to_string()}});
+    if (!written.failures.empty()) co_await remove_incomplete(std::move(written), true);
     co_return;
   }
   if (is_stopping() || parts_.appender.tenure() != tenure_) co_return;
   telemetry::log_warn("failed to write a metadata checkpoint",
                       {{"error", end.error().to_string()}});
   tenure_->checkpoint_error = end.error();
-  co_await parts_.client.remove(std::move(written), env_.clock.now() + kRemovalTimeout);
+  co_await remove_incomplete(std::move(written), false);
 }
 
-Task<Result<PieceName>> Checkpointer::write_checkpoint(std::vector<Piece>* written) {
+Task<void> Checkpointer::remove_incomplete(Written written, bool is_finished) {
+  std::vector<Piece> pieces;
+  for (auto& pool : written.pieces) {
+    if (!is_finished || written.failures.contains(pool.first))
+      std::ranges::move(pool.second, std::back_inserter(pieces));
+  }
+  co_await parts_.client.remove(std::move(pieces), env_.clock.now() + kRemovalTimeout);
+}
+
+Task<Result<PieceName>> Checkpointer::write_checkpoint(Written* written) {
   const DriveSurvey::View& view = parts_.survey.view();
   if (!place_piece(view.holders, view.objects)) co_return parts_.survey.obstacle();
   PREDA_CO_TRY(const auto source, co_await parts_.backups.begin(env_.clock.now() + kAuditTimeout));
@@ -218,8 +260,7 @@ Task<Result<PieceName>> Checkpointer::write_checkpoint(std::vector<Piece>* writt
   co_return end;
 }
 
-Task<Result<PieceName>> Checkpointer::write_pieces(backup::BackupSource* source,
-                                                   std::vector<Piece>* written) {
+Task<Result<PieceName>> Checkpointer::write_pieces(backup::BackupSource* source, Written* written) {
   PieceName name{.history = tenure_->history,
                  .last = source->head().index,
                  .run = static_cast<std::uint32_t>(env_.random.next_u64()) | 1U,
@@ -244,8 +285,7 @@ Task<Result<PieceName>> Checkpointer::write_pieces(backup::BackupSource* source,
       PREDA_CO_CHECK(co_await wait_for_segments(name.last));
     }
     PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, env_.clock.now() + kAuditTimeout));
-    PREDA_CO_TRY(Piece piece, co_await parts_.writer.write(name, bytes.flatten(), key));
-    written->push_back(std::move(piece));
+    PREDA_CO_CHECK(co_await parts_.writer.write(name, bytes.flatten(), key, written));
     if (unwritten.empty()) co_return name;
     // Clients get three quarters of the time, unless the metadata is unprotected.
     if (tenure_->is_restorable && !audit_.weakened_since && parts_.has_clients())

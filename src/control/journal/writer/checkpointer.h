@@ -44,15 +44,21 @@ class Checkpointer final : public PeriodicTask {
     std::optional<Instant> weakened_since{};
     std::set<DriveAddress> released{};  // leaving drives that a restore does not read
     bool uses_leaving_drive = false;
+    bool has_lagging_pool = false;  // it has missed a piece, and needs a checkpoint
+    std::set<PieceName> spared{};   // the chains of pools that have missed the newest checkpoint
   };
 
   Task<Result<void>> run_once() override;
   Task<Result<void>> audit();
   void judge(const Catalog& catalog, const DriveSurvey::View& view, std::uint64_t index);
+  // Returns whether the chain of a pool is weakened.
+  bool judge_pools(const Catalog& catalog, const DriveSurvey::View& view, const PieceName& newest,
+                   std::uint64_t index);
   std::string_view reason_for_checkpoint() const;  // empty: none is due
   Task<void> attempt_checkpoint(std::string_view reason);
-  Task<Result<PieceName>> write_checkpoint(std::vector<Piece>* written);
-  Task<Result<PieceName>> write_pieces(backup::BackupSource* source, std::vector<Piece>* written);
+  Task<Result<PieceName>> write_checkpoint(Written* written);
+  Task<Result<PieceName>> write_pieces(backup::BackupSource* source, Written* written);
+  Task<void> remove_incomplete(Written written, bool is_finished);
   Task<Result<void>> wait_for_segments(std::uint64_t index);
 
   Environment env_;

@@ -54,8 +54,8 @@ Task<Result<void>> DriveSurvey::refresh() {
     else if (std::ranges::count(topology.ring.slots, node.node, &RingSlot::node) > 0)
       view.has_absent_nodes = true;
   }
-  for (const Pool pool : view.full_pools)
-    view.has_full_drive |= may_use_pool(view.holders, view.objects, pool);
+  view.has_full_drive =
+      !view.full_pools.empty() && view.full_pools.size() == holders_by_pool(view.holders).size();
   std::erase_if(failures_, [this](const auto& each) {
     return !names_.contains(each.first) ||
            node_clock_.now() > each.second.retry_at + kFailureMemory;

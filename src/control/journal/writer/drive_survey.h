@@ -29,7 +29,7 @@ class DriveSurvey final : public PeriodicTask {
     RsConfig objects{};                  // the default scheme, with the highest parity in use
     bool has_absent_nodes = false;
     std::set<Pool> full_pools{};  // those with a full drive
-    bool has_full_drive = false;  // in a pool that the journal uses
+    bool has_full_drive = false;  // in every pool
     bool has_unlisted_damage = false;
     friend bool operator==(const View&, const View&) = default;
   };

@@ -39,7 +39,8 @@ Task<Result<JournalKey>> PieceWriter::fetch_key() {
   co_return key;
 }
 
-Task<Result<Piece>> PieceWriter::write(PieceName name, Buffer plaintext, JournalKey key) {
+Task<Result<void>> PieceWriter::write(PieceName name, Buffer plaintext, JournalKey key,
+                                      Written* written) {
   Buffer bytes = std::move(plaintext);
   name.key_version = key.stored.version;
   if (name.key_version != 0) {
@@ -47,7 +48,28 @@ Task<Result<Piece>> PieceWriter::write(PieceName name, Buffer plaintext, Journal
     PREDA_CO_TRY(bytes, co_await run_blocking(env_.blocking, encrypt));
   }
   name.size_bytes = static_cast<std::uint32_t>(bytes.size());
-  std::vector<Holder> holders = parts_.survey.view().holders;
+  written->size_bytes += bytes.size();
+  if (written->pieces.empty()) {  // a pool that appears later would lack the first piece
+    for (const Holder& holder : parts_.survey.view().holders)
+      written->pieces.try_emplace(holder.pool);
+  }
+  if (written->pieces.empty()) co_return parts_.survey.obstacle();
+  TaskGroup pools{env_.executor, env_.clock};
+  for (const auto& each : written->pieces) {
+    if (!written->failures.contains(each.first))
+      pools.spawn(write_in_pool(each.first, name, bytes, written));
+  }
+  PREDA_CO_CHECK(co_await pools.join());
+  if (written->failures.size() < written->pieces.size()) co_return Result<void>{};
+  // Deleting must still free space, so a full pool takes precedence over a failed one.
+  for (const auto& each : written->failures) {
+    if (each.second.code == ErrorCode::NoSpace) co_return each.second;
+  }
+  co_return written->failures.begin()->second;
+}
+
+Task<void> PieceWriter::write_in_pool(Pool pool, PieceName name, Buffer bytes, Written* written) {
+  std::vector<Holder> holders = holders_by_pool(parts_.survey.view().holders)[pool];
   Error error = parts_.survey.obstacle();
   // The fragments of a failed attempt stay, because a new leader may already rely on them.
   while (parts_.survey.is_enabled() && !parts_.survey.is_stopping()) {
@@ -62,13 +84,16 @@ Task<Result<Piece>> PieceWriter::write(PieceName name, Buffer plaintext, Journal
     name.attempt = static_cast<std::uint32_t>(env_.random.next_u64());
     Attempt attempt{{name}};
     const Result<void> stored = co_await store_fragments(bytes, placement->drives, &attempt);
-    if (stored) co_return std::move(attempt.piece);
+    if (stored) {
+      written->pieces[pool].push_back(std::move(attempt.piece));
+      co_return;
+    }
     error = stored.error();
     std::erase_if(holders, [&attempt](const Holder& holder) {
       return std::ranges::count(attempt.failed, holder.address) > 0;
     });
   }
-  co_return error;
+  written->failures.emplace(pool, std::move(error));
 }
 
 Task<Result<void>> PieceWriter::store_fragments(Buffer bytes, std::vector<DriveAddress> drives,
@@ -103,13 +128,15 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
 }
 
 Task<bool> PieceWriter::write_mark(PieceName name) {
-  const std::vector<Holder> holders = parts_.survey.view().holders;
-  const std::size_t count = std::min(kMarkCopies, holders.size());
   Attempt attempt{{name}};
   TaskGroup stores{env_.executor, env_.clock};
-  for (std::size_t i = 0; i < count; ++i)
-    stores.spawn(
-        store_fragment(ShardRole{0}, holders[i * holders.size() / count].address, {}, &attempt));
+  for (const auto& pool : holders_by_pool(parts_.survey.view().holders)) {
+    const std::vector<Holder>& holders = pool.second;
+    const std::size_t count = std::min(kMarkCopies, holders.size());
+    for (std::size_t i = 0; i < count; ++i)
+      stores.spawn(
+          store_fragment(ShardRole{0}, holders[i * holders.size() / count].address, {}, &attempt));
+  }
   (void)co_await stores.join();
   co_return !attempt.piece.fragments.empty();
 }

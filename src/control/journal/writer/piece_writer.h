@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -8,6 +9,13 @@
 #include "kms/key_manager.h"
 
 namespace predastore::journal {
+
+// What the pools have stored of one segment or checkpoint.
+struct Written {
+  std::map<Pool, std::vector<Piece>> pieces{};
+  std::map<Pool, Error> failures{};  // these pools lack a piece, and get no later one
+  std::uint64_t size_bytes = 0;      // of one copy, without parity
+};
 
 // Encrypts, encodes and stores pieces. Used on one loop.
 class PieceWriter {
@@ -25,10 +33,10 @@ class PieceWriter {
   Task<Result<JournalKey>> fetch_key();
   std::uint32_t key_version() const { return key_.stored.version; }  // as last fetched
 
-  // Succeeds when every fragment is durable. If a drive fails, the piece is encoded again for the
-  // remaining drives. Completes `name`.
-  Task<Result<Piece>> write(PieceName name, Buffer plaintext, JournalKey key);
-  // An empty file on several drives, even if they are full. False if none has stored it.
+  // Stores the piece in each pool, and succeeds if all its fragments are durable in at least one.
+  // If a drive fails, the piece is encoded again for the remaining drives of its pool.
+  Task<Result<void>> write(PieceName name, Buffer plaintext, JournalKey key, Written* written);
+  // An empty file on several drives of each pool, even full ones. False if none has stored it.
   Task<bool> write_mark(PieceName name);
 
  private:
@@ -36,6 +44,7 @@ class PieceWriter {
     Piece piece;  // with the fragments that are durable
     std::vector<DriveAddress> failed{};
   };
+  Task<void> write_in_pool(Pool pool, PieceName name, Buffer bytes, Written* written);
   Task<Result<void>> store_fragments(Buffer bytes, std::vector<DriveAddress> drives,
                                      Attempt* attempt);
   Task<Result<void>> store_fragment(ShardRole role, DriveAddress drive, BufferChain file,

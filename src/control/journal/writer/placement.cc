@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "model/limits.h"
@@ -60,35 +59,15 @@ bool is_weaker(Tolerance actual, Tolerance possible, RsConfig objects) {
          actual.zones < std::min(1, possible.zones);
 }
 
-// The holders of each pool. The pool with the most zones, then nodes, then drives is first.
-std::vector<std::vector<Holder>> ranked_pools(const std::vector<Holder>& holders) {
-  std::map<Pool, std::vector<Holder>> by_pool;
-  for (const Holder& holder : holders) by_pool[holder.pool].push_back(holder);
-  std::vector<std::vector<Holder>> pools;
-  for (auto& [pool, members] : by_pool) pools.push_back(std::move(members));
-  std::ranges::stable_sort(pools, std::greater{}, [](const std::vector<Holder>& members) {
-    std::set<std::pair<ring::Zone, NodeId>> zones;
-    std::set<NodeId> nodes;
-    for (const Holder& holder : members) {
-      zones.emplace(holder.zone, holder.zone == 0 ? holder.address.node : NodeId{});
-      nodes.insert(holder.address.node);
-    }
-    return std::tuple{zones.size(), nodes.size(), members.size()};
-  });
+}  // namespace
+
+std::map<Pool, std::vector<Holder>> holders_by_pool(const std::vector<Holder>& holders) {
+  std::map<Pool, std::vector<Holder>> pools;
+  for (const Holder& holder : holders) pools[holder.pool].push_back(holder);
   return pools;
 }
 
-bool is_used(const Placement& placement, const Holder& holder) {
-  return std::ranges::count(placement.drives, holder.address) > 0;
-}
-
-std::ptrdiff_t count_full(const Placement& placement, const std::vector<Holder>& holders) {
-  return std::ranges::count_if(holders, [&placement](const Holder& holder) {
-    return holder.space == ring::Space::reserved && is_used(placement, holder);
-  });
-}
-
-std::optional<Placement> place_on(const std::vector<Holder>& holders, RsConfig objects) {
+std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfig objects) {
   std::vector<Holder> unused = holders;
   std::erase_if(unused, [](const Holder& holder) { return holder.space == ring::Space::none; });
   if (unused.empty()) return std::nullopt;
@@ -124,22 +103,6 @@ std::optional<Placement> place_on(const std::vector<Holder>& holders, RsConfig o
   return placement;
 }
 
-}  // namespace
-
-std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfig objects) {
-  std::optional<Placement> anywhere = place_on(holders, objects);
-  const std::vector<std::vector<Holder>> pools = ranked_pools(holders);
-  if (!anywhere || pools.size() == 1) return anywhere;
-  const Zones zones = zones_of(holders);
-  for (const std::vector<Holder>& pool : pools) {
-    std::optional<Placement> placement = place_on(pool, objects);
-    if (placement && count_full(*placement, pool) <= count_full(*anywhere, holders) &&
-        !is_weaker(tolerance_of(*placement, zones), tolerance_of(*anywhere, zones), objects))
-      return placement;
-  }
-  return anywhere;
-}
-
 bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfig objects) {
   const std::optional<Placement> best = place_piece(holders, objects);
   if (!best) return false;
@@ -154,20 +117,34 @@ bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfi
          std::ranges::any_of(chain.segments, is_weak);
 }
 
-bool may_use_pool(const std::vector<Holder>& holders, RsConfig objects, Pool pool) {
-  const std::optional<Placement> placement = place_piece(holders, objects);
-  return !placement || std::ranges::any_of(holders, [&](const Holder& holder) {
-    return holder.pool == pool && is_used(*placement, holder);
-  });
+std::optional<Chain> chain_in_pool(const Catalog& catalog, const std::vector<Holder>& holders,
+                                   HistoryId history, std::uint64_t index) {
+  const Zones members = zones_of(holders);
+  Catalog own;
+  for (const auto& [name, piece] : catalog.pieces()) {
+    for (const auto& [role, drive] : piece.fragments) {
+      if (name.history == history && members.contains(drive)) own.add({name, role}, drive);
+    }
+  }
+  for (Checkpoint& checkpoint : own.checkpoints()) {
+    if (checkpoint.pieces.empty()) continue;
+    Chain chain = own.chain_from(std::move(checkpoint), index);
+    if (chain.end().last < index) break;
+    return chain;
+  }
+  return std::nullopt;
 }
 
-bool has_fragment_on(const Chain& chain, DriveAddress drive) {
-  const auto uses_drive = [drive](const Piece& piece) {
-    return std::ranges::any_of(piece.fragments,
-                               [drive](const auto& each) { return each.second == drive; });
-  };
-  return std::ranges::any_of(chain.checkpoint.pieces, uses_drive) ||
-         std::ranges::any_of(chain.segments, uses_drive);
+bool has_fragment_since(const Catalog& catalog, const PieceName& checkpoint, DriveAddress drive) {
+  const auto is_on_drive = [drive](const auto& fragment) { return fragment.second == drive; };
+  return std::ranges::any_of(catalog.pieces(), [&](const auto& each) {
+    const PieceName& name = each.first;
+    const bool is_needed = name.is_checkpoint()
+                               ? name.last == checkpoint.last && name.run == checkpoint.run
+                               : name.kind == PieceKind::segment && name.last > checkpoint.last;
+    return name.history == checkpoint.history && is_needed &&
+           std::ranges::any_of(each.second.fragments, is_on_drive);
+  });
 }
 
 }  // namespace predastore::journal

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -24,21 +25,23 @@ struct Placement {
   std::vector<DriveAddress> drives{};  // by role
 };
 
+// Each pool stores every piece, so that its drives restore the metadata without any other pool.
+std::map<Pool, std::vector<Holder>> holders_by_pool(const std::vector<Holder>& holders);
+
 // As many fragments as `objects` has shards, and one more for parity if a further drive or node is
 // available. With fewer drives, the piece keeps its parity and gets fewer data fragments. Prefers
 // the first holders. None if no holder accepts a fragment.
-//
-// The piece goes to the pool with the most failure domains. A pool is passed over if it is fuller
-// or less safe than all drives together, which are the last resort.
 std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfig objects);
 
 // Whether the chain survives fewer failures of drives, nodes or zones than objects are meant to,
 // and a new checkpoint would survive more. Only fragments on `holders` count.
 bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfig objects);
 
-// Whether a piece would have a fragment in the pool. True if there is no place for a piece.
-bool may_use_pool(const std::vector<Holder>& holders, RsConfig objects, Pool pool);
+// What a restore would read if only `holders` were left. None if it would not reach `index`.
+std::optional<Chain> chain_in_pool(const Catalog& catalog, const std::vector<Holder>& holders,
+                                   HistoryId history, std::uint64_t index);
 
-bool has_fragment_on(const Chain& chain, DriveAddress drive);
+// Whether the drive has a fragment of this checkpoint or of a later segment.
+bool has_fragment_since(const Catalog& catalog, const PieceName& checkpoint, DriveAddress drive);
 
 }  // namespace predastore::journal

@@ -43,22 +43,25 @@ TEST(JournalPlacement, a_lost_drive_or_growth_weakens_a_chain_but_a_restart_does
   EXPECT_FALSE(is_weakened(chain_on(holders_of(4, 1), {2, 1}), holders_of(3, 1), {2, 1}));
 }
 
-TEST(JournalPlacement, uses_the_widest_pool_unless_that_is_full_failed_or_too_small) {
-  const Pool hdd = Pool::parse("hdd").value();
-  const auto pools_used = [hdd](std::uint64_t ssd_nodes, std::uint64_t hdd_nodes,
-                                ring::Space hdd_space) {
-    std::vector<Holder> holders = holders_of(ssd_nodes, 1);
-    for (std::uint64_t node = 1; node <= hdd_nodes; ++node)
-      holders.push_back({{NodeId{node}, 2}, 0, hdd_space, hdd});
-    std::set<Pool> used{Pool{}, hdd};
-    std::erase_if(used, [&holders](Pool pool) { return !may_use_pool(holders, {2, 1}, pool); });
-    return used;
+TEST(JournalPlacement, a_pool_needs_its_own_checkpoint_and_every_later_segment) {
+  const std::vector<Holder> ssd{Holder{{NodeId{1}, 1}}};
+  const std::vector<Holder> hdd{Holder{{NodeId{1}, 2}}};
+  const HistoryId history{1};
+  Catalog catalog;
+  const auto store = [&catalog](PieceName name, const std::vector<Holder>& pool) {
+    name.attempt = static_cast<std::uint32_t>(pool[0].address.drive);
+    catalog.add({name, ShardRole{0}}, pool[0].address);
   };
-  EXPECT_EQ(pools_used(3, 5, ring::Space::ample), std::set{hdd});
-  EXPECT_EQ(pools_used(3, 3, ring::Space::ample), std::set{Pool{}});
-  EXPECT_EQ(pools_used(3, 5, ring::Space::reserved), std::set{Pool{}});
-  EXPECT_EQ(pools_used(3, 5, ring::Space::none), std::set{Pool{}});
-  EXPECT_EQ(pools_used(1, 1, ring::Space::ample), (std::set{Pool{}, hdd}));
+  const PieceName checkpoint{.history = history, .last = 5, .kind = PieceKind::checkpoint_end};
+  store(checkpoint, ssd);
+  EXPECT_FALSE(has_fragment_since(catalog, checkpoint, hdd[0].address));
+  store({.history = history, .last = 9, .first = 6}, hdd);
+  EXPECT_TRUE(has_fragment_since(catalog, checkpoint, hdd[0].address));
+  EXPECT_FALSE(chain_in_pool(catalog, ssd, history, 9));
+  EXPECT_FALSE(chain_in_pool(catalog, hdd, history, 9));
+  store(checkpoint, hdd);
+  EXPECT_TRUE(chain_in_pool(catalog, hdd, history, 9));
+  EXPECT_FALSE(chain_in_pool(catalog, hdd, HistoryId{2}, 9));
 }
 
 // Otherwise the leader would write checkpoints without end.
@@ -70,9 +73,6 @@ TEST(JournalPlacement, a_new_piece_is_on_separate_drives_and_never_weakened) {
     std::vector<Holder> holders = holders_of(nodes, drives, generator() % 4);
     for (std::size_t i = 1; i < holders.size(); ++i)
       holders[i].space = static_cast<ring::Space>(generator() % 4);
-    for (Holder& holder : holders) {
-      if (round % 2 == 0 && generator() % 2 == 0) holder.pool = Pool::parse("hdd").value();
-    }
     const RsConfig objects{static_cast<std::uint8_t>(1 + generator() % 16),
                            static_cast<std::uint8_t>(generator() % 9)};
     const Placement placement = place_piece(holders, objects).value();

@@ -1,10 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 
+#include "env/clock.h"
 #include "journal/format/piece_name.h"
+#include "model/pool.h"
 
 namespace predastore::journal {
 
@@ -30,6 +33,9 @@ struct Tenure {
   bool has_damage = false;     // in a piece of this history that is still needed
   std::int64_t checkpoint_ms = 0;
   std::optional<Error> checkpoint_error{};
+  // The pools whose drives alone cannot restore the metadata, and since when.
+  std::map<Pool, Instant> incomplete_pools{};
+  std::map<Pool, Error> pool_errors{};  // of the last checkpoint
 
   // Set by the audit, and extended by the appender.
   std::uint64_t stored_bytes = 0;
