@@ -29,9 +29,9 @@ class Fault:
 
 FAULTS = {
     "lost_shards": Fault(
-        "src/storage/repair/maintenance/sweeper.cc",
-        "is_named(*layout->second, options_.self, info))",
-        "is_named(*layout->second, NodeId{}, info))", "e2e/reconcile",
+        "src/storage/repair/maintenance/audit.cc",
+        "scan_(env.clock, options_.self,",
+        "scan_(env.clock, NodeId{},", "e2e/reconcile",
         "outcomes.Unreadable|damaged beyond repair|Error: [0-9]{1,2} != 120 : stored shards"),
     "removed_system_call": Fault(
         "src/common/env/posix_files.cc", "::fdatasync(file.writer()) != 0", "file.writer() < 0",

@@ -117,6 +117,7 @@ inline constexpr FeatureLevel kStrictSenders = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
 }  // namespace feature
 
 }  // namespace predastore

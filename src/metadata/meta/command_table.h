@@ -97,6 +97,7 @@
   ROW(ReportDamage, report_damage, apply_report_damage, void, kBase, internal)                     \
   ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                           \
   ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                     \
+  ROW(SwapLayouts, swap_layouts, apply_swap_layouts, pb::SwapResults, kBatchedRepair, internal)    \
   ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)                \
   ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                        \
   ROW(FinishConversion, finish_conversion, apply_finish_conversion, void, kConversion, internal)   \
@@ -134,6 +135,8 @@ template <>
 inline constexpr auto kAnswerField<pb::LifecycleCounts> = &pb::Answer::mutable_lifecycle_counts;
 template <>
 inline constexpr auto kAnswerField<pb::DeleteResults> = &pb::Answer::mutable_delete_results;
+template <>
+inline constexpr auto kAnswerField<pb::SwapResults> = &pb::Answer::mutable_swap_results;
 
 struct CommandInfo {
   enum class Origin : std::uint8_t {

@@ -61,6 +61,8 @@
   ROW(GetOldRings, old_rings, answer_old_rings, OldRings, old_rings, kOldRingQuery, scan)          \
   ROW(GetRingSettlement, ring_settlement, answer_ring_settlement, RingSettlement, ring_settlement, \
       kDistributedRepair, lookup)                                                                  \
+  /* queries/owner_queries.cc */                                                                   \
+  ROW(FindOwners, find_owners, answer_owners, OwnerPage, owner_page, kBase, scan)                  \
   /* queries/redundancy_queries.cc */                                                              \
   ROW(ListConversions, list_conversions, answer_conversions, Conversions, conversions,             \
       kConversion, scan)                                                                           \

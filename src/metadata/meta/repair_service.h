@@ -43,6 +43,8 @@ struct SwapLayout {
   std::uint64_t reports_seen = 0;     // RepairItem::report_count before anything was read
 };
 
+inline constexpr std::size_t kSwapsMax = 256;  // in one command; part of apply's rules
+
 // Layouts that name a node, of a piece of the table.
 struct LayoutPage {
   std::vector<ChunkLayout> layouts;
@@ -135,6 +137,9 @@ class RepairService : public virtual LayoutReader {
                                                            Instant deadline);
   Task<Result<void>> swap_layout(SwapLayout command,
                                  Instant deadline);  // Conflict: generation moved on
+  // One command, with a result for each swap. Requires feature::kBatchedRepair.
+  Task<Result<std::vector<Result<void>>>> swap_layouts(std::vector<SwapLayout> swaps,
+                                                       Instant deadline);
 
   Task<Result<std::vector<GarbageItem>>> garbage_queue(std::uint32_t max_entries,
                                                        Instant deadline);  // old enough ones only

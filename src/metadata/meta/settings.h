@@ -91,6 +91,8 @@ inline constexpr std::string_view kNodeBuildName = "upgrade/node/";         // b
 inline constexpr std::string_view kUpgradeReadyName = "upgrade/ready";
 inline constexpr std::string_view kUpgradeRequestName = "upgrade/wish";
 inline constexpr std::string_view kReconcileRequestName = "upkeep/reconcile";
+inline constexpr std::string_view kSweepRequestName = "upkeep/sweep/";  // by node
+inline constexpr std::string_view kPassPositionName = "pass/";          // by pass
 
 // Settings with these prefixes are sealed; see meta/secret_filter.h. Apply cannot read them. A
 // further prefix needs a feature level, so new secrets belong under "secret/".

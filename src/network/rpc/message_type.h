@@ -25,6 +25,7 @@ enum class MessageType : std::uint16_t {
   presence = 33,
   move_chunk = 34,         // kDistributedRepair
   copy_chunk = 35,         // kDistributedMigration
+  repair_batch = 36,       // kBatchedRepair
   relay_fetch_shard = 47,  // kShardRelay
   drive_call = 48,         // kDriveForwarding
   // kLiveActivity

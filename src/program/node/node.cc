@@ -112,8 +112,7 @@ void Node::start_tasks() {
   parts.tasks.start(*parts.adopter, options_.run_repair);
   if (options_.run_repair) {
     parts.tasks.add_nested(parts.repairer->healer());
-    parts.tasks.add_nested(parts.care->sweeper());
-    parts.tasks.add_nested(parts.care->reconciler());
+    parts.tasks.add_nested(parts.care->audit());
     parts.growing->start(parts.tasks);
     parts.tasks.start(*parts.refit, !is_read_only());
   }

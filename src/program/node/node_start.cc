@@ -20,8 +20,11 @@ NodeOptions configured_options(const Config& config) {
   options.limits.write_epochs = config.repair.commit_epochs;
   options.limits.garbage_epochs = config.repair.garbage_epochs;
   options.limits.inline_max_bytes = kInlineDefaultBytes;
-  options.care.sweep.interval = std::chrono::seconds{config.repair.sweep_seconds};
-  options.care.reconcile.interval = std::chrono::seconds{config.repair.reconcile_seconds};
+  options.care.audit.sweep_interval = std::chrono::seconds{config.repair.sweep_seconds};
+  options.care.audit.reconcile_interval = std::chrono::seconds{config.repair.reconcile_seconds};
+  options.care.audit.state_path = config.data_dir + "/shards.audit";
+  if (config.upkeep.scrub_period_hours > 0)
+    options.care.audit.spread = std::chrono::hours{config.upkeep.scrub_period_hours};
   options.keyring_path = keyring_path_of(config);
   options.sealing_paths = {default_sealing_path(drives::absolute_path(config.path)),
                            drives::absolute_path(config.data_dir) + "/" + kSealingFile};

@@ -90,9 +90,9 @@ class SimPlatform final : public node::Platform {
     options.checkpoint_interval = tunables_.checkpoint_interval;
     options.upgrade_interval = 1s;
     options.upgrade_wait = tunables_.upgrade_wait;
-    options.care.sweep.interval = tunables_.sweep_interval;
-    options.care.reconcile.interval = tunables_.reconcile_interval;
-    options.care.reconcile.again_after = {5s, 40s};
+    options.care.audit.sweep_interval = tunables_.sweep_interval;
+    options.care.audit.reconcile_interval = tunables_.reconcile_interval;
+    options.care.audit.again_after = {5s, 40s};
     options.balance.interval = 1s;
     options.balance.rest = 20s;
   }

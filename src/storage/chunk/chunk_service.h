@@ -67,6 +67,8 @@ struct RebuildRequest {
   // older than this epoch, and so too old for any layout. Taken before the layout was read. From
   // the second feature level on; none: the new shard replaces the other one.
   std::optional<WriteEpoch> nameable_since = std::nullopt;
+  // Awaited before the commits, so that concurrent rebuilds can share a sync. May be empty.
+  std::function<Task<void>()> before_commit{};
 };
 
 // Keeps something (a share of a budget) until the last copy goes, on the loop.

@@ -72,6 +72,7 @@ Task<Result<ChunkLayout>> RebuildRun::execute() {
   }
   if (crc64nvme_ != layout().crc64nvme)
     co_return make_error(ErrorCode::Corruption, "checksum mismatch in a rebuilt chunk");
+  if (request_.before_commit) co_await request_.before_commit();
   PREDA_CO_CHECK(co_await commit());
   co_return rebuilt();
 }

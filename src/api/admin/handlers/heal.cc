@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cluster/health/acknowledged_loss.h"
 #include "cluster/health/repair_outlook.h"
-#include "repair/maintenance/reconciler.h"
+#include "repair/maintenance/audit.h"
 
 namespace predastore::admin {
 namespace {

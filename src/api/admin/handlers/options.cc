@@ -21,7 +21,7 @@
 #include "model/limits.h"
 #include "model/rs_scheme.h"
 #include "repair/healing/repair_settings.h"
-#include "repair/maintenance/reconciler.h"
+#include "repair/maintenance/audit.h"
 #include "telemetry/log.h"
 
 namespace predastore::admin {

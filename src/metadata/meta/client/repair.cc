@@ -16,6 +16,15 @@ std::vector<ShardRole> roles_of(const google::protobuf::RepeatedField<std::uint3
   return roles;
 }
 
+pb::SwapLayout swap_message(const SwapLayout& swap) {
+  pb::SwapLayout request;
+  *request.mutable_layout() = to_message(swap.layout);
+  request.set_write_epoch(swap.write_epoch.value());
+  for (const ShardRole role : swap.good_roles) request.add_good_roles(role.value());
+  request.set_reports_seen(swap.reports_seen);
+  return request;
+}
+
 // What of a cluster's state is options and limits.
 Result<void> read_options(const pb::ClusterStateAnswer& answer, ClusterState& state) {
   state.write_epochs = answer.write_epochs();
@@ -158,12 +167,21 @@ Task<Result<std::vector<RepairItem>>> RepairService::repair_queue_after(std::str
 }
 
 Task<Result<void>> RepairService::swap_layout(SwapLayout swap, Instant deadline) {
-  pb::SwapLayout request;
-  *request.mutable_layout() = to_message(swap.layout);
-  request.set_write_epoch(swap.write_epoch.value());
-  for (const ShardRole role : swap.good_roles) request.add_good_roles(role.value());
-  request.set_reports_seen(swap.reports_seen);
-  return submit(std::move(request), deadline);
+  return submit(swap_message(swap), deadline);
+}
+
+Task<Result<std::vector<Result<void>>>> RepairService::swap_layouts(std::vector<SwapLayout> swaps,
+                                                                    Instant deadline) {
+  pb::SwapLayouts request;
+  for (const SwapLayout& swap : swaps) *request.add_swaps() = swap_message(swap);
+  PREDA_CO_TRY(const auto response, co_await submit(std::move(request), deadline));
+  if (response.codes_size() != std::ssize(swaps)) co_return broken_answer();
+  std::vector<Result<void>> results;
+  for (const std::uint32_t code : response.codes()) {
+    Result<void>& result = results.emplace_back();
+    if (code != 0) result = make_error(static_cast<ErrorCode>(code - 1), "the layout was rejected");
+  }
+  co_return results;
 }
 
 // ---- garbage

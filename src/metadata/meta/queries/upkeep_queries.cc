@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "meta/queries/queries.h"
+#include "meta/shard_references.h"
 #include "meta/state/pool_table.h"
 
 namespace predastore::meta {
@@ -45,6 +46,29 @@ void leave_out(State& state, const std::string& object_id, ChunksByEpoch& counts
     if (!stored) return;
     const auto count = counts.find(stored->ring_epoch());
     if (count != counts.end() && --count->second == 0) counts.erase(count);
+  }
+}
+
+// Omits the shards of deleted objects, which one cursor finds for the whole page.
+void pack_shards(State& state, const std::vector<ShardReference>& shards, pb::LayoutPage& out) {
+  if (shards.empty()) return;
+  Cursor deleted{state.view(), kGarbage, keys::released(shards.back().key.object_id) + '\0'};
+  deleted.seek(keys::released(shards.front().key.object_id));
+  std::map<Pool, pb::PoolShards*> lists;
+  for (const ShardReference& shard : shards) {
+    if (deleted.valid()) {
+      const std::string key = keys::released(shard.key.object_id);
+      while (deleted.valid() && deleted.key() < key) deleted.next();
+      if (deleted.valid() && deleted.key() == key) continue;
+    }
+    pb::PoolShards*& list = lists[shard.pool];
+    if (list == nullptr) {
+      list = out.add_shards();
+      list->set_pool(shard.pool.stored());
+    }
+    list->mutable_keys()->append(chunk_key(shard.key.object_id, shard.key.chunk_index));
+    list->mutable_keys()->push_back(static_cast<char>(shard.key.role.value()));
+    list->add_write_ids(shard.write_id.value());
   }
 }
 
@@ -114,6 +138,8 @@ Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::Lay
   const NodeId node{query.node()};
   std::string last;
   std::uint32_t count = 0;
+  pb::StoredLayout row;
+  std::vector<ShardReference> shards;
   // Most layouts need not be spelled out: their ring does not have the node, and no exception.
   std::map<std::uint32_t, bool> is_in_ring;
   const auto may_name = [&](const pb::StoredLayout& stored) {
@@ -137,15 +163,24 @@ Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::Lay
       break;
     }
     last = cursor.key();
-    const auto stored = state.view().decode<pb::StoredLayout>(cursor.value());
-    if (!stored) break;
-    if (!may_name(*stored)) continue;
-    const auto layout = state.decode_layout(cursor.key(), cursor.value());
+    if (auto parsed = parse_record(cursor.value(), row); !parsed) {
+      state.view().fail(std::move(parsed).error());
+      break;
+    }
+    if (!may_name(row)) continue;
+    const auto ring = state.made_ring(RingEpoch{row.ring_epoch()});
+    const auto layout = ring != nullptr ? state.view().kept(expand(row, last, *ring))
+                                        : state.decode_layout(last, cursor.value());
     if (!layout) break;
+    if (query.only_shards()) {
+      append_references(*layout, node, shards);
+      continue;
+    }
     const bool is_named = std::ranges::any_of(
         layout->places, [node](const ShardPlace& place) { return place.node == node; });
     if (is_named && !state.is_released(layout->object_id)) *out.add_layouts() = to_message(*layout);
   }
+  pack_shards(state, shards, out);
   return {};
 }
 

@@ -259,6 +259,17 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
   return {};
 }
 
+// A rejected swap has written nothing, because apply_swap_layout() makes all its checks first.
+Result<pb::SwapResults> apply_swap_layouts(Transaction& txn, pb::SwapLayouts& command) {
+  if (command.swaps_size() > static_cast<int>(kSwapsMax)) return refused("too many swaps");
+  pb::SwapResults results;
+  for (pb::SwapLayout& swap : *command.mutable_swaps()) {
+    const Result<void> swapped = apply_swap_layout(txn, swap);
+    results.add_codes(swapped ? 0 : static_cast<std::uint32_t>(swapped.error().code) + 1);
+  }
+  return results;
+}
+
 // A done entry takes its layouts with it, kGarbageStep at a time, as many as the queue showed. What
 // is left goes on under a new id, so that a repeat about the old one does nothing.
 Result<void> apply_garbage_done(Transaction& txn, pb::GarbageDone& command) {

@@ -13,11 +13,7 @@ namespace {
 constexpr Duration kRetryAfter = 500ms;
 constexpr Duration kCallTimeout = 10s;
 
-SweepOptions with_self(SweepOptions options, NodeId self) {
-  options.self = self;
-  return options;
-}
-ReconcileOptions with_self(ReconcileOptions options, NodeId self) {
+AuditOptions with_self(AuditOptions options, NodeId self) {
   options.self = self;
   return options;
 }
@@ -31,6 +27,19 @@ class DriveCare::Shards final : public OwnShards {
   Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                         std::size_t count_max) override {
     return drives_.inventory(after, count_max);
+  }
+  std::vector<DriveId> drive_ids() const override {
+    std::vector<DriveId> ids;
+    for (const shard::DriveInfo& drive : drives_.drives()) {
+      if (drive.state != shard::DriveState::failed && drive.state != shard::DriveState::rebuilding)
+        ids.push_back(drive.id);
+    }
+    return ids;
+  }
+  Task<Result<std::vector<shard::ShardInfo>>> inventory_of(DriveId drive,
+                                                           std::optional<ShardKey> after,
+                                                           std::size_t count_max) override {
+    return drives_.inventory_of(drive, after, count_max);
   }
   Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
     if (may_sweep_ && !may_sweep_())
@@ -58,9 +67,8 @@ DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
       drives_(drives),
       gate_(gate),
       shards_(std::make_unique<Shards>(drives, may_sweep)),
-      sweeper_(env, with_self(options_.sweep, self), meta, *shards_),
-      reconciler_(env, with_self(options_.reconcile, self), meta, *shards_) {
-  reconciler_.on_done = [this] {
+      audit_(env, with_self(options_.audit, self), meta, *shards_) {
+  audit_.on_done = [this] {
     is_reconciled_ = true;
     wake();
   };
@@ -69,19 +77,15 @@ DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
 Task<void> DriveCare::run() {
   drives_.on_change = [this] { wake(); };
   TaskGroup tasks{env_.executor, env_.clock};
-  tasks.spawn(sweeper_.run());
-  tasks.spawn(reconciler_.run());
+  tasks.spawn(audit_.run());
   co_await PeriodicTask::run();
   drives_.on_change = {};
-  sweeper_.stop();
-  reconciler_.stop();
+  audit_.stop();
   (void)co_await tasks.join();
 }
 
 UpkeepStatus DriveCare::status() const {
-  UpkeepStatus status;
-  status.sweep = sweeper_.status();
-  status.reconcile = reconciler_.status();
+  UpkeepStatus status = audit_.status();
   // The first pass counts as running from the start: no shard is verified until it has ended.
   if (status.reconcile.passes == 0) status.reconcile.is_running = true;
   status.drives_rolled_back = rolled_back_.size();
@@ -163,13 +167,13 @@ void DriveCare::request_reconcile(bool is_behind, bool was_rebuilt) {
     if (std::ranges::find(unreconciled_, id) == unreconciled_.end()) unreconciled_.push_back(id);
   }
   if (is_behind) {
-    reconciler_.request("a drive was rolled back");
+    audit_.request("a drive was rolled back", {}, true);
   } else if (unreconciled_.size() > known) {
-    reconciler_.request("a drive was replaced, lost or offline");
+    audit_.request("a drive was replaced, lost or offline", {}, true);
   } else if (was_rebuilt) {
-    reconciler_.request("the index of a drive was rebuilt");
+    audit_.request("the index of a drive was rebuilt", {}, true);
   } else {
-    reconciler_.request("a drive was opened");
+    audit_.request("a drive was opened", {}, true);
   }
   is_reconciled_ = false;  // an earlier pass has not seen these drives
 }

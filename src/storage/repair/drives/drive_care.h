@@ -7,8 +7,7 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
-#include "repair/maintenance/reconciler.h"
-#include "repair/maintenance/sweeper.h"
+#include "repair/maintenance/audit.h"
 #include "shard/drives/drive_set.h"
 #include "shard/service/gated_shards.h"
 
@@ -16,8 +15,7 @@ namespace predastore::repair {
 
 struct DriveCareOptions {
   Duration report_interval = 60s;  // of how far the drives are: about a write epoch
-  SweepOptions sweep;
-  ReconcileOptions reconcile;
+  AuditOptions audit;
 };
 
 // What a node does on its own drives: it tells the metadata how far they are, and when one of them
@@ -33,11 +31,10 @@ class DriveCare final : public PeriodicTask {
   DriveCare(Environment env, NodeId self, DriveCareOptions options, meta::MetaService& meta,
             shard::DriveSet& drives, shard::GatedShards& gate);
 
-  Task<void> run();  // also runs the sweeper and the reconciler
+  Task<void> run();  // also runs the audit
   UpkeepStatus status() const;
 
-  Sweeper& sweeper() { return sweeper_; }
-  Reconciler& reconciler() { return reconciler_; }
+  Audit& audit() { return audit_; }
   OwnShards& own_shards() { return *shards_; }
   // Whether shards that no layout names may go; empty: always. Before run().
   std::function<bool()> may_sweep;
@@ -59,8 +56,7 @@ class DriveCare final : public PeriodicTask {
   shard::DriveSet& drives_;
   shard::GatedShards& gate_;
   std::unique_ptr<OwnShards> shards_;
-  Sweeper sweeper_;
-  Reconciler reconciler_;
+  Audit audit_;
   Instant next_report_{};
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
   std::vector<DriveId> compared_;     // with what was told of them

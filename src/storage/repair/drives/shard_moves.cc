@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "chunk/shard_drives.h"
-#include "repair/maintenance/sweeper.h"
+#include "repair/maintenance/own_shards.h"
 
 namespace predastore::repair {
 namespace {

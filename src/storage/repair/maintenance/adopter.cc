@@ -9,9 +9,8 @@
 
 #include "chunk/chunk_service.h"
 #include "chunk/shard_drives.h"
-#include "repair/maintenance/reconciler.h"
+#include "repair/maintenance/audit.h"
 #include "repair/maintenance/relinker.h"
-#include "repair/maintenance/sweeper.h"
 #include "segment/geometry.h"
 #include "telemetry/log.h"
 

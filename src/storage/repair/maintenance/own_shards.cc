@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "base/codec.h"
+
 namespace predastore::repair {
 
 std::optional<ShardKey> key_before(ShardKey key) {
@@ -24,25 +26,20 @@ std::optional<ShardKey> key_before(ShardKey key) {
   return std::nullopt;
 }
 
-Task<Result<std::optional<shard::ShardInfo>>> InventoryWalk::find(shard::PooledKey key) {
-  std::optional<shard::ShardInfo> found;
-  for (;;) {
-    for (; at_ < page_.size() && page_[at_].key <= key; ++at_) {
-      const shard::ShardInfo& info = page_[at_];
-      if (info.key == key && info.pool == key.pool &&
-          (!found || found->stamp.generation < info.stamp.generation))
-        found = info;
-    }
-    if (at_ < page_.size() || is_last_) co_return found;
-    // The next page begins where this one ended, or, when that is far behind, at the key.
-    const std::optional<ShardKey> near = key_before(key);
-    std::optional<ShardKey> after = page_.empty() ? near : page_.back().key;
-    if (is_begun_ && near && *after < *near) after = near;
-    is_begun_ = true;
-    PREDA_CO_TRY(page_, co_await shards_.inventory(after, page_size_));
-    at_ = 0;
-    is_last_ = page_.size() < page_size_;
-  }
+// Ignores the pool: a shard that a layout references is kept on whichever drive it is.
+bool is_named(const ChunkLayout& layout, NodeId node, const shard::ShardInfo& info) {
+  if (info.key.role.value() >= layout.places.size()) return false;
+  const ShardPlace& place = layout.places[info.key.role.value()];
+  return place.is_stored && !place.is_missing && place.node == node &&
+         place.write_id == info.stamp.write_id;
+}
+
+std::optional<ShardKey> last_shard_of(std::string_view chunk) {
+  Decoder in{as_bytes(chunk)};
+  const ByteSpan id = in.raw(sizeof(ObjectId));
+  const ChunkIndex index{in.be<std::uint32_t>()};
+  if (!in.finished()) return std::nullopt;
+  return ShardKey{ObjectId::from(id), index, ShardRole{std::numeric_limits<std::uint8_t>::max()}};
 }
 
 }  // namespace predastore::repair

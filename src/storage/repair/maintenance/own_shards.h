@@ -1,13 +1,15 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
+#include "model/layout.h"
 #include "shard/shard_service.h"
 
 namespace predastore::repair {
 
-// The shards on the drives of this node, as sweep and reconcile see them: also while they are kept
+// The shards on the drives of this node, as the audit sees them: also while they are kept
 // from readers. Outlives who uses it.
 class OwnShards {
  public:
@@ -15,6 +17,13 @@ class OwnShards {
   // What is stored, in the order of the keys, after `after`; at most `count_max`.
   virtual Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey> after,
                                                                 std::size_t count_max) = 0;
+  // The drives that are online, and the inventory of one. By default, all count as one drive.
+  virtual std::vector<DriveId> drive_ids() const { return {DriveId{}}; }
+  virtual Task<Result<std::vector<shard::ShardInfo>>> inventory_of(DriveId,
+                                                                   std::optional<ShardKey> after,
+                                                                   std::size_t count_max) {
+    return inventory(after, count_max);
+  }
   // False: some drive is out of order or being opened, so that what is not in the inventory may be
   // there all the same.
   virtual bool is_whole() const = 0;
@@ -28,21 +37,14 @@ class OwnShards {
 // The key before this one in their order; none before the first.
 std::optional<ShardKey> key_before(ShardKey key);
 
-// A walk over the inventory beside another walk in the same order.
-class InventoryWalk {
- public:
-  explicit InventoryWalk(OwnShards& shards, std::size_t page_size = 1000)
-      : shards_(shards), page_size_(page_size) {}
-  // What is stored under the key in its pool, of the highest generation. Keys must ascend.
-  Task<Result<std::optional<shard::ShardInfo>>> find(shard::PooledKey key);
+// The highest shard key of a chunk. None if `chunk` is not a chunk key.
+std::optional<ShardKey> last_shard_of(std::string_view chunk);
 
- private:
-  OwnShards& shards_;
-  std::size_t page_size_;
-  std::vector<shard::ShardInfo> page_;
-  std::size_t at_ = 0;
-  bool is_begun_ = false;
-  bool is_last_ = false;
-};
+inline bool is_same_chunk(const ShardKey& one, const ShardKey& other) {
+  return one.object_id == other.object_id && one.chunk_index == other.chunk_index;
+}
+
+// Whether the layout references exactly this write of the shard on this node.
+bool is_named(const ChunkLayout& layout, NodeId node, const shard::ShardInfo& info);
 
 }  // namespace predastore::repair

@@ -18,7 +18,7 @@ struct ReconcileStatus {
   bool is_running = false;
   std::uint64_t passes = 0;           // that came to the end
   std::uint64_t chunks_compared = 0;  // in this pass, or in the last one
-  std::uint64_t chunks_expected = 0;  // of the pass before, to tell how far this one is; 0: unknown
+  std::uint64_t chunks_expected = 0;  // in the complete pass, estimated; 0: unknown
   std::uint64_t shards_missing = 0;   // found in this pass, or in the last one; queued for repair
   std::uint64_t shards_missing_total = 0;  // since the start of the process
 };

@@ -18,7 +18,9 @@ Task<Result<std::vector<ShardInfo>>> DriveSet::inventory_of(DriveId id,
   Drive* const drive = find(id);
   if (closed_ || drive == nullptr || !takes_part(*drive))
     co_return make_error(ErrorCode::Unavailable, "the drive is offline");
-  co_return co_await drive->store->inventory(after, count_max);
+  PREDA_CO_TRY(auto infos, co_await drive->store->inventory(after, count_max));
+  for (ShardInfo& info : infos) info.pool = drive->pool;
+  co_return infos;
 }
 
 Task<std::vector<DriveId>> DriveSet::holders_of(ShardKey key, WriteId write_id, Instant deadline) {
