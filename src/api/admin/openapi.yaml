@@ -2366,6 +2366,7 @@ components:
         changes: { type: array, items: { $ref: "#/components/schemas/AppliedChange" } }
         revoked_keys: { type: array, items: { type: string }, description: "The keys whose declared secret was not installed or enabled, because it is revoked." }
         account_disabled: { type: boolean, description: "Set if the account is disabled." }
+        followed: { type: array, items: { type: string }, description: "The entries that a standby takes from its source instead, such as `user app`." }
     ApplyRing:
       type: object
       properties:

@@ -12,6 +12,7 @@
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
+#include "admin/access/followed_entries.h"
 #include "admin/buckets/bucket_update.h"
 #include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
@@ -77,6 +78,13 @@ class DeclaredBucket {
     if (writes && !writes->empty() && stored_.bucket.is_standby)
       writes = make_error(ErrorCode::Conflict, "it is a standby. Make the change at the source");
     return about_entry("bucket", name_, std::move(writes));
+  }
+
+  // For a standby bucket, removes the source's settings here and in `declared`.
+  bool skip_followed_settings(api::BucketSettings& declared) {
+    if (!stored_.bucket.is_standby || !remove_followed_settings(declared)) return false;
+    settings_ = declared;
+    return true;
   }
 
   void place(const DeclaredStorage& storage) {
@@ -257,15 +265,19 @@ Result<api::AppliedChanges> planned_changes(const access::Transaction& transacti
 }  // namespace
 
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
-                                                 const api::Manifest& manifest) {
+                                                 const api::Manifest& declared) {
+  api::Manifest manifest = declared;
   PREDA_CO_TRY(const auto before, co_await target.identities.latest(target.deadline()));
   if (!before->is_enabled() && needs_access_control(manifest))
     co_return access::access_control_unavailable();
   PREDA_CO_TRY(const access::Record* owner, access::get_account(*before, target.account));
+  auto followed = remove_followed_identities(*before, owner->account.id, manifest);
   std::vector<DeclaredBucket> buckets;
-  for (const auto& entry : manifest.buckets) {
+  for (auto& entry : manifest.buckets) {
     buckets.emplace_back(target, owner->account.id, entry.first, entry.second);
     PREDA_CO_CHECK(co_await buckets.back().load(*before));
+    if (buckets.back().skip_followed_settings(entry.second))
+      followed.push_back("bucket " + entry.first);
   }
   DeclaredNotifications notifications{target.env, target.buckets, target.region, before,
                                       owner->account.id};
@@ -287,12 +299,13 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     const AccountEditor editor{edited, owner->account.id};
     PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
     PREDA_TRY(applied, planned_changes(edited, buckets));
-    if (auto ids = find_revoked_keys(edited.state(), manifest); !ids.empty())
+    if (auto ids = find_revoked_keys(edited.state(), declared); !ids.empty())
       applied.revoked_keys = std::move(ids);
     return {};
   };
   PREDA_CO_CHECK(co_await target.identities.change(std::move(edit), target.deadline()));
   if (owner->account.is_disabled) applied.account_disabled = true;
+  if (!followed.empty()) applied.followed = std::move(followed);
   notifications.add_changes(applied);
   storage.add_changes(applied);
   if (manifest.dry_run || applied.changes.empty()) co_return applied;
@@ -312,6 +325,23 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     PREDA_CO_CHECK(as_apply_step("bucket " + bucket.name(), stored));
   }
   co_return applied;
+}
+
+Result<void> add_missing_identities(access::Transaction& transaction, api::Manifest manifest) {
+  transaction.mark_as_declaration();
+  const AccountEditor editor{transaction, transaction.state().first_account().id};
+  manifest = without_revoked_secrets(editor, std::move(manifest));
+  const auto remove_existing = [&editor](access::Entity::Kind kind, auto& entries) {
+    std::erase_if(entries,
+                  [&](const auto& each) { return editor.get(kind, each.first).has_value(); });
+  };
+  remove_existing(access::Entity::POLICY, manifest.policies);
+  remove_existing(access::Entity::GROUP, manifest.groups);
+  remove_existing(access::Entity::USER, manifest.users);
+  std::erase_if(manifest.keys, [&editor](const auto& each) {
+    return access::get_key(editor.state(), each.first).has_value();
+  });
+  return put_identities(editor, manifest);
 }
 
 std::vector<std::string> find_revoked_keys(const access::AccessState& state,

@@ -29,9 +29,13 @@ struct ApplyTarget {
 // It writes only differences, so it can be repeated after an error and run on several nodes at the
 // same time. InvalidArgument: the manifest does not fit the cluster's state, and a retry cannot
 // help. Unsupported: it needs feature::kAccessControl, as everything but plain buckets does,
-// or feature::kChangeFeed.
+// or feature::kChangeFeed. A standby skips the entries that it takes from its source.
 Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
-                                                 const api::Manifest& manifest);
+                                                 const api::Manifest& declared);
+
+// For a promoted standby: creates the declared identities that the first account lacks. The others
+// stay as the source left them, because the source may have applied a newer manifest.
+Result<void> add_missing_identities(access::Transaction& transaction, api::Manifest manifest);
 
 // The ids of the keys that the manifest would make valid with a revoked secret.
 std::vector<std::string> find_revoked_keys(const access::AccessState& state,

@@ -159,8 +159,10 @@ struct AppliedChanges {
   // The keys whose declared secret was not installed or enabled, because it is revoked.
   std::optional<std::vector<std::string>> revoked_keys{};
   std::optional<bool> account_disabled{};  // Set if the account is disabled.
+  // The entries that a standby takes from its source instead, such as `user app`.
+  std::optional<std::vector<std::string>> followed{};
 };
-BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes, revoked_keys, account_disabled))
+BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes, revoked_keys, account_disabled, followed))
 
 // Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and
 // none of them, the caller is a user that has no other policy.

@@ -77,6 +77,8 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
                      "warning: account {0} is disabled, so its keys do not work. To enable it, run "
                      "`predastore account enable {0}`\n",
                      given.account);
+        for (const std::string& entry : applied.followed.value_or(std::vector<std::string>{}))
+          fmt::print("skipped {}: this standby takes it from its source\n", entry);
         if (applied.changes.empty()) fmt::print("no changes\n");
         for (const api::AppliedChange& change : applied.changes) {
           fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",

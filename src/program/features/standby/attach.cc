@@ -1,5 +1,6 @@
 #include <functional>
 
+#include "admin/access/apply.h"
 #include "copy/source/source_lease.h"
 #include "features/features.h"
 #include "features/standby/routes.h"
@@ -8,6 +9,7 @@
 #include "standby/control/reporter.h"
 #include "standby/control/standby_job.h"
 #include "standby/sync/sync_version.h"
+#include "telemetry/log.h"
 
 namespace predastore::features {
 namespace {
@@ -30,6 +32,27 @@ Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant dead
   co_return judge_standbys(standbys);
 }
 
+// A standby skips the declared identities that depend on its source's, so a promotion adds them.
+Task<Result<void>> run_standby_and_apply(const Host* host, const standby::ControlContext* context,
+                                         jobs::JobControl* control) {
+  const standby::MirrorContext& mirror = context->mirror;
+  PREDA_CO_CHECK(co_await standby::run_standby_job(mirror, context->workers, control));
+  const auto manifest = host->options.config.startup.manifest;
+  if (manifest == nullptr) co_return Result<void>{};
+  PREDA_CO_TRY(const auto snapshot,
+               co_await standby::fetch_snapshot(&host->meta, &host->env.clock, mirror.deadline()));
+  if (!snapshot.outcome || !snapshot.outcome->is_promoted || snapshot.demotion)
+    co_return Result<void>{};
+  const access::Edit edit = [&manifest](access::Transaction& transaction) {
+    return admin::add_missing_identities(transaction, *manifest);
+  };
+  const Result<void> added = co_await host->identities.change(edit, mirror.deadline());
+  if (added || added.error().code != ErrorCode::InvalidArgument) co_return added;
+  telemetry::log_error("failed to apply the declared users after the promotion",
+                       {{"error", added.error().detail}});
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 void attach_standby(Registry& registry, const Host& host, Shared& shared) {
@@ -50,11 +73,13 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   context.mirror.check_replication = replication::check_rules;
   context.mirror.region = host.options.config.region;
   context.mirror.install_replication = replication::continue_rules;
+  if (const auto& manifest = host.options.config.startup.manifest) {
+    for (const auto& key : manifest->keys) context.mirror.applied_keys.insert(key.first);
+  }
 
   registry.task(worker);
   registry.task(registry.create<standby::Reporter>(host.env, workers, host.is_leader));
-  registry.job(JobKind::standby,
-               std::bind_front(standby::run_standby_job, context.mirror, workers));
+  registry.job(JobKind::standby, std::bind_front(run_standby_and_apply, &host, &context));
   registry.messages({workers.message}, worker);
   registry.routes(standby_routes(), context);
   registry.health({"the standby", std::bind_front(check_standby, &host)});

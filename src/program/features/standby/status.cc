@@ -46,7 +46,7 @@ constexpr cluster::Advice kWithheldAdvice{
     "standby", "Let these buckets catch up: resume the standby, and repair its failed keys.",
     "standby problems"};
 constexpr cluster::Advice kStandbyIdentityAdvice{
-    "standby", "Remove the local identities that have the name or key id of one at the source.",
+    "standby", "Give each site its own root key, or revoke a shared one at both sites.",
     "standby problems"};
 
 std::optional<std::int64_t> time_if_set(std::int64_t time_ms) {
@@ -271,7 +271,7 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
   if (std::ranges::count(notes, std::string{standby::kNotFollowedNote},
                          &standby::MirrorNote::detail) > 0)
     health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
-                               "the standby does not follow identities that also exist locally, so "
+                               "the standby does not follow root keys that also exist locally, so "
                                "their revocation at the source has no effect here"});
   const auto is_long_withheld = [&status](const auto& bucket) {
     return !status.rewound_to_ms && status.time_ms - bucket.second > kWithheldWarningMs;

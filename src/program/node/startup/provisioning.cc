@@ -224,6 +224,13 @@ class Provisioner {
   // That must not keep a cluster with data from restarting, and neither must an unfinished upgrade.
   // Nor must the source of a standby, even before the first bucket arrives.
   Task<Result<void>> tolerate_rejection(Error error) {
+    const std::string demotion_name{meta::kDemotionName};
+    PREDA_CO_TRY(const auto demotion, co_await node_.meta().get_setting(demotion_name, deadline()));
+    if (demotion) {
+      telemetry::log_warn("failed to apply the declared buckets and users to a demoted cluster",
+                          {{"error", error.detail}});
+      co_return Result<void>{};
+    }
     if (error.code != ErrorCode::InvalidArgument && error.code != ErrorCode::Unsupported)
       co_return error;
     PREDA_CO_TRY(const auto spec, co_await standby::kSpecDocument.get(node_.meta(), deadline()));

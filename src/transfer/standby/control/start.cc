@@ -28,6 +28,7 @@ struct ProbedSource {
   std::set<std::string> buckets{};          // the selected ones that it has
   Succession succession{};                  // only for a demoted cluster
   std::optional<NamedValues> identities{};  // likewise
+  NamedValues blocking_rules{};             // by local bucket
 };
 
 Error start_conflict(std::string detail) {
@@ -132,6 +133,20 @@ Task<Result<ProbedSource>> read_source(Origin* origin, copy::Source* source, con
   co_return found;
 }
 
+Task<Result<void>> find_blocking_rules(const MirrorContext* local, Origin* origin,
+                                       ProbedSource* found) {
+  PREDA_CO_TRY(const auto buckets, co_await local->meta.list_buckets(local->deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    if (bucket.is_standby || !found->buckets.contains(bucket.name)) continue;
+    OriginBucket source{bucket.name};
+    if (found->overview)
+      source = *std::ranges::find(found->overview->buckets, bucket.name, &OriginBucket::name);
+    PREDA_CO_TRY(found->blocking_rules[bucket.name],
+                 co_await describe_blocking_rules(*local, bucket, origin, source));
+  }
+  co_return Result<void>{};
+}
+
 Task<Result<ProbedSource>> probe_source(const ControlContext* context, const Spec* spec,
                                         const Snapshot* snapshot) {
   PREDA_CO_TRY(const auto origin, make_origin(context->local.env, spec->source, kProbeOptions));
@@ -141,6 +156,9 @@ Task<Result<ProbedSource>> probe_source(const ControlContext* context, const Spe
   if (!found) co_return lease->failure(std::move(found).error());
   if (found->overview) {
     PREDA_CO_CHECK(co_await check_origin(context->mirror, &*found->overview));
+  }
+  if (!snapshot->demotion) {
+    PREDA_CO_CHECK(co_await find_blocking_rules(&context->mirror, origin.get(), &*found));
   }
   co_return found;
 }
@@ -172,18 +190,18 @@ Result<void> keep_added_buckets(std::set<std::string>& found, const Spec& spec,
       "the source's bucket name \"{:.255}\" is not valid here. Name the other buckets", *invalid));
 }
 
-Task<Result<void>> check_local_buckets(const ControlContext* context,
-                                       const std::set<std::string>* added,
+Task<Result<void>> check_local_buckets(const ControlContext* context, ProbedSource* source,
                                        const Snapshot* snapshot) {
   const copy::ControlContext& local = context->local;
   PREDA_CO_TRY(const auto buckets, co_await local.meta.list_buckets(local.deadline()));
   std::string problems;
   std::size_t count = 0;
-  for (const BucketRecord& bucket : buckets) {
-    if (bucket.is_standby || !added->contains(bucket.name)) continue;
+  for (BucketRecord bucket : buckets) {
+    if (bucket.is_standby || !source->buckets.contains(bucket.name)) continue;
     // These come first, because emptying the bucket would delete its replicas too.
-    PREDA_CO_TRY(std::string contents, co_await describe_sending_rules(context->mirror, bucket));
+    std::string contents = source->blocking_rules[bucket.name];
     if (contents.empty()) {
+      bucket.lifecycle = {};  // the source's rules replace them
       PREDA_CO_TRY(contents, co_await copy::describe_contents(local, bucket));
     }
     if (snapshot->demotion) contents = "is demoted, and was not copied to the source";
@@ -252,7 +270,7 @@ Task<Result<void>> start_standby(const ControlContext* context, StartRequest wan
     PREDA_CO_CHECK(co_await add_rejoin(&context->mirror, &snapshot, &spec,
                                        wanted.accepts_divergence, &source, &with));
   }
-  PREDA_CO_CHECK(co_await check_local_buckets(context, &source.buckets, &snapshot));
+  PREDA_CO_CHECK(co_await check_local_buckets(context, &source, &snapshot));
 
   with.starts_job = !snapshot.spec || snapshot.is_job_running;
   if (!snapshot.spec) with.erased_prefixes.emplace_back(meta::kStandbySettings);

@@ -232,7 +232,8 @@ Task<Result<SemaphoreHold>> BucketFollower::admit() {
 // bucket back from its successor.
 Task<Result<void>> BucketFollower::open(OriginBucket source) {
   const MirrorContext& mirror = context_.mirror;
-  PREDA_CO_TRY(const BucketRecord current, co_await ensure_bucket(mirror, std::move(source)));
+  PREDA_CO_TRY(const BucketRecord current,
+               co_await ensure_bucket(mirror, std::move(source), &context_.origin));
   if (!std::exchange(is_adopted_, true)) progress_ = {.verify_id = context_.spec.verify.id};
   PREDA_CO_TRY(const auto jobs, co_await mirror.meta.jobs(mirror.deadline()));
   const auto job = std::ranges::find(jobs, mirror.job, &JobRecord::id);

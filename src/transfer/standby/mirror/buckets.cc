@@ -6,7 +6,9 @@
 
 #include "access/bucket/bucket_access.h"
 #include "base/parse.h"
+#include "copy/control.h"
 #include "copy/settings/translation.h"
+#include "meta/client/requests.h"
 #include "meta/feed.h"
 #include "meta/lifecycle.h"
 #include "meta/replication.h"
@@ -66,8 +68,44 @@ Task<Result<void>> check_owner_change(const MirrorContext* context, std::string 
                                    bucket));
 }
 
+// The names of their documents.
+Task<Result<std::vector<std::string>>> fetch_rule_kinds(const MirrorContext* context,
+                                                        BucketRecord bucket) {
+  const std::string name{meta::kNotificationDocument};
+  PREDA_CO_TRY(const meta::BucketDocument notifications,
+               co_await context->meta.get_bucket_document(bucket.name, name, context->deadline()));
+  std::vector<std::string> kinds;
+  if (bucket.has_replication) kinds.emplace_back(meta::kReplicationDocument);
+  if (notifications.value) kinds.push_back(name);
+  if (bucket.lifecycle.generation != 0) kinds.emplace_back(meta::kLifecycleDocument);
+  co_return kinds;
+}
+
+// A command without further fields removes the bucket's rules.
+template <class Command>
+Task<Result<void>> remove_rules(const MirrorContext* context, BucketRecord bucket,
+                                Instant deadline) {
+  Command command;
+  command.set_bucket(bucket.name);
+  meta::WriteDeadline until{deadline};
+  until.incarnation = bucket.incarnation;
+  co_return co_await context->meta.submit(std::move(command), until);
+}
+
+// After describe_blocking_rules(). A promotion installs the source's rules.
+Task<Result<void>> remove_replaced_rules(const MirrorContext* context, BucketRecord bucket,
+                                         Instant deadline) {
+  PREDA_CO_TRY(const auto kinds, co_await fetch_rule_kinds(context, bucket));
+  if (kinds.empty()) co_return Result<void>{};
+  PREDA_CO_CHECK(co_await remove_rules<meta::pb::SetLifecycleRules>(context, bucket, deadline));
+  PREDA_CO_CHECK(co_await remove_rules<meta::pb::SetFeedRules>(context, bucket, deadline));
+  if (!bucket.has_replication) co_return Result<void>{};
+  co_return co_await remove_rules<meta::pb::SetReplication>(context, bucket, deadline);
+}
+
 Task<Result<BucketRecord>> take_over_bucket(const MirrorContext* context, BucketRecord bucket,
                                             Instant deadline) {
+  PREDA_CO_CHECK(co_await remove_replaced_rules(context, bucket, deadline));
   Result<BucketRecord> taken = co_await meta::begin_standby(&context->meta, bucket, deadline);
   if (taken || taken.error().code != ErrorCode::Conflict) co_return taken;
   taken.error().detail = fmt::format(
@@ -135,15 +173,23 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
 
 }  // namespace
 
-Task<Result<std::string>> describe_sending_rules(MirrorContext context, BucketRecord bucket) {
-  if (bucket.has_replication) co_return std::string{"has replication rules"};
-  const std::string name{meta::kNotificationDocument};
-  PREDA_CO_TRY(const meta::BucketDocument rules,
-               co_await context.meta.get_bucket_document(bucket.name, name, context.deadline()));
-  co_return std::string{rules.value ? "has notification rules" : ""};
+Task<Result<std::string>> describe_blocking_rules(MirrorContext context, BucketRecord bucket,
+                                                  Origin* origin, OriginBucket source) {
+  PREDA_CO_TRY(auto kinds, co_await fetch_rule_kinds(&context, bucket));
+  if (!kinds.empty() && origin != nullptr && !source.incarnation.empty()) {
+    PREDA_CO_TRY(const OriginSettings sent, co_await origin->fetch_settings(source));
+    bucket.lifecycle = {};
+    const copy::ControlContext local{context.env, context.meta};
+    PREDA_CO_TRY(const std::string contents, co_await copy::describe_contents(local, bucket));
+    if (!contents.empty()) co_return fmt::format("has {} rules, and {}", kinds.front(), contents);
+    std::erase_if(kinds, [&sent](const std::string& kind) { return sent.values.contains(kind); });
+  }
+  if (kinds.empty()) co_return std::string{};
+  co_return fmt::format("has {} rules", kinds.front());
 }
 
-Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source) {
+Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source,
+                                         Origin* origin) {
   if (!s3::check_bucket_name(source.name))
     co_return make_error(ErrorCode::Conflict,
                          fmt::format("{:?} is not a valid bucket name here. Name the other buckets "
@@ -159,10 +205,11 @@ Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket sou
                                      "at the source. Delete it here",
                                      source.name));
   if (existing) {
-    PREDA_CO_TRY(const std::string rules, co_await describe_sending_rules(context, *existing));
+    PREDA_CO_TRY(const std::string rules,
+                 co_await describe_blocking_rules(context, *existing, origin, source));
     if (!rules.empty())
       co_return make_error(ErrorCode::Conflict,
-                           fmt::format("local bucket {} {}. Remove them", source.name, rules));
+                           fmt::format("local bucket {} {}. Remove the rules", source.name, rules));
   }
   // The deadline precedes the check, and so limits how late a former leader's write can be.
   const meta::WriteDeadline until{context.env.clock.now() + 5s};

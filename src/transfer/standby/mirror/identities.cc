@@ -7,16 +7,20 @@
 #include <string_view>
 #include <utility>
 
+#include "access/identity/record.h"
 #include "base/text.h"
 #include "kms/key_manager.h"
 #include "meta/client/requests.h"
+#include "meta/settings.h"
 #include "standby/mirror/cluster_settings.h"
 #include "standby/mirror/identity_plan.h"
+#include "standby/mirror/local_identities.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"
 #include "standby/mirror/responses.h"
 #include "standby/mirror/revoked_keys.h"
 #include "standby/origin/answers.h"
+#include "telemetry/log.h"
 
 namespace predastore::standby {
 namespace {
@@ -77,6 +81,22 @@ Task<Result<InstalledIdentities>> install_identities(const MirrorContext* contex
   co_return make_error(ErrorCode::Unavailable, "too many concurrent identity changes");
 }
 
+// Returns the generation that has no such identity.
+Task<Result<std::uint64_t>> replace_local_identities(const MirrorContext* context,
+                                                     const NamedValues* source) {
+  PREDA_CO_TRY(const auto root,
+               co_await meta::settings::kDeclaredRootKey.get(context->meta, context->deadline()));
+  const DeclaredKeys declared{root.value_or(""), context->applied_keys};
+  const IdentityPlanner planner = [&](const access::AccessState& local) {
+    return plan_replacement(local, *source, declared);
+  };
+  PREDA_CO_TRY(const auto replaced, co_await install_identities(context, &planner, false));
+  for (const MirrorNote& note : replaced.notes)
+    telemetry::log_info("handed a local identity over to the standby's source",
+                        {{"identity", note.subject}, {"action", note.detail}});
+  co_return replaced.generation;
+}
+
 Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
                                               const NamedValues* source, MirrorNotes notes,
                                               bool fences) {
@@ -89,7 +109,10 @@ Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
     restricted = *source;
     PREDA_CO_CHECK(co_await keep_keys_revoked(*context, &*rejoin, !fences, &restricted, &notes));
   }
+  PREDA_CO_TRY(const std::uint64_t replaced_at, co_await replace_local_identities(context, source));
+  bool was_interrupted = false;
   const IdentityPlanner planner = [&](const access::AccessState& local) {
+    was_interrupted = local.generation() != replaced_at;
     IdentityPlan plan = plan_mirroring(local, rejoin ? restricted : *source, owners);
     if (rejoin && !source->empty()) note_shared_key(local, *source, rejoin->root_key, plan.notes);
     return plan;
@@ -98,7 +121,8 @@ Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
   notes.insert(notes.end(), installed.notes.begin(), installed.notes.end());
   MirrorStore store{*context};
   PREDA_CO_CHECK(co_await store.put_notes("access/identities", std::move(notes)));
-  co_return installed.generation;
+  // The next round replaces a local identity that was created between the two steps.
+  co_return was_interrupted ? std::uint64_t{0} : installed.generation;
 }
 
 Task<Result<void>> adopt_identities(const MirrorContext* context, const NamedValues* source) {
@@ -386,7 +410,13 @@ Task<Result<void>> demote_identities(MirrorContext context, std::string root_key
 Task<Result<void>> drop_identities(MirrorContext context) {
   const NamedValues nothing;
   const MirrorNotes none;
-  PREDA_CO_CHECK(co_await mirror_identities(&context, &nothing, none, true));
+  // Without these, an apply file would install a revoked key again.
+  NamedValues revoked;
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  for (const access::Record* record : local->list(meta::access_records::kRevokedSecrets)) {
+    if (record->is_mirrored()) revoked[record->name] = record->stored.SerializeAsString();
+  }
+  PREDA_CO_CHECK(co_await mirror_identities(&context, &revoked, none, true));
   co_return co_await adopt_identities(&context, &nothing);
 }
 

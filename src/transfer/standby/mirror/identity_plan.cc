@@ -353,7 +353,6 @@ NamedValues find_disabled_keys(const access::AccessState& local, const NamedValu
 NamedValues find_revoked_keys(const access::AccessState& local, const NamedValues& source,
                               const Succession& succession, const Demotion& demotion) {
   NamedValues revoked;
-  if (!succession.has_identities) return revoked;
   for (const auto& [name, value] : source) {
     const AccessRecord record = source_record(source, name);
     const meta::pb::AccessKey& key = record.key();
@@ -361,6 +360,15 @@ NamedValues find_revoked_keys(const access::AccessState& local, const NamedValue
     if (is_enabled_identity(record) && succession.demotion != demotion.id && found != nullptr &&
         is_disabled_owner(found->stored))
       revoked.emplace(name, "1");
+    // The successor may have declared the key itself, and so have missed its revocation.
+    if (key.is_enabled() && access::is_secret_revoked(local, {key.id(), key.secret()}))
+      revoked.emplace(name, "1");
+    if (!succession.has_identities) {
+      if (is_enabled_identity(record) && found != nullptr && !is_enabled_identity(found->stored) &&
+          found->key().secret() == key.secret())
+        revoked.emplace(name, "1");
+      continue;
+    }
     // A demoted cluster can change only its root keys.
     if (!key.is_enabled() || (succession.demotion == demotion.id && !key.user().empty())) continue;
     const AccessRecord own = found != nullptr ? found->stored : AccessRecord{};

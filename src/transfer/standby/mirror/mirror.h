@@ -43,6 +43,7 @@ struct MirrorContext {
   // Returns the same error, but changes nothing.
   Task<Result<void>> (*check_replication)(meta::Client& meta, std::string account_id,
                                           std::string document, Instant deadline) = nullptr;
+  std::set<std::string> applied_keys{};  // the ids in this node's apply file
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
@@ -102,12 +103,15 @@ class IdentityMirror {
   Instant retry_at_{};                                   // of master keys that are missing
 };
 
-// Names the rules of a local bucket that would send the source's objects or events elsewhere, and
-// that no client could remove from a standby. Empty if it has none.
-Task<Result<std::string>> describe_sending_rules(MirrorContext context, BucketRecord bucket);
+// Names the rules of a local bucket that would expire the source's objects or send them elsewhere,
+// and that no client could remove from a standby. In an empty bucket, rules of a kind that the
+// source has too do not count, because the source's replace them.
+Task<Result<std::string>> describe_blocking_rules(MirrorContext context, BucketRecord bucket,
+                                                  Origin* origin, OriginBucket source);
 // Returns the standby bucket of this name. Creates it, or takes over an empty one; Conflict if the
 // local bucket has data or such rules. For a source without an overview, set only the name.
-Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source);
+Task<Result<BucketRecord>> ensure_bucket(MirrorContext context, OriginBucket source,
+                                         Origin* origin = nullptr);
 
 // These give a bucket the source's present settings, except for those that wait for the promotion.
 // Conflict if the owner changes while the bucket has versions: remove those first.
@@ -159,7 +163,8 @@ Task<Result<std::string>> fetch_dropped_rules(MirrorContext context, MirrorNote 
 // than `started_ms`.
 Task<Result<void>> demote_identities(MirrorContext context, std::string root_key,
                                      std::int64_t started_ms);
-// For a stop: removes the mirrored identities. Accounts that own something become local.
+// For a stop: removes the mirrored identities. Revoked secrets, and accounts that own something,
+// become local.
 Task<Result<void>> drop_identities(MirrorContext context);
 
 // The notes of the last change of each bucket and of the identities.
