@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/health/verdict.h"
+#include "env/disk_rest.h"
 #include "journal/compare/replica_position.h"
 #include "telemetry/log.h"
 
@@ -134,10 +135,15 @@ std::optional<Error> Journal::obstacle() const {
   return tenure->checkpoint_error;
 }
 
+bool Journal::is_stalled() const {
+  const bool is_excused = writer_.is_waking_drives() && !obstacle();
+  return appender_.lag() > kStalledAfter + (is_excused ? kSpinUpAllowance : Duration{});
+}
+
 bool Journal::needs_space() const {
   const std::optional<Error> error = obstacle();
   if (error && error->code == ErrorCode::NoSpace) return true;
-  return survey_.view().has_full_drive && appender_.lag() > kStalledAfter;
+  return survey_.view().has_full_drive && is_stalled();
 }
 
 Task<Result<void>> Journal::wait_for_garbage(WriteEpoch newest, Instant deadline) {
@@ -208,7 +214,7 @@ Result<std::optional<cluster::JournalHealth>> Journal::health() const {
 
 std::string Journal::problem() const {
   const std::shared_ptr<Tenure> tenure = appender_.tenure();
-  if (appender_.lag() > kStalledAfter) {
+  if (is_stalled()) {
     std::string cause = tenure && !tenure->is_restorable
                             ? "it needs the checkpoint that is in progress"
                             : "the drives are slow";

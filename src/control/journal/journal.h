@@ -56,6 +56,7 @@ class Journal {
   Task<Result<Response>> execute(NodeId peer, rpc::MessageType type, Buffer body, Instant deadline);
   Task<MetadataReport> report_metadata(JournalEnd end);
   std::optional<Error> obstacle() const;
+  bool is_stalled() const;
   bool needs_space() const;
   Result<std::optional<cluster::JournalHealth>> health() const;
   std::string problem() const;

@@ -15,7 +15,7 @@ std::vector<journal::LocalDrive> journal_drives(shard::DriveSet* drives) {
   std::vector<journal::LocalDrive> all;
   for (const shard::DriveInfo& drive : drives->drives()) {
     const std::shared_ptr<DriveAccess> access = drives->access_of(drive.id);
-    const bool hangs = access && access->waiting() > shard::kHangsAfter;
+    const bool hangs = access && shard::is_unresponsive(*access, drive.status);
     journal::DriveReport report{.id = shard::short_id(drive.id).value(),
                                 .place = drive.place,
                                 .capacity_bytes = drive.status.capacity_bytes,

@@ -29,6 +29,7 @@ chunk::NodeHealth::Drives drives_for_writes(const std::vector<shard::DriveInfo>&
     if (drive.state == shard::DriveState::failed || drive.state == shard::DriveState::rebuilding)
       continue;
     ++working;
+    drives.may_sleep = drives.may_sleep || drive.status.may_sleep;
     ring::Space space = ring::Space::ample;
     if (drive.state == shard::DriveState::near_full) space = ring::Space::low;
     if (drive.state == shard::DriveState::full) space = ring::Space::none;

@@ -85,6 +85,13 @@ bool NodeHealth::is_slow(NodeId node) const {
   return found != drives_.end() && found->second.is_slow;
 }
 
+bool NodeHealth::may_sleep(NodeId node) const {
+  if (!has_drive_news_) return false;
+  const std::lock_guard lock(mutex_);
+  const auto found = drives_.find(node);
+  return found != drives_.end() && found->second.may_sleep;
+}
+
 bool NodeHealth::has_room_for_moves(NodeId node, std::uint64_t size_bytes) const {
   const std::lock_guard lock(mutex_);
   const auto room = room_for_moves_.find(node);

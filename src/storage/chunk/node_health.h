@@ -46,13 +46,15 @@ class NodeHealth {
     ring::Space space = ring::Space::ample;
     std::uint32_t working = kAllDrives;  // only if some have failed
     bool is_slow = false;                // a new shard would go to a drive with slow syncs
+    bool may_sleep = false;              // a request may have to wait for a disk to spin up
     friend bool operator==(const Drives&, const Drives&) = default;
   };
   void set_drives(NodeId node, Drives drives);
   ring::Space space_of(NodeId node) const;
   std::uint32_t working_drives(NodeId node) const;
   bool is_slow(NodeId node) const;
-  // No node has failed, lost a drive, slowed down or run short of space.
+  bool may_sleep(NodeId node) const;
+  // No node has failed, lost a drive, slowed down or run short of space, and no drive is idle.
   bool is_calm() const { return !has_failures_ && !has_drive_news_; }
   // A chunk has found no space. Reports show that late, and not for single drives of a node.
   void note_overflow() { overflows_until_ = clock_.now() + 1min; }

@@ -162,6 +162,22 @@ std::optional<std::size_t> ReadRun::spared_role(std::size_t row) const {
   return has_parity ? spared : std::nullopt;
 }
 
+// A node that reports idle drives is reachable, so its timeout may be a disk that spins up.
+bool ReadRun::retry_sleeping_drives() {
+  if (service_.env_.clock.now() >= deadline_) return false;
+  bool has_retry = false;
+  for (std::size_t role = 0; role < sources_.size(); ++role) {
+    if (sources_[role].is_relayed || !pool_.health.may_sleep(sources_[role].place.node)) continue;
+    for (std::size_t row = 0; row < row_count_; ++row) {
+      Cell& failed = cell(row, role);
+      if (failed.state != State::bad || failed.error != ErrorCode::TimedOut) continue;
+      failed.state = State::unknown;
+      has_retry = true;
+    }
+  }
+  return has_retry;
+}
+
 // The last resort when too few nodes respond: only the links to them may be broken. False if every
 // unreachable segment has already been requested through a relay.
 bool ReadRun::retry_through_relays() {
@@ -207,6 +223,7 @@ Task<Result<void>> ReadRun::execute(std::shared_ptr<ReadRun> self) {
   while (!self->is_satisfied()) {
     for (std::size_t row = 0; row < self->row_count_; ++row) {
       if (self->is_satisfied(row) || self->plan(row)) continue;
+      if (self->retry_sleeping_drives() && self->plan(row)) continue;
       if (!self->retry_through_relays() || !self->plan(row)) co_return self->failure();
     }
     const std::size_t launched_before = self->launched_count_;

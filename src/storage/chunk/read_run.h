@@ -72,6 +72,7 @@ class ReadRun : public std::enable_shared_from_this<ReadRun> {
   // fetched; none if that saves nothing.
   bool is_at_hand(std::size_t role) const;
   std::optional<std::size_t> spared_role(std::size_t row) const;
+  bool retry_sleeping_drives();
   bool retry_through_relays();
   void launch();
   Error failure() const;

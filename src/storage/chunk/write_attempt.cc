@@ -10,6 +10,7 @@
 #include "chunk/shard_drives.h"
 #include "digest/crc.h"
 #include "env/buffer_pool.h"
+#include "env/disk_rest.h"
 #include "segment/geometry.h"
 
 namespace predastore::chunk {
@@ -314,6 +315,10 @@ Task<Result<std::unique_ptr<shard::ShardWriter>>> WriteAttempt::open(std::size_t
 
 Task<Result<void>> WriteAttempt::feed(std::size_t index, shard::ShardWriter& writer) {
   Role& role = *roles[index];
+  const auto deadline_after = [this, node = role.node](Duration timeout) {
+    const Duration spin_up = health.may_sleep(node) ? kSpinUpAllowance : Duration{};
+    return service.env_.clock.now() + timeout + spin_up;
+  };
   for (;;) {
     // Needs no timeout: the producer always calls finish() or abandon().
     while (role.queue.empty() && !is_closed && !is_abandoned) co_await role.wake.wait();
@@ -330,14 +335,14 @@ Task<Result<void>> WriteAttempt::feed(std::size_t index, shard::ShardWriter& wri
     if (is_compressed(target))
       batch =
           co_await encode_segments(service.env_, codec_of(target.compression), std::move(batch));
-    const Instant deadline = service.env_.clock.now() + service.options_.append_timeout;
+    const Instant deadline = deadline_after(service.options_.append_timeout);
     auto appended = co_await writer.append(std::move(batch), deadline);
     role.in_append = 0;
     holds.clear();
     progress.notify_all();
     PREDA_CO_CHECK(std::move(appended));
   }
-  co_return co_await writer.commit(service.env_.clock.now() + service.options_.commit_timeout);
+  co_return co_await writer.commit(deadline_after(service.options_.commit_timeout));
 }
 
 Task<void> WriteAttempt::run(std::shared_ptr<WriteAttempt> self, std::size_t index) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "crypto/key_wrap.h"
+#include "env/disk_rest.h"
 #include "journal/format/fragment.h"
 #include "meta/settings.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration kKeyTimeout = 5s;
 constexpr std::size_t kMarkCopies = 8;
+constexpr Duration kCatchUpAfterSpinUp = 5s;
 
 // Allows for a link of 1 MiB/s.
 Duration store_timeout(std::size_t size_bytes) {
@@ -109,12 +111,23 @@ Task<Result<void>> PieceWriter::store_fragments(Buffer bytes, std::vector<DriveA
 
 Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress drive, BufferChain file,
                                                Attempt* attempt) {
-  const Instant deadline = env_.clock.now() + store_timeout(file.size());
+  Instant deadline = env_.clock.now() + store_timeout(file.size());
+  Instant& used_at = used_at_.try_emplace(drive, started_at_).first->second;
+  const bool may_sleep = env_.clock.now() >= used_at + kMaySleepAfter;
+  if (may_sleep) {
+    deadline += kSpinUpAllowance;
+    ++waking_count_;
+  }
   Request request{.drive = drive.drive,
                   .name = file_name_of({attempt->piece.name, role}),
                   .file = std::move(file)};
   const auto stored = co_await parts_.client.call(drive.node, rpc::MessageType::store_fragment,
                                                   std::move(request), deadline);
+  used_at = env_.clock.now();
+  if (may_sleep) {
+    --waking_count_;
+    woken_at_ = used_at;
+  }
   if (!stored) {
     attempt->failed.push_back(drive);
     // A drive without space for a checkpoint can still take segments.
@@ -125,6 +138,10 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
   if (attempt->piece.name.kind != PieceKind::overrun) parts_.survey.report_success(drive);
   attempt->piece.fragments.emplace(role, drive);
   co_return Result<void>{};
+}
+
+bool PieceWriter::is_waking_drives() const {
+  return waking_count_ > 0 || env_.clock.now() < woken_at_ + kCatchUpAfterSpinUp;
 }
 
 Task<bool> PieceWriter::write_mark(PieceName name) {

@@ -38,6 +38,8 @@ class PieceWriter {
   Task<Result<void>> write(PieceName name, Buffer plaintext, JournalKey key, Written* written);
   // An empty file on several drives of each pool, even full ones. False if none has stored it.
   Task<bool> write_mark(PieceName name);
+  // A write is waiting for a disk that may be spinning up, or did so a moment ago.
+  bool is_waking_drives() const;
 
  private:
   struct Attempt {
@@ -53,6 +55,10 @@ class PieceWriter {
   Environment env_;
   Parts parts_;
   JournalKey key_;
+  Instant started_at_ = env_.clock.now();
+  std::map<DriveAddress, Instant> used_at_;  // when the last write ended
+  std::size_t waking_count_ = 0;
+  Instant woken_at_ = Instant::min();
 };
 
 }  // namespace predastore::journal

@@ -15,7 +15,7 @@ namespace predastore::raft {
 inline constexpr const char* kReplicaFile = "/meta/replica";
 // A replica adopts the state in this directory when it opens.
 inline constexpr const char* kReadyStateDirectory = "/meta/state.ready";
-inline constexpr Duration kDriveTimeout = 20s;     // a drive may have to spin up
+inline constexpr Duration kDriveTimeout = 30s;     // a drive may have to spin up
 inline constexpr Duration kLogScanTimeout = 120s;  // to read or copy a complete log
 
 // Returns the directory of a replica's log below `meta_directory`.

@@ -11,7 +11,7 @@ namespace predastore::raft {
 namespace {
 
 constexpr std::size_t kRecordMaxBytes = 1u << 20;
-constexpr Duration kReadWithin = 20s;  // a drive may have to spin up
+constexpr Duration kReadWithin = 30s;  // a drive may have to spin up
 constexpr Duration kStoreWithin = 10s;
 // More than any node starts: what an operator has decided on is later than all that comes back.
 constexpr std::uint64_t kRunsOfDecision = std::uint64_t{1} << 32;
@@ -283,7 +283,19 @@ Task<void> CopyRecords::store(CopyAgreement agreement) {
     if (agreement.run > 0) record->agreed = agreement;
     writes[i] = slots_[i].drive->begin(write_record(slots_[i].drive, *record, false));
   }
-  const Instant until = env_.clock.now() + kStoreWithin;
+  const Instant started = env_.clock.now();
+  for (const auto& write : writes) {
+    if (write != nullptr) (void)co_await write->wait_until(started + kStoreWithin);
+  }
+  // Clients wait for disks that may be spinning up only if the others are no majority.
+  std::size_t stored_count = 0;
+  for (std::size_t i = 0; i < slots_.size(); ++i) {
+    if (writes[i] != nullptr && writes[i]->result && writes[i]->result->has_value() &&
+        has_witness(agreed_.witnesses, slots_[i].contents.record->id))
+      ++stored_count;
+  }
+  const Instant until =
+      started + (2 * stored_count > agreed_.witnesses.size() ? kStoreWithin : kReadWithin);
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     if (writes[i] == nullptr) continue;
     Slot& slot = slots_[i];

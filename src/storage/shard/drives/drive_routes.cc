@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "env/disk_rest.h"
 #include "shard/drives/placed_writer.h"
 #include "telemetry/log.h"
 
@@ -83,8 +84,12 @@ bool DriveSet::is_stalled(const Drive& drive) const {
   return drive.access != nullptr && drive.access->waiting() > kStalledAfter;
 }
 
+bool is_unresponsive(const DriveAccess& access, const DriveStatus& status) {
+  return access.waiting() > kHangsAfter + (status.may_sleep ? kSpinUpAllowance : Duration{});
+}
+
 bool DriveSet::is_hanging(const Drive& drive) const {
-  return drive.access != nullptr && drive.access->waiting() > kHangsAfter;
+  return is_stalled(drive) && is_unresponsive(*drive.access, drive.store->status());
 }
 
 // Of a drive that is out of order.

@@ -47,6 +47,9 @@ enum class DriveState : std::uint8_t {
 inline constexpr std::size_t kDriveStateCount = 5;
 std::string_view name_of(DriveState state);
 
+// After kHangsAfter, or later if the disk may be spinning up.
+bool is_unresponsive(const DriveAccess& access, const DriveStatus& status);
+
 // One drive of a node, as its status shows it.
 struct DriveInfo {
   DriveId id;             // zero: never known

@@ -195,6 +195,7 @@ Task<Result<void>> DriveWriter::store_group(Group& group, const KeyStates& state
       PREDA_CO_CHECK(co_await file->sync());
     }
     ++counters_.sync_count;
+    synced_at_ = env_.clock.now();
     open_->durable_end_bytes = open_->end_bytes;
     co_return Result<void>{};
   }

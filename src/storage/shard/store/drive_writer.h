@@ -102,6 +102,7 @@ class DriveWriter {
   Task<Result<void>> commit_compaction(CompactionStep step);
   const FileUsage& usage() const { return usage_; }
   std::uint64_t written_bytes() const { return counters_.written_bytes; }
+  Instant synced_at() const { return synced_at_; }  // or opened
   Sequence last_decision() const { return last_decision_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
   const SpaceLimits& limits() const { return limits_; }
@@ -228,6 +229,7 @@ class DriveWriter {
   FileUsage usage_;
   std::set<const ShardTry*> open_tries_;
   DriveStatus counters_;
+  Instant synced_at_ = env_.clock.now();
 };
 
 std::unique_ptr<ShardWriter> make_shard_writer(std::shared_ptr<DriveWriter> drive,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "env/blocking.h"
+#include "env/disk_rest.h"
 #include "segment/checksum.h"
 #include "shard/checks/scrubber.h"
 #include "shard/compaction/compactor.h"
@@ -210,6 +211,7 @@ void ShardStore::publish(const Damage& damage) {
 DriveStatus ShardStore::status() const {
   DriveStatus status;
   writer_->fill(status);
+  status.may_sleep = env_.clock.now() >= writer_->synced_at() + kMaySleepAfter;
   status.was_rebuilt = rebuilt_.files_total > 0;
   status.rebuilt_file_count = rebuilt_.files_done;
   status.rebuilt_record_count = rebuilt_.record_count;

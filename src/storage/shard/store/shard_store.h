@@ -128,6 +128,7 @@ struct DriveStatus {
   std::uint64_t replayed_file_count = 0;   // read at open to complete an index that was behind
   bool is_near_full = false;
   bool is_full = false;
+  bool may_sleep = false;         // nothing was synced for kMaySleepAfter
   std::uint64_t file_system = 0;  // drives with the same one share their free space; 0: unknown
   std::uint64_t capacity_bytes = 0;
   std::uint64_t used_bytes = 0;         // by shard files, garbage included
