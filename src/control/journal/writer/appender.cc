@@ -13,7 +13,6 @@ namespace {
 
 // Leaves time for an election or a failed drive within the 15 s that the manual states.
 constexpr Duration kChangeDelay = 4s;
-constexpr Duration kTickDelay = 1h;
 // Under load, entries are read while Raft still caches them.
 constexpr Duration kBusyInterval = 200ms;
 constexpr Duration kResumeTimeout = 5s;
@@ -184,7 +183,7 @@ Task<Result<void>> Appender::read_through(std::uint64_t index) {
     }
     for (raft::CommittedEntry& entry : *entries) {
       if (!wants_more()) break;
-      if (!batch_.flush_at) batch_.flush_at = env_.clock.now() + kTickDelay;
+      if (!batch_.flush_at) batch_.flush_at = kNever;  // ticks wait for a checkpoint
       if (!batch_.has_changes && !meta::is_idle_entry(entry.command)) {
         batch_.has_changes = true;
         batch_.flush_at = env_.clock.now() + kChangeDelay;

@@ -197,7 +197,10 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
       (audit_.is_complete || now >= *audit_.weakened_since + kRestartAllowance))
     return "redundancy changed";
   const WallTime made{std::chrono::milliseconds{tenure_->checkpoint_ms}};
-  if (std::chrono::abs(env_.clock.wall_now() - made) >= parts_.interval) return "schedule";
+  // At midnight UTC, when the scrub wakes the disks anyway (env/disk_rest.h).
+  const auto interval = std::chrono::duration_cast<std::chrono::milliseconds>(parts_.interval);
+  if (env_.clock.wall_now().time_since_epoch() / interval != made.time_since_epoch() / interval)
+    return "schedule";
   const std::uint64_t journal_bytes =
       audit_.journal_bytes + tenure_->appended_bytes - audit_.appended_bytes;
   const std::uint64_t limit_bytes = std::clamp(parts_.survey.smallest_drive_bytes() / 50,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "meta/command_table.h"
+#include "meta/settings.h"
 
 namespace predastore::meta {
 namespace {
@@ -11,8 +12,16 @@ bool is_client_proposal(const pb::Proposal& proposal) {
   return command_info(proposal.command()).origin == CommandInfo::Origin::client;
 }
 
+// Records of polls and periodic checks, which a restore does not need.
+bool is_idle_setting(std::string_view name) {
+  return name.starts_with(settings::kKeyUsedMs.name) || name == settings::kComparisonName ||
+         name == settings::kBackupResultName;
+}
+
 bool is_idle_proposal(const pb::Proposal& proposal) {
   const pb::Command& command = proposal.command();
+  if (command.has_put_setting()) return is_idle_setting(command.put_setting().name());
+  if (command.has_change_setting()) return is_idle_setting(command.change_setting().name());
   return command.has_tick() || command.has_keep_alive() || command.has_open_session() ||
          command.has_report_drives();
 }

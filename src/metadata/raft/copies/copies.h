@@ -42,6 +42,8 @@ struct CopiesOptions {
   std::function<std::shared_ptr<CopyDrive>(const std::string& place)> open_drive;
   // Verifies the checksums inside a file of a checkpoint. Blocks; may be empty.
   std::function<Result<void>(const std::string& path)> verify_file;
+  // Commands that an idle node also logs. They get no commit mark, so that disks can sleep.
+  std::function<bool(const std::string& command)> is_idle_command;
   // Nothing is created on a drive that lacks this file: it may be an empty mount point.
   std::string drive_marker_file;
   Duration scrub_period = 24h;  // zero: standby copies are verified only after a start
@@ -164,6 +166,7 @@ class Copies {
   Task<Result<void>> activate();
   Task<void> check_copies_exist();
   Task<Result<void>> drop_unplanned();
+  Task<bool> is_idle_through(std::uint64_t index);
   Task<void> store_mark();
 
   // copies_upkeep.cc
@@ -218,6 +221,8 @@ class Copies {
   CopyPlan plan_;
   std::string quorum_problem_;
   Instant mark_at_{};
+  CommitMark mark_{};
+  std::uint64_t idle_through_ = 0;  // the entries after `mark_` are idle up to here
   Instant throttled_until_{};
   Signal changed_;
   Signal watch_wanted_;

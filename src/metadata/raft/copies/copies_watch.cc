@@ -12,7 +12,9 @@ namespace {
 
 constexpr Duration kWatchInterval = 1s;
 constexpr Duration kMarkInterval = 10s;
-constexpr Duration kMarkTimeout = 300ms;  // also delays a shutdown
+constexpr Duration kMarkTimeout = 300ms;        // also delays a shutdown
+constexpr std::uint64_t kIdleEntriesMax = 100;  // between two marks
+constexpr std::size_t kIdleBytesMax = 64U << 10;
 
 // The preferred drives, if they are a majority and the quorum tolerates as many failures as the
 // copies. Other drives break ties: two SSDs get one hard disk, and start without any. Only drives
@@ -259,16 +261,38 @@ Task<Result<void>> Copies::drop_unplanned() {
   co_return Result<void>{};
 }
 
+// Whether `mark_` still covers every change. The caller holds `log_reads_`.
+Task<bool> Copies::is_idle_through(std::uint64_t index) {
+  if (!options_.is_idle_command || is_halted_ || mark_.index == 0 || mark_.replica != replica_ ||
+      index < idle_through_ || index - idle_through_ > kIdleEntriesMax)
+    co_return false;
+  while (idle_through_ < index) {
+    const auto entries = co_await log_->read(idle_through_ + 1, index, kIdleBytesMax);
+    if (!entries) co_return false;
+    for (const Entry& entry : *entries) {
+      if (entry.is_configuration || !options_.is_idle_command(entry.command)) co_return false;
+    }
+    idle_through_ = entries->back().index;
+  }
+  co_return true;
+}
+
 // An applied entry is committed, and every in-sync copy holds it.
 Task<void> Copies::store_mark() {
   (void)co_await log_reads_.acquire(1, kNever);
   const SemaphoreHold reading{log_reads_, 1};
   if (!source_ || !is_active() || !is_wanted_) co_return;
-  auto mark = co_await load_mark_at(log_, source_->state.applied_index());
-  if (!mark) co_return;
-  mark->replica = replica_;
+  const std::uint64_t applied = source_->state.applied_index();
+  const bool is_idle = co_await is_idle_through(applied);
+  if (!is_idle) {
+    const auto mark = co_await load_mark_at(log_, applied);
+    if (!mark) co_return;
+    mark_ = *mark;
+    mark_.replica = replica_;
+    idle_through_ = applied;
+  }
   mark_at_ = env_.clock.now() + kMarkInterval;
-  co_await records_->store_mark(*mark, env_.clock.now() + kMarkTimeout);
+  co_await records_->store_mark(mark_, env_.clock.now() + kMarkTimeout);
 }
 
 }  // namespace predastore::raft

@@ -80,6 +80,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
                                              make_drive ? make_drive(directory) : nullptr);
   };
   search.copies.verify_file = kv::verify_checkpoint_file;
+  search.copies.is_idle_command = meta::is_idle_entry;
   search.copies.drive_marker_file = "/drive.id";
   search.copies.scrub_period = std::chrono::hours{config.upkeep.scrub_period_hours};
   search.copies.files = {"/metadata_groups"};

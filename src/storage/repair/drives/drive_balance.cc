@@ -7,6 +7,7 @@
 
 #include "base/count_text.h"
 #include "base/text.h"
+#include "env/disk_rest.h"
 #include "meta/pools.h"
 #include "repair/maintenance/sweeper.h"
 #include "telemetry/log.h"
@@ -90,7 +91,13 @@ Task<void> DriveBalance::look() {
   std::erase_if(damaged_, is_relieved);
   std::erase_if(crowded, [&](const DriveId& id) { return stuck_.contains(drives, id); });
   if (crowded.empty()) co_return;
-  if (env_.clock.now() < rests_until_ && shape() == shape_at_rest_) co_return;
+  // A pass reads the indexes, so idle disks repeat it only when the scrub wakes them.
+  const bool is_idle =
+      rests_until_ != Instant{} && std::ranges::all_of(drives, [&](const auto& drive) {
+        return is_relieved(drive.id) || (drive.status.may_sleep && !drive.is_leaving);
+      });
+  const Instant due = is_idle ? next_burst(env_.clock, rests_until_) : rests_until_;
+  if (env_.clock.now() < due && shape() == shape_at_rest_) co_return;
   bool is_at_work = false;
   for (const DriveId& from : crowded) {
     if (is_stopping()) co_return;

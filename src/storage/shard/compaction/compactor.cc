@@ -117,6 +117,7 @@ Task<Result<std::size_t>> Compactor::run_once() {
     removed = co_await compact(round, std::move(picked));
     co_await discard_outputs(round);  // none is left of a round that went through
   }
+  if (removed && *removed > 0) compacted_at_ = env_.clock.now();
   writer_->note_compaction(removed && *removed > 0);
   is_running_ = false;
   co_return removed;
@@ -193,6 +194,9 @@ bool Compactor::note_tombstones(const Victim& victim) {
 // One file per round, so that checking tombstones again cannot displace the copying.
 void Compactor::expire_tombstone_count() {
   while (!tombstone_counts_.empty() && tombstone_counts_.front().first <= env_.clock.now()) {
+    // A count stays valid while the drive is unchanged, and a recount would wake an idle disk.
+    const Instant counted_at = tombstone_counts_.front().first - kHoldBack;
+    if (counted_at > std::max(compacted_at_, writer_->synced_at())) return;
     const ShardFileId id = tombstone_counts_.front().second;
     tombstone_counts_.pop_front();
     if (writer_->usage().contains(id)) return writer_->set_needed_tombstones(id, 0);

@@ -130,6 +130,7 @@ class Compactor {
   Hooks hooks_;
   Signal& wake_;  // of the writer
   bool stopping_ = false;
+  Instant compacted_at_{};  // when a round last removed files
   bool is_running_ = false;
   std::set<ShardFileId> requested_;
   std::map<ShardFileId, DamagedFile> damaged_;
