@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "env/disk_rest.h"
 #include "shard/checks/scrub_pace.h"
 #include "telemetry/log.h"
 
@@ -11,7 +12,7 @@ namespace predastore::shard {
 namespace {
 
 constexpr Duration kDirectoryInterval = 1h;
-constexpr Duration kJournalInterval = 24h;  // a pass can outlast many generations of its files
+constexpr Duration kFirstBurstDelay = 10min;  // a node has more urgent work after its start
 constexpr Duration kCursorSaveInterval = 1min;
 constexpr Duration kScrubRetryInterval = 1s;
 constexpr Duration kFailedPassBackoff = 10s;  // doubles up to about a day
@@ -51,8 +52,7 @@ Task<void> Scrubber::run() {
     if (record_.pass) {
       co_await run_pass();
     } else {
-      co_await pause_until(std::min(due, compared_at_ + kDirectoryInterval));
-      co_await compare_directory_if_due();
+      co_await rest_until(due);
     }
   }
   co_await save_if_due();
@@ -96,7 +96,10 @@ void Scrubber::start_pass(bool has_priority) {
   has_new_pass_ = true;
   file_ = {};
   problem_.clear();
-  next_pass_at_ = env_.clock.now() + options_->scrub_period / kPassesPerPeriodMax;
+  const Duration interval = burst_interval(*options_);
+  const Duration spacing = (options_->scrub_period / kPassesPerPeriodMax) - (interval / 2);
+  next_pass_at_ = env_.clock.now();
+  if (is_periodic()) next_pass_at_ = next_burst(env_.clock, next_pass_at_ + spacing, interval);
   if (!has_priority) return;
   telemetry::log_info("started a scrub", {{"directory", options_->directory},
                                           {"reason", record_.is_suspect ? "damage" : "request"}});
@@ -120,11 +123,17 @@ Task<void> Scrubber::run_pass() {
   co_await save_if_due();
   step_started_at_ = env_.clock.now();
   for (Instant journal_due = step_started_at_; !is_interrupted();) {
+    if (is_burst_complete()) {
+      save_soon();
+      co_await rest_until(next_burst_at_);
+      continue;
+    }
     if (env_.clock.now() >= journal_due) {
       const Result<void> journal = co_await scrub_journal();
       if (is_interrupted()) co_return;
       if (!journal) record_.pass->failure = journal.error().detail;
-      journal_due = env_.clock.now() + kJournalInterval;
+      // A pass can outlast many generations of its files.
+      journal_due = next_burst(env_.clock, env_.clock.now() + kFirstBurstDelay);
     }
     (void)hand_over_journal_files();
     const auto id = writer_->usage().next_file(std::optional<ShardFileId>{record_.pass->cursor});
@@ -287,6 +296,7 @@ Task<bool> Scrubber::after_read(RunPlace verified) {
   file_.offset_bytes = verified.begin_bytes + verified.size_bytes;
   file_.read_bytes += verified.size_bytes;
   const bool has_priority = !rechecks_.empty() || record_.pass->has_priority;
+  burst_read_bytes_ += verified.size_bytes;
   co_await pace(verified.size_bytes, has_priority);
   co_return !is_interrupted();
 }
@@ -301,8 +311,32 @@ Task<void> Scrubber::pace(std::uint64_t size_bytes, bool has_priority) {
                        .drive_used_bytes = writer_->used_bytes(),
                        .has_priority = has_priority,
                        .is_drive_busy = now < busy_until_,
-                       .has_clients = options_->has_clients && options_->has_clients()};
+                       .has_clients = options_->has_clients && options_->has_clients(),
+                       .is_burst = now >= opened_at_ + kFirstBurstDelay};
   return pause_until(now + pause_after(step, *options_));
+}
+
+// Starts the next burst when it is due. A priority pass never rests.
+bool Scrubber::is_burst_complete() {
+  if (env_.clock.now() >= next_burst_at_) {
+    // The margin keeps a wall clock that runs behind from starting the same burst twice.
+    const Duration interval = burst_interval(*options_);
+    next_burst_at_ = next_burst(env_.clock, env_.clock.now() + (interval / 100), interval);
+    burst_read_bytes_ = 0;
+  }
+  return !record_.pass->has_priority &&
+         writer_->usage().next_file(std::optional<ShardFileId>{record_.pass->cursor}) &&
+         burst_read_bytes_ > burst_bytes(writer_->used_bytes(), *options_);
+}
+
+// Reads the directory only while other requests use the drive.
+Task<void> Scrubber::rest_until(Instant until) {
+  while (!is_interrupted() && env_.clock.now() < until) {
+    const std::uint64_t transferred = hooks_.transferred_bytes();
+    const Instant look_at = std::min(until, env_.clock.now() + kMaySleepAfter);
+    co_await pause_until(look_at);
+    if (hooks_.transferred_bytes() != transferred) co_await compare_directory_if_due();
+  }
 }
 
 Task<void> Scrubber::pause_until(Instant until) {

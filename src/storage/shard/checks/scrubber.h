@@ -69,6 +69,8 @@ class Scrubber {
 
   Task<bool> after_read(RunPlace verified);
   Task<void> pace(std::uint64_t size_bytes, bool has_priority);
+  bool is_burst_complete();
+  Task<void> rest_until(Instant until);
   Task<void> pause_until(Instant until);
   void save_soon();
   Task<void> save_if_due();
@@ -98,6 +100,8 @@ class Scrubber {
   Instant save_at_ = kNever;
   Instant step_started_at_;
   Instant busy_until_;
+  Instant next_burst_at_{};
+  std::uint64_t burst_read_bytes_ = 0;
   std::uint64_t transferred_bytes_ = 0;
 };
 
