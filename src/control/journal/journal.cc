@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/health/verdict.h"
-#include "env/disk_rest.h"
 #include "journal/compare/replica_position.h"
 #include "telemetry/log.h"
 
@@ -136,8 +135,7 @@ std::optional<Error> Journal::obstacle() const {
 }
 
 bool Journal::is_stalled() const {
-  const bool is_excused = writer_.is_waking_drives() && !obstacle();
-  return appender_.lag() > kStalledAfter + (is_excused ? kSpinUpAllowance : Duration{});
+  return appender_.lag() > kStalledAfter + (obstacle() ? Duration{} : writer_.spin_up_allowance());
 }
 
 bool Journal::needs_space() const {

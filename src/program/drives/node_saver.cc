@@ -185,21 +185,24 @@ Task<void> NodeSaver::save() {
     // Secrets are deleted only at the start. Later, a missing file may be part of a home directory
     // that is being erased.
     auto store = [id = target.id, directory = target.directory, map, files, gets_files, keys,
+                  is_synced = synced_.erase(target.directory) > 0,
                   is_start = completed_ == 0]() -> Result<void> {
       PREDA_CHECK(check_still_at(id, directory));
       if (files && gets_files && is_start) {
         PREDA_CHECK(keep_previous_config(*files, directory));
       }
       if (files && gets_files) {
-        PREDA_CHECK(save_files(*files, directory, keys));
+        PREDA_CHECK(save_files(*files, directory, keys, is_synced));
       }
       if (files && is_start) {
         PREDA_CHECK(delete_withdrawn_secrets(*files, directory));
       }
-      return store_drive_map(map, directory);
+      return store_drive_map(map, directory, is_synced);
     };
     const Result<void> stored = co_await run_blocking(threads_of(target), std::move(store));
-    if (!stored)
+    if (stored)
+      synced_.insert(target.directory);
+    else
       telemetry::log_warn("failed to save the node's configuration on a drive",
                           {{"directory", target.directory}, {"error", stored.error().detail}});
   }

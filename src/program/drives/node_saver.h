@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,6 +57,7 @@ class NodeSaver final : public PeriodicTask {
   Instant converting_until_{};  // the keyrings follow a new bundle key within this time
   bool trusts_several_cas_ = false;
   std::vector<Target> key_holders_;  // the drives that the last pass saved the keys on
+  std::set<std::string> synced_;     // the directories whose last save succeeded
   std::uint64_t requested_ = 1;
   std::uint64_t completed_ = 0;
 };

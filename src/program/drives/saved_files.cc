@@ -64,21 +64,24 @@ bool has_same_plaintext(std::string_view stored, std::string_view text) {
 
 // Atomic and durable.
 Result<void> store_private_file(const std::string& directory, const std::string& name,
-                                std::string_view text) {
+                                std::string_view text, bool is_synced = false) {
   const std::string path = directory + "/" + name;
   if (const auto stored = read_exactly(path); !stored || !has_same_plaintext(*stored, text))
     return host_files().replace(path, text, kPrivateFile, Inheritance::none);
+  if (is_synced) return {};
   return host_files().sync_directory(directory);  // an earlier attempt may have failed here
 }
 
 // Order of writes: the keys, then the configuration, whose presence marks the set as complete.
-Result<void> store_startup_files(const StartupFiles& files, const std::string& directory) {
+Result<void> store_startup_files(const StartupFiles& files, const std::string& directory,
+                                 bool is_synced = false) {
   PREDA_CHECK(host_files().create_directory(directory));
   for (const auto& [name, text] : files.contents) {
     if (name == kHomeConfigFile) continue;
-    PREDA_CHECK(store_private_file(directory, name, text));
+    PREDA_CHECK(store_private_file(directory, name, text, is_synced));
   }
-  return store_private_file(directory, kHomeConfigFile, files.contents.at(kHomeConfigFile));
+  return store_private_file(directory, kHomeConfigFile, files.contents.at(kHomeConfigFile),
+                            is_synced);
 }
 
 }  // namespace
@@ -152,7 +155,8 @@ Result<void> keep_previous_config(const StartupFiles& files, const std::string& 
   return store_private_file(directory, kPreviousConfigFile, *saved);
 }
 
-Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys) {
+Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys,
+                        bool is_synced) {
   const std::string directory = drive + kSavedDirectory;
   if (!keys.has_cluster_access) {
     for (const char* const name : kClusterAccessKeys) {
@@ -168,8 +172,8 @@ Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys 
   }
   PREDA_CHECK(
       host_files().create_directory(std::filesystem::path{directory}.parent_path().string()));
-  PREDA_CHECK(store_startup_files(files, directory));
-  return store_private_file(directory, kHomePathFile, files.home);
+  PREDA_CHECK(store_startup_files(files, directory, is_synced));
+  return store_private_file(directory, kHomePathFile, files.home, is_synced);
 }
 
 Result<void> restore_files(const StartupFiles& files) {
@@ -262,8 +266,10 @@ std::optional<shard::DriveMap> load_drive_map(const std::string& directory) {
   return *std::move(map);
 }
 
-Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory) {
-  return store_private_file(directory, shard::kDriveMapFile, shard::encode_drive_map(map));
+Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory,
+                             bool is_synced) {
+  return store_private_file(directory, shard::kDriveMapFile, shard::encode_drive_map(map),
+                            is_synced);
 }
 
 std::string absolute_path(const std::string& path) {

@@ -54,7 +54,9 @@ Result<void> keep_previous_config(const StartupFiles& files, const std::string& 
 
 // Both write only the files that differ, and can be repeated after a crash. A restore never
 // overwrites a file.
-Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys = {});
+// `is_synced`: the last call succeeded, so unchanged files need no sync, which would wake a disk.
+Result<void> save_files(StartupFiles files, const std::string& drive, SavedKeys keys = {},
+                        bool is_synced = false);
 Result<void> restore_files(const StartupFiles& files);
 // Deletes the administrator's secrets from the drive if `files` no longer includes them.
 Result<void> delete_withdrawn_secrets(const StartupFiles& files, const std::string& drive);
@@ -82,7 +84,8 @@ Result<std::vector<std::string>> remember_path(const std::string& list, const st
 // None if the file is missing, unreadable or damaged.
 std::optional<shard::DriveIdentity> load_drive_identity(const std::string& directory);
 std::optional<shard::DriveMap> load_drive_map(const std::string& directory);
-Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory);
+Result<void> store_drive_map(const shard::DriveMap& map, const std::string& directory,
+                             bool is_synced = false);
 
 std::string absolute_path(const std::string& path);  // normal, without a trailing slash
 std::string resolved_path(const std::string& path);  // also follows the links that are readable

@@ -192,11 +192,10 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool has_disks = std::ranges::any_of(status.drives, has_disk);
   const bool has_sleep =
       std::ranges::any_of(status.drives, [](const auto& info) { return info.status.may_sleep; });
-  const bool has_checks = has_sleep || has_disks || status.integrity ||
-                          !status.replica.state_damage.empty() ||
+  const bool has_disks = has_sleep || std::ranges::any_of(status.drives, has_disk);
+  const bool has_checks = has_disks || status.integrity || !status.replica.state_damage.empty() ||
                           std::ranges::any_of(status.drives, &shard::DriveInfo::has_slow_syncs);
   const bool has_pools = has_checks || std::ranges::any_of(status.drives, is_labelled);
   const bool has_flags = has_pools || status.is_metadata_near_full || status.is_metadata_full;
@@ -217,11 +216,11 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   io.text(status.replica.state_damage, kFailureMaxBytes);
   io(status.replica.is_repair_blocked);
   integrity_field(io, status.integrity);
-  if (!io.has_more(has_sleep)) return;
-  for (auto& info : status.drives) io(info.status.may_sleep);
   if (!io.has_more(has_disks)) return;
   for (auto& info : status.drives)
     io(info.status.disk, info.status.size_bytes, info.status.limit_bytes);
+  if (!io.has_more(has_sleep)) return;
+  for (auto& info : status.drives) io(info.status.may_sleep);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

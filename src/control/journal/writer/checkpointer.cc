@@ -40,7 +40,7 @@ Task<Result<void>> Checkpointer::run_once() {
   if (env_.clock.now() >= audit_.repeat_at ||
       audit_.survey_changes != parts_.survey.change_count()) {
     const Result<void> audited = co_await audit();
-    if (!audited) co_return Result<void>{};  // the next run repeats it
+    if (!audited) co_return Result<void>{};  // the leader is changing
   }
   const std::string_view reason = reason_for_checkpoint();
   if (reason.empty()) {
@@ -83,12 +83,11 @@ Task<Result<void>> Checkpointer::audit() {
   const Tenure before = *tenure_;  // later segments may be listed while they are written
   const DriveSurvey::View view = parts_.survey.view();
   const std::uint64_t survey_changes = parts_.survey.change_count();
-  const Listing listing = co_await parts_.client.list(view.drives, kAuditTimeout);
+  const Duration timeout = kAuditTimeout + parts_.writer.spin_up_allowance();
+  const Listing listing = co_await parts_.client.list(view.drives, timeout);
   const Instant listed = env_.clock.now();
   PREDA_CO_TRY(const meta::ClusterState cluster,
                co_await parts_.meta.cluster_state(listed + kAuditTimeout));
-  if (!listing.failures.empty() && parts_.writer.is_waking_drives())
-    co_return make_error(ErrorCode::Unavailable, "a drive is spinning up");
   // A successor's checkpoint in progress would look like the remains of an interrupted one.
   PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, listed + kAuditTimeout));
   PREDA_CO_CHECK(co_await parts_.check_branches(&listing.catalog));  // before any is deleted

@@ -123,7 +123,7 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
                   .file = std::move(file)};
   const auto stored = co_await parts_.client.call(drive.node, rpc::MessageType::store_fragment,
                                                   std::move(request), deadline);
-  used_at = env_.clock.now();
+  used_at = last_used_at_ = env_.clock.now();
   if (may_sleep) {
     --waking_count_;
     woken_at_ = used_at;
@@ -140,8 +140,10 @@ Task<Result<void>> PieceWriter::store_fragment(ShardRole role, DriveAddress driv
   co_return Result<void>{};
 }
 
-bool PieceWriter::is_waking_drives() const {
-  return waking_count_ > 0 || env_.clock.now() < woken_at_ + kCatchUpAfterSpinUp;
+Duration PieceWriter::spin_up_allowance() const {
+  const Instant now = env_.clock.now();
+  const bool is_waking = waking_count_ > 0 || now < woken_at_ + kCatchUpAfterSpinUp;
+  return is_waking || now >= last_used_at_ + kMaySleepAfter ? kSpinUpAllowance : Duration{};
 }
 
 Task<bool> PieceWriter::write_mark(PieceName name) {

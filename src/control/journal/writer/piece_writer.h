@@ -38,8 +38,8 @@ class PieceWriter {
   Task<Result<void>> write(PieceName name, Buffer plaintext, JournalKey key, Written* written);
   // An empty file on several drives of each pool, even full ones. False if none has stored it.
   Task<bool> write_mark(PieceName name);
-  // A write is waiting for a disk that may be spinning up, or did so a moment ago.
-  bool is_waking_drives() const;
+  // Zero unless the journal's disks may be asleep, or have only just been woken.
+  Duration spin_up_allowance() const;
 
  private:
   struct Attempt {
@@ -58,6 +58,7 @@ class PieceWriter {
   Instant started_at_ = env_.clock.now();
   std::map<DriveAddress, Instant> used_at_;  // when the last write ended
   std::size_t waking_count_ = 0;
+  Instant last_used_at_ = started_at_;
   Instant woken_at_ = Instant::min();
 };
 

@@ -145,12 +145,18 @@ CompactionPlan Compactor::plan() const {
                          hooks_.is_in_use && hooks_.is_in_use());
 }
 
+// A finding stays valid while the drive is unchanged, and repeating it would wake an idle disk.
+bool Compactor::has_expired(Instant held_until) const {
+  return held_until <= env_.clock.now() &&
+         held_until - kHoldBack <= std::max(compacted_at_, writer_->synced_at());
+}
+
 std::vector<ShardFileId> Compactor::pick() const {
   const std::set<ShardFileId> excluded = writer_->files_in_use();
   const auto is_excluded = [&](ShardFileId id) {
     const auto held = held_back_.find(id);
     return excluded.contains(id) || is_postponed(id) ||
-           (held != held_back_.end() && env_.clock.now() < held->second);
+           (held != held_back_.end() && !has_expired(held->second));
   };
   const FileUsage& usage = writer_->usage();
   std::vector<ShardFileId> picked;
@@ -193,10 +199,7 @@ bool Compactor::note_tombstones(const Victim& victim) {
 
 // One file per round, so that checking tombstones again cannot displace the copying.
 void Compactor::expire_tombstone_count() {
-  while (!tombstone_counts_.empty() && tombstone_counts_.front().first <= env_.clock.now()) {
-    // A count stays valid while the drive is unchanged, and a recount would wake an idle disk.
-    const Instant counted_at = tombstone_counts_.front().first - kHoldBack;
-    if (counted_at > std::max(compacted_at_, writer_->synced_at())) return;
+  while (!tombstone_counts_.empty() && has_expired(tombstone_counts_.front().first)) {
     const ShardFileId id = tombstone_counts_.front().second;
     tombstone_counts_.pop_front();
     if (writer_->usage().contains(id)) return writer_->set_needed_tombstones(id, 0);

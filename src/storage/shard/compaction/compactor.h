@@ -104,6 +104,7 @@ class Compactor {
   bool is_postponed(ShardFileId id) const;
   bool note_tombstones(const Victim& victim);
   void expire_tombstone_count();
+  bool has_expired(Instant held_until) const;
   Task<Result<Victim>> load(ShardFileId id);
   Task<void> forget_missing(ShardFileId id);
   Task<Result<std::size_t>> compact(Round& round, std::vector<ShardFileId> picked);
