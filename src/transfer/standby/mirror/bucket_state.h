@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,7 @@ struct BucketState {
   std::string owner{};
   std::int64_t created_ms = 0;
   std::int64_t owned_since_ms = 0;  // 0: the bucket never had another owner
+  std::optional<Pool> pool{};       // in the history: the last one that was followed
 
   void lose(std::string setting, std::string detail);
   void revoke_grants();  // and the deferred settings

@@ -15,6 +15,7 @@
 #include "meta/standby.h"
 #include "s3wire/names.h"
 #include "standby/mirror/bucket_installer.h"
+#include "standby/mirror/bucket_pool.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/read_gate.h"
 #include "standby/store.h"
@@ -153,6 +154,8 @@ Task<Result<void>> follow_state(const MirrorContext* context, BucketRecord bucke
     PREDA_CO_CHECK(co_await check_owner_change(context, bucket.name));
     state.owned_since_ms = context->now_ms();
   }
+  const std::optional<Pool> followed = before ? before->pool : std::nullopt;
+  PREDA_CO_CHECK(co_await follow_pool(context, bucket, followed, &state));
   ReadGate* const gate = context->gate;
   const bool changes_access =
       gate != nullptr && before && access_values(*before) != access_values(state);
