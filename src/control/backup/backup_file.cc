@@ -50,6 +50,11 @@ void BackupEncoder::end_records() {
   if (!records_.empty()) add_block(kRecords, std::exchange(records_, {}));
 }
 
+BackupEncoder::Totals BackupEncoder::end_block() {
+  end_records();
+  return {record_count_, crc32_};
+}
+
 void BackupEncoder::finish() {
   end_records();
   add_block(kEnd, Encoder{}.le(record_count_).str());

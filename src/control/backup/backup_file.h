@@ -37,7 +37,16 @@ struct BackupHead {
 // Makes the bytes of a file, piece by piece.
 class BackupEncoder {
  public:
+  // What later blocks need to know about the earlier ones.
+  struct Totals {
+    std::uint64_t record_count = 0;
+    std::uint32_t crc32 = 0;
+  };
   explicit BackupEncoder(const BackupHead& head);
+  // Continues a file after end_block().
+  explicit BackupEncoder(Totals totals)
+      : record_count_(totals.record_count), crc32_(totals.crc32) {}
+  Totals end_block();
   void add(std::string_view family, std::string_view key, std::string_view value);
   void finish();                                    // nothing is added any more
   std::size_t size() const { return out_.size(); }  // of what take() would give

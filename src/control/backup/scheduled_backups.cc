@@ -20,6 +20,8 @@ namespace {
 constexpr meta::Setting<std::string> kScheduleSetting{meta::settings::kBackupScheduleName};
 constexpr meta::Setting<BackupResult> kResultSetting{meta::settings::kBackupResultName};
 constexpr const char* kCopyName = "backup-copy-";
+// With the same prefix, so that older releases delete it.
+constexpr const char* kResumableCopyName = "backup-copy-journal";
 constexpr Duration kLookInterval = 10s;
 constexpr Duration kCallTimeout = 20s;
 constexpr std::uint64_t kHourMs = 3'600'000;
@@ -81,28 +83,43 @@ Task<void> ScheduledBackups::remove_leftovers() {
   const auto names = co_await env_.files.list(parts_.directory);
   if (!names) co_return;
   for (const std::string& name : *names) {
-    if (name.starts_with(kCopyName) && copies_ == 0)
+    if (name.starts_with(kCopyName) && name != kResumableCopyName && copies_ == 0)
       (void)co_await env_.files.remove_tree(parts_.directory + "/" + name);
   }
 }
 
-Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::open_source(Instant deadline) {
+Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::open_source(std::string directory,
+                                                                          Instant deadline) {
   if (is_stopping()) co_return make_error(ErrorCode::Unavailable, "the node is stopping");
   PREDA_CO_TRY([[maybe_unused]] const std::uint64_t index,
                co_await parts_.replica.read_barrier(deadline));
   ++copies_;
-  std::string directory =
-      fmt::format("{}/{}{:016x}", parts_.directory, kCopyName, env_.random.next_u64());
   co_return co_await BackupSource::open(env_, &parts_.state, parts_.open_kv, std::move(directory));
 }
 
 // A node without a replica, or with one that lags, has others asked.
 Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::begin(Instant deadline) {
-  auto source = co_await open_source(deadline);
+  const std::string directory =
+      fmt::format("{}/{}{:016x}", parts_.directory, kCopyName, env_.random.next_u64());
+  auto source = co_await open_source(directory, deadline);
   if (source) co_return std::move(source);
   const ErrorCode code = source.error().code;
   const bool is_passing = code == ErrorCode::NotLeader || code == ErrorCode::TimedOut;
   co_return make_error(is_passing ? ErrorCode::Unavailable : code, source.error().detail);
+}
+
+std::string ScheduledBackups::resumable_directory() const {
+  return parts_.directory + "/" + kResumableCopyName;
+}
+
+Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::begin_resumable(Instant deadline) {
+  return open_source(resumable_directory(), deadline);
+}
+
+Task<Result<std::unique_ptr<BackupSource>>> ScheduledBackups::resume(
+    BackupSource::Position position) {
+  return BackupSource::resume(env_, &parts_.state, parts_.open_kv, resumable_directory(),
+                              std::move(position));
 }
 
 Task<Result<BackupState>> ScheduledBackups::state(Instant deadline) {
@@ -167,7 +184,7 @@ Task<Result<void>> ScheduledBackups::store(BackupSchedule schedule, BackupResult
 
 // Old backups are deleted only after the new one has been verified.
 Task<Result<void>> ScheduledBackups::send(BackupSchedule schedule, BackupResult* result) {
-  PREDA_CO_TRY(const auto source, co_await open_source(env_.clock.now() + kCallTimeout));
+  PREDA_CO_TRY(const auto source, co_await begin(env_.clock.now() + kCallTimeout));
   const std::string key = backup_key(schedule, source->head());
   const Result<std::uint64_t> size_bytes = co_await target_->store(key, source.get());
   co_await source->close();

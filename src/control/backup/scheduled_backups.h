@@ -55,6 +55,10 @@ class ScheduledBackups final : public PeriodicTask {
 
   // Includes every write acknowledged before the call. Unavailable: try another node.
   Task<Result<std::unique_ptr<BackupSource>>> begin(Instant deadline);
+  // The same in resumable_directory(), which a restart keeps. The caller deletes what is left.
+  Task<Result<std::unique_ptr<BackupSource>>> begin_resumable(Instant deadline);
+  Task<Result<std::unique_ptr<BackupSource>>> resume(BackupSource::Position position);
+  std::string resumable_directory() const;
   Task<Result<BackupState>> state(Instant deadline);
   // nullopt deletes the schedule. InvalidArgument if it is invalid.
   Task<Result<void>> set_schedule(std::optional<BackupSchedule> schedule, Instant deadline);
@@ -64,7 +68,7 @@ class ScheduledBackups final : public PeriodicTask {
  private:
   Task<Result<void>> run_once() override;
   Task<Result<void>> look();
-  Task<Result<std::unique_ptr<BackupSource>>> open_source(Instant deadline);
+  Task<Result<std::unique_ptr<BackupSource>>> open_source(std::string directory, Instant deadline);
   Task<void> remove_leftovers();
   Task<Result<void>> store(BackupSchedule schedule, BackupResult* result);
   Task<Result<void>> send(BackupSchedule schedule, BackupResult* result);

@@ -39,8 +39,8 @@ Journal::Journal(Environment env, Parts parts)
       writer_(env, {parts_.cluster, parts_.meta, parts_.keys, client_, survey_}),
       appender_(env, {parts_.replica, parts_.state, client_, survey_, writer_,
                       [this] { checkpointer_.wake(); }}),
-      checkpointer_(env, {parts_.meta, parts_.backups, client_, survey_, writer_, appender_,
-                          std::bind_front(&RollbackGuard::check_branches, &guard_),
+      checkpointer_(env, {parts_.meta, parts_.replica, parts_.backups, client_, survey_, writer_,
+                          appender_, std::bind_front(&RollbackGuard::check_branches, &guard_),
                           parts_.has_clients, parts_.checkpoint_interval}),
       guard_(env.clock, {parts_.self, parts_.meta, parts_.state, parts_.replica, client_, survey_,
                          appender_}) {}
@@ -91,6 +91,10 @@ Task<Result<Response>> Journal::execute(NodeId peer, rpc::MessageType type, Buff
   Response response;
   if (request.flush.has_value() || request.leaving_node) {
     PREDA_CO_CHECK(co_await departure_.serve(std::move(request), deadline));
+  } else if (request.next_piece) {
+    PREDA_CO_TRY(const FragmentName fragment, parse_file_name(*request.next_piece));
+    PREDA_CO_CHECK(checkpointer_.admit_piece(fragment.piece));
+    response.may_continue = true;
   } else if (type == rpc::MessageType::journal_health) {
     PREDA_CO_TRY(response.health, health());
   } else {

@@ -35,10 +35,12 @@ struct Request {
   // With journal_health, from feature::kJournalGuard on. The response is then empty or an error.
   std::optional<bool> flush{};                  // write all committed entries first
   std::optional<std::uint64_t> leaving_node{};  // may `drive` of this node leave? 0: all its drives
+  // With journal_health: may the sender write this piece of an interrupted checkpoint? A file name.
+  std::optional<std::string> next_piece{};
 };
 BOOST_DESCRIBE_STRUCT(Request, (),
                       (drive, name, names, retained_after, objection, journal_end, flush,
-                       leaving_node))
+                       leaving_node, next_piece))
 
 struct DriveReport {
   std::uint64_t id = 0;  // a ShortDriveId
@@ -65,11 +67,12 @@ struct Response {
   std::optional<std::uint64_t> applied_index{};
   std::optional<MetadataReport> metadata{};
   BufferChain file{};
-  std::optional<bool> needs_flush{};  // the node is stopping, and its flush has not ended
+  std::optional<bool> needs_flush{};   // the node is stopping, and its flush has not ended
+  std::optional<bool> may_continue{};  // for `next_piece`, which older releases ignore
 };
 BOOST_DESCRIBE_STRUCT(Response, (),
                       (drives, failed_drives, has_metadata, names, damaged, health, group,
-                       applied_index, metadata, needs_flush))
+                       applied_index, metadata, needs_flush, may_continue))
 
 template <class Message>
 BufferChain encode_message(const Message& message) {

@@ -37,11 +37,22 @@ Task<Result<void>> Checkpointer::run_once() {
     tenure_ = parts_.appender.tenure();
     audit_ = {};
   }
+  if (!tenure_) {
+    co_await resume_checkpoint();
+    co_return Result<void>{};
+  }
+  if (audit_.lease.expire(env_.clock.now())) audit_.repeat_at = {};
   if (env_.clock.now() >= audit_.repeat_at ||
       audit_.survey_changes != parts_.survey.change_count()) {
     const Result<void> audited = co_await audit();
     if (!audited) co_return Result<void>{};  // the leader is changing
   }
+  if (may_have_draft_) {
+    co_await resume_checkpoint();
+    if (!may_have_draft_) wake();
+    co_return Result<void>{};
+  }
+  if (audit_.lease.is_held()) co_return Result<void>{};
   const std::string_view reason = reason_for_checkpoint();
   if (reason.empty()) {
     tenure_->checkpoint_error.reset();
@@ -102,6 +113,9 @@ Task<Result<void>> Checkpointer::audit() {
   audit_.appended_bytes = before.appended_bytes;
   audit_.is_complete = listing.failures.empty() && !view.has_absent_nodes;
   judge(listing.catalog, view, before.index);
+  if (std::exchange(audit_.offers_lease, false))
+    audit_.lease.offer(listing.catalog, tenure_->history, env_.clock.now());
+  audit_.lease.recount(listing.catalog);
   for (const auto& failure : listing.failures) audit_.released.erase(failure.first);
 
   const std::optional<Error>& error = tenure_->checkpoint_error;
@@ -111,7 +125,7 @@ Task<Result<void>> Checkpointer::audit() {
   const bool is_history_new = env_.clock.wall_now() < history_start + kRollbackAllowance;
   const Retention retention{
       .history = tenure_->history,
-      .is_listing_complete = audit_.is_complete,
+      .is_listing_complete = audit_.is_complete && !audit_.lease.is_held(),
       .keeps_previous = !needs_space,
       .keeps_other_histories = cluster.is_sweep_off || (is_history_new && !needs_space)};
   std::vector<Piece> obsolete = obsolete_pieces(listing.catalog, retention);
@@ -243,7 +257,7 @@ Task<void> Checkpointer::attempt_checkpoint(std::string_view reason) {
   telemetry::log_warn("failed to write a metadata checkpoint",
                       {{"error", end.error().to_string()}});
   tenure_->checkpoint_error = end.error();
-  co_await remove_incomplete(std::move(written), false);
+  if (!may_have_draft_) co_await remove_incomplete(std::move(written), false);
 }
 
 Task<void> Checkpointer::remove_incomplete(Written written, bool is_finished) {
@@ -253,58 +267,6 @@ Task<void> Checkpointer::remove_incomplete(Written written, bool is_finished) {
       std::ranges::move(pool.second, std::back_inserter(pieces));
   }
   co_await parts_.client.remove(std::move(pieces), env_.clock.now() + kRemovalTimeout);
-}
-
-Task<Result<PieceName>> Checkpointer::write_checkpoint(Written* written) {
-  const DriveSurvey::View& view = parts_.survey.view();
-  if (!place_piece(view.holders, view.objects)) co_return parts_.survey.obstacle();
-  PREDA_CO_TRY(const auto source, co_await parts_.backups.begin(env_.clock.now() + kAuditTimeout));
-  Result<PieceName> end = co_await write_pieces(source.get(), written);
-  co_await source->close();
-  co_return end;
-}
-
-Task<Result<PieceName>> Checkpointer::write_pieces(backup::BackupSource* source, Written* written) {
-  PieceName name{.history = tenure_->history,
-                 .last = source->head().index,
-                 .run = static_cast<std::uint32_t>(env_.random.next_u64()) | 1U,
-                 .kind = PieceKind::checkpoint,
-                 .time_ms = source->head().made_ms};
-  const auto link = co_await parts_.appender.load_link(name.last);
-  if (link) name.link = *link;
-  PREDA_CO_TRY(const JournalKey key, co_await parts_.writer.fetch_key());
-  PREDA_CO_TRY(Buffer unwritten, co_await source->read());
-  for (;; ++name.first) {
-    const Instant started = env_.clock.now();
-    BufferChain bytes;
-    while (!unwritten.empty() && bytes.size() < kPieceGoalBytes) {
-      const std::size_t size_bytes = std::min(unwritten.size(), kPieceGoalBytes - bytes.size());
-      bytes.append(unwritten.slice(0, size_bytes));
-      unwritten = unwritten.slice(size_bytes);
-      if (!unwritten.empty()) break;
-      PREDA_CO_TRY(unwritten, co_await source->read());
-    }
-    if (unwritten.empty()) {
-      name.kind = PieceKind::checkpoint_end;
-      PREDA_CO_CHECK(co_await wait_for_segments(name.last));
-    }
-    PREDA_CO_CHECK(co_await parts_.appender.confirm(tenure_, env_.clock.now() + kAuditTimeout));
-    PREDA_CO_CHECK(co_await parts_.writer.write(name, bytes.flatten(), key, written));
-    if (unwritten.empty()) co_return name;
-    // Clients get three quarters of the time, unless the metadata is unprotected.
-    if (tenure_->is_restorable && !audit_.weakened_since && parts_.has_clients())
-      (void)co_await sleep_for(3 * (env_.clock.now() - started));
-  }
-}
-
-// The previous checkpoint can replace this one only if the journal leads from there to here.
-Task<Result<void>> Checkpointer::wait_for_segments(std::uint64_t index) {
-  parts_.appender.flush_through(index);
-  while (tenure_->index < index && parts_.appender.tenure() == tenure_ && !is_stopping()) {
-    if (parts_.appender.failure()) co_return *parts_.appender.failure();
-    (void)co_await sleep_for(20ms);
-  }
-  co_return Result<void>{};
 }
 
 }  // namespace predastore::journal

@@ -8,15 +8,19 @@
 
 #include "backup/scheduled_backups.h"
 #include "journal/writer/appender.h"
+#include "journal/writer/checkpoint_draft.h"
+#include "journal/writer/checkpoint_lease.h"
 
 namespace predastore::journal {
 
 // Audits the files on the drives, writes checkpoints and deletes obsolete pieces, while this node
 // leads. Fragments are never repaired: a new checkpoint replaces a chain that has lost redundancy.
+// A node finishes its long checkpoint also after it has restarted or lost the leadership.
 class Checkpointer final : public PeriodicTask {
  public:
   struct Parts {
     meta::RepairService& meta;
+    raft::Replica& replica;
     backup::ScheduledBackups& backups;
     FragmentClient& client;
     DriveSurvey& survey;
@@ -28,9 +32,13 @@ class Checkpointer final : public PeriodicTask {
   };
   Checkpointer(Environment env, Parts parts);
 
-  bool is_enabled() const override { return parts_.appender.tenure() != nullptr; }
+  bool is_enabled() const override {
+    return may_have_draft_ || parts_.appender.tenure() != nullptr;
+  }
   // See Departure::check_released(). Conflict: not yet.
   Result<void> check_released(DriveAddress leaving);
+  // See CheckpointLease::admit().
+  Result<void> admit_piece(const PieceName& piece);
 
  private:
   struct Audit {
@@ -44,6 +52,8 @@ class Checkpointer final : public PeriodicTask {
     std::optional<Instant> weakened_since{};
     std::set<DriveAddress> released{};  // leaving drives that a restore does not read
     bool uses_leaving_drive = false;
+    bool offers_lease = true;  // a checkpoint may have been interrupted since the last audit
+    CheckpointLease lease{};
     bool has_lagging_pool = false;  // it has missed a piece, and needs a checkpoint
     std::set<PieceName> spared{};   // the chains of pools that have missed the newest checkpoint
   };
@@ -56,14 +66,22 @@ class Checkpointer final : public PeriodicTask {
                    std::uint64_t index);
   std::string_view reason_for_checkpoint() const;  // empty: none is due
   Task<void> attempt_checkpoint(std::string_view reason);
-  Task<Result<PieceName>> write_checkpoint(Written* written);
-  Task<Result<PieceName>> write_pieces(backup::BackupSource* source, Written* written);
   Task<void> remove_incomplete(Written written, bool is_finished);
+
+  // checkpointer_pieces.cc
+  Task<Result<PieceName>> write_checkpoint(Written* written);
+  Task<void> resume_checkpoint();
+  Task<Result<void>> continue_draft(PieceName* name);
+  Task<void> close_draft(PieceName name, Result<void> outcome);
+  Task<Result<void>> write_pieces(PieceName* name, Written* written);
+  Task<Result<void>> confirm_piece(PieceName name);
   Task<Result<void>> wait_for_segments(std::uint64_t index);
 
   Environment env_;
   Parts parts_;
-  std::shared_ptr<Tenure> tenure_;
+  CheckpointDraft draft_{env_.files, parts_.backups};
+  bool may_have_draft_ = true;
+  std::shared_ptr<Tenure> tenure_;  // null on a follower
   Audit audit_;
   Instant finished_at_{};  // the last attempt
   Duration duration_{};

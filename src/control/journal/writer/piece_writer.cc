@@ -74,7 +74,7 @@ Task<void> PieceWriter::write_in_pool(Pool pool, PieceName name, Buffer bytes, W
   std::vector<Holder> holders = holders_by_pool(parts_.survey.view().holders)[pool];
   Error error = parts_.survey.obstacle();
   // The fragments of a failed attempt stay, because a new leader may already rely on them.
-  while (parts_.survey.is_enabled() && !parts_.survey.is_stopping()) {
+  while ((name.is_checkpoint() || parts_.survey.is_enabled()) && !parts_.survey.is_stopping()) {
     const std::optional<Placement> placement = place_piece(holders, parts_.survey.view().objects);
     if (!placement) break;
     // Such a checkpoint would displace one with more redundancy.

@@ -13,7 +13,8 @@ struct Retention {
   bool keeps_other_histories = false;  // an operator may still repeat a restore
 };
 
-// The pieces that no retained checkpoint needs. No checkpoint may be in progress. Pure.
+// The pieces that no retained checkpoint needs. While a checkpoint is in progress, no listing
+// counts as complete. Pure.
 std::vector<Piece> obsolete_pieces(const Catalog& catalog, const Retention& retention);
 
 // A piece of `history` that is not obsolete has a damaged fragment. Two checkpoints end that.
