@@ -171,6 +171,7 @@ struct Config {
   std::string website_address;  // see website_address_of()
   std::string data_dir;
   std::string configured_data_dir;         // stays when data_dir follows a metadata failover
+  std::uint64_t configured_data_disk = 0;  // its failure domain; set only on a node with pools
   std::uint32_t drive_count = 1;           // in data_dir/drives/<d>, unless there are `drives`
   std::uint64_t drive_capacity_bytes = 0;  // of each; 0: what the file system has
   std::vector<DriveEntry> drives;          // the [[drive]] sections; see drives_of()

@@ -215,7 +215,7 @@ const repair::DriveBalance& Node::balance() const { return *parts_->balance; }
 // Makes the copies follow the node's drives and erasure coding scheme until Copies::close().
 Task<void> Node::follow_drives() {
   const auto space = co_await metadata_env_.files.space(config().data_dir);
-  const std::uint64_t file_system = space ? space->file_system : 0;
+  const std::uint64_t file_system = space ? space->failure_domain() : 0;
   options_.copies->follow([this, file_system] {
     drives::CopyFacts facts;
     facts.configured = config().metadata.copies;
@@ -224,6 +224,7 @@ Task<void> Node::follow_drives() {
     facts.is_voter = replica().status().is_voter;
     facts.data_dir = config().data_dir;
     facts.file_system = file_system;
+    facts.configured_disk = config().configured_data_disk;
     facts.drives = drives().drives();
     return drives::plan_copies(facts);
   });

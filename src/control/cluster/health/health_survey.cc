@@ -7,6 +7,7 @@
 #include "cluster/members/founders.h"
 #include "cluster/members/members_file.h"
 #include "cluster/members/registry.h"
+#include "raft/copies/copies.h"
 
 namespace predastore::cluster {
 namespace {
@@ -104,6 +105,10 @@ SelfReport HealthSurvey::describe_self() const {
                     .is_stopping = is_stopping_};
   if (!copies.slow_place.empty())
     report.slow_copy = SlowCopy{copies.slow_place, copies.delay / 1ms};
+  if (self.copies != nullptr) {
+    std::string place = self.copies->status().return_place;
+    if (!place.empty()) report.metadata_return_place = std::move(place);
+  }
   const MembersFile& file = self.members_file;
   if (!file.exists() && !file.write_error().empty() && self.registry.nodes().size() > 1 &&
       is_sole_founder(self.local))

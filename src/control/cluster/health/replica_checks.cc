@@ -52,6 +52,8 @@ constexpr Advice kVotersDiffer{
 constexpr Advice kMetadataUnverified{"metadata_unverified",
                                      "Correct any cause that the message names, and start a scrub.",
                                      "scrub start --node {0}"};
+constexpr Advice kMetadataDisplaced{"metadata_displaced",
+                                    "Restart the node when a short interruption is acceptable."};
 constexpr Advice kCopySlow{
     "metadata_copy_slow",
     "Every write waits for all copies. Check that disk, or replace it with one that is as fast as "
@@ -129,6 +131,11 @@ void check_integrity(const NodeReport& node, const meta::MetadataIntegrity& inte
 }
 
 void check_copy_speed(const std::string& node, const SelfReport& own, Verdict& verdict) {
+  if (const auto& place = own.metadata_return_place)
+    verdict.add_warning({.node = node, .advice = &kMetadataDisplaced},
+                        fmt::format("the metadata of node {} has failed over to another pool. It "
+                                    "returns to {} at the next start",
+                                    node, *place));
   if (const auto& copy = own.slow_copy)
     verdict.add_warning(
         {.node = node, .advice = &kCopySlow},

@@ -56,11 +56,12 @@ struct SelfReport {
   std::uint32_t metadata_drives_to_spare = 0;
   bool is_stopping = false;
   std::optional<SlowCopy> slow_copy{};
+  std::optional<std::string> metadata_return_place{};  // see raft::CopiesStatus
 };
 BOOST_DESCRIBE_STRUCT(SelfReport, (),
                       (links, reached_connection_limit, metadata_problem, copies_problem,
                        members_file_problem, outdated_scheme, distrusted_clock_step_ms,
-                       certificates, failed_tasks, metadata_drives_to_spare, is_stopping,
-                       slow_copy))
+                       certificates, failed_tasks, metadata_drives_to_spare, is_stopping, slow_copy,
+                       metadata_return_place))
 
 }  // namespace predastore::cluster

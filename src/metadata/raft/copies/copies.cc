@@ -325,7 +325,13 @@ CopiesStatus Copies::status() const {
   status.whole = std::max<std::size_t>(1, standbys + (is_own_readable_ && !has_left_ ? 1 : 0));
   status.drives_to_spare = std::min(records_->drives_to_spare(), status.whole - 1);
   if (status.whole < status.wanted) status.problem = describe_shortfall();
+  const bool is_displaced = std::ranges::any_of(plan_.drives, [this](const PlannedDrive& drive) {
+    return !drive.is_preferred && options_.data_dir.starts_with(drive.place + "/metadata/");
+  });
   for (const auto& copy : others_) {
+    if (is_displaced && copy->counts() && can_hold_copy(*copy->drive) &&
+        planned(*copy->drive)->is_preferred)
+      status.return_place = copy->drive->place();
     status.delay += copy->delay.mean();
     if (copy->delay.is_slow()) status.slow_place = copy->name.place;
   }

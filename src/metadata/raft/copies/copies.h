@@ -67,6 +67,7 @@ struct CopiesStatus {
   std::string problem;              // why there are fewer than wanted
   Duration delay{};                 // that the passive copies add to an append
   std::string slow_place{};         // the drive of a copy that is much slower than the active one
+  std::string return_place{};       // a preferred drive whose copy the next start makes active
 };
 
 // Copies of a replica's log, vote and state on other drives of its node, for a group that cannot do

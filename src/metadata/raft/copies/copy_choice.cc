@@ -93,6 +93,7 @@ class Choice {
     // Without an intact copy or other nodes, nothing below writes.
     if (search_.is_dry_run && (!intact_.empty() || has_other_nodes_)) co_return ChosenCopy{};
     co_await avoid_damaged_state();
+    prefer_original_pool();
     co_await select();
     if (used_ == nullptr) {
       if (!has_other_nodes_ || search_.is_decided) co_return suspend_or_reject(no_usable_copy());
@@ -208,6 +209,17 @@ class Choice {
     if (react(finding, sources) != Reaction::fail_over) co_return;
     reject(active->directory, make_error(ErrorCode::Corruption, *damage));
     std::ranges::rotate(intact_, intact_.begin() + 1);
+  }
+
+  // The switch is an ordinary failover, so select() verifies the passive copy first.
+  void prefer_original_pool() {
+    const auto is_preferred = [this](const auto& copy) {
+      return std::ranges::count(search_.preferred_places, copy->drive->place()) > 0;
+    };
+    if (intact_.empty() || intact_.front()->drive == search_.home || is_preferred(intact_.front()))
+      return;
+    std::ranges::stable_partition(
+        intact_, [&](const auto& copy) { return copy->checkpoint && is_preferred(copy); });
   }
 
   // A recovery accepts lost writes, but never discards a copy that still has them. If no in-sync

@@ -15,6 +15,8 @@ struct CopySearch {
   NodeId node;
   std::shared_ptr<CopyDrive> home;  // its place is the data directory, as it is configured
   std::vector<std::shared_ptr<CopyDrive>> drives;
+  // After a failover to another drive, the metadata returns to an in-sync copy on one of these.
+  std::vector<std::string> preferred_places;
   CommandSummarizer summarize;
   CopiesOptions copies;      // but for its data_dir
   bool is_disabled = false;  // by the configuration: existing copies end

@@ -21,22 +21,26 @@ std::size_t wanted_copies(const CopyFacts& facts) {
 bool fails_with_active_copy(const CopyFacts& facts, const shard::DriveInfo& drive) {
   if (facts.data_dir.starts_with(drive.directory + "/")) return true;
   const auto is_elsewhere = [&facts](const shard::DriveInfo& other) {
-    return other.status.file_system != 0 && other.status.file_system != facts.file_system;
+    return other.status.failure_domain() != 0 && other.status.failure_domain() != facts.file_system;
   };
   if (facts.file_system != 0 && std::ranges::any_of(facts.drives, is_elsewhere))
-    return drive.status.file_system == facts.file_system;
+    return drive.status.failure_domain() == facts.file_system;
   const auto first_below = std::ranges::find_if(facts.drives, [&facts](const auto& other) {
     return other.directory.starts_with(facts.data_dir + "/");
   });
   return first_below != facts.drives.end() && first_below->directory == drive.directory;
 }
 
-// The pool of the data directory's drive. The first drive stands in for a data directory that is on
-// no drive, and after a failover, which may have selected a slow drive.
+// The pool of the data directory's drive. A failover may have selected a slow drive, so the
+// configured directory counts then. The first drive stands in for a directory on no drive.
 Pool metadata_pool(const CopyFacts& facts) {
   for (const shard::DriveInfo& drive : facts.drives) {
     if (facts.data_dir.starts_with(drive.directory + "/metadata/")) break;
     if (fails_with_active_copy(facts, drive)) return drive.pool;
+  }
+  for (const shard::DriveInfo& drive : facts.drives) {
+    if (facts.configured_disk != 0 && drive.status.failure_domain() == facts.configured_disk)
+      return drive.pool;
   }
   return facts.drives.empty() ? Pool{} : facts.drives.front().pool;
 }

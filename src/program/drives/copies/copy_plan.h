@@ -16,8 +16,9 @@ struct CopyFacts {
   RsConfig rs;
   FeatureLevel level = FeatureLevel::first;
   bool is_voter = false;
-  std::string data_dir;           // of the active copy
-  std::uint64_t file_system = 0;  // of `data_dir`; 0: unknown
+  std::string data_dir;               // of the active copy
+  std::uint64_t file_system = 0;      // the failure domain of `data_dir`; 0: unknown
+  std::uint64_t configured_disk = 0;  // likewise of `storage.data_dir`
   std::vector<shard::DriveInfo> drives;
 };
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "cluster/members/member_replica.h"
 #include "cluster/members/members_file.h"
+#include "drives/copies/copy_plan.h"
 #include "kv/file_check.h"
 #include "meta/scrub/damage_record.h"
 #include "meta/state/entry_summary.h"
@@ -61,6 +63,35 @@ Task<void> carry_disk_warning(Environment env, std::shared_ptr<raft::CopyDrive> 
     (void)co_await write_file_durably(env.files, active + kFaultFile, std::move(newest));
 }
 
+Task<std::uint64_t> load_failure_domain(std::shared_ptr<raft::CopyDrive> drive) {
+  const auto space =
+      co_await drive->in_time(drive->files().space(drive->place()), raft::kDriveTimeout);
+  if (!space) co_return 0;
+  co_return space->failure_domain();
+}
+
+// Prefers the drives in the pool of the configured data directory. The caller waits for this.
+Task<void> prefer_metadata_pool(node::Config* config, raft::CopySearch* search) {
+  const std::vector<node::DriveEntry> entries = node::drives_of(*config);
+  const auto has_label = [](const node::DriveEntry& entry) { return entry.pool.has_value(); };
+  if (std::ranges::none_of(entries, has_label)) co_return;
+  CopyFacts facts;
+  facts.data_dir = config->data_dir;
+  facts.file_system = co_await load_failure_domain(search->home);
+  config->configured_data_disk = facts.file_system;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    shard::DriveInfo& drive = facts.drives.emplace_back();
+    drive.directory = entries[i].directory;
+    drive.pool = entries[i].pool.value_or(Pool{});
+    drive.is_leaving = entries[i].is_leaving;
+    drive.status.disk = co_await load_failure_domain(search->drives[i]);
+  }
+  const raft::CopyPlan plan = plan_copies(facts);
+  for (const raft::PlannedDrive& drive : plan.drives) {
+    if (drive.is_preferred && !drive.is_leaving) search->preferred_places.push_back(drive.place);
+  }
+}
+
 Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
                                  raft::CopiesOptions options, SearchMode mode) {
   MetadataPlace place;
@@ -91,6 +122,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
     cluster::MembersFile members{env.files, config.cluster_id, config.path};
     const std::vector<cluster::NodeEntry> known = co_await members.load();
     search.has_peers = known.size() > 1 || config.nodes.size() > 1;
+    co_await prefer_metadata_pool(&place.config, &search);
   }
   const auto home = search.home;
   const Drives drives = search.drives;
