@@ -281,7 +281,11 @@ Error ReadRun::failure() const {
       const Cell& one = cell(row, role);
       if (one.state != State::bad) ++good_count;
       if (one.state != State::bad) continue;
-      if (one.error == ErrorCode::Unavailable || one.error == ErrorCode::TimedOut) {
+      // A drive that was given up may return with the shard.
+      const ShardPlace& place = layout_.places[role];
+      const bool may_return = one.error == ErrorCode::NotFound && !place.is_missing &&
+                              pool_.health.working_drives(place.node) != NodeHealth::kAllDrives;
+      if (may_return || one.error == ErrorCode::Unavailable || one.error == ErrorCode::TimedOut) {
         away_nodes += away_count++ == 0 ? ": no shard from node " : ", node ";
         away_nodes += telemetry::node_name(layout_.places[role].node);
       }
