@@ -35,6 +35,7 @@ FaultMix FaultMix::draw_for_nodes(SimRandom& random) {
                      &mix.metadata_errors})
     *flag = random.chance(0.4);
   mix.bad_sector = mix.metadata_errors;
+  mix.late_mount = mix.kill && mix.slow_sync;
   mix.late_records = mix.metadata_loss || mix.wipe;
   return mix;
 }
@@ -171,8 +172,12 @@ bool FaultInjector::is_tolerated(std::size_t machine, Kind kind) const {
              (mix_.voter_rollback && metadata->has_spare_voter(machine));
     case Kind::bad_sector:
       return is_up && (metadata->has_spare_copy(machine) || metadata->has_spare_voter(machine));
-    case Kind::metadata_errors:
-    case Kind::late_mount: return is_up;
+    case Kind::metadata_errors: return is_up;
+    case Kind::late_mount:  // the node must be able to start without any one drive
+      if (!is_up || node_at(cluster_.life(machine)).drives().drives().size() < 3) return false;
+      return metadata->has_spare_copy(machine) ||
+             (metadata->has_spare_voter(machine) &&
+              metadata->directory(machine) == NodeProgram::kDataDirectory);
     default: return true;
   }
 }

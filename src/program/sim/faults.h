@@ -41,7 +41,6 @@ struct FaultMix {
   bool bad_sector = false;         // as metadata_errors, without the restart
   bool late_records = false;  // a loss does not wait until the drives have recorded three voters
 
-  // A node does not always recover from this without an operator, so no seed draws it.
   bool late_mount = false;  // a data drive appears after the node has started
 
   // A rollback without a passive copy. No seed draws it: Raft assumes that votes are durable.

@@ -45,8 +45,7 @@ TEST_F(SimulatedStarts, seeds_draw_each_layout_and_only_the_faults_that_nodes_su
     for (const FaultMix::Flag& flag : FaultMix::flags())
       counts[flag.name] += plan.faults.*flag.member ? 1 : 0;
   }
-  for (const char* name : {"voter_rollback", "late_mount"})
-    EXPECT_EQ(counts.extract(name).mapped(), 0) << name;
+  EXPECT_EQ(counts.extract("voter_rollback").mapped(), 0);
   for (const auto& [name, count] : counts) EXPECT_GE(count, 15) << name;
 }
 
@@ -102,11 +101,15 @@ TEST_F(SimulatedStarts, a_node_rejoins_after_a_loss_just_after_the_third_promoti
   EXPECT_EQ(first_failure(scenario, 3).failure.value_or(""), "");
 }
 
-// A known fault. After a fix, expect no failure, and draw it in FaultMix::draw_for_nodes().
-TEST_F(SimulatedStarts, a_drive_that_is_mounted_late_stays_unused) {
-  const RunResult result =
-      first_failure(light("nodes = 1\ncopies = true\nbusy_s = 5\nfaults.late_mount = true"), 10);
-  EXPECT_THAT(result.failure.value_or(""), ::testing::HasSubstr("n1 does not use /data/drives/"));
+TEST_F(SimulatedStarts, a_drive_that_is_mounted_late_is_used_without_a_restart) {
+  const Scenario scenario = light("nodes = 1\ncopies = true\nbusy_s = 10\nfaults.late_mount = true");
+  std::uint64_t late_mounts = 0;
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    const RunResult result = simulate(seed, scenario);
+    ASSERT_EQ(result.failure.value_or(""), "") << seed;
+    late_mounts += result.fault_count;
+  }
+  EXPECT_GT(late_mounts, 0U);
 }
 
 }  // namespace
