@@ -311,7 +311,7 @@ class Tenants(OneServerTest):
         for number in range(600):
             self.s3.create_bucket(Bucket=f"bucket-{number}")
         self.start()
-        self.wait_for_problem("not checked yet")
+        self.wait_for_problem("not checked yet", code="check_unknown")
         self.wait_for("the scan ends", lambda: "not checked yet" not in self.problems())
 
     def test_a_policy_shows_the_current_names_of_its_principals(self) -> None:

@@ -115,6 +115,12 @@ TEST(Status, drives_on_one_file_system_count_once_in_capacity_and_fault_toleranc
   EXPECT_EQ(separate.capacity.raw_bytes, 3000U);
   EXPECT_EQ(separate.file_system_failures_left, std::nullopt);
   EXPECT_THAT(separate.may_fail, ::testing::StartsWith("any 1 drive"));
+  ClusterReport partitioned = report;
+  for (shard::DriveInfo& drive : partitioned.nodes[0].drives) drive.status.disk = 9;
+  const api::Status partitions = status_body(partitioned, judge(partitioned));
+  EXPECT_EQ(partitions.capacity.raw_bytes, 3000U);
+  EXPECT_EQ(partitions.file_system_failures_left, 0U);
+  EXPECT_THAT(partitions.warnings, ::testing::Contains(::testing::HasSubstr("share one disk")));
   for (shard::DriveInfo& drive : report.nodes[0].drives) drive.status.file_system = 1;
   const api::Status shared = status_body(report, judge(report));
   EXPECT_EQ(shared.capacity.raw_bytes, 1200U);

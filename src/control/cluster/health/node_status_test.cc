@@ -258,5 +258,17 @@ TEST(NodeStatus, the_integrity_of_the_metadata_is_optional) {
   EXPECT_TRUE(decode_node_status(as_bytes(bytes)).value().integrity.value().has_failed);
 }
 
+TEST(NodeStatus, the_disk_and_the_size_of_a_drive_extend_the_message) {
+  NodeStatus status = sample();
+  status.drives[1].status.disk = 5;
+  status.drives[1].status.size_bytes = 6;
+  status.drives[1].status.limit_bytes = 7;
+  EXPECT_TRUE(encode_node_status(status).starts_with(encode_node_status(sample())));
+  const shard::DriveStatus received = as_received(status).drives[1].status;
+  EXPECT_EQ(received.disk, 5U);
+  EXPECT_EQ(received.size_bytes, 6U);
+  EXPECT_EQ(received.limit_bytes, 7U);
+}
+
 }  // namespace
 }  // namespace predastore::cluster

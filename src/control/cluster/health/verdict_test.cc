@@ -527,5 +527,16 @@ TEST(Status, lost_data_is_named_before_the_repair_queue) {
                                                  "2 chunks are waiting for repair"));
 }
 
+TEST(MayFail, an_exception_never_covers_every_drive) {
+  ClusterReport report = small_cluster(2, 1);
+  report.rs = RsConfig{1, 1};
+  report.shards_on_one_node = 1;
+  report.state->shared_nodes.clear();
+  EXPECT_EQ(judge(report).drive_failures_left, 0U);
+  EXPECT_THAT(judge(report).may_fail, HasSubstr("nothing: each node has one drive"));
+  report.nodes[1].is_voter = false;
+  EXPECT_THAT(judge(report).may_fail, HasSubstr("any 1 drive but the one with /srv/a"));
+}
+
 }  // namespace
 }  // namespace predastore::cluster

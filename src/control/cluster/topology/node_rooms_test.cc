@@ -44,5 +44,16 @@ TEST_F(NodeRooms, a_failed_drive_makes_the_size_unknown_until_it_is_removed) {
   EXPECT_EQ(gibibytes(empty_rooms(report_)), 100U);
 }
 
+TEST_F(NodeRooms, the_files_of_other_programs_change_the_free_space_but_not_the_size) {
+  for (shard::DriveInfo& drive : node_.drives) {
+    drive.status.size_bytes = 200ULL << 30U;
+    drive.status.capacity_bytes = 100ULL << 30U;
+  }
+  EXPECT_EQ(gibibytes(empty_rooms(report_)), 200U);
+  EXPECT_EQ(gibibytes(free_rooms(report_)), 70U);
+  for (shard::DriveInfo& drive : node_.drives) drive.status.file_system = 7;
+  EXPECT_EQ(gibibytes(empty_rooms(report_)), 100U);
+}
+
 }  // namespace
 }  // namespace predastore::cluster

@@ -291,5 +291,22 @@ TEST_F(NewestCopy, another_pool_holds_the_standby_if_no_preferred_drive_can) {
   expect_survives_loss_of('a');
 }
 
+TEST_F(NewestCopy, two_preferred_drives_start_without_the_other_pool) {
+  node.slow = "bdef";
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  node.stop();
+  for (const char name : node.slow) drives.at(name).is_gone = true;
+  expect_complete_start();
+}
+
+TEST_F(NewestCopy, another_drive_breaks_ties_when_the_first_one_fails) {
+  node.slow = "bdef";
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  drives.at('b').is_gone = true;
+  ASSERT_TRUE(node.change_drives("abcdef"));
+  node.propose_some(5);
+  expect_survives_loss_of('a');
+}
+
 }  // namespace
 }  // namespace predastore::raft

@@ -74,5 +74,32 @@ TEST(BalancePlan, shards_move_only_within_their_pool) {
   EXPECT_THAT(crowded_drives(drives), ElementsAre(id(3)));
 }
 
+TEST(BalancePlan, the_files_of_other_programs_move_no_shard) {
+  std::vector<shard::DriveInfo> drives{drive(1, 17), drive(2, 17), drive(3, 17), drive(4, 17)};
+  for (shard::DriveInfo& each : drives) each.status.size_bytes = 100 * kGibi;
+  drives[3].status.capacity_bytes = 50 * kGibi;
+  EXPECT_THAT(crowded_drives(drives), IsEmpty());
+  drives[3].status.limit_bytes = 50 * kGibi;
+  EXPECT_THAT(crowded_drives(drives), ElementsAre(id(4)));
+}
+
+TEST(BalancePlan, a_stuck_drive_is_scanned_again_only_if_a_shard_could_move) {
+  const std::vector<shard::DriveInfo> drives{drive(1, 60), drive(2, 20), drive(3, 20)};
+  StuckDrives stuck{Watermarks{}};
+  EXPECT_FALSE(stuck.contains(drives, id(1)));
+  stuck.add(drives, id(1));
+  auto changed = drives;
+  changed[0].status.written_bytes = 4 * kGibi;
+  EXPECT_TRUE(stuck.contains(changed, id(1)));
+  changed[0].status.written_bytes = 6 * kGibi;
+  EXPECT_FALSE(stuck.contains(changed, id(1)));
+  changed = drives;
+  changed.push_back(drive(4, 0));
+  EXPECT_FALSE(stuck.contains(changed, id(1)));
+  changed = drives;
+  changed[0].is_leaving = true;
+  EXPECT_FALSE(stuck.contains(changed, id(1)));
+}
+
 }  // namespace
 }  // namespace predastore::repair
