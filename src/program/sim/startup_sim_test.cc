@@ -102,7 +102,8 @@ TEST_F(SimulatedStarts, a_node_rejoins_after_a_loss_just_after_the_third_promoti
 }
 
 TEST_F(SimulatedStarts, a_drive_that_is_mounted_late_is_used_without_a_restart) {
-  const Scenario scenario = light("nodes = 1\ncopies = true\nbusy_s = 10\nfaults.late_mount = true");
+  const Scenario scenario =
+      light("nodes = 1\ncopies = true\nbusy_s = 10\nfaults.late_mount = true");
   std::uint64_t late_mounts = 0;
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     const RunResult result = simulate(seed, scenario);
