@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """A node starts without its hard disks, calls nothing lost, and opens them when they appear."""
+from botocore.exceptions import ClientError
+
 import disks
 import harness
 import test_server_directory
-from botocore.exceptions import ClientError
 from harness import KIB, Ledger, Pattern
 from observe import only_a_drive_may_fail
 

@@ -98,7 +98,7 @@ DriveFactory guard_mounts(const node::Config& config, DriveFactory factory) {
   if (!factory || config.absent_mounts.empty()) return factory;
   return [config, inner = std::move(factory)](
              const std::string& directory) -> std::shared_ptr<DriveAccess> {
-    const auto mounted = check_mounted(config, directory.empty() ? config.data_dir : directory);
+    auto mounted = check_mounted(config, directory.empty() ? config.data_dir : directory);
     if (mounted) return inner(directory);
     // The choice of a metadata copy needs a constant view of the data directory.
     if (directory.empty())
