@@ -72,6 +72,22 @@ std::uint32_t most_drives_on_one_disk(const cluster::NodeReport& node) {
   return most;
 }
 
+// The name of a sole voter with half of its drives on one disk, in any pools. Its metadata copies
+// need a majority of the drives.
+std::optional<std::string> voter_that_needs_one_disk(
+    std::span<const cluster::ClusterReport> parts) {
+  cluster::NodeReport voter;
+  for (const cluster::ClusterReport& part : parts) {
+    if (cluster::copied_drives_to_spare(part) == 0) return std::nullopt;
+    const auto node = std::ranges::find_if(part.nodes, &cluster::NodeReport::is_voter);
+    voter.name = node->name;
+    voter.drives.insert(voter.drives.end(), node->drives.begin(), node->drives.end());
+  }
+  const std::size_t most = most_drives_on_one_disk(voter);
+  if (most < 2 || 2 * most < voter.drives.size()) return std::nullopt;
+  return voter.name;
+}
+
 // The verdict counts directories, but the directories of one disk fail together.
 // Returns how many disks may fail if that is fewer, and then rewrites `may_fail`.
 std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::ClusterReport> parts,
@@ -91,8 +107,11 @@ std::optional<std::uint32_t> limit_by_file_systems(std::span<const cluster::Clus
       name = node.name;
     }
   }
-  const std::uint32_t left =
-      std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
+  std::uint32_t left = std::max(verdict.failures_left, verdict.drive_failures_left / shards_lost);
+  if (const auto voter = voter_that_needs_one_disk(parts)) {
+    left = 0;
+    name = *voter;
+  }
   if (left >= verdict.drive_failures_left) return std::nullopt;
   const std::string count = fmt::format("any {} disk{}", left, left == 1 ? "" : "s");
   may_fail = fmt::format("{}: the drives of node {} share a disk (on separate disks: {})",

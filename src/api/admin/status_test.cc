@@ -128,6 +128,18 @@ TEST(Status, drives_on_one_file_system_count_once_in_capacity_and_fault_toleranc
   EXPECT_THAT(shared.may_fail, ::testing::StartsWith("nothing: the drives of node n1 share"));
 }
 
+TEST(Status, two_partitioned_disks_give_the_metadata_no_quorum_without_one) {
+  ClusterReport report = three_nodes();
+  report.nodes.resize(1);
+  report.nodes[0].is_self = true;
+  report.rs = RsConfig{2, 2};
+  report.shards_on_one_node = 4;
+  report.copies.drives_to_spare = 2;
+  for (const std::uint64_t disk : {1U, 1U, 2U, 2U})
+    report.nodes[0].drives.emplace_back().status.disk = disk;
+  EXPECT_EQ(status_body(report, judge(report)).file_system_failures_left, 0U);
+}
+
 api::Problem problem_with_code(const ClusterReport& report, const std::string& code) {
   const api::Status status = status_body(report, judge(report));
   const auto found = std::ranges::find(status.problems, code, &api::Problem::code);

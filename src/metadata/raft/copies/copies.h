@@ -27,6 +27,7 @@ struct PlannedDrive {
   bool holds_active_copy = false;  // or fails together with the drive that does
   // Every write waits for all copies, so the other drives get one only if these do not suffice.
   bool is_preferred = true;
+  std::uint64_t disk = 0;  // drives with the same one fail together; 0: unknown
 };
 
 // The drives that the node has now, and the redundancy that it needs.

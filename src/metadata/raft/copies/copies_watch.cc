@@ -16,6 +16,12 @@ constexpr Duration kMarkTimeout = 300ms;        // also delays a shutdown
 constexpr std::uint64_t kIdleEntriesMax = 100;  // between two marks
 constexpr std::size_t kIdleBytesMax = 64U << 10;
 
+bool shares_preferred_disk(const CopyPlan& plan, const PlannedDrive& drive) {
+  return drive.disk != 0 && std::ranges::any_of(plan.drives, [&drive](const PlannedDrive& other) {
+           return other.is_preferred && other.disk == drive.disk;
+         });
+}
+
 // The preferred drives, if they are a majority and the quorum tolerates as many failures as the
 // copies. Other drives break ties: two SSDs get one hard disk, and start without any. Only drives
 // that store the record count. Empty if there is no such quorum.
@@ -32,7 +38,7 @@ std::vector<std::string> preferred_witnesses(const CopyPlan& plan, const CopyRec
       places.push_back(drive.place);
       if (has_stored) ++stored;
       if (drive.holds_active_copy) ++with_active_copy;
-    } else if (has_stored && !drive.holds_active_copy) {
+    } else if (has_stored && !drive.holds_active_copy && !shares_preferred_disk(plan, drive)) {
       others.push_back(drive.place);
     }
   }
