@@ -116,6 +116,8 @@ inline constexpr FeatureLevel kAdministration = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kStrictSenders = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kTimeline = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
 }  // namespace feature

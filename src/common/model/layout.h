@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "model/bucket_encryption.h"
+#include "model/drive_run.h"
 #include "model/encryption.h"
 #include "model/ids.h"
 #include "model/pool.h"
@@ -30,7 +31,14 @@ struct ShardPlace {
   bool is_stored = true;    // false: the role has no bytes in this (short) chunk
   // On which drive, where the node holds two or more shards of the chunk; else none.
   ShortDriveId drive{};
-  friend bool operator==(const ShardPlace&, const ShardPlace&) = default;
+  // Of a new shard, on its way to apply. It is neither stored nor compared.
+  ShardReceipt receipt{};
+
+  friend bool operator==(const ShardPlace& left, const ShardPlace& right) {
+    return left.node == right.node && left.write_id == right.write_id &&
+           left.is_missing == right.is_missing && left.is_stored == right.is_stored &&
+           left.drive == right.drive;
+  }
 };
 
 // How one chunk is coded and where its shards are. In memory all K+M places are spelled out. The

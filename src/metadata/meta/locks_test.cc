@@ -199,6 +199,8 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
                                            "ReportDamage",
                                            "SwapLayout",
                                            "ReportDrives",
+"OpenDrives",
+"RaiseDriveMark",
                                            "HoldGarbage",
                                            "GarbageDone",
                                            "PutNode",

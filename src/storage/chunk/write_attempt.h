@@ -26,6 +26,7 @@ struct WriteAttempt : std::enable_shared_from_this<WriteAttempt> {
     NodeId node;
     WriteId write_id;
     ShortDriveId drive{};  // of a durable one, if the chunk is by drive
+    ShardReceipt receipt;
     Phase phase = Phase::idle;
     bool is_discarded = false;  // it was durable for nothing
     std::deque<Queued> queue;

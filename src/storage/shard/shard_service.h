@@ -7,6 +7,7 @@
 #include "base/buffer.h"
 #include "env/clock.h"
 #include "env/task.h"
+#include "model/drive_run.h"
 #include "model/ids.h"
 #include "model/pool.h"
 #include "model/role_set.h"
@@ -69,6 +70,8 @@ class ShardWriter {
   // is, and where the node has the others. For a shard of the first generation the others may be
   // left out: their own commits name their drives. Empty for all other shards.
   virtual std::vector<ShardDrive> drives() const { return {}; }
+  // After a successful commit. Empty below feature::kExactMarks.
+  virtual ShardReceipt receipt() const { return {}; }
 };
 
 struct ShardInfo {

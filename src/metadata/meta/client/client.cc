@@ -16,6 +16,7 @@ Client::Client(Environment env, Duration write_context_cache)
 
 // These are not coroutines, so other requests pay only for the test.
 Task<Result<pb::Answer>> Client::execute_filtered(pb::Command&& command, WriteDeadline&& deadline) {
+  if (rewrite_command) rewrite_command(command);
   if (secret_filter_ != nullptr && can_carry_secrets(command))
     return secret_filter_->execute(std::move(command), std::move(deadline));
   return execute(std::move(command), std::move(deadline));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -44,6 +45,8 @@ class Client {
 
   // Before the first request, and before the clients of other loops are created.
   void set_secret_filter(SecretFilter& filter) { secret_filter_ = &filter; }
+  // Lets the simulator remove a step from a protocol. Empty in a server.
+  std::function<void(pb::Command&)> rewrite_command;
   // As execute() and query(), but through the filter if the request can carry secrets.
   Task<Result<pb::Answer>> execute_filtered(pb::Command&& command, WriteDeadline&& deadline);
   Task<Result<void>> query_filtered(pb::Query&& request, Instant deadline, pb::QueryAnswer& answer);

@@ -6,6 +6,7 @@
 #include "meta/state/import_recovery.h"
 #include "meta/state/lifecycle_rows.h"
 #include "meta/state/replication_changes.h"
+#include "meta/state/run_marks.h"
 #include "meta/state/transaction.h"
 #include "meta/state/version_rows.h"
 #include "model/limits.h"
@@ -143,6 +144,7 @@ Result<void> apply_recover(Transaction& txn, pb::Recover& /*command*/) {
   pause_standby_after_recovery(txn);
   reset_access_after_recovery(txn);
   begin_feed_eras(txn);
+  forget_run_marks(txn);
   if (txn.has_reached(feature::kStandby))
     txn.state.view().put(kTopology, keys::setting(settings::kRecoveredMs.name),
                          std::to_string(txn.time_ms));

@@ -386,6 +386,8 @@ pb::Layout to_message(const ChunkLayout& layout) {
     added->set_missing(place.is_missing);
     added->set_not_stored(!place.is_stored);
     added->set_drive(place.drive.value());
+    added->set_run(place.receipt.run.value());
+    added->set_sequence(place.receipt.sequence.value());
   }
   return message;
 }
@@ -403,7 +405,8 @@ Result<ChunkLayout> from_message(const pb::Layout& message) {
   PREDA_TRY(layout.pool, Pool::from_stored(message.pool()));
   for (const pb::Place& place : message.places()) {
     layout.places.push_back({NodeId{place.node()}, WriteId{place.write_id()}, place.missing(),
-                             !place.not_stored(), ShortDriveId{place.drive()}});
+                             !place.not_stored(), ShortDriveId{place.drive()},
+ ShardReceipt{RunId{place.run()}, Sequence{place.sequence()}}});
   }
   return layout;
 }

@@ -119,7 +119,7 @@ Task<Result<ChunkMover::Placed>> ChunkMover::place_anew(Context* context, ChunkL
 
 // The node also says where it has the shards that the new one is apart from.
 void ChunkMover::take_copy(const ShardMove& move, const Copied& copy, ChunkLayout& layout) {
-  layout.places[move.role.value()] = {.node = move.to, .write_id = copy.stored.write_id};
+  layout.places[move.role.value()] = {.node = move.to, .write_id = copy.stored.write_id, .receipt = copy.receipt};
   chunk::take_drives(layout, move.to, copy.drives);
 }
 
@@ -224,14 +224,14 @@ Task<Result<ChunkMover::Copied>> ChunkMover::copy_shard(Context* context, ChunkL
   }
   if (!context->nameable_since) {
     PREDA_CO_CHECK(co_await writer->commit(call_deadline()));
-    co_return Copied{{stamp.write_id, stamp.write_epoch}, writer->drives()};
+    co_return Copied{{stamp.write_id, stamp.write_epoch}, writer->drives(), writer->receipt()};
   }
   const chunk::WrittenShard shard{move.to, key, stamp, count, *context->nameable_since};
   auto stored = co_await chunk::commit_or_adopt(&shards_, writer.get(), shard, call_deadline());
   // Another layout may name the one that was damaged by now.
   if (!stored && stored.error().code == ErrorCode::Conflict) on_damage_(key);
   if (!stored) co_return stored.error();
-  co_return Copied{*stored, writer->drives()};
+  co_return Copied{*stored, writer->drives(), writer->receipt()};
 }
 
 }  // namespace predastore::repair

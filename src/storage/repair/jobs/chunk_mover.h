@@ -69,6 +69,7 @@ class ChunkMover {
   struct Copied {
     chunk::StoredTry stored;
     std::vector<shard::ShardDrive> drives;  // of the shard, and of others on its node
+    ShardReceipt receipt;
   };
 
   Task<Result<Placed>> place_anew(Context* context, ChunkLayout layout,

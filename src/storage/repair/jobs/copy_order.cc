@@ -1,5 +1,7 @@
 #include "repair/jobs/copy_order.h"
 
+#include <algorithm>
+
 #include "model/wire.h"
 
 namespace predastore::repair {
@@ -49,6 +51,9 @@ constexpr auto kCopiedChunkFields = [](auto& io, auto& copied) {
     io.flags(place.is_missing, place.is_stored);
   });
   md5_field(io, copied.md5);
+  const auto has_receipt = [](const ShardPlace& place) { return !place.receipt.is_empty(); };
+  if (!io.has_more(std::ranges::any_of(layout.places, has_receipt))) return;
+  for (auto& place : layout.places) io(place.receipt.run, place.receipt.sequence);
 };
 
 std::string encode_copied_chunk(const CopiedChunk& copied) {

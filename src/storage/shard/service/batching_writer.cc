@@ -52,6 +52,7 @@ struct BatchingWriter::State {
   std::unique_ptr<ShardWriter> writer;
   WriteId stored;
   std::vector<ShardDrive> drives;
+  ShardReceipt receipt;
 };
 
 BatchingWriter::BatchingWriter(std::shared_ptr<WriteBatches> batches, PooledKey key,
@@ -97,6 +98,8 @@ Task<Result<WriteId>> BatchingWriter::commit_unless_stored(Instant deadline) {
 
 std::vector<ShardDrive> BatchingWriter::drives() const { return state_->drives; }
 
+ShardReceipt BatchingWriter::receipt() const { return state_->receipt; }
+
 Task<Result<void>> BatchingWriter::flush(std::shared_ptr<State> state, Step step,
                                          Instant deadline) {
   state->cancel_timer();
@@ -139,6 +142,7 @@ Task<Result<void>> BatchingWriter::run_at_home(State* state, std::vector<Segment
     PREDA_CO_TRY(state->stored, co_await state->writer->commit_unless_stored(deadline));
   }
   state->drives = state->writer->drives();
+  state->receipt = state->writer->receipt();
   state->writer.reset();
   co_return Result<void>{};
 }

@@ -44,6 +44,7 @@ class BatchingWriter final : public ShardWriter {
   Task<Result<void>> commit(Instant deadline) override;
   Task<Result<WriteId>> commit_unless_stored(Instant deadline) override;
   std::vector<ShardDrive> drives() const override;
+  ShardReceipt receipt() const override;
 
  private:
   enum class Step : std::uint8_t { append, commit, commit_unless_stored };

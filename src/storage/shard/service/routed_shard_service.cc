@@ -57,17 +57,18 @@ class RemoteShardWriter final : public ShardWriter {
 
   Task<Result<void>> commit(Instant deadline) override {
     PREDA_CO_TRY(const Buffer answer, co_await send_commit(false, deadline));
-    if (is_apart_) {
+    if (is_apart_ || !answer.empty()) {
       PREDA_CO_CHECK(take_drives(answer));
     }
     co_return Result<void>{};
   }
   Task<Result<WriteId>> commit_unless_stored(Instant deadline) override {
     PREDA_CO_TRY(const Buffer answer, co_await send_commit(true, deadline));
-    if (is_apart_) co_return take_drives(answer);
+    if (is_apart_ || answer.size() > sizeof(std::uint64_t)) co_return take_drives(answer);
     co_return decode_stored_try(answer);
   }
   std::vector<ShardDrive> drives() const override { return drives_; }
+  ShardReceipt receipt() const override { return receipt_; }
 
  private:
   void preempt() {
@@ -77,6 +78,7 @@ class RemoteShardWriter final : public ShardWriter {
   Result<WriteId> take_drives(const Buffer& answer) {
     PREDA_TRY(StoredApart stored, decode_stored_apart(answer));
     drives_ = std::move(stored.drives);
+    receipt_ = stored.receipt;
     return stored.write_id;
   }
   Task<Result<Buffer>> send_commit(bool yields, Instant deadline) {
@@ -122,6 +124,7 @@ class RemoteShardWriter final : public ShardWriter {
   std::unique_ptr<net::Stream> stream_;
   bool is_apart_;
   std::vector<ShardDrive> drives_;
+  ShardReceipt receipt_;
   std::uint32_t segment_count_ = 0;
   std::uint32_t crc32_ = 0;
   bool is_committed_ = false;

@@ -157,6 +157,10 @@ constexpr auto kStoredApartFields = [](auto& io, auto& stored) {
     io.check(is_new, "invalid drive list");
     if (is_new) seen.add(shard.role);
   });
+  if (io.has_more(!stored.receipt.is_empty())) {
+    io(stored.receipt.run, stored.receipt.sequence);
+    io.check(!stored.receipt.is_empty());
+  }
   io.end();
 };
 

@@ -45,6 +45,8 @@ namespace predastore::shard {
 //   status         := 0 or an error code + 1, all else then being zero
 //
 // A request ends with the pool of each key (length:u32 name), unless all are in the default pool.
+// From feature level 23, every commit gets the answer of store_shard_apart, followed by the receipt
+// (run:u64 sequence:u64).
 inline constexpr std::size_t kFetchHeadSizeBytes = 9;
 inline constexpr std::size_t kSegmentFrameSizeBytes = 17;  // behind its first byte
 inline constexpr std::size_t kCommitFrameSizeBytes = 12;
@@ -95,6 +97,7 @@ Result<StoreApartRequest> decode_store_apart_request(ByteSpan body);
 struct StoredApart {
   WriteId write_id;
   std::vector<ShardDrive> drives;
+  ShardReceipt receipt{};
 };
 std::string encode_stored_apart(const StoredApart& stored);
 Result<StoredApart> decode_stored_apart(ByteSpan body);

@@ -30,23 +30,27 @@ class ProxyWriter final : public ShardWriter {
     return call_on(home_, std::move(call));
   }
   std::vector<ShardDrive> drives() const override { return drives_; }
+  ShardReceipt receipt() const override { return receipt_; }
 
  private:
   // The caller waits meanwhile, so that nobody else uses `drives_`.
   static Task<Result<void>> commit_there(ProxyWriter* self, Instant deadline) {
     PREDA_CO_CHECK(co_await self->writer_->commit(deadline));
     self->drives_ = self->writer_->drives();
+    self->receipt_ = self->writer_->receipt();
     co_return Result<void>{};
   }
   static Task<Result<WriteId>> commit_unless_stored_there(ProxyWriter* self, Instant deadline) {
     PREDA_CO_TRY(const WriteId stored, co_await self->writer_->commit_unless_stored(deadline));
     self->drives_ = self->writer_->drives();
+    self->receipt_ = self->writer_->receipt();
     co_return stored;
   }
 
   Executor home_;
   std::unique_ptr<ShardWriter> writer_;
   std::vector<ShardDrive> drives_;
+  ShardReceipt receipt_;
 };
 
 }  // namespace

@@ -153,7 +153,8 @@ Task<Result<BufferChain>> ShardServer::receive_shard(rpc::Call& call, StoreReque
       } else {
         PREDA_CO_CHECK(co_await writer->commit(deadline));
       }
-      if (!apart.empty()) {
+      stored.receipt = writer->receipt();
+      if (!apart.empty() || !stored.receipt.is_empty()) {
         stored.drives = writer->drives();
         co_return BufferChain{Buffer::take(encode_stored_apart(stored))};
       }
