@@ -17,6 +17,7 @@ namespace {
 // Large values would fill any cache, even in a small store. The page cache serves them well.
 constexpr std::size_t kLargeValueCacheBytes = 16u << 20;
 constexpr double kFilterBitsPerKey = 10;
+constexpr double kFilterCacheShare = 0.9;  // in which filters have priority over data blocks
 // A listing goes through a hundred records a block, with a quarter of RocksDB's usual reads.
 constexpr std::size_t kTableBlockBytes = 16u << 10;
 constexpr std::uint64_t kBlobFileBytes = 32u << 20;
@@ -62,6 +63,13 @@ std::vector<rocksdb::ColumnFamilyDescriptor> family_descriptors(const RocksOptio
   family.target_file_size_multiplier = kFileGrowth;
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(options.cache_bytes);
+  if (options.caches_filters) {
+    // Filters are not partitioned, because a lookup from memory would then read index partitions
+    // from the disk. A whole filter must fit, so the cache is not divided into shards.
+    table.block_cache = rocksdb::NewLRUCache(options.cache_bytes, 0, false, kFilterCacheShare);
+    table.cache_index_and_filter_blocks = true;
+    table.pin_l0_filter_and_index_blocks_in_cache = true;
+  }
   table.format_version = 5;
   table.block_size = kTableBlockBytes;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerKey));

@@ -125,6 +125,7 @@ struct RocksOptions {
   // Of this family large values lie in files of their own, which compaction does not copy.
   std::optional<Family> large_values;
   std::size_t cache_bytes = 16u << 20;
+  bool caches_filters = false;  // the tables' filters and indexes count towards `cache_bytes`
   // Of the drive that it lies on; none: nobody looks whether the drive answers.
   std::shared_ptr<IoMonitor> monitor;
   int open_files_max = 256;  // of tables

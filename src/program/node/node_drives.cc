@@ -119,6 +119,9 @@ Task<Result<void>> Node::open_drives() {
     if (damage.key && !damage.is_queued_by_scrub) note_damage(*damage.key);
   };
   connect_scrub(options.store);
+  options.store.gives_receipts = [this] {
+    return parts_->state_machine && parts_->state_machine->feature_level() >= feature::kExactMarks;
+  };
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
   parts_->saver = std::make_unique<drives::NodeSaver>(metadata_env_, config(), *parts_->drives);
   parts_->gate = std::make_unique<shard::GatedShards>(*parts_->drives);

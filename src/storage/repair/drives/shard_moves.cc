@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chunk/shard_drives.h"
+#include "meta/client/requests.h"
 #include "repair/maintenance/own_shards.h"
 
 namespace predastore::repair {
@@ -81,6 +82,11 @@ Task<std::optional<DriveId>> ShardMoves::copy(const Order& order, RoleSet apart,
 Task<ShardMoves::Outcome> ShardMoves::finish(Order order, DriveId to, bool names_drives) {
   const Moved moved{order.shard.key, order.shard.stamp.write_id};
   const bool is_named = order.layout.has_value();
+  const auto marked = co_await raise_mark(to, is_named);
+  if (!marked) {
+    open_[moved] = env_.clock.now() + kSettleAfter;
+    co_return Outcome::failed;
+  }
   if (names_drives) {
     const auto named =
         co_await name_drive(*std::move(order.layout), moved.first.role, to, order.write_epoch);
@@ -92,6 +98,22 @@ Task<ShardMoves::Outcome> ShardMoves::finish(Order order, DriveId to, bool names
   const auto dropped = co_await drives_.drop(moved.first, moved.second, order.from, soon());
   if (!dropped || !is_named) open_[moved] = env_.clock.now() + kSettleAfter;
   co_return dropped ? Outcome::moved : Outcome::failed;
+}
+
+// Without this mark, a rollback of the drive would lose the only copy unnoticed.
+Task<Result<void>> ShardMoves::raise_mark(DriveId drive, bool has_layout) {
+  PREDA_CO_TRY(const bool is_exact, co_await meta_.has_reached(feature::kExactMarks, soon()));
+  if (!is_exact) co_return Result<void>{};
+  meta::pb::RaiseDriveMark command;
+  for (const DriveRun& run : drives_.runs()) {
+    if (run.has_ended || run.drive != shard::short_id(drive)) continue;
+    command.set_run(run.run.value());
+    command.set_sequence(run.sequence.value());
+  }
+  if (command.run() == 0) co_return make_error(ErrorCode::Unavailable, "the drive is offline");
+  command.set_node(self_.value());
+  command.set_has_layout(has_layout);
+  co_return co_await meta_.submit(std::move(command), soon());
 }
 
 // Conflict: the layout has changed since it was read. NotFound: the chunk was deleted.
@@ -161,6 +183,9 @@ Task<Result<bool>> ShardMoves::settle_one(Moved moved) {
       if (!renamed && renamed.error().code == ErrorCode::Conflict) co_return false;
       if (!renamed && renamed.error().code != ErrorCode::NotFound) co_return renamed.error();
     }
+  }
+  if (holders.size() > 1) {
+    PREDA_CO_CHECK(co_await raise_mark(kept, is_named));
   }
   for (const DriveId& holder : holders) {
     if (holder == kept) continue;

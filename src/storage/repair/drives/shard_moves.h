@@ -17,7 +17,7 @@ namespace predastore::repair {
 // Moves single shards between the drives of this node. What readers ask for is there all the time.
 // On the loop of `env`.
 //
-// Order of writes for a shard: the copy, then the layout (if it names drives), then the removal of
+// Order of writes for a shard: the copy, the mark of its drive, the layout (if it names drives), and the removal of
 // the old copy. A change of the layout whose answer was lost may still be accepted for some
 // seconds, so both copies stay until settle() finds out. A shard that no layout names yet may get a
 // layout that names its old drive; settle() corrects that. Before the first copy a note is written,
@@ -55,6 +55,7 @@ class ShardMoves {
   Task<std::optional<DriveId>> copy(const Order& order, RoleSet apart, Outcome* outcome);
   Task<Outcome> finish(Order order, DriveId to, bool names_drives);
   Task<Result<void>> name_drive(ChunkLayout layout, ShardRole role, DriveId drive, WriteEpoch now);
+  Task<Result<void>> raise_mark(DriveId drive, bool has_layout);
   Task<Result<bool>> settle_one(Moved moved);
   Task<Result<void>> look_at_all();
   Task<Result<void>> look_at(std::vector<shard::ShardInfo> page);

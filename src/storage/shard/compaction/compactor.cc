@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "env/blocking.h"
+#include "shard/index/live_counts.h"
 #include "shard/index/live_records.h"
 #include "telemetry/log.h"
 
@@ -402,6 +403,13 @@ Result<void> Compactor::switch_index(kv::KeyValueStore& index, Switch& change) {
   for (const auto& [key, moved] : change.moved) {
     PREDA_CHECK(move_entry(index, change, key, batch));
   }
+  LiveChanges live;
+  for (const auto& [before, after] : change.result.entries) {
+    live.subtract(before);
+    live.add(after);
+  }
+  for (const auto& [id, file] : change.outputs) live.include(id);
+  PREDA_CHECK(live.move_to(index, batch));
   for (const ShardFileId id : change.victims) erase_sealed_file(batch, id);
   for (const auto& [id, file] : change.outputs) {
     batch.erase(kStateFamily, output_mark(id));
@@ -563,7 +571,10 @@ Task<Result<std::vector<ShardFileId>>> Compactor::remove_leftovers(
   PREDA_CO_CHECK(co_await env.files.sync_directory(directory));
   auto strike = [index, outputs]() -> Result<void> {
     kv::Batch batch;
-    for (const ShardFileId id : outputs) batch.erase(kStateFamily, output_mark(id));
+    for (const ShardFileId id : outputs) {
+      batch.erase(kStateFamily, output_mark(id));
+      erase_live_count(batch, id);
+    }
     return index->write(batch);
   };
   PREDA_CO_CHECK(co_await run_blocking(env.blocking, std::move(strike)));

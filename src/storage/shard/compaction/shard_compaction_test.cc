@@ -124,8 +124,8 @@ TEST(ShardCompaction, tombstones_go_when_nothing_older_is_left_and_not_before) {
   for (std::uint32_t i = 0; i < 40; ++i)
     ASSERT_TRUE(machine.run(put_one_of_size(machine, 1000, ++write_id, 30000)));
   while (compact_all(machine) > 0) machine.clock.advance(700s);  // what was held back, too
-  // No notes of dead records pile up, and no rows of removed files.
-  EXPECT_LE(machine.index.live.size(), 3 * 11U + 2 + machine.disk.live_names.size());
+  // No notes of dead records pile up, and no rows of removed files. A file has two rows.
+  EXPECT_LE(machine.index.live.size(), 3 * 11U + 4 + 2 * machine.disk.live_names.size());
   EXPECT_LT(machine.store->status().used_bytes,
             machine.store->status().live_bytes + 4 * kFileBytes);
 }

@@ -122,6 +122,24 @@ std::vector<DriveInfo> DriveSet::drives() const {
   return infos;
 }
 
+std::vector<DriveRun> DriveSet::runs() const {
+  std::vector<DriveRun> all;
+  const auto add = [&all](const Drive& drive) {
+    for (DriveRun& run : drive.store->runs()) {
+      run.drive = short_id(drive.id);
+      run.has_ended = run.has_ended || drive.is_former;
+      all.push_back(run);
+    }
+  };
+  for (const auto& drive : drives_) {
+    if (takes_part(*drive)) add(*drive);
+  }
+  for (const auto& drive : former_) {
+    if (takes_part(*drive) && drive->store->status().live_bytes == 0) add(*drive);
+  }
+  return all;
+}
+
 DriveStatus DriveSet::status() const {
   DriveStatus sum;
   sum.is_available = false;

@@ -174,6 +174,8 @@ class DriveSet final : public LocalShards {
   Task<void> wait_until_opened();
   // All drives take part or are given up: what is not in the inventory is not there.
   bool is_whole() const;
+  // The runs of the drives that take part, and of those that were emptied and removed.
+  std::vector<DriveRun> runs() const;
   // On the loop, after one was opened or given up later than open(); may be empty.
   std::function<void()> on_change;
 

@@ -249,6 +249,7 @@ Task<Result<WriteId>> DriveSet::PlacedWriter::store(bool yields, Instant deadlin
   if (const auto waited = co_await wait_until(shard, is_stored); waited) {
     const auto& copy = *std::ranges::find_if(shard->copies, is_stored);
     shard->stored_on = copy->drive;
+    shard->receipt = copy->writer->receipt();
     stored = *copy->outcome;
   } else {
     stored = waited.error();

@@ -26,6 +26,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
   Task<Result<void>> commit(Instant deadline) override;
   Task<Result<WriteId>> commit_unless_stored(Instant deadline) override;
   std::vector<ShardDrive> drives() const override { return shard_->drives; }
+  ShardReceipt receipt() const override { return shard_->receipt; }
 
   // For DriveSet::commit(), which has compared the shard with those of the other drives. Returns
   // when a drive has it, with the try that is stored there.
@@ -33,7 +34,10 @@ class DriveSet::PlacedWriter final : public ShardWriter {
   PooledKey key() const;
   ShardStamp stamp() const;
   bool is_on(const Drive* drive) const;
-  void note_stored_on(const Drive* drive) { shard_->stored_on = drive; }
+  void note_stored_on(const Drive* drive) {
+    shard_->stored_on = drive;
+    if (drive->store != nullptr) shard_->receipt = drive->store->receipt();
+  }
 
  private:
   // The shard on one drive. A task hands on what is there, and ends when nothing is left.
@@ -54,6 +58,7 @@ class DriveSet::PlacedWriter final : public ShardWriter {
     RoleSet apart;
     const Drive* stored_on = nullptr;  // after the commit, as `drives`
     std::vector<ShardDrive> drives;
+    ShardReceipt receipt;
     std::vector<std::shared_ptr<Copy>> copies;
     std::deque<Segment> segments;  // from `first` on
     std::size_t first = 0;

@@ -30,6 +30,13 @@ void FileUsage::set_size(ShardFileId id, std::uint64_t size_bytes) {
   replace(id, files_[id], changed);
 }
 
+void FileUsage::set_live(ShardFileId id, const File& counted) {
+  File changed = get(id);
+  changed.live_bytes = counted.live_bytes;
+  changed.live_record_count = counted.live_record_count;
+  replace(id, files_[id], changed);
+}
+
 void FileUsage::seal(ShardFileId id) {
   File changed = get(id);
   changed.is_sealed = true;

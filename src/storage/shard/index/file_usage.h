@@ -13,7 +13,7 @@ namespace predastore::shard {
 
 // How much of each shard file still counts: what compaction decides by. Live are the records of
 // shards in the index; all else (superseded, removed, of tries that were given up, padding,
-// footers, tombstones) is garbage. Kept in memory, counted anew from the index at every open.
+// footers, tombstones) is garbage. The index stores these counts too (live_counts.h).
 //
 // A drive has up to a million files, so they are ordered by id and by garbage share, and no
 // operation visits all of them.
@@ -38,6 +38,7 @@ class FileUsage {
   };
 
   void set_size(ShardFileId id, std::uint64_t size_bytes);
+  void set_live(ShardFileId id, const File& counted);  // takes its live bytes and records
   void seal(ShardFileId id);
   void set_needed_tombstones(ShardFileId id, std::uint64_t count);
   void forget(ShardFileId id);

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/codec.h"
+#include "shard/index/run_history.h"
 
 namespace predastore::shard {
 namespace {
@@ -53,12 +54,18 @@ Result<void> IndexReplay::clear() {
 
 Result<void> IndexReplay::resume(Sequence mark) {
   mark_ = mark;
+  PREDA_TRY(has_live_counts_, has_live_mark(index_, mark));
   return erase_all(index_, kReplayFamily);
 }
 
 Result<void> IndexReplay::add(const std::vector<RecordHeader>& records) {
   kv::Batch batch;
   for (const RecordHeader& record : records) {
+    if (complete_after_ && record.sequence > *complete_after_) {
+      if (added_.empty() || next(added_.back().second) != record.sequence)
+        added_.emplace_back(record.sequence, record.sequence);
+      added_.back().second = record.sequence;
+    }
     batch.put(kReplayFamily, scratch_key(record), scratch_value(record));
     if (batch.operations().size() < kBatchMax) continue;
     PREDA_CHECK(index_.write(batch));
@@ -80,16 +87,31 @@ Result<void> IndexReplay::finish(Sequence last_decision) {
     records.push_back(record);
     batch.erase(kReplayFamily, std::string{scratch->key()});
     if (batch.operations().size() < kBatchMax) continue;
-    PREDA_CHECK(index_.write(batch));
-    batch = kv::Batch{};
+    PREDA_CHECK(live_.write_with(index_, batch));
   }
   PREDA_CHECK(scratch->status());
   PREDA_CHECK(decide(records, batch));
-  PREDA_CHECK(index_.write(batch));
+  PREDA_CHECK(live_.write_with(index_, batch));
   kv::Batch mark;
   put_state(mark, {drive_, last_decision});
+  if (has_live_counts_) put_live_mark(mark, last_decision);
+  if (complete_after_) cut_last_run(index_, last_complete(), mark);
   PREDA_CHECK(index_.write(mark));
   return index_.flush();
+}
+
+// The sequences of a run are consecutive. A torn write leaves a gap only after the last
+// acknowledged decision; a lost file or a damaged record can leave one before it.
+Sequence IndexReplay::last_complete() const {
+  auto ranges = added_;
+  std::ranges::sort(ranges);
+  Sequence last = complete_after_.value_or(Sequence{});
+  if (!ranges.empty() && ranges.front().first.value() == last.value() + kSequenceGap)
+    last = ranges.front().first;
+  for (const auto& [from, to] : ranges) {
+    if (from <= next(last)) last = std::max(last, to);
+  }
+  return first_broken_ ? std::min(last, Sequence{first_broken_->value() - 1}) : last;
 }
 
 Result<IndexReplay::KeyState> IndexReplay::stored_state(const std::string& key) const {
@@ -118,6 +140,10 @@ Result<void> IndexReplay::decide(const Records& records, kv::Batch& batch) {
   const std::string key = encode_shard_key(decisions.front()->key);
   PREDA_TRY(KeyState state, stored_state(key));
   const std::optional<IndexEntry> held = apply(state.held, decisions, records);
+  // The interrupted replay that stored this entry may have been one of an older release.
+  if (mark_ && state.held && state.held->sequence > *mark_) has_live_counts_ = false;
+  if (has_live_counts_ && state.held) live_.subtract(*state.held);
+  if (has_live_counts_ && held) live_.add(*held);
   const auto note_commit = [&](Sequence sequence, ShardFileId file_id) {
     const bool is_live = held && held->sequence == sequence && held->commit_file_id == file_id;
     if (!is_live && std::ranges::find(state.dead, file_id) == state.dead.end())
@@ -164,6 +190,7 @@ std::optional<IndexEntry> IndexReplay::apply(std::optional<IndexEntry> held,
     }
   }
   if (broken != nullptr) {
+    first_broken_ = std::min(first_broken_.value_or(broken->sequence), broken->sequence);
     damage_.push_back({drive_, broken->key, broken->write_id, broken->file_id,
                        broken->own_offset_bytes, "segments of a committed shard are missing"});
   }

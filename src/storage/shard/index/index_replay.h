@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "shard/index/live_counts.h"
 #include "shard/index/shard_index.h"
 
 namespace predastore::shard {
@@ -22,6 +23,8 @@ class IndexReplay {
   // Instead of clear(): keeps the index, which has all decisions up to `mark`, and applies only
   // later ones. Repeating an interrupted replay gives the same index.
   Result<void> resume(Sequence mark);
+  // After resume(): add() gets every record after `sequence`. A missing one ends the drive's run.
+  void expect_all_after(Sequence sequence) { complete_after_ = sequence; }
   Result<void> add(const std::vector<segment::RecordHeader>& records);
   // Decides, and writes the mark, without which the index counts as lost, last of all.
   Result<void> finish(Sequence last_decision);
@@ -33,6 +36,7 @@ class IndexReplay {
     std::optional<IndexEntry> held;
     std::vector<ShardFileId> dead;
   };
+  Sequence last_complete() const;
   Result<KeyState> stored_state(const std::string& key) const;
   Result<void> decide(const Records& records, kv::Batch& batch);
   std::optional<IndexEntry> apply(std::optional<IndexEntry> held,
@@ -45,6 +49,11 @@ class IndexReplay {
   DriveId drive_;
   std::optional<Sequence> mark_;  // set by resume()
   std::vector<Damage> damage_;
+  LiveChanges live_;
+  bool has_live_counts_ = false;  // they were current at the mark
+  std::optional<Sequence> complete_after_;
+  std::vector<std::pair<Sequence, Sequence>> added_;  // ranges of consecutive records after it
+  std::optional<Sequence> first_broken_;              // the first commit without all its segments
 };
 
 }  // namespace predastore::shard

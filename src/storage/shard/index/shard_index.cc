@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "segment/checksum.h"
+#include "shard/index/live_counts.h"
 
 namespace predastore::shard {
 namespace {
@@ -170,6 +171,7 @@ void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file) {
 
 void erase_sealed_file(kv::Batch& batch, ShardFileId id) {
   batch.erase(kStateFamily, file_row_key(id));
+  erase_live_count(batch, id);
 }
 
 Result<FileTable> get_file_table(kv::KeyValueStore& index) {
@@ -199,23 +201,37 @@ Result<std::vector<ShardFileId>> get_open_shard_files(kv::KeyValueStore& index) 
 }
 
 std::string encode_dead(const std::vector<ShardFileId>& files) {
-  Encoder encoder;
-  encoder.le(kEntryVersion).le(static_cast<std::uint32_t>(files.size()));
-  for (const ShardFileId file : files) encoder.le(file.value());
-  return seal(std::move(encoder));
+  std::vector<std::uint64_t> numbers;
+  numbers.reserve(files.size());
+  for (const ShardFileId file : files) numbers.push_back(file.value());
+  return encode_numbers(numbers);
 }
 
 Result<std::vector<ShardFileId>> decode_dead(std::string_view value) {
+  PREDA_TRY(const auto numbers, decode_numbers(value));
+  std::vector<ShardFileId> files;
+  files.reserve(numbers.size());
+  for (const std::uint64_t number : numbers) files.emplace_back(number);
+  return files;
+}
+
+std::string encode_numbers(const std::vector<std::uint64_t>& numbers) {
+  Encoder encoder;
+  encoder.le(kEntryVersion).le(static_cast<std::uint32_t>(numbers.size()));
+  for (const std::uint64_t number : numbers) encoder.le(number);
+  return seal(std::move(encoder));
+}
+
+Result<std::vector<std::uint64_t>> decode_numbers(std::string_view value) {
   PREDA_TRY(const ByteSpan body, unseal(value));
   Decoder decoder{body};
   const auto version = decoder.le<std::uint8_t>();
   const auto count = decoder.le<std::uint32_t>();
   if (!decoder.ok() || version != kEntryVersion || decoder.remaining() != std::uint64_t{count} * 8)
-    return make_error(ErrorCode::Corruption, "invalid dead record list in the index");
-  std::vector<ShardFileId> files;
-  for (std::uint32_t i = 0; i < count; ++i)
-    files.push_back(ShardFileId{decoder.le<std::uint64_t>()});
-  return files;
+    return make_error(ErrorCode::Corruption, "invalid list in the index");
+  std::vector<std::uint64_t> numbers(count);
+  for (std::uint64_t& number : numbers) number = decoder.le<std::uint64_t>();
+  return numbers;
 }
 
 }  // namespace predastore::shard

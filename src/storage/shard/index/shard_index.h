@@ -24,6 +24,8 @@ inline constexpr kv::Family kDeadFamily = 2;    // shard key -> files, encode_de
 inline constexpr kv::Family kReplayFamily = 3;  // scratch of a rebuild; empty otherwise
 inline constexpr std::uint32_t kShardSegmentsMax = 1 << 16;
 inline constexpr std::string_view kStateKey = "state";
+// An opening skips so many sequences, in case the last ones that were used are unreadable.
+inline constexpr std::uint64_t kSequenceGap = 1 << 16;
 
 // A run of records of one shard that follow each other in one file and are equally long.
 struct Extent {
@@ -84,7 +86,7 @@ inline SealedFile row_of(std::uint64_t size_bytes, const Trailer& trailer) {
 std::string encode_sealed_file(const SealedFile& file);
 Result<SealedFile> decode_sealed_file(std::string_view value);
 void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file);
-void erase_sealed_file(kv::Batch& batch, ShardFileId id);
+void erase_sealed_file(kv::Batch& batch, ShardFileId id);  // and its live count
 Result<FileTable> get_file_table(kv::KeyValueStore& index);  // without unreadable rows
 
 // The files with segments of the shards that were still being written when a file was last sealed.
@@ -108,5 +110,8 @@ inline bool is_taken(const HeldTry& held, const segment::RecordHeader& tombstone
 // of the key is kept; a file that is gone holds nothing.
 std::string encode_dead(const std::vector<ShardFileId>& files);
 Result<std::vector<ShardFileId>> decode_dead(std::string_view value);
+// The same format for other lists.
+std::string encode_numbers(const std::vector<std::uint64_t>& numbers);
+Result<std::vector<std::uint64_t>> decode_numbers(std::string_view value);
 
 }  // namespace predastore::shard

@@ -5,6 +5,7 @@
 
 #include "env/blocking.h"
 #include "env/huge_pages.h"
+#include "shard/index/live_counts.h"
 #include "shard/store/drive_writer.h"
 #include "shard/store/group_payloads.h"
 #include "shard/store/read_lease.h"
@@ -221,9 +222,11 @@ void DriveWriter::note_written(const Group& group, ByteSpan bytes) {
 Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates states) {
   Sequence last = last_decision_;
   std::set<ShardKey> changed;
-  const auto kill = [this](KeyState& state) {
+  LiveChanges live;
+  const auto kill = [this, &live](KeyState& state) {
     if (!state.held) return;
     usage_.subtract(*state.held);
+    live.subtract(*state.held);
     add_dead(state.dead, state.held->commit_file_id);
     state.held.reset();
   };
@@ -244,6 +247,7 @@ Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates state
                             attempt.crc32,
                             attempt.extents};
     usage_.add(*state.held);
+    live.add(*state.held);
     placed.record.attempt->uncommitted_bytes = 0;
   }
   if (changed.empty()) co_return Result<void>{};
@@ -262,8 +266,12 @@ Task<Result<void>> DriveWriter::update_index(const Group& group, KeyStates state
     batch.erase(kStateFamily, std::string{kStateKey});
   } else {
     put_state(batch, {options_->drive, last});
+    put_live_mark(batch, last);
   }
-  auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
+  position_.sequence = last;  // before a lookup can find the shards
+  auto write = [index = index_, batch = std::move(batch), live = std::move(live)]() mutable {
+    return live.write_with(*index, batch);
+  };
   PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(write)));
   for (const ShardKey& key : changed) readers_->revoke(key);
   last_decision_ = last;
@@ -365,7 +373,11 @@ Task<void> DriveWriter::record_sealed_file(std::uint64_t size_bytes) {
   kv::Batch batch;
   put_sealed_file(batch, open_->id, row_of(size_bytes, open_->footer.totals()));
   put_open_shard_files(batch, files_of_open_shards());
-  auto write = [index = index_, batch = std::move(batch)] { return index->write(batch); };
+  LiveChanges live;
+  live.include(open_->id);
+  auto write = [index = index_, batch = std::move(batch), live = std::move(live)]() mutable {
+    return live.write_with(*index, batch);
+  };
   (void)co_await run_blocking(env_.blocking, std::move(write));
   ++unflushed_file_count_;
   file_sealed_.notify_all();

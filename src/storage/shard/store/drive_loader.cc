@@ -6,7 +6,9 @@
 #include "env/blocking.h"
 #include "shard/compaction/compactor.h"
 #include "shard/index/index_replay.h"
+#include "shard/index/live_counts.h"
 #include "shard/index/rebuild_log.h"
+#include "shard/index/run_history.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
@@ -40,6 +42,14 @@ std::set<ShardFileId> newest_files(const FileTable& files, std::size_t count) {
   std::set<ShardFileId> ids;
   for (const auto& [sequence, id] : newest) ids.insert(id);
   return ids;
+}
+
+Sequence last_listed(const FileTable& files, const std::set<ShardFileId>& unlisted) {
+  Sequence last;
+  for (const auto& [id, file] : files) {
+    if (!unlisted.contains(id)) last = std::max(last, file.last_sequence);
+  }
+  return last;
 }
 
 // None: the index refers to a file that does not exist.
@@ -101,6 +111,8 @@ Task<Result<LoadedDrive>> DriveLoader::run() {
     telemetry::log_warn(
         "failed to update the file table of a drive",
         {{"directory", options_->directory}, {"error", updated.error().to_string()}});
+  const auto begun = co_await begin_run();
+  if (!begun) loaded_.write_error = begun.error();
   for (const auto& [id, file] : files_) {
     loaded_.start.used_bytes += file.size_bytes;
     loaded_.start.usage.seal(id);
@@ -176,22 +188,40 @@ std::vector<ShardFileId> DriveLoader::all_files() const {
 }
 
 Task<Result<void>> DriveLoader::update_table() {
-  if (changed_rows_.empty()) co_return Result<void>{};
+  if (loaded_.write_error) co_return *loaded_.write_error;
   for (auto next = changed_rows_.begin(); next != changed_rows_.end();) {
     kv::Batch batch;
+    LiveChanges live;
     for (; next != changed_rows_.end() && batch.operations().size() < kRowsPerBatch; ++next) {
       const auto file = files_.find(*next);
       if (file == files_.end()) {
         erase_sealed_file(batch, *next);
       } else {
         put_sealed_file(batch, *next, file->second);
+        live.include(*next);
       }
     }
-    auto write = [index = loaded_.index, batch = std::move(batch)] { return index->write(batch); };
+    auto write = [index = loaded_.index, batch = std::move(batch), live]() mutable {
+      return live.write_with(*index, batch);
+    };
     PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(write)));
   }
-  auto flush = [index = loaded_.index] { return index->flush(); };
-  co_return co_await run_blocking(env_.blocking, std::move(flush));
+  co_return Result<void>{};
+}
+
+Task<Result<void>> DriveLoader::begin_run() {
+  loaded_.start.run = RunId{env_.random.next_u64() | 1U};
+  auto read = [index = loaded_.index, last = loaded_.start.last_decision] {
+    return Result<std::vector<DriveRun>>{get_ended_runs(*index, last)};
+  };
+  PREDA_CO_TRY(loaded_.ended_runs, co_await run_blocking(env_.blocking, std::move(read)));
+  kv::Batch batch;
+  put_runs(batch, loaded_.ended_runs, loaded_.start.run);
+  auto write = [index = loaded_.index, batch = std::move(batch)]() -> Result<void> {
+    PREDA_CHECK(index->write(batch));
+    return index->flush();
+  };
+  co_return co_await run_blocking(env_.blocking, std::move(write));
 }
 
 // ---- the index
@@ -268,6 +298,7 @@ Task<Result<void>> DriveLoader::replay_files(std::vector<ShardFileId> ids,
     return mark ? index_result(replay->resume(*mark), true) : replay->clear();
   };
   PREDA_CO_CHECK(co_await run_blocking(env_.blocking, std::move(start)));
+  if (mark) replay->expect_all_after(std::max(*mark, last_listed(files_, changed_rows_)));
   std::optional<RebuildLog> log;
   if (!mark) log.emplace(env_.clock, *options_, ids.size());
   for (const ShardFileId id : ids) {
@@ -294,12 +325,26 @@ Task<Result<void>> DriveLoader::replay_files(std::vector<ShardFileId> ids,
 Task<Result<bool>> DriveLoader::count_usage() {
   FileUsage sizes;
   for (const auto& [id, file] : files_) sizes.set_size(id, file.size_bytes);
+  const Sequence last = loaded_.start.last_decision;
+  auto load = [index = loaded_.index, last, sizes, unlisted = changed_rows_]() mutable {
+    return load_live_counts(*index, last, std::move(sizes), unlisted);
+  };
+  PREDA_CO_TRY(auto stored, co_await run_blocking(env_.blocking, std::move(load)));
+  if (stored) {
+    loaded_.start.usage = *std::move(stored);
+    co_return true;
+  }
   auto count = [index = loaded_.index, sizes = std::move(sizes)]() mutable {
     return add_live_bytes(*index, std::move(sizes));
   };
   PREDA_CO_TRY(auto usage, co_await run_blocking(env_.blocking, std::move(count)));
   if (!usage) co_return false;
   loaded_.start.usage = *std::move(usage);
+  auto store = [index = loaded_.index, last, counted = loaded_.start.usage] {
+    return store_live_counts(*index, last, counted);
+  };
+  const auto written = co_await run_blocking(env_.blocking, std::move(store));
+  if (!written) loaded_.write_error = written.error();
   co_return true;
 }
 
@@ -324,6 +369,8 @@ Task<Result<void>> DriveLoader::open_index(bool is_discarded) {
   rocks.families = {"shards", "state", "dead", "replay"};
   rocks.write_buffer_bytes = 8u << 20;  // every drive has an index
   rocks.use_wal = true;                 // unsynced: it survives the process, but not a power cut
+  rocks.cache_bytes = options_->index_cache_bytes;
+  rocks.caches_filters = true;
   rocks.monitor = options_->monitor;
   auto open = [options = options_, rocks = std::move(rocks)] { return options->open_index(rocks); };
   PREDA_CO_TRY(auto opened, co_await run_blocking(env_.blocking, std::move(open)));

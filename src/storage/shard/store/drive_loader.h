@@ -22,6 +22,9 @@ struct LoadedDrive {
   DriveWriter::Start start;
   RebuildProgress rebuilt;  // no files: the index was kept
   std::uint64_t replayed_file_count = 0;
+  std::vector<DriveRun> ended_runs;
+  // The index lacks the new run or the live counts, so the drive must not be written.
+  std::optional<Error> write_error;
 };
 
 // Brings the shard files and the index of a locked drive into agreement at startup. The steps are
@@ -34,7 +37,8 @@ struct LoadedDrive {
 // 1. every file that is opened is sealed if necessary and synced, and then the directory;
 // 2. missing decisions are replayed, or the index is rebuilt. The mark is written last;
 // 3. the outputs of an interrupted compaction are removed;
-// 4. the file table is updated. A file without a row is opened again at the next start.
+// 4. the file table is updated. A file without a row is opened again at the next start;
+// 5. the new run is stored, and the index is flushed.
 class DriveLoader {
  public:
   DriveLoader(Environment env, std::shared_ptr<const ShardStoreOptions> options,
@@ -56,6 +60,7 @@ class DriveLoader {
   Task<Result<void>> discard_index();
   Task<Result<bool>> count_usage();
   Task<Result<void>> update_table();
+  Task<Result<void>> begin_run();
   Result<void> check_stop() const;
   void report_all(const std::vector<Damage>& damage) const;
 

@@ -18,9 +18,6 @@ using segment::RecordKind;
 // A hard disk reads a run in about the time of a seek. The last run of a shard is shorter.
 constexpr std::uint64_t kRunBytes = 2 * 1024 * 1024;
 constexpr std::uint64_t kWriteMinBytes = 256 * 1024;
-// Sequences are not given out twice even if the last ones that were used cannot be read at the
-// moment.
-constexpr std::uint64_t kSequenceGap = 1 << 16;
 
 class DriveShardWriter final : public ShardWriter {
  public:
@@ -44,6 +41,7 @@ class DriveShardWriter final : public ShardWriter {
   Task<Result<WriteId>> commit_unless_stored(Instant deadline) override {
     return drive_->commit_unless_stored(attempt_, deadline);
   }
+  ShardReceipt receipt() const override { return attempt_->receipt; }
 
  private:
   std::shared_ptr<DriveWriter> drive_;
@@ -67,6 +65,7 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       next_sequence_(start.last_sequence.value() == 0 ? 1
                                                       : start.last_sequence.value() + kSequenceGap),
       last_decision_(start.last_decision),
+      position_{start.run, start.last_decision},
       used_bytes_(start.used_bytes),
       index_lock_(env.clock, 1),
       usage_(std::move(start.usage)) {
@@ -251,7 +250,9 @@ Task<Result<void>> DriveWriter::commit(std::shared_ptr<ShardTry> attempt, Instan
   record.decision = std::make_shared<Decision>(env_.clock);
   auto decision = record.decision;
   enqueue(std::move(record));
-  co_return co_await await_decision(std::move(decision), deadline);
+  PREDA_CO_CHECK(co_await await_decision(std::move(decision), deadline));
+  attempt->receipt = receipt();
+  co_return Result<void>{};
 }
 
 Task<Result<WriteId>> DriveWriter::commit_unless_stored(std::shared_ptr<ShardTry> attempt,

@@ -42,6 +42,7 @@ struct ShardTry {
   bool is_closed = false;       // its commit was asked for
   bool yields = false;          // to a shard of the same generation that is stored
   WriteId stored_instead;       // that one; zero: none was there
+  ShardReceipt receipt;
   std::vector<Extent> extents;  // of what is written
   std::optional<Error> error;   // final
 };
@@ -59,6 +60,7 @@ struct Decision {
 class DriveWriter {
  public:
   struct Start {
+    RunId run;
     Sequence last_sequence;
     Sequence last_decision;
     std::uint64_t used_bytes = 0;
@@ -104,6 +106,12 @@ class DriveWriter {
   std::uint64_t written_bytes() const { return counters_.written_bytes; }
   Instant synced_at() const { return synced_at_; }  // or opened
   Sequence last_decision() const { return last_decision_; }
+  // The open run, and its last durable decision.
+  const ShardReceipt& position() const { return position_; }
+  // Covers every shard that is committed so far.
+  ShardReceipt receipt() const {
+    return options_->gives_receipts && options_->gives_receipts() ? position_ : ShardReceipt{};
+  }
   std::uint64_t used_bytes() const { return used_bytes_; }
   const SpaceLimits& limits() const { return limits_; }
   DriveSpace space_for_compaction() const;
@@ -219,6 +227,7 @@ class DriveWriter {
   std::set<ShardFileId> lost_;
   std::uint64_t next_sequence_;
   Sequence last_decision_;
+  ShardReceipt position_;
   std::uint64_t used_bytes_;
   std::uint64_t capacity_bytes_ = 0;
   std::uint64_t file_system_free_bytes_ = 0;

@@ -97,11 +97,13 @@ Task<Result<void>> ShardStore::recover() {
   PREDA_CO_TRY(LoadedDrive loaded, co_await loader.run());
   index_ = std::move(loaded.index);
   rebuilt_ = loaded.rebuilt;
+  ended_runs_ = std::move(loaded.ended_runs);
   replayed_file_count_ = loaded.replayed_file_count;
   auto writer =
       std::make_shared<DriveWriter>(env_, options_, index_, readers_, std::move(loaded.start));
   PREDA_CO_CHECK(co_await writer->refresh_capacity());
   writer_ = std::move(writer);
+  if (loaded.write_error) writer_->fail_index(*loaded.write_error);
   tasks_.spawn(writer_->run());
   tasks_.spawn(writer_->run_index_flushes());
   start_upkeep();
@@ -221,6 +223,14 @@ DriveStatus ShardStore::status() const {
   status.read_error_count = read_error_count_;
   return status;
 }
+
+std::vector<DriveRun> ShardStore::runs() const {
+  std::vector<DriveRun> all = ended_runs_;
+  all.push_back({.run = writer_->position().run, .sequence = writer_->position().sequence});
+  return all;
+}
+
+ShardReceipt ShardStore::receipt() const { return writer_->receipt(); }
 
 void ShardStore::note_error(DriveErrorKind kind, const Error& error) {
   if (kind == DriveErrorKind::read) ++read_error_count_;

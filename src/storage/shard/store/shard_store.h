@@ -91,6 +91,7 @@ struct ShardStoreOptions {
   std::uint64_t shard_window_bytes = 4 * 1024 * 1024;   // queued segments of one shard
   std::uint64_t read_budget_bytes =
       32 * 1024 * 1024;  // reads under way, remote ones until their answer is handed over
+  std::size_t index_cache_bytes = 16U << 20;  // for the blocks and filters of the index
   std::size_t open_files_max = 128;        // for reading
   std::size_t newest_files_checked = 32;   // opened at startup although the file table lists them
   std::size_t files_per_index_flush = 64;  // bounds the replay after a power cut
@@ -107,6 +108,7 @@ struct ShardStoreOptions {
   // Adds the scrub's findings to the repair queue, durably. May be empty.
   std::function<Task<Result<void>>(std::vector<ShardKey> shards)> queue_repairs;
   std::function<bool()> has_clients;  // on this node; may be empty
+  std::function<bool()> gives_receipts;  // the cluster has feature::kExactMarks; may be empty
   JournalFiles journal;
   // As on_damage; after every file, and once before the first. It is logged as well, every some
   // seconds.
@@ -215,6 +217,9 @@ class ShardStore final : public LocalShards {
   // Asks the file system again what room there is: others may have used it or given it back.
   Task<void> refresh_space();
   DriveStatus status() const;
+  // The latest runs, without a drive. The open one is the last.
+  std::vector<DriveRun> runs() const;
+  ShardReceipt receipt() const;  // for any shard that is stored now
   // Writes what is queued, seals the open file, flushes the index and lets it go: when this returns
   // another store may be opened on the drive. Further calls are refused.
   Task<Result<void>> close();
@@ -253,6 +258,7 @@ class ShardStore final : public LocalShards {
   std::size_t in_flight_ = 0;
   bool closed_ = false;
   RebuildProgress rebuilt_;
+  std::vector<DriveRun> ended_runs_;
   std::uint64_t replayed_file_count_ = 0;
   std::uint64_t damage_count_ = 0;
   Instant used_at_{};
