@@ -98,6 +98,8 @@
   ROW(SwapLayout, swap_layout, apply_swap_layout, void, kBase, internal)                           \
   ROW(ReportDrives, report_drives, apply_report_drives, void, kBase, internal)                     \
   ROW(SwapLayouts, swap_layouts, apply_swap_layouts, pb::SwapResults, kBatchedRepair, internal)    \
+  ROW(OpenDrives, open_drives, apply_open_drives, void, kExactMarks, internal)                     \
+  ROW(RaiseDriveMark, raise_drive_mark, apply_raise_drive_mark, void, kExactMarks, internal)       \
   ROW(HoldGarbage, hold_garbage, apply_hold_garbage, void, kStrictRepair, internal)                \
   ROW(GarbageDone, garbage_done, apply_garbage_done, void, kBase, internal)                        \
   ROW(FinishConversion, finish_conversion, apply_finish_conversion, void, kConversion, internal)   \

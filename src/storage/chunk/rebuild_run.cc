@@ -91,7 +91,8 @@ Result<ChunkLayout> RebuildRun::rebuilt() const {
   rebuilt.write_epoch = request_.write_epoch;
   for (const Output& output : outputs_) {
     if (output.writer == nullptr) continue;
-    rebuilt.places[output.role.value()] = {.node = output.node, .write_id = output.write_id};
+    rebuilt.places[output.role.value()] = {
+        .node = output.node, .write_id = output.write_id, .receipt = output.writer->receipt()};
     rebuilt.write_epoch = std::min(rebuilt.write_epoch, output.write_epoch);
   }
   for (const Output& output : outputs_) {

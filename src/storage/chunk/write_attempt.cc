@@ -358,6 +358,7 @@ Task<void> WriteAttempt::run(std::shared_ptr<WriteAttempt> self, std::size_t ind
     const std::vector<shard::ShardDrive> drives = (*writer)->drives();
     const auto own = std::ranges::find(drives, self->key_of(index).role, &shard::ShardDrive::role);
     if (own != drives.end()) role.drive = own->drive;
+    role.receipt = (*writer)->receipt();
     role.phase = Phase::durable;
     self->progress.notify_all();
     if (self->is_abandoned) self->discard_durable();
@@ -388,6 +389,7 @@ ChunkLayout WriteAttempt::layout() const {
       place.node = role.node;
       place.write_id = role.write_id;
       place.drive = role.drive;
+      place.receipt = role.receipt;
     } else {
       place.is_missing = true;
       place.write_id = WriteId{};

@@ -6,6 +6,7 @@
 #include "meta/queries/queries.h"
 #include "meta/shard_references.h"
 #include "meta/state/pool_table.h"
+#include "meta/state/run_marks.h"
 
 namespace predastore::meta {
 namespace {
@@ -233,6 +234,7 @@ Result<void> answer_drive_marks(State& state, const pb::GetDriveMarks& query, pb
     if (!mark) break;
     *out.add_marks() = *std::move(mark);
   }
+  read_run_marks(state.view(), NodeId{query.node()}, out);
   return {};
 }
 

@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <utility>
 
 #include "base/codec.h"
 #include "base/reason.h"
+#include "meta/state/run_marks.h"
 #include "meta/state/transaction.h"
 #include "model/limits.h"
 
@@ -130,6 +132,32 @@ void release_replaced(Transaction& txn, const ChunkLayout& before, const ChunkLa
   add_garbage(txn, std::move(entry));
 }
 
+// A shard that its drive has lost since the acknowledgement becomes missing.
+void accept_new_shards(Transaction& txn, ChunkLayout& layout) {
+  for (ShardPlace& place : layout.places) {
+    const ShardReceipt receipt = std::exchange(place.receipt, {});
+    if (!place.is_stored || place.is_missing || accept_receipt(txn, place.node, receipt)) continue;
+    place.is_missing = true;
+    place.write_id = WriteId{};
+  }
+}
+
+// The marks that were raised before an error are true, so they need no rollback.
+Result<void> accept_swapped_shards(Transaction& txn, const ChunkLayout& before,
+                                   ChunkLayout& after) {
+  for (std::size_t role = 0; role < after.places.size(); ++role) {
+    ShardPlace& place = after.places[role];
+    const ShardPlace& old = before.places[role];
+    const ShardReceipt receipt = std::exchange(place.receipt, {});
+    const bool is_kept =
+        !old.is_missing && place.node == old.node && place.write_id == old.write_id;
+    if (!place.is_stored || place.is_missing || is_kept) continue;
+    if (!accept_receipt(txn, place.node, receipt))
+      return make_error(ErrorCode::Conflict, "a drive has lost a new shard of the layout");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> check_write_epoch(const Transaction& txn, std::uint64_t epoch) {
@@ -161,6 +189,7 @@ Result<std::vector<ChunkLayout>> new_layouts(
       PREDA_CHECK(check_layout(txn, layout, epoch));
       PREDA_CHECK(check_ring_epoch(txn, layout));
       open_places(txn, layout);
+      accept_new_shards(txn, layout);
       PREDA_CHECK(settle_drives(txn, layout));
       const auto missing = std::count_if(layout.places.begin(), layout.places.end(),
                                          [](const ShardPlace& place) { return place.is_missing; });
@@ -240,6 +269,7 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
     if (is_new && is_closed(txn, place.node))
       return make_error(ErrorCode::Conflict, "a shard on a node that takes none any more");
   }
+  PREDA_CHECK(accept_swapped_shards(txn, *before, after));
   count_layout(txn, *before, false);
   count_layout(txn, after, true);
   // A move that was planned under a ring that has since been replaced.

@@ -406,7 +406,7 @@ Result<ChunkLayout> from_message(const pb::Layout& message) {
   for (const pb::Place& place : message.places()) {
     layout.places.push_back({NodeId{place.node()}, WriteId{place.write_id()}, place.missing(),
                              !place.not_stored(), ShortDriveId{place.drive()},
- ShardReceipt{RunId{place.run()}, Sequence{place.sequence()}}});
+                             ShardReceipt{RunId{place.run()}, Sequence{place.sequence()}}});
   }
   return layout;
 }

@@ -17,11 +17,12 @@ namespace predastore::repair {
 // Moves single shards between the drives of this node. What readers ask for is there all the time.
 // On the loop of `env`.
 //
-// Order of writes for a shard: the copy, the mark of its drive, the layout (if it names drives), and the removal of
-// the old copy. A change of the layout whose answer was lost may still be accepted for some
-// seconds, so both copies stay until settle() finds out. A shard that no layout names yet may get a
-// layout that names its old drive; settle() corrects that. Before the first copy a note is written,
-// and it is removed when nothing is open. If it is there at a start, all shards are looked at.
+// Order of writes for a shard: the copy, the mark of its drive, the layout (if it names drives),
+// and the removal of the old copy. A change of the layout whose answer was lost may still be
+// accepted for some seconds, so both copies stay until settle() finds out. A shard that no layout
+// names yet may get a layout that names its old drive; settle() corrects that. Before the first
+// copy a note is written, and it is removed when nothing is open. If it is there at a start, all
+// shards are looked at.
 class ShardMoves {
  public:
   // `note_path`: the file of the note. `meta` and `drives` outlive this.

@@ -119,7 +119,8 @@ Task<Result<ChunkMover::Placed>> ChunkMover::place_anew(Context* context, ChunkL
 
 // The node also says where it has the shards that the new one is apart from.
 void ChunkMover::take_copy(const ShardMove& move, const Copied& copy, ChunkLayout& layout) {
-  layout.places[move.role.value()] = {.node = move.to, .write_id = copy.stored.write_id, .receipt = copy.receipt};
+  layout.places[move.role.value()] = {
+      .node = move.to, .write_id = copy.stored.write_id, .receipt = copy.receipt};
   chunk::take_drives(layout, move.to, copy.drives);
 }
 

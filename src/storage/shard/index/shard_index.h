@@ -86,7 +86,7 @@ inline SealedFile row_of(std::uint64_t size_bytes, const Trailer& trailer) {
 std::string encode_sealed_file(const SealedFile& file);
 Result<SealedFile> decode_sealed_file(std::string_view value);
 void put_sealed_file(kv::Batch& batch, ShardFileId id, const SealedFile& file);
-void erase_sealed_file(kv::Batch& batch, ShardFileId id);  // and its live count
+void erase_sealed_file(kv::Batch& batch, ShardFileId id);    // and its live count
 Result<FileTable> get_file_table(kv::KeyValueStore& index);  // without unreadable rows
 
 // The files with segments of the shards that were still being written when a file was last sealed.

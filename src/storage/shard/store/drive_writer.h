@@ -39,9 +39,9 @@ struct ShardTry {
   std::uint64_t uncommitted_bytes = 0;  // written, but not in the index yet
   Duration space_wait{};                // how long it has waited for compaction
 
-  bool is_closed = false;       // its commit was asked for
-  bool yields = false;          // to a shard of the same generation that is stored
-  WriteId stored_instead;       // that one; zero: none was there
+  bool is_closed = false;  // its commit was asked for
+  bool yields = false;     // to a shard of the same generation that is stored
+  WriteId stored_instead;  // that one; zero: none was there
   ShardReceipt receipt;
   std::vector<Extent> extents;  // of what is written
   std::optional<Error> error;   // final

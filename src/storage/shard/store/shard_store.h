@@ -92,7 +92,7 @@ struct ShardStoreOptions {
   std::uint64_t read_budget_bytes =
       32 * 1024 * 1024;  // reads under way, remote ones until their answer is handed over
   std::size_t index_cache_bytes = 16U << 20;  // for the blocks and filters of the index
-  std::size_t open_files_max = 128;        // for reading
+  std::size_t open_files_max = 128;           // for reading
   std::size_t newest_files_checked = 32;   // opened at startup although the file table lists them
   std::size_t files_per_index_flush = 64;  // bounds the replay after a power cut
   bool run_compaction = true;
@@ -107,7 +107,7 @@ struct ShardStoreOptions {
   std::function<void(const Damage&)> on_damage;  // on the loop; may be empty
   // Adds the scrub's findings to the repair queue, durably. May be empty.
   std::function<Task<Result<void>>(std::vector<ShardKey> shards)> queue_repairs;
-  std::function<bool()> has_clients;  // on this node; may be empty
+  std::function<bool()> has_clients;     // on this node; may be empty
   std::function<bool()> gives_receipts;  // the cluster has feature::kExactMarks; may be empty
   JournalFiles journal;
   // As on_damage; after every file, and once before the first. It is logged as well, every some
