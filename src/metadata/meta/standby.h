@@ -27,6 +27,8 @@ inline constexpr std::string_view kDemotionName = "standby/demotion";
 inline constexpr std::string_view kRejoinName = "standby/rejoin";
 // While it exists, versions from before the rejoin are retained as diverged.
 inline constexpr Setting<int> kMayDiverge{"standby/may_diverge"};
+// The same for versions that appeared before this time, because the source has gone back in time.
+inline constexpr Setting<std::int64_t> kDivergedBeforeMs{"standby/diverged_before"};
 
 // An atomic change of documents. Names are complete, as from Setting::key(). A value has at most
 // 64 KiB, and an empty one stands for no document.

@@ -16,6 +16,11 @@ constexpr std::uint32_t kFetchedRowsMin = 100;  // most rows may be hidden
 // Bounds the response that a slow reader keeps in memory.
 constexpr std::size_t kFeedPageMaxBytes = std::size_t{64} << 10;
 
+// The feed's digest before the page's row with this index, or after its last row.
+std::uint64_t history_before(const meta::pb::FeedPage& page, int index) {
+  return index < page.changes_size() ? page.changes(index).preceding_digest() : page.next_digest();
+}
+
 }  // namespace
 
 FeedCursor::FeedCursor(Call& call)
@@ -34,6 +39,7 @@ Task<S3Result<void>> FeedCursor::seek_to_end() {
   if (!page.has_feed() || page.feed().is_bucket_deleted()) co_return S3Code::NoSuchBucket;
   position_.era = page.feed().era();
   position_.sequence = page.feed().next();
+  position_.history = page.feed().digest();
   co_return S3Result<void>{};
 }
 
@@ -57,7 +63,8 @@ Task<S3Result<FeedCursor::Changes>> FeedCursor::fetch(std::uint32_t count_max) {
   feed_.Clear();  // so that pause() waits after an error
   const std::uint32_t row_count = std::max(count_max, kFetchedRowsMin);
   PREDA_CO_TRY(meta::pb::FeedPage page, co_await fetch_rows(row_count, deadline));
-  const bool has_gap = !meta::can_resume(page.feed(), position_.era, position_.sequence);
+  const bool has_gap = !meta::can_resume(page.feed(), position_.era, position_.sequence) ||
+ (position_.history != 0 && position_.history != history_before(page, 0));
   // Decided after the read, so that no row is newer than the decision. A gap may mean that the
   // bucket was just deleted.
   const Freshness freshness = has_gap ? Freshness::current : Freshness::cached;
@@ -71,10 +78,13 @@ Task<S3Result<FeedCursor::Changes>> FeedCursor::fetch(std::uint32_t count_max) {
   Changes visible;
   std::size_t page_bytes = 0;
   TimeSlice slice{clock};
-  for (meta::pb::Change& change : *page.mutable_changes()) {
+  position_.history = history_before(page, 0);
+  for (int index = 0; index < page.changes_size(); ++index) {
+    meta::pb::Change& change = *page.mutable_changes(index);
     if (visible.size() >= count_max || page_bytes >= kFeedPageMaxBytes) break;
     if (slice.is_over()) co_await slice.pause();
     position_.sequence = change.sequence() + 1;
+    position_.history = history_before(page, index + 1);
     if (!access_.redact(change)) continue;
     page_bytes += access_.is_listener() ? change.ByteSizeLong() : change.key().size();
     visible.push_back(change);  // a move would keep the memory of the cleared fields

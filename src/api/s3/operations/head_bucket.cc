@@ -8,6 +8,21 @@
 #include "s3wire/lineage.h"
 
 namespace predastore::s3 {
+namespace {
+
+Task<S3Result<void>> add_timeline_headers(Call& call, http::Headers& headers) {
+  meta::pb::ListOrigins query;
+  query.set_after("~");  // lists no bucket
+  query.set_known_position(std::string{call.headers().get(kTimelineHeader)});
+  auto fetched = co_await call.buckets().fetch(std::move(query), call.deadline());
+  if (!fetched && fetched.error().code == ErrorCode::Unsupported) co_return S3Result<void>{};
+  PREDA_CO_TRY(const meta::pb::OriginPage page, as_s3(std::move(fetched)));
+  if (!page.position().empty()) headers.add(kTimelineHeader, page.position());
+  if (page.contains_known()) headers.add(kTimelineContinuesHeader, "true");
+  co_return S3Result<void>{};
+}
+
+}  // namespace
 
 Task<S3Result<Reply>> head_bucket(Call& call) {
   PREDA_CO_TRY(BucketRecord bucket, co_await find_bucket(call));
@@ -22,6 +37,7 @@ Task<S3Result<Reply>> head_bucket(Call& call) {
     const std::string lineage =
         digest::sha256(fmt::format("{}/{}", bucket.incarnation.value(), restored_ms.value()));
     reply.headers.add(kLineageHeader, to_hex(as_bytes(lineage)).substr(0, kLineageChars));
+    PREDA_CO_CHECK(co_await add_timeline_headers(call, reply.headers));
   }
   co_return reply;
 }

@@ -100,6 +100,12 @@ Result<void> answer_feed_page(State& state, const pb::ReadFeed& query, pb::FeedP
     *out.add_changes() = *std::move(change);
   }
   out.set_next(sequence);
+  if (sequence == feed.next()) {
+    out.set_next_digest(feed.digest());
+  } else if (query.subscription() == 0) {
+    const auto following = find_change(state.view(), feed, sequence);
+    if (following) out.set_next_digest(following->preceding_digest());
+  }
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include "meta/settings.h"
 #include "meta/state/feed_rows.h"
 #include "meta/state/replication_rows.h"
+#include "meta/state/timeline.h"
 
 namespace predastore::meta {
 namespace {
@@ -89,6 +90,11 @@ Result<void> answer_origins(State& state, const pb::ListOrigins& query, pb::Orig
     if (!bucket || out.is_truncated()) break;
     add_origin(state, *std::move(bucket), system.log_time_ms(), out);
   }
+  // Read last, because apply continues during a query.
+  const pb::System latest = state.system();
+  out.set_position(timeline_position(latest.timeline()));
+  out.set_contains_known(timeline_contains(state.view(), latest.timeline(), query.known_position()));
+  out.set_term(latest.applied_term());
   return {};
 }
 

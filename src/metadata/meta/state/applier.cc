@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "meta/state/timeline.h"
+
 namespace predastore::meta {
 namespace {
 
@@ -106,6 +108,7 @@ Result<std::string> Applier::apply(std::string_view bytes, std::uint64_t term) {
   if (has_unknown_fields(entry) || entry.ByteSizeLong() != bytes.size())
     return unknown(unknown_in(bytes));
   advance_time(txn_, entry, term);
+  extend_timeline(txn_, entry, bytes, term);
   pb::EntryAnswer answers;
   answers.set_log_time_ms(txn_.system.log_time_ms());
   for (pb::Proposal& proposal : *entry.mutable_proposals()) {

@@ -232,10 +232,11 @@ void resend_all(ReplicationQueue& queue) {
 
 // Pauses, because the destination may have been restored to recover what this cluster overwrote.
 void adopt_lineage(Transaction& txn, const std::optional<BucketRecord>& bucket,
-                   ReplicationQueue& queue, const std::string& lineage) {
+                   ReplicationQueue& queue, const pb::AdvanceReplication& command) {
   pb::ReplicationDestination& destination = queue.destination();
-  const std::string previous = std::exchange(*destination.mutable_lineage(), lineage);
-  if (previous.empty() || previous == lineage) return;
+  const std::string previous = std::exchange(*destination.mutable_lineage(), command.lineage());
+  destination.set_timeline_position(command.timeline_position());
+  if (previous.empty() || (previous == command.lineage() && !command.is_rolled_back())) return;
   if (!txn.has_reached(feature::kLineageRecheck)) {
     destination.set_pause_reason(kLineagePauseBeforeRecheck);
     if (bucket) resend_all(queue);
@@ -359,7 +360,7 @@ Result<void> apply_advance_replication(Transaction& txn, pb::AdvanceReplication&
     PREDA_CHECK(settle_item(txn, bucket, queue, result));
   }
   queue.find_first();
-  if (!command.lineage().empty()) adopt_lineage(txn, bucket, queue, command.lineage());
+  if (!command.lineage().empty()) adopt_lineage(txn, bucket, queue, command);
   if (command.last_error().empty())
     destination->clear_failing_since_ms();
   else if (destination->last_error().empty())

@@ -244,10 +244,12 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
   AttributeState state{.tagging = command.state().tagging()};
   PREDA_TRY(state.lock, from_message(command.state().lock()));
   PREDA_CHECK(check_new_lock(bucket, state.lock));
-  // A former source keeps the protection that its successor may never have received.
-  const bool is_inherited = version.record.appeared_ms < txn.system.rejoined_ms();
+  // A former source keeps the protection that its successor may never have received, and a
+  // standby keeps what a rollback of its source has undone.
+  const bool may_be_undone = precedes_rollback(txn, version.record) || (txn.has_reached(feature::kTimeline) && version.record.is_diverged);
+  const bool is_inherited = may_be_undone || version.record.appeared_ms < txn.system.rejoined_ms();
   const bool keeps_lock =
-      is_inherited && (version.record.is_diverged ||
+      is_inherited && (may_be_undone || version.record.is_diverged ||
                        txn.state.view().has(kTopology, keys::setting(kMayDiverge.name)));
   const ObjectLock at_source = state.lock;
   const bool lasts_as_long = at_source.retention.until_ms >= before.lock.retention.until_ms;

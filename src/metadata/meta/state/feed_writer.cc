@@ -2,7 +2,27 @@
 
 #include <algorithm>
 
+#include "base/codec.h"
+#include "digest/crc.h"
+
 namespace predastore::meta {
+namespace {
+
+// After a rollback, the feed repeats its sequence numbers, but neither its digests nor its
+// sequencers. The digest omits the row's content, which a reader may not be allowed to see.
+void link_to_history(const pb::Timeline& timeline, pb::Feed& feed, pb::Change& change) {
+  Encoder times;
+  times.le(static_cast<std::uint64_t>(change.time_ms())).le(change.log_time_ms());
+  times.le(timeline.period().id());
+  change.set_preceding_digest(feed.digest());
+  feed.set_digest(digest::crc64nvme(as_bytes(times.str()), feed.digest()));
+  const auto branch_ms =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(timeline.branch().started_ms(), 0));
+  feed.set_sequencer_era(std::max(feed.sequencer_era(), branch_ms));
+  if (feed.sequencer_era() > feed.era()) change.set_sequencer_era(feed.sequencer_era());
+}
+
+}  // namespace
 
 FeedWriter::FeedWriter(Transaction& txn, const BucketRecord& bucket) : txn_(txn) {
   if (auto stored = find_feed(txn.state.view(), bucket.incarnation.value())) {
@@ -59,6 +79,7 @@ void FeedWriter::append(pb::Change change) {
   change.set_sequence(sequence);
   change.set_time_ms(txn_.time_ms);
   change.set_log_time_ms(txn_.system.log_time_ms());
+  if (txn_.has_reached(feature::kTimeline)) link_to_history(txn_.system.timeline(), feed_, change);
   for (pb::Subscription& subscription : *feed_.mutable_subscriptions()) {
     if (!is_pending(subscription, change)) continue;
     if (subscription.pending_count() == 0) subscription.set_cursor(sequence);

@@ -71,6 +71,12 @@ void note_owner_change(State& state, const BucketRecord& bucket) {
   put_retained_state(state, bucket, std::move(retained));
 }
 
+bool precedes_rollback(Transaction& txn, const ObjectRecord& record) {
+  if (!txn.has_reached(feature::kTimeline) || record.is_delete_marker) return false;
+  const auto stored = txn.state.view().get(kTopology, keys::setting(kDivergedBeforeMs.name));
+  return stored && record.appeared_ms < SettingCodec<std::int64_t>::decode(*stored).value_or(0);
+}
+
 void add_retained(State& state, const BucketRecord& bucket, const std::string& key,
                   ObjectRecord record) {
   pb::RetainedState retained = load_retained_state(state, bucket);

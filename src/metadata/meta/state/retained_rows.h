@@ -53,4 +53,7 @@ std::optional<std::int64_t> expiry_cutoff_ms(const pb::RetainedState& retained,
 bool is_retained_expired(const ObjectRecord& record, const pb::RetainedState& retained,
                          const pb::ExpiryTerms& terms, std::int64_t safe_time_ms);
 
+// Whether a rollback of the source may have lost this live version; see kDivergedBeforeMs.
+bool precedes_rollback(Transaction& txn, const ObjectRecord& record);
+
 }  // namespace predastore::meta

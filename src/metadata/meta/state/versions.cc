@@ -292,6 +292,7 @@ void Versions::retain(const std::string& key, ObjectRecord record) {
   record.removed_ms = std::max(record.removed_ms, record.appeared_ms);
   record.retained_ms = txn_.time_ms;
   drop_outdated_attributes(record);
+  if (precedes_rollback(txn_, record)) record.is_diverged = true;
   add_retained(txn_.state, bucket_, key, std::move(record));
   rename_conversion(txn_, bucket_, key, key);  // a running conversion may miss the moved version
 }

@@ -9,6 +9,7 @@
 #include "model/storage_class.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/lineage.h"
+#include "base/text.h"
 #include "s3wire/object_headers.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/range.h"
@@ -226,11 +227,17 @@ Task<Result<void>> RemoteBucket::check_keys() const {
   co_return service_->client->failure(list_buckets, cause);
 }
 
-Task<Result<std::string>> RemoteBucket::fetch_lineage() const {
+Task<Result<RemoteBucket::Lineage>> RemoteBucket::fetch_lineage(std::string known_position) const {
   Request sent = request("HEAD", {});
   sent.headers.emplace(s3::kLineageHeader, "true");
+  if (!known_position.empty()) sent.headers.emplace(s3::kTimelineHeader, known_position);
   PREDA_CO_TRY(const s3client::Response response, co_await call(sent));
-  co_return std::string{response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars)};
+  Lineage lineage;
+  lineage.id = response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars);
+  lineage.position = response.headers.get(s3::kTimelineHeader).substr(0, s3::kTimelineMaxChars);
+  if (!from_hex(lineage.position)) lineage.position.clear();
+  lineage.is_rolled_back = !known_position.empty() && response.headers.get(s3::kTimelineContinuesHeader).empty();
+  co_return lineage;
 }
 
 std::string version_id_in(const s3client::Response& response) {

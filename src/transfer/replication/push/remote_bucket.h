@@ -76,8 +76,13 @@ class RemoteBucket {
   Task<Result<void>> ping() const;
   // Succeeds if the service accepts the keys. It needs no bucket.
   Task<Result<void>> check_keys() const;
-  // The value of s3::kLineageHeader. Empty for other services than Predastore.
-  Task<Result<std::string>> fetch_lineage() const;
+  // See s3wire/lineage.h. Empty for other services than Predastore.
+  struct Lineage {
+    std::string id{};
+    std::string position{};
+    bool is_rolled_back = false;  // it lacks the known position
+  };
+  Task<Result<Lineage>> fetch_lineage(std::string known_position) const;
 
  private:
   Task<Result<s3client::Response>> send(const Request& request) const;

@@ -24,6 +24,7 @@ constexpr std::uint32_t kRetryPageItems = 500;
 constexpr Duration kStepIntervalMin = 10ms;
 constexpr Duration kBusyStepInterval = 1s;
 constexpr Duration kProbeInterval = 10s;  // while there is work
+constexpr Duration kPositionProbeDelay = 1s;  // after the last result
 constexpr Duration kIdleProbeInterval = 1min;
 
 // Keeps the end, which has the cause and the remedy.
@@ -207,6 +208,9 @@ Task<Result<void>> Sender::store() {
     for (std::size_t i = 0; i < count; ++i) *command.add_results() = window_.results()[i];
     PREDA_CO_CHECK(co_await advance(std::move(command)));
     window_.on_stored(count);
+    if (count == 0) continue;
+    is_position_stale_ = true;
+    if (!stored_.timeline_position().empty()) next_idle_probe_ = now() + kPositionProbeDelay;
   }
   if (!pause_reason_.empty()) {
     meta::pb::AdvanceReplication command;
@@ -304,7 +308,7 @@ Task<Result<bool>> Sender::check_lineage() {
     begin_outage(remote.error().detail, SenderEvent::probe_failed);
     co_return false;
   }
-  const Result<std::string> lineage = co_await remote->fetch_lineage();
+  const auto lineage = co_await remote->fetch_lineage(stored_.timeline_position());
   // Other services need not permit HeadBucket.
   const bool is_expected =
       std::exchange(permits_head_, lineage.has_value()) || !stored_.lineage().empty();
@@ -312,15 +316,31 @@ Task<Result<bool>> Sender::check_lineage() {
     begin_outage(lineage.error().detail, SenderEvent::probe_failed);
     co_return false;
   }
-  is_predastore_ = lineage && !lineage->empty();
-  if (is_predastore_ && *lineage != stored_.lineage()) {
-    meta::pb::AdvanceReplication command;
-    command.set_lineage(*lineage);
-    PREDA_CO_CHECK(co_await advance(std::move(command)));
-    stored_.set_lineage(*lineage);
+  is_predastore_ = lineage && !lineage->id.empty();
+  if (is_predastore_) {
+    PREDA_CO_CHECK(co_await store_lineage(*lineage));
   }
   next_idle_probe_ = now() + kIdleProbeInterval;
   co_return true;
+}
+
+// An idle sender stores nothing, although other clients advance the destination's position.
+Task<Result<void>> Sender::store_lineage(RemoteBucket::Lineage lineage) {
+  PREDA_CO_TRY(const bool has_timeline, co_await context_.meta.has_reached(feature::kTimeline, now() + kMetadataTimeout));
+  if (!has_timeline) lineage.position.clear();
+  const bool has_advanced = lineage.position != stored_.timeline_position() &&
+                            (is_position_stale_ || stored_.timeline_position().empty());
+  if (has_advanced || lineage.is_rolled_back || lineage.id != stored_.lineage()) {
+    meta::pb::AdvanceReplication command;
+    command.set_lineage(lineage.id);
+    command.set_timeline_position(lineage.position);
+    command.set_is_rolled_back(lineage.is_rolled_back);
+    PREDA_CO_CHECK(co_await advance(std::move(command)));
+    stored_.set_lineage(lineage.id);
+    stored_.set_timeline_position(lineage.position);
+  }
+  is_position_stale_ = false;
+  co_return Result<void>{};
 }
 
 // False if the target does not allow the destination.

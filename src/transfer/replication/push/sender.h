@@ -57,6 +57,7 @@ class Sender {
   Task<Result<void>> probe();
   Task<Result<std::string>> examine(const BucketRecord& source);
   Task<Result<bool>> check_lineage();
+  Task<Result<void>> store_lineage(RemoteBucket::Lineage lineage);
   Task<Result<bool>> load_service();
   void begin_outage(const std::string& error, SenderEvent cause);
   void end_outage();
@@ -98,6 +99,7 @@ class Sender {
   std::string error_;  // of the destination as a whole
   SenderState state_ = SenderState::unchecked;
   bool is_predastore_ = false;
+  bool is_position_stale_ = true;  // the stored one may precede a completed item
   bool permits_head_ = false;  // the last HeadBucket succeeded
   Instant next_probe_{};
   Instant next_idle_probe_{};
