@@ -39,7 +39,7 @@ constexpr auto kTable = std::to_array<OperationInfo>({
      "max-directory-buckets"},
     OperationInfo{"ReadForStandby", read_for_standby, "predastore:ReadForStandby", "GET", service,
                   "predastore-standby", "", "",
-                  "after unless buckets bucket incarnation era sequence since"}
+                  "after unless buckets bucket incarnation era sequence since position"}
         .since(feature::kStandby),
 
     // Buckets.

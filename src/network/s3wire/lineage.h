@@ -8,8 +8,9 @@ namespace predastore::s3 {
 // recreated or the metadata is restored, so a source of replicas learns that some may be lost.
 inline constexpr const char* kLineageHeader = "x-predastore-lineage";
 inline constexpr std::size_t kLineageChars = 32;
-// With the lineage, HeadBucket returns the cluster's position (meta/state/timeline.h). If the request
-// has an earlier one that the cluster still contains, the response also has the second header.
+// With the lineage, HeadBucket returns the cluster's position (meta/state/timeline.h). If the
+// request has an earlier one that the cluster still contains, the response also has the second
+// header.
 inline constexpr const char* kTimelineHeader = "x-predastore-timeline";
 inline constexpr const char* kTimelineContinuesHeader = "x-predastore-timeline-continues";
 inline constexpr std::size_t kTimelineMaxChars = 256;

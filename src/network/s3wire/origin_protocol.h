@@ -49,7 +49,7 @@ BOOST_DESCRIBE_STRUCT(Bucket, (),
 
 struct Cluster {
   std::string id{};
-  std::string recovery{};            // changes with each restore or recovery of the metadata
+  std::string recovery{};            // changes with a restore; for standbys without a position
   std::vector<std::string> chain{};  // the ids of the clusters that it follows, nearest first
   std::string first_account{};
   std::uint64_t identity_generation = 0;
@@ -74,8 +74,12 @@ struct OverviewPage {
   std::string digest{};                          // of `buckets`
   std::optional<std::vector<Bucket>> buckets{};  // by name; absent if the request had this digest
   bool is_last = false;
+  std::string position{};       // see meta/state/timeline.h; empty below feature level 23
+  bool contains_known = false;  // the timeline contains the position in the request
+  std::uint64_t term = 0;       // of the cluster's leader
 };
-BOOST_DESCRIBE_STRUCT(OverviewPage, (), (time_ms, cluster, digest, buckets, is_last))
+BOOST_DESCRIBE_STRUCT(OverviewPage, (),
+                      (time_ms, cluster, digest, buckets, is_last, position, contains_known, term))
 
 struct Change {
   std::uint64_t sequence = 0;

@@ -271,7 +271,8 @@ class MessageWriter {
 }  // namespace
 
 std::string sequencer_of(const Change& change) {
-  return fmt::format("{:016X}{:016X}", std::max(change.era(), change.sequencer_era()), change.sequence());
+  return fmt::format("{:016X}{:016X}", std::max(change.era(), change.sequencer_era()),
+                     change.sequence());
 }
 
 std::string format_record(const Feed& feed, const Change& change, std::string_view rule_id,

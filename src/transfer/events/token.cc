@@ -38,7 +38,8 @@ std::optional<FeedToken> decode_token(std::string_view text) {
   const std::optional<std::string> raw = from_hex(text);
   if (!raw) return std::nullopt;
   Decoder in{as_bytes(*raw)};
-  if (in.le<std::uint8_t>() != (has_history ? kHistoryTokenFormat : kFeedTokenFormat)) return std::nullopt;
+  if (in.le<std::uint8_t>() != (has_history ? kHistoryTokenFormat : kFeedTokenFormat))
+    return std::nullopt;
   FeedToken token;
   token.bucket_hash = in.le<std::uint32_t>();
   token.incarnation_hash = in.le<std::uint64_t>();

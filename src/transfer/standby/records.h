@@ -60,14 +60,17 @@ struct Spec {
   std::int64_t rewound_to_ms = 0;
   std::int64_t horizon_ms = 0;  // earlier history may have expired under a shorter keep_deleted_ms
   VerifyRequest verify{};
-  std::optional<Operation> operation{};  // pending
+  std::optional<Operation> operation{};   // pending
+  std::uint64_t rollback_generation = 0;  // the last one that found the source in an earlier state
+
+  bool is_paused_by_rollback() const { return rollback_generation == generation; }
   friend bool operator==(const Spec&, const Spec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(Spec, (),
                       (source, buckets, follows_identities, started_ms, keep_deleted_ms,
                        bytes_per_second, requests_per_node, pause_reason, generation,
                        accepting_generation, needs_generation, rewound_to_ms, horizon_ms, verify,
-                       operation))
+                       operation, rollback_generation))
 
 // A period in which the complete time was late. Versions that lived only within it may be missing.
 struct Delay {
@@ -84,7 +87,8 @@ struct State {
   std::uint64_t generation = 0;  // of the spec, when the next three were accepted
   bool has_feed = false;
   std::string source_cluster{};
-  std::string source_recovery{};
+  std::string source_recovery{};  // compared only without a position
+  std::string source_position{};  // of the last overview; stored before the standby acts on that
 
   // Covers all buckets, their list, their settings and the identities.
   std::int64_t complete_until_ms = 0;
@@ -100,7 +104,7 @@ struct State {
 BOOST_DESCRIBE_STRUCT(State, (),
                       (generation, has_feed, source_cluster, source_recovery, complete_until_ms,
                        first_complete_ms, scope, idle_until_ms, delays, updated_ms,
-                       bytes_per_second, error))
+                       bytes_per_second, error, source_position))
 
 // A comparison of both listings that is due or running.
 struct PassProgress {

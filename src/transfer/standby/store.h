@@ -16,6 +16,9 @@ inline constexpr meta::Setting<std::string> kSpecDocument{"standby/spec"};
 // Erasing this prefix erases the state, and all progress and comparisons of buckets.
 inline constexpr std::string_view kProgressDocuments = "standby/follow/";
 
+// Exists once the standby has followed a rollback of its source: its complete time before that.
+inline constexpr meta::Setting<std::int64_t> kFollowedRollbackMs{"standby/mirror/rollback"};
+
 // Reads and writes the standby's records. Errors as of MetaService. Used on one loop.
 class Store {
  public:

@@ -69,7 +69,7 @@ struct StandbyBucket {
   // After a promotion, and in its dry run: the number of problems of the kind `inexact`.
   std::uint64_t inexact = 0;
   std::optional<StandbyPromotion> promotion{};  // Only in the dry run of a promotion.
-  std::uint64_t diverged = 0;  // Retained versions that the promoted site may never have had.
+  std::uint64_t diverged = 0;                   // Retained versions that the other site may lack.
 };
 BOOST_DESCRIBE_STRUCT(StandbyBucket, (),
                       (bucket, phase, complete_until_ms, percent, versions_copied, bytes_copied,
@@ -117,8 +117,10 @@ struct StandbyStatus {
   std::vector<StandbyContact> standbys{};    // The clusters that follow this one.
   std::optional<std::int64_t> demoted_ms{};  // Only in the state `demoted`.
   std::optional<std::string> successor{};    // The standby that has announced its promotion since.
-  // Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted.
+  // Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted,
+  // diverged.
   std::optional<std::string> source_role{};
+  bool source_rolled_back = false;  // It is paused because the source has gone back in time.
 };
 BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
                       (state, time_ms, endpoint, all_buckets, feed, identities,
@@ -126,7 +128,7 @@ BOOST_DESCRIBE_STRUCT(StandbyStatus, (),
                        earliest_rewind_ms, rewound_to_ms, undelete_after_ms, pause_reason, error,
                        bytes_per_second, failed, skipped, retained_versions, retained_bytes,
                        verify_id, buckets, problems, degraded, standbys, demoted_ms, successor,
-                       source_role))
+                       source_role, source_rolled_back))
 
 // If the standby exists, absent options keep their values.
 struct StartStandby {
@@ -165,8 +167,9 @@ struct PromoteStandby {
   bool force = false;               // Accept an incomplete copy, or grants newer than its objects.
   bool dry_run = false;             // Only check the request.
   bool no_undelete = false;         // Keep the changes after the complete time, as `--latest` does.
+  std::optional<bool> diverged{};   // Take over from a source that has gone back in time.
 };
-BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run, no_undelete))
+BOOST_DESCRIBE_STRUCT(PromoteStandby, (), (to, force, dry_run, no_undelete, diverged))
 
 inline constexpr Endpoint<Empty, StandbyStatus> kGetStandby{"GET", "/v1/standby"};
 inline constexpr Endpoint<StartStandby, StandbyStatus> kStartStandby{"PUT", "/v1/standby"};

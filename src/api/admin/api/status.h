@@ -214,9 +214,11 @@ struct StandbyContact {
   std::string state{};
   std::int64_t contact_ms = 0;  // Since 1970. A standby reports once a minute.
   std::optional<std::int64_t> complete_until_ms{};
-  bool degraded = false;  // It makes this cluster degraded.
+  bool degraded = false;            // It makes this cluster degraded.
+  bool source_rolled_back = false;  // It is paused because this cluster has gone back in time.
 };
-BOOST_DESCRIBE_STRUCT(StandbyContact, (), (id, state, contact_ms, complete_until_ms, degraded))
+BOOST_DESCRIBE_STRUCT(StandbyContact, (),
+                      (id, state, contact_ms, complete_until_ms, degraded, source_rolled_back))
 
 // This cluster as a standby.
 struct StandbyRole {

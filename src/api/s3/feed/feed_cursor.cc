@@ -64,7 +64,7 @@ Task<S3Result<FeedCursor::Changes>> FeedCursor::fetch(std::uint32_t count_max) {
   const std::uint32_t row_count = std::max(count_max, kFetchedRowsMin);
   PREDA_CO_TRY(meta::pb::FeedPage page, co_await fetch_rows(row_count, deadline));
   const bool has_gap = !meta::can_resume(page.feed(), position_.era, position_.sequence) ||
- (position_.history != 0 && position_.history != history_before(page, 0));
+                       (position_.history != 0 && position_.history != history_before(page, 0));
   // Decided after the read, so that no row is newer than the decision. A gap may mean that the
   // bucket was just deleted.
   const Freshness freshness = has_gap ? Freshness::current : Freshness::cached;

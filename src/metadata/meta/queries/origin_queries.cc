@@ -93,7 +93,8 @@ Result<void> answer_origins(State& state, const pb::ListOrigins& query, pb::Orig
   // Read last, because apply continues during a query.
   const pb::System latest = state.system();
   out.set_position(timeline_position(latest.timeline()));
-  out.set_contains_known(timeline_contains(state.view(), latest.timeline(), query.known_position()));
+  out.set_contains_known(
+      timeline_contains(state.view(), latest.timeline(), query.known_position()));
   out.set_term(latest.applied_term());
   return {};
 }

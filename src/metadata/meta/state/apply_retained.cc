@@ -246,7 +246,8 @@ Result<void> apply_follow_attributes(Transaction& txn, pb::FollowAttributes& com
   PREDA_CHECK(check_new_lock(bucket, state.lock));
   // A former source keeps the protection that its successor may never have received, and a
   // standby keeps what a rollback of its source has undone.
-  const bool may_be_undone = precedes_rollback(txn, version.record) || (txn.has_reached(feature::kTimeline) && version.record.is_diverged);
+  const bool may_be_undone = precedes_rollback(txn, version.record) ||
+                             (txn.has_reached(feature::kTimeline) && version.record.is_diverged);
   const bool is_inherited = may_be_undone || version.record.appeared_ms < txn.system.rejoined_ms();
   const bool keeps_lock =
       is_inherited && (may_be_undone || version.record.is_diverged ||

@@ -64,6 +64,8 @@ CommandResult<void> wait_until_complete(ImportClient& client, const api::Standby
   PREDA_TRY(const auto after, poll_standby(client, before, is_done, standby_failure_text));
   PREDA_CHECK(print_standby(client, after));
   if (is_complete(after)) return {};
+  if (after.source_rolled_back)
+    return CommandError{kExitFailed, "the copy cannot catch up: " + printable(after.pause_reason)};
   if (after.state == "paused" || after.state == "rewinding")
     return CommandError{
         kExitFailed,
@@ -112,6 +114,12 @@ CommandResult<void> standby_status(ImportClient& client, bool waits) {
   if (status.demoted_ms) return CommandError{kExitDegraded, "this cluster is demoted"};
   if (status.degraded)
     return CommandError{kExitDegraded, "this standby is not a current copy of its source"};
+  if (std::ranges::any_of(status.standbys, &api::StandbyContact::source_rolled_back))
+    return CommandError{
+        kExitDegraded,
+        "this cluster was restored to an earlier state, and a standby may have the only copy of "
+        "newer data. At the standby, run `predastore standby promote --diverged` to bring that "
+        "data back, or `predastore standby resume` to follow this cluster"};
   if (std::ranges::none_of(status.standbys, &api::StandbyContact::degraded)) return {};
   return CommandError{kExitDegraded,
                       "a standby of this cluster has stopped. Check it, or run `predastore standby "
@@ -301,6 +309,8 @@ void add_standby_controls(Command& group) {
   resume.runs(
       standby_resume,
       resume.flag("--compare", "Also compare all listings, tags and locks, and copy what differs"));
+  resume.footer(
+      "If the source was restored to an earlier state, the versions that it lacks are retained.");
 
   ImportCommand rewind{group, "rewind", "Pause, and return the copy to an earlier time"};
   auto& request = rewind.state<api::RewindStandby>();
@@ -323,6 +333,9 @@ void add_standby_endings(Command& group) {
                "Keep the changes that have arrived after the complete time. The source may never "
                "have had that state");
   promote.flag("--no-undelete", request.no_undelete, "Do the same as --latest");
+  promote.flag("--diverged", request.diverged,
+               "Take over from a source that was restored to an earlier state, to bring the newer "
+               "data back");
   promote.runs(standby_promote, request,
                promote.flag("--yes", "Confirm the promotion, which cannot be undone"));
   promote.footer(

@@ -121,6 +121,7 @@ std::string oldest_holder_text(const api::StandbyStatus& status) {
         bucket.complete_until_ms.value_or(0) < oldest->complete_until_ms.value_or(0))
       oldest = &bucket;
   }
+  if (oldest == nullptr && status.source_rolled_back) return "a rollback of the source";
   if (oldest == nullptr)
     return printable(status.pause_reason.empty() ? status.error
                                                  : "a pause: " + status.pause_reason);
@@ -219,6 +220,12 @@ std::string demotion_text(const api::StandbyStatus& status) {
 std::string source_role_text(const api::StandbyStatus& status) {
   const std::string role = status.source_role.value_or("unknown");
   if (role == "demoted") return "The source is demoted, and accepts no writes.\n";
+  if (role == "diverged")
+    return "The source was restored to an earlier state, and its later writes are not here. After "
+           "the\n"
+           "promotion, run `predastore standby start` at the demoted source, with this cluster's "
+           "URL.\n"
+           "It then copies the newer data back, and retains the versions that only it has.\n";
   if (role == "draining")
     return "The source is demoted, but its last writes have not arrived. Only --force skips "
            "them.\n";

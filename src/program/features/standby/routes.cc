@@ -231,7 +231,8 @@ Task<Result<void>> preview_objects(const StandbyCall& call, standby::request::Pr
 
 StandbyResponse promote_standby(const StandbyCall& call, api::PromoteStandby body) {
   standby::request::Promote promote{.accepts_incomplete = body.force,
-                                    .keeps_latest = body.no_undelete};
+                                    .keeps_latest = body.no_undelete,
+                                    .is_diverged = body.diverged.value_or(false)};
   if (body.to) {
     PREDA_CO_TRY(promote.to_ms, parse_rewind_time(*body.to));
   }

@@ -27,6 +27,11 @@ constexpr cluster::Advice kRemoteStandbyAdvice{
     "Run `predastore standby status` at the standby. If it was promoted, demote "
     "this cluster. If it no longer exists, run `predastore standby forget ID` here.",
     "standby status"};
+constexpr cluster::Advice kSourceRollbackAdvice{
+    "standby_rollback",
+    "At the standby, run `predastore standby promote --diverged` to bring the newer data back, or "
+    "`predastore standby resume` to follow the source.",
+    "standby status"};
 constexpr cluster::Advice kDemotedAdvice{
     "standby_demoted",
     "Promote the standby, and follow it with `predastore standby start`. To accept writes here "
@@ -94,6 +99,7 @@ api::StandbyStatus describe_active_standby(const standby::Snapshot& snapshot) {
     status.bytes_per_second = snapshot.state.bytes_per_second;
   } else {
     status.pause_reason = snapshot.pause_reason();
+    status.source_rolled_back = spec.is_paused_by_rollback();
   }
   return status;
 }
@@ -162,6 +168,8 @@ std::string standby_warning(const api::StandbyStatus& status, bool is_failing) {
                                ? "its copy is complete until " +
                                      utc_text(WallTime{*status.complete_until_ms * 1ms}) + " UTC"
                                : "its copy is incomplete";
+  if (status.source_rolled_back)
+    return "the standby is paused because its source was restored to an earlier state, and " + time;
   if (status.state == "paused") return "the standby is paused, and " + time;
   if (is_failing) return "the standby is failing, and " + time;
   if (status.time_ms - status.complete_until_ms.value_or(status.time_ms) > kStandbyLagWarningMs)
@@ -183,7 +191,7 @@ void judge_switchover(const standby::Snapshot& snapshot, admin::FeatureHealth& h
   if (diverged > 0)
     health.findings.push_back(
         {{.advice = &kDivergedAdvice},
-         fmt::format("diverged versions that the promoted standby lacked: {}", diverged)});
+         fmt::format("diverged versions that the other site lacked: {}", diverged)});
 }
 
 }  // namespace
@@ -261,10 +269,10 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
   std::string warning = standby_warning(status, failing > 0 || !status.error.empty());
   if (!warning.empty()) {
     const bool is_copying = status.state == "copying" && failing == 0 && status.error.empty();
+    const cluster::Advice* advice = is_copying ? &kFirstCopyAdvice : &kStandbyAdvice;
+    if (status.source_rolled_back) advice = &kSourceRollbackAdvice;
     health.findings.push_back(
-        {{.advice = is_copying ? &kFirstCopyAdvice : &kStandbyAdvice, .resource = status.endpoint},
-         std::move(warning),
-         !status.degraded});
+        {{.advice = advice, .resource = status.endpoint}, std::move(warning), !status.degraded});
   }
   const api::StandbyRole role{status.endpoint, status.state, status.complete_until_ms};
   if (snapshot.spec) health.describe = [role](api::Status& cluster) { cluster.standby = role; };
@@ -336,7 +344,8 @@ Task<Result<Standbys>> fetch_standbys(meta::SettingsService* meta, Instant deadl
         contact.is_silent || contact.was_stopped || condition == standby::Condition::paused;
     standbys.push_back({id, std::string{contact.is_silent ? "silent" : condition_name(condition)},
                         contact.contact_ms, time_if_set(contact.complete_until_ms),
-                        has_stopped && !is_restored});
+                        has_stopped && !is_restored,
+                        contact.has_found_rollback && !is_restored && !contact.is_silent});
   }
   co_return standbys;
 }
@@ -345,7 +354,14 @@ admin::FeatureHealth judge_standbys(const Standbys& standbys) {
   admin::FeatureHealth health;
   for (const api::StandbyContact& each : standbys) {
     const std::string contact = utc_text(WallTime{each.contact_ms * 1ms});
-    if (each.degraded || each.state == "silent")
+    if (each.source_rolled_back)
+      health.findings.push_back(
+          {{.advice = &kSourceRollbackAdvice, .resource = each.id},
+           fmt::format("standby {} is paused because this cluster was restored to an earlier "
+                       "state; it may have the only copy of newer data",
+                       each.id),
+           false});
+    else if (each.degraded || each.state == "silent")
       health.findings.push_back({{.advice = &kRemoteStandbyAdvice, .resource = each.id},
                                  fmt::format("standby {} is {}; its last contact was at {} UTC",
                                              each.id, each.state, contact),

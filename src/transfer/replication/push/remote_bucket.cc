@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/text.h"
 #include "copy/orders/order_scope.h"
 #include "copy/source/diagnosis.h"
 #include "copy/source/documents.h"
 #include "model/storage_class.h"
 #include "s3wire/encryption/headers.h"
 #include "s3wire/lineage.h"
-#include "base/text.h"
 #include "s3wire/object_headers.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/range.h"
@@ -236,7 +236,8 @@ Task<Result<RemoteBucket::Lineage>> RemoteBucket::fetch_lineage(std::string know
   lineage.id = response.headers.get(s3::kLineageHeader).substr(0, s3::kLineageChars);
   lineage.position = response.headers.get(s3::kTimelineHeader).substr(0, s3::kTimelineMaxChars);
   if (!from_hex(lineage.position)) lineage.position.clear();
-  lineage.is_rolled_back = !known_position.empty() && response.headers.get(s3::kTimelineContinuesHeader).empty();
+  lineage.is_rolled_back =
+      !known_position.empty() && response.headers.get(s3::kTimelineContinuesHeader).empty();
   co_return lineage;
 }
 

@@ -23,7 +23,7 @@ constexpr std::size_t kSuspectKeysMax = 32'768;
 constexpr std::uint32_t kRetryPageItems = 500;
 constexpr Duration kStepIntervalMin = 10ms;
 constexpr Duration kBusyStepInterval = 1s;
-constexpr Duration kProbeInterval = 10s;  // while there is work
+constexpr Duration kProbeInterval = 10s;      // while there is work
 constexpr Duration kPositionProbeDelay = 1s;  // after the last result
 constexpr Duration kIdleProbeInterval = 1min;
 
@@ -326,7 +326,8 @@ Task<Result<bool>> Sender::check_lineage() {
 
 // An idle sender stores nothing, although other clients advance the destination's position.
 Task<Result<void>> Sender::store_lineage(RemoteBucket::Lineage lineage) {
-  PREDA_CO_TRY(const bool has_timeline, co_await context_.meta.has_reached(feature::kTimeline, now() + kMetadataTimeout));
+  PREDA_CO_TRY(const bool has_timeline,
+               co_await context_.meta.has_reached(feature::kTimeline, now() + kMetadataTimeout));
   if (!has_timeline) lineage.position.clear();
   const bool has_advanced = lineage.position != stored_.timeline_position() &&
                             (is_position_stale_ || stored_.timeline_position().empty());

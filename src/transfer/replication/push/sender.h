@@ -100,7 +100,7 @@ class Sender {
   SenderState state_ = SenderState::unchecked;
   bool is_predastore_ = false;
   bool is_position_stale_ = true;  // the stored one may precede a completed item
-  bool permits_head_ = false;  // the last HeadBucket succeeded
+  bool permits_head_ = false;      // the last HeadBucket succeeded
   Instant next_probe_{};
   Instant next_idle_probe_{};
   Backoff probe_backoff_{500ms, 15s};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "standby/follow/rollback.h"
 #include "standby/mirror/cluster_settings.h"
 
 namespace predastore::standby {
@@ -28,6 +29,15 @@ bool has_same_buckets(const Overview& before, const Overview& after) {
   return std::ranges::equal(before.buckets, after.buckets, [](const auto& left, const auto& right) {
     return left.settings_digest == right.settings_digest && left.end == right.end;
   });
+}
+
+// `snapshot` has a spec, and was read before the overview.
+bool has_diverged(const Snapshot& snapshot, const Overview& overview) {
+  const auto is_ahead = [&](const auto& bucket) {
+    return is_feed_rolled_back(*snapshot.spec, bucket.first, bucket.second, overview);
+  };
+  return snapshot.spec->is_paused_by_rollback() || is_rolled_back(snapshot.state, overview) ||
+         std::ranges::any_of(snapshot.buckets, is_ahead);
 }
 
 // Sends each request from the first other node that reaches the source.
@@ -79,6 +89,7 @@ class Handover {
       PREDA_CO_CHECK(check_nothing_is_lost());
     }
     if (is_preview) co_return role_;
+    if (role_ == SourceRole::diverged) wanted_.is_diverged = true;
     if (!demotion_.empty()) {
       const Result<void> claimed = co_await claim();
       if (!claimed && !wanted_.accepts_incomplete) co_return claimed.error();
@@ -136,6 +147,7 @@ class Handover {
     auto origin = make_origin(context_.env, snapshot_.spec->source, options);
     if (!origin) co_return std::nullopt;
     origin_ = *std::move(origin);
+    origin_->set_known_position(snapshot_.state.source_position);
     co_return co_await fetch_overview(timeout);
   }
 
@@ -147,8 +159,10 @@ class Handover {
     }
     if (!first) co_return co_await check_source_is_lost();
     demotion_ = first->cluster.demotion.value_or("");
-    if (first->cluster.recovery != snapshot_.state.source_recovery) co_return Result<void>{};
-    if (returns_to_past()) {
+    accepts_writes_ = demotion_.empty() && first->cluster.chain.empty();
+    if (has_diverged(snapshot_, *first)) {
+      role_ = SourceRole::diverged;
+    } else if (returns_to_past()) {
       role_ = demotion_.empty() ? SourceRole::open : SourceRole::demoted;
     } else if (demotion_.empty()) {
       PREDA_CO_CHECK(co_await watch_for_writes(&*first));
@@ -199,6 +213,13 @@ class Handover {
   }
 
   Result<void> check_nothing_is_lost() const {
+    if (role_ == SourceRole::diverged && !wanted_.is_diverged)
+      return handover_conflict(
+          fmt::format("the two sites have different histories: {}", kRollbackPause));
+    if (role_ == SourceRole::diverged && accepts_writes_)
+      return handover_conflict(
+          "the source still accepts writes. Run `predastore standby demote` there, and repeat this "
+          "command");
     if (role_ == SourceRole::writing)
       return handover_conflict(
           "the source has uncopied or continuing writes. Run `predastore standby demote` there, "
@@ -239,6 +260,7 @@ class Handover {
   std::unique_ptr<Origin> origin_;
   SourceRole role_ = SourceRole::unknown;
   std::string demotion_;  // its id
+  bool accepts_writes_ = false;
 };
 
 }  // namespace
@@ -248,6 +270,8 @@ bool has_copied_all(const Snapshot& snapshot, const Overview& overview) {
     const auto found = snapshot.buckets.find(source.name);
     if (found == snapshot.buckets.end()) return false;
     const BucketProgress& here = found->second;
+    // The position of an earlier generation can belong to another history.
+    if (!snapshot.spec || here.generation < snapshot.spec->accepting_generation) return false;
     return here.era != 0 && here.era == source.end.era && here.sequence >= source.end.sequence &&
            here.source_incarnation == source.incarnation && !here.pass && here.failed.count() == 0;
   };

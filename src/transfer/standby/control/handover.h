@@ -12,9 +12,10 @@ enum class SourceRole : std::uint8_t {
   idle,      // it accepts writes, and all are copied
   draining,  // it is demoted, and has uncopied writes
   demoted,   // and all writes are copied
+  diverged,  // it has gone back in time, so each site may lack versions of the other
 };
-constexpr std::array<std::string_view, 6> json_names(SourceRole /*tag*/) {
-  return {"unknown", "open", "writing", "idle", "draining", "demoted"};
+constexpr std::array<std::string_view, 7> json_names(SourceRole /*tag*/) {
+  return {"unknown", "open", "writing", "idle", "draining", "demoted", "diverged"};
 }
 constexpr bool is_caught_up(SourceRole role) {
   return role == SourceRole::idle || role == SourceRole::demoted;

@@ -22,7 +22,7 @@ Task<Result<void>> send_report(Clock& clock, meta::MetaService& meta, Origin& or
       clock.now() + (condition == Condition::ended ? kEndReportTimeout : kReportTimeout);
   PREDA_CO_TRY(const auto cluster, co_await meta.cluster_state(deadline));
   const Report report{to_hex(cluster.cluster_id.bytes), snapshot.spec->started_ms, condition,
-                      snapshot.complete_until_ms()};
+                      snapshot.complete_until_ms(), snapshot.spec->is_paused_by_rollback()};
   const Clock::TimerId timer = clock.call_at(deadline, [&origin] { origin.stop(); });
   const Result<void> sent = co_await origin.send_report(encode_json(report));
   clock.cancel(timer);
@@ -54,7 +54,9 @@ Task<Result<void>> Reporter::run_once() {
   }
   PREDA_CO_TRY(const Snapshot snapshot, co_await fetch_snapshot(&meta_, &env_.clock, deadline));
   const Condition condition = snapshot.condition();
-  const bool is_due = condition != reported_ || env_.clock.now() >= due_;
+  const std::uint64_t rollback = snapshot.spec ? snapshot.spec->rollback_generation : 0;
+  const bool is_due =
+      condition != reported_ || rollback != reported_rollback_ || env_.clock.now() >= due_;
   if (!snapshot.spec || !may_be_listed(snapshot) || !is_due || is_stopping())
     co_return Result<void>{};
   // An orderly end has its own report.
@@ -70,6 +72,7 @@ Task<Result<void>> Reporter::run_once() {
   const Result<void> sent = co_await send_report(env_.clock, meta_, *origin_, snapshot, condition);
   origin_.reset();
   reported_ = condition;
+  reported_rollback_ = rollback;
   if (sent) backoff_.reset();
   due_ = env_.clock.now() + (sent ? kReportInterval : backoff_.next());
   co_return Result<void>{};

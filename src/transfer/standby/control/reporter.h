@@ -29,6 +29,7 @@ class Reporter final : public PeriodicTask {
   SilenceDetector detector_;
   std::unique_ptr<Origin> origin_;  // during a report
   Condition reported_{};
+  std::uint64_t reported_rollback_ = 0;  // Spec::rollback_generation
   Instant due_{};
   Backoff backoff_{1s, 30s};
 };

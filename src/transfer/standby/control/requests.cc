@@ -8,6 +8,7 @@
 #include "access/bucket/withheld.h"
 #include "base/reason.h"
 #include "s3wire/dates.h"
+#include "standby/follow/rollback.h"
 
 namespace predastore::standby {
 namespace {
@@ -265,6 +266,11 @@ Task<Result<void>> submit_request(meta::MetaService* meta, Clock* clock, Control
   if (std::holds_alternative<request::Resume>(wanted) && snapshot.is_restored)
     with.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
   const auto* promote = std::get_if<request::Promote>(&wanted);
+  // The versions that the promotion hides may exist only here.
+  if (promote != nullptr && !promote->to_ms && snapshot.spec &&
+      (promote->is_diverged || snapshot.spec->is_paused_by_rollback()))
+    with.values.emplace_back(meta::kDivergedBeforeMs.key(),
+                             std::to_string(divergence_time_ms(snapshot.state, snapshot.now_ms)));
   // A drained source changes no more, and a new worker would prolong the pause of the writes.
   if (promote != nullptr && promote->demotion && snapshot.is_job_running) with.starts_job = false;
   if (promote != nullptr && !promote->to_ms && !promote->accepts_incomplete)

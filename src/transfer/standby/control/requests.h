@@ -37,6 +37,7 @@ struct Promote {
   bool accepts_incomplete = false;
   bool keeps_latest = false;              // also what has arrived after the complete time
   std::optional<std::string> demotion{};  // as in Operation
+  bool is_diverged = false;               // the source may have gone back in time
 };
 struct Stop {};
 

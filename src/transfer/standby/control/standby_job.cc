@@ -340,6 +340,7 @@ class OperationRun {
     documents.erased_prefixes.emplace_back(kMirrorPrefix);
     documents.values.emplace_back(kSpecDocument.key(), "");
     documents.values.emplace_back(meta::kStandbyRestoredMs.key(), "");
+    documents.values.emplace_back(meta::kDivergedBeforeMs.key(), "");
     documents.values.emplace_back(kOutcomeDocument.key(), encode_json(outcome));
     Succession succession{snapshot_.state.source_cluster, spec.buckets, spec.follows_identities,
                           outcome.complete_until_ms, operation().demotion.value_or("")};

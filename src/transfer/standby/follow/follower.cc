@@ -6,6 +6,7 @@
 #include "access/bucket/withheld.h"
 #include "base/utf8.h"
 #include "meta/settings.h"
+#include "standby/follow/rollback.h"
 #include "standby/mirror/mirror_store.h"
 #include "telemetry/log.h"
 
@@ -99,6 +100,8 @@ Task<Result<void>> Follower::poll() {
   const MirrorContext& mirror = context_.mirror;
   PREDA_CO_TRY(context_.state, co_await store_.state(mirror.deadline()));
   PREDA_CO_TRY(Store::Buckets stored, co_await store_.buckets(mirror.deadline()));
+  PREDA_CO_TRY(diverged_before_ms_,
+               co_await meta::kDivergedBeforeMs.get(mirror.meta, mirror.deadline()));
   // A leader of an older build does not reset this when it undoes a rewind.
   MirrorStore documents{mirror};
   PREDA_CO_CHECK(co_await documents.put_if_changed(access::kRewoundTo.key(), ""));
@@ -116,11 +119,9 @@ Task<Result<void>> Follower::poll() {
     PREDA_CO_TRY(auto spec, co_await store_.spec(mirror.deadline()));
     if (!spec || !can_continue(*spec)) break;
     context_.spec = *std::move(spec);
-    std::string reason = accept_source();
-    if (!reason.empty()) co_return co_await pause(std::move(reason));
-    if (has_feed_) {
-      PREDA_CO_CHECK(co_await check_origin(mirror, &overview_));
-    } else {
+    PREDA_CO_TRY(const bool is_accepted, co_await accept_source(&stored));
+    if (!is_accepted) break;
+    if (!has_feed_) {
       PREDA_CO_CHECK(co_await follow_wake_ups());
     }
     if (stopping_.is_stopping()) break;
@@ -137,6 +138,7 @@ Task<Result<void>> Follower::poll() {
     observe_buckets();
     PREDA_CO_CHECK(co_await save_uncopied_buckets());
     PREDA_CO_CHECK(co_await save());
+    PREDA_CO_CHECK(co_await conclude_divergence());
     (void)co_await stopping_.sleep_until(begin + kOverviewInterval);
   }
   co_return Result<void>{};
@@ -172,6 +174,7 @@ Task<Result<void>> Follower::fetch_overview() {
   requested_at_ = now;
   const std::int64_t now_ms = context_.now_ms();
   std::vector<std::string> names = context_.spec.buckets;
+  origin_->set_known_position(context_.state.source_position);
   PREDA_CO_TRY(auto overview, co_await origin_->watch_overview(names));
   has_feed_ = overview.has_value();
   if (has_feed_) {
@@ -203,32 +206,87 @@ Task<Result<void>> Follower::follow_wake_ups() {
   co_return Result<void>{};
 }
 
-// Returns the reason for a pause, if the source may lack what this cluster has copied from it.
-std::string Follower::accept_source() {
+// False if the follower must end. Order of writes: the divergence, the source's position, and only
+// then anything that the overview shows. Every later follower thus detects the loss of that.
+Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   State& state = context_.state;
-  const s3::origin::Cluster& cluster = overview_.cluster;
-  if (std::exchange(state.generation, context_.spec.generation) <
-      context_.spec.accepting_generation) {
-    state.has_feed = has_feed_;
-    state.source_cluster = cluster.id;
-    state.source_recovery = cluster.recovery;
+  const Spec& spec = context_.spec;
+  const bool accepts_any = state.generation < spec.accepting_generation;
+  if (accepts_any) {
+    const bool was_rolled_back =
+        state.generation != 0 && state.generation <= spec.rollback_generation;
+    if (was_rolled_back || is_rolled_back(state, overview_)) {
+      PREDA_CO_CHECK(co_await begin_divergence());
+    }
+  } else if (std::string reason = find_objection(*stored); !reason.empty()) {
+    PREDA_CO_CHECK(co_await pause(std::move(reason)));
+    co_return false;
   }
+  // A task can read a change that no position covers yet, and a restarted source may have lost it.
+  // The next follower repeats the tasks since the last overview.
+  if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
+  source_term_ = overview_.term;
+  if (has_feed_) {
+    PREDA_CO_CHECK(co_await check_origin(context_.mirror, &overview_));
+  }
+  state.generation = spec.generation;
+  state.has_feed = has_feed_;
+  state.source_cluster = overview_.cluster.id;
+  state.source_recovery = overview_.cluster.recovery;
+  if (std::exchange(state.source_position, overview_.position) != overview_.position) {
+    const Store::Buckets unchanged;
+    PREDA_CO_CHECK(co_await store_.save(unchanged, state, context_.mirror.deadline()));
+  }
+  co_return true;
+}
+
+// Returns the reason for a pause, if the source may lack what this cluster has copied from it.
+std::string Follower::find_objection(const Store::Buckets& stored) const {
+  const State& state = context_.state;
   if (state.has_feed != has_feed_)
     return has_feed_ ? "the source now offers a change feed, and may be another cluster"
                      : "the source no longer offers a change feed, and may be another cluster";
-  if (state.source_cluster != cluster.id) return "the source is another cluster";
-  if (state.source_recovery != cluster.recovery)
-    return "the source's metadata was restored, so this cluster may have the only copy of newer "
-           "objects";
+  if (state.source_cluster != overview_.cluster.id) return "the source is another cluster";
+  if (is_rolled_back(state, overview_)) return kRollbackPause;
+  for (const auto& [name, progress] : stored) {
+    if (is_feed_rolled_back(context_.spec, name, progress, overview_)) return kRollbackPause;
+  }
+  for (const auto& [name, bucket] : buckets_) {
+    if (is_feed_rolled_back(context_.spec, name, bucket->progress(), overview_))
+      return kRollbackPause;
+  }
   return {};
 }
 
+Task<Result<void>> Follower::begin_divergence() {
+  const MirrorContext& mirror = context_.mirror;
+  const std::int64_t before_ms = divergence_time_ms(context_.state, context_.now_ms());
+  const std::int64_t complete_ms =
+      std::max(context_.state.complete_until_ms, context_.spec.started_ms);
+  meta::StandbyDocuments documents{.job = mirror.job, .claim = mirror.claim};
+  documents.values.emplace_back(meta::kDivergedBeforeMs.key(), std::to_string(before_ms));
+  documents.values.emplace_back(kFollowedRollbackMs.key(), std::to_string(complete_ms));
+  diverged_before_ms_ = before_ms;
+  co_return co_await meta::put_standby_documents(&mirror.meta, documents, mirror.deadline());
+}
+
+// The complete time waits for the passes of all buckets, so the source has every live version now.
+Task<Result<void>> Follower::conclude_divergence() {
+  if (!diverged_before_ms_ || context_.state.complete_until_ms < *diverged_before_ms_)
+    co_return Result<void>{};
+  diverged_before_ms_.reset();
+  MirrorStore documents{context_.mirror};
+  co_return co_await documents.put_if_changed(meta::kDivergedBeforeMs.key(), "");
+}
+
 Task<Result<void>> Follower::pause(std::string reason) {
+  context_.sender.hold_from(context_.now());
   for (const auto& [name, bucket] : buckets_) bucket->stop();
   const Store::SpecChange change = [this, &reason](std::optional<Spec>& spec) -> Result<void> {
     if (!spec || !can_continue(*spec)) return {};
     spec->pause_reason = reason;
     spec->needs_generation = true;
+    if (reason == kRollbackPause) spec->rollback_generation = spec->generation;
     return {};
   };
   PREDA_CO_CHECK(co_await store_.change_spec(change, context_.mirror.deadline()));

@@ -23,7 +23,7 @@ class Follower {
            std::unique_ptr<copy::Source> source);
 
   // Holds all work while overviews fail, because the source could return with restored metadata.
-  // Succeeds if the spec no longer allows it to continue.
+  // Succeeds if the spec no longer allows it to continue, or if the source has a new leader.
   Task<Result<void>> run();
   void stop();
   bool can_continue(const Spec& spec) const;
@@ -37,7 +37,10 @@ class Follower {
   Task<Result<void>> await_overview();
   Task<Result<void>> fetch_overview();
   Task<Result<void>> follow_wake_ups();
-  std::string accept_source();
+  Task<Result<bool>> accept_source(const Store::Buckets* stored);
+  std::string find_objection(const Store::Buckets& stored) const;
+  Task<Result<void>> begin_divergence();
+  Task<Result<void>> conclude_divergence();
   Task<Result<void>> pause(std::string reason);
   Task<void> update_identities(Origin* origin, Overview overview, Instant requested_at);
   void observe_buckets();
@@ -53,8 +56,10 @@ class Follower {
   Store store_;
   Overview overview_;
   bool has_feed_ = false;
-  std::optional<Instant> requested_at_;  // of `overview_`
-  std::int64_t observed_ms_ = 0;         // of the last overview that the buckets have seen
+  std::optional<std::uint64_t> source_term_;        // of the first overview
+  std::optional<std::int64_t> diverged_before_ms_;  // as stored
+  std::optional<Instant> requested_at_;             // of `overview_`
+  std::int64_t observed_ms_ = 0;  // of the last overview that the buckets have seen
 
   IdentityMirror identities_;
   Instant identities_due_{};  // kNever during an update

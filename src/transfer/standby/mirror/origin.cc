@@ -90,6 +90,7 @@ Task<Result<std::optional<Overview>>> Origin::fetch_overview(std::vector<std::st
     const OverviewPage* cached =
         known != nullptr && pages.size() < known->size() ? &(*known)[pages.size()] : nullptr;
     query["unless"] = cached != nullptr ? cached->digest : "";
+    query["position"] = pages.empty() ? known_position_ : overview.position;
     const Result<std::string> body = co_await transport_->send(query);
     if (!body && body.error().code == ErrorCode::Unsupported && pages.empty())
       co_return std::optional<Overview>{};
@@ -97,12 +98,16 @@ Task<Result<std::optional<Overview>>> Origin::fetch_overview(std::vector<std::st
     PREDA_CO_TRY(OverviewPage page, parse_overview_page(*body, query["after"], cached));
     if (pages.empty()) {
       overview.cluster = page.cluster;
+      overview.contains_known = page.contains_known;
       overview.time_ms = std::min(page.time_ms, overview.requested_ms);
       overview.ahead_ms = page.time_ms - overview.time_ms;
     }
     if (page.cluster.id != overview.cluster.id ||
-        page.cluster.recovery != overview.cluster.recovery)
+        page.cluster.recovery != overview.cluster.recovery ||
+        (!overview.position.empty() && !page.contains_known))
       co_return invalid_response("the cluster changed between two pages");
+    overview.position = page.position;
+    overview.term = page.term;
     for (const OriginBucket& bucket : *page.buckets) {
       query["after"] = bucket.name;
       if (selected.empty() || selected.contains(bucket.name)) overview.buckets.push_back(bucket);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "copy/source/source.h"
@@ -28,6 +29,9 @@ struct Overview {
   s3::origin::Cluster cluster{};
   std::vector<OriginBucket> buckets{};  // by name
   std::int64_t ahead_ms = 0;            // of the source's clock, at most
+  std::string position{};  // in the source's timeline, after this overview; empty if it has none
+  bool contains_known = false;  // see Origin::set_known_position()
+  std::uint64_t term = 0;
 };
 
 struct OriginSettings {
@@ -55,6 +59,8 @@ class Origin {
  public:
   Origin(Clock& clock, std::unique_ptr<OriginTransport> transport);
 
+  // Later overviews report whether the source's timeline contains this position.
+  void set_known_position(std::string position) { known_position_ = std::move(position); }
   // Changes nothing at the source. None if the source is not a Predastore cluster with this
   // feature. An empty `selection` stands for all buckets.
   Task<Result<std::optional<Overview>>> fetch_overview(std::vector<std::string> selection);
@@ -78,6 +84,7 @@ class Origin {
  private:
   Clock& clock_;
   std::unique_ptr<OriginTransport> transport_;
+  std::string known_position_;
   std::shared_ptr<const std::vector<s3::origin::OverviewPage>> pages_;  // of the last overview
 };
 

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "meta/feed.h"
 #include "meta/lifecycle.h"
+#include "s3wire/lineage.h"
 #include "s3wire/names.h"
 #include "standby/origin/answers.h"
 
@@ -82,7 +83,8 @@ bool is_account_id(std::string_view text) {
 Result<s3::origin::OverviewPage> parse_overview_page(std::string_view body, std::string_view after,
                                                      const s3::origin::OverviewPage* cached) {
   PREDA_TRY(auto page, decode_response<s3::origin::OverviewPage>(body));
-  if (!is_time(page.time_ms) || !is_valid_cluster(page.cluster) || !is_token(page.digest))
+  if (!is_time(page.time_ms) || !is_valid_cluster(page.cluster) || !is_token(page.digest) ||
+      page.position.size() > s3::kTimelineMaxChars || !from_hex(page.position))
     return invalid_response("the description of the cluster is malformed");
   if (!page.buckets && cached != nullptr && cached->digest == page.digest)
     page.buckets = cached->buckets;

@@ -77,13 +77,18 @@ class Answer {
     PREDA_CO_TRY(const auto demotion, standby::kDemotion.decode(stored));
     pb::ListOrigins request;
     request.set_after(query_["after"]);
+    request.set_known_position(query_["position"]);
     PREDA_CO_TRY(pb::OriginPage found, co_await meta_.fetch(request, deadline_));
     const auto is_standby = [](const pb::OriginBucket& each) { return each.bucket().is_standby(); };
     access::WithheldPage withheld;
     if (std::ranges::any_of(found.buckets(), is_standby)) {
       PREDA_CO_TRY(withheld, co_await find_withheld(std::move(request), &found));
     }
-    OverviewPage page{.time_ms = time_ms_, .is_last = !found.is_truncated()};
+    OverviewPage page{.time_ms = time_ms_,
+                      .is_last = !found.is_truncated(),
+                      .position = found.position(),
+                      .contains_known = found.contains_known(),
+                      .term = found.term()};
     PREDA_CO_TRY(page.cluster, co_await describe_cluster(found));
     if (demotion && page.cluster.chain.empty()) {
       page.cluster.demotion = demotion->id;

@@ -28,7 +28,7 @@ bool is_news(const Contact& last, const Contact& next) {
     return each.condition == Condition::lagging || each.condition == Condition::failing;
   };
   const bool is_same = last.condition == next.condition || (is_behind(last) && is_behind(next));
-  return last.is_silent || !is_same ||
+  return last.is_silent || !is_same || last.has_found_rollback != next.has_found_rollback ||
          std::abs(next.contact_ms - last.contact_ms) * 1ms >= kReportInterval / 2;
 }
 

@@ -39,8 +39,10 @@ struct Report {
   std::int64_t started_ms = 0;
   Condition condition{};
   std::int64_t complete_until_ms = 0;
+  bool has_found_rollback = false;  // of the source, and is paused for that
 };
-BOOST_DESCRIBE_STRUCT(Report, (), (id, started_ms, condition, complete_until_ms))
+BOOST_DESCRIBE_STRUCT(Report, (),
+                      (id, started_ms, condition, complete_until_ms, has_found_rollback))
 
 // The last report, as the source stores it.
 struct Contact : Report {
