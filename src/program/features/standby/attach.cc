@@ -73,9 +73,6 @@ void attach_standby(Registry& registry, const Host& host, Shared& shared) {
   context.mirror.check_replication = replication::check_rules;
   context.mirror.region = host.options.config.region;
   context.mirror.install_replication = replication::continue_rules;
-  if (const auto& manifest = host.options.config.startup.manifest) {
-    for (const auto& key : manifest->keys) context.mirror.applied_keys.insert(key.first);
-  }
 
   registry.task(worker);
   registry.task(registry.create<standby::Reporter>(host.env, workers, host.is_leader));

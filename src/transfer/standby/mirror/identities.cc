@@ -86,9 +86,8 @@ Task<Result<std::uint64_t>> replace_local_identities(const MirrorContext* contex
                                                      const NamedValues* source) {
   PREDA_CO_TRY(const auto root,
                co_await meta::settings::kDeclaredRootKey.get(context->meta, context->deadline()));
-  const DeclaredKeys declared{root.value_or(""), context->applied_keys};
   const IdentityPlanner planner = [&](const access::AccessState& local) {
-    return plan_replacement(local, *source, declared);
+    return plan_replacement(local, *source, root.value_or(""));
   };
   PREDA_CO_TRY(const auto replaced, co_await install_identities(context, &planner, false));
   for (const MirrorNote& note : replaced.notes)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -14,9 +15,9 @@ namespace {
 class ReplacementPlanner {
  public:
   ReplacementPlanner(const access::AccessState& local, const NamedValues& source,
-                     const DeclaredKeys& declared)
-      : local_(local), source_(source), declared_(declared) {
-    const access::Record* root = local.find(std::string{access::records::kKeys} + declared.root);
+                     const std::string& root_key)
+      : local_(local), source_(source), root_key_(root_key) {
+    const access::Record* root = local.find(std::string{access::records::kKeys} + root_key);
     if (root != nullptr) root_user_ = root->key().user();
   }
 
@@ -51,9 +52,7 @@ class ReplacementPlanner {
   bool is_replaced_key(const access::Record& record) const {
     const meta::pb::AccessKey& key = record.key();
     const bool is_root = key.user().empty() && key.account() == local_.first_account().id;
-    const bool is_applied =
-        key.origin().is_declared() || declared_.in_apply_file.contains(key.id());
-    if (key.id() == declared_.root || (is_root && !is_applied)) return false;
+    if (is_root || key.id() == root_key_) return false;
     return source_.contains(record.name) || is_replaced_entity(local_.find_by_id(key.user())) ||
            is_revoked_at_source(key);
   }
@@ -113,7 +112,7 @@ class ReplacementPlanner {
 
   const access::AccessState& local_;
   const NamedValues& source_;
-  const DeclaredKeys& declared_;
+  const std::string& root_key_;
   std::string root_user_;        // the declared root key has one if it predates access control
   NamedValues copy_ids_;         // by the id of the original
   std::set<std::string> taken_;  // the ids and record names of the copies
@@ -123,8 +122,8 @@ class ReplacementPlanner {
 }  // namespace
 
 IdentityPlan plan_replacement(const access::AccessState& local, const NamedValues& source,
-                              const DeclaredKeys& declared) {
-  return ReplacementPlanner{local, source, declared}.run();
+                              const std::string& root_key) {
+  return ReplacementPlanner{local, source, root_key}.run();
 }
 
 }  // namespace predastore::standby

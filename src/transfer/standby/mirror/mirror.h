@@ -43,7 +43,6 @@ struct MirrorContext {
   // Returns the same error, but changes nothing.
   Task<Result<void>> (*check_replication)(meta::Client& meta, std::string account_id,
                                           std::string document, Instant deadline) = nullptr;
-  std::set<std::string> applied_keys{};  // the ids in this node's apply file
 
   Instant deadline() const { return env.clock.now() + 30s; }
   std::int64_t now_ms() const { return env.clock.wall_now().time_since_epoch().count(); }
