@@ -11,7 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   predastore::Decoder in{predastore::as_bytes(text)};
   const events::FeedToken token{in.le<std::uint32_t>(), in.le<std::uint64_t>(),
-                                in.le<std::uint64_t>(), in.le<std::uint64_t>()};
+                                in.le<std::uint64_t>(), in.le<std::uint64_t>(),
+                                in.le<std::uint64_t>()};
   PREDA_ASSERT(events::decode_token(events::encode_token(token)) == token);
   return 0;
 }

@@ -14,6 +14,12 @@ TEST(FeedToken, tokens_that_readers_have_stored_stay_valid) {
   token.sequence = 42;
   EXPECT_EQ(encode_token(token), kStoredToken);
   EXPECT_EQ(decode_token(kStoredToken), token);
+
+  constexpr std::string_view kWithHistory =
+      "02d9e07608ec7aed4979bbe341e8030000000000002a0000000000000009000000000000002ed358cc";
+  token.history = 9;
+  EXPECT_EQ(encode_token(token), kWithHistory);
+  EXPECT_EQ(decode_token(kWithHistory), token);
 }
 
 TEST(FeedToken, a_changed_or_truncated_token_is_rejected) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "events/change_list.h"
+#include "events/token.h"
 #include "meta/client/requests.h"
 #include "s3/testing/access_fixture.h"
 
@@ -99,6 +100,22 @@ TEST_F(FeedTest, a_policy_for_an_exact_prefix_hides_nothing_below_it) {
   EXPECT_EQ(keys(add_reader(listing("Allow", "StringEquals", "a/")), "&prefix=a%2F"), Keys{"a/1"});
   const auto pinned = add_reader(may_list_ + "," + listing("Deny", "StringNotEquals", "a/"));
   EXPECT_EQ(keys(pinned, "&prefix=a%2F"), Keys{"a/1"});
+}
+
+TEST_F(FeedTest, a_token_of_another_history_expires_and_one_without_a_history_resumes) {
+  for (const std::string key : {"a", "b"}) put("/bucket/" + key, "x");
+  for (const char* more : {"&max-changes=1", ""}) {
+    const events::FeedToken issued = events::decode_token(page(root_, since_ + more).token).value();
+    const auto status_with = [&](std::uint64_t history) {
+      events::FeedToken token = issued;
+      token.history = history;
+      return status(root_, "GET", "/bucket?changes&token=" + events::encode_token(token));
+    };
+    EXPECT_NE(issued.history, 0U) << more;
+    EXPECT_EQ(status_with(issued.history), 200U) << more;
+    EXPECT_EQ(status_with(issued.history + 1), 410U) << more;
+    EXPECT_EQ(status_with(0), 200U) << more;
+  }
 }
 
 TEST_F(FeedTest, test_events_are_hidden) {

@@ -303,6 +303,32 @@ TEST_F(Retained, rewinds_return_tags_and_locks_and_a_promotion_keeps_later_holds
   EXPECT_EQ(attributes("live"), "a=1049 held");
 }
 
+TEST_F(Retained, versions_and_holds_that_a_rollback_of_the_source_has_lost_stay) {
+  const auto set_divergence = [this](const char* time_ms) {
+    meta::StandbyDocuments documents;
+    documents.values.emplace_back(meta::kDivergedBeforeMs.key(), time_ms);
+    run(meta::put_standby_documents(&meta_, documents, kNever)).value();
+  };
+  enable_versioning();
+  run(meta_.set_bucket_lock("b", {}, as_follower())).value();
+  for (const char* key : {"held", "removed", "replaced", "shared"}) write(key, 10);
+  follow("held", {20, "", {{}, LegalHold::on}}).value();
+  set_divergence("100");
+  remove("removed", 100);
+  write("replaced", 100);
+  write("replaced", 110);
+  follow("held", {120}).value();
+  set_divergence("");
+  remove("shared", 130);
+  follow("held", {140}).value();
+
+  meta_.pass(kKeepMs);
+  set_complete(kLatestMs);
+  EXPECT_EQ(expire(), 2U);
+  EXPECT_EQ(summary().diverged, 2U);
+  EXPECT_EQ(attributes("held"), " held");
+}
+
 TEST_F(Retained, a_rewind_weakens_no_lock) {
   enable_versioning();
   run(meta_.set_bucket_lock("b", {}, as_follower())).value();

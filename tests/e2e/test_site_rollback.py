@@ -1,0 +1,138 @@
+"""A site returns to a snapshot of all its disks, and those who follow it notice."""
+
+import shutil
+import subprocess
+
+import harness
+import manual
+from feed_clients import changes, keys_of, request_changes
+from replication_pair import Pair
+from standby_lab import Site, SiteTest, Standby
+
+GUIDE = "guides/lost_site.md"
+
+
+class RestorableSite(Site):
+    def take_snapshot(self):
+        self.stop()
+        subprocess.run(["cp", "-a", self.dir / "n1", self.base / "snapshot"], check=True)
+        self.start_all()
+
+    def roll_back(self):
+        self.stop()
+        shutil.rmtree(self.dir / "n1")
+        subprocess.run(["cp", "-a", self.base / "snapshot", self.dir / "n1"], check=True)
+        self.start_all()
+
+
+def contents(store, bucket="data"):
+    return {each.key: store.call("GET", bucket, each.key).body for each in store.versions(bucket)}
+
+
+class SourceRollback(SiteTest):
+    NEWER = {"changed": b"newer", "undone": b"newer"}
+    RESTORED = {"changed": b"old", "after0": b"after", "after1": b"after", "after2": b"after"}
+
+    def setUp(self):
+        """The source's feed passes the standby's position before the standby looks again."""
+        self.first, self.second = self.site(RestorableSite), self.site()
+        self.source, self.copy = self.first.store(), self.second.store()
+        self.source.create_bucket("data")
+        self.source.put("data", "changed", b"old")
+        self.leaked = self.first.create_key("--read", "data")
+        self.standby = Standby(self.second, self.first.create_key("--standby"))
+        self.standby.run("start", "--wait")
+        self.source.put("data", "changed", b"old")
+        self.common_token = changes(self.source, "data")["token"]
+        self.first.take_snapshot()
+        for key, body in self.NEWER.items():
+            self.source.put("data", key, body)
+        self.undone = changes(self.source, "data", token=self.common_token)
+        self.first.query("key", "disable", self.leaked.access_key)
+        self.standby.catch_up()
+        self.standby.run("pause")
+        self.first.roll_back()
+        for index in range(3):
+            self.source.put("data", f"after{index}", b"after")
+
+    def expect_pause(self):
+        self.standby.run("resume", code=None)  # does not accept a rollback that it has not seen
+        status = self.standby.wait("it pauses", lambda status: status["source_rolled_back"])
+        self.assertEqual(status["state"], "paused")
+        self.assertEqual(contents(self.copy), self.NEWER)
+
+    def diverged(self, standby):
+        """Restores them to another bucket, and returns its contents."""
+        store = standby.site.store()
+        store.create_bucket("saved")
+        for each in standby.query("deleted", "data")["versions"]:
+            if each.get("is_diverged"):
+                selection = ("--key", each["key"], "--id", each["id"])
+                standby.run("restore", "data", "--to-bucket", "saved", *selection)
+        return contents(store, "saved")
+
+    def test_following_the_source_keeps_the_newer_versions_and_revocations(self):
+        expired = request_changes(self.source, "data", token=self.undone["token"])
+        self.assertEqual(expired.status, 410)
+        page = changes(self.source, "data", token=self.common_token)
+        self.assertEqual(keys_of(page), ["after0", "after1", "after2"])
+        self.assertGreater(page["changes"][0]["sequencer"], self.undone["changes"][-1]["sequencer"])
+
+        self.expect_pause()
+        for site in self.first, self.second:
+            site.wait_for_status(lambda status: "restored to an earlier" in str(status["reasons"]))
+            done = Standby(site, self.source).run("status", code=10)
+            self.assertRegex(done.stdout + done.stderr, "(?s)promote --diverged.*standby resume")
+        added = self.first.create_key("--read", "data")
+        manual.Reader.of_cluster(self.second).follow(GUIDE, "Follow the source")
+        self.assertEqual(contents(self.copy), self.RESTORED)
+        self.assertEqual(self.diverged(self.standby), self.NEWER)
+        readers = [self.second.with_key_of(key) for key in (added, self.leaked)]
+        harness.wait_for(
+            "only the new key can read",
+            lambda: [each.request("GET", "data", "changed").status for each in readers],
+            until=lambda found: found == [200, 403],
+        )
+        Standby(self.first, self.source).run("demote", "--yes")
+        self.assertEqual(self.standby.query("promote", "--yes")["source_role"], "demoted")
+
+    def test_bringing_the_newer_data_back_keeps_the_later_writes_of_the_source(self):
+        demote, promote = manual.steps(GUIDE, "Bring the newer data back")
+        rejected = self.standby.run("promote", "--diverged", "--yes", code=1)
+        self.assertIn("still accepts writes", rejected.stderr)
+        manual.Reader.of_cluster(self.first).run(demote)
+        self.assertIn("different histories", self.standby.run("promote", "--yes", code=1).stderr)
+        self.expect_pause()
+        manual.Reader.of_cluster(self.second).run(promote)
+
+        back = Standby(self.first, self.second.create_key("--standby"))
+        back.run("start", "--yes", "--wait")
+        self.assertEqual(contents(self.source), self.NEWER)
+        self.standby.run("demote", "--yes")
+        back.run("promote", "--yes")
+        self.assertEqual(self.diverged(back), self.RESTORED)
+        self.assertEqual(self.leaked.request("GET", "data", "changed").status, 403)
+
+
+class DestinationRollback(SiteTest):
+    def test_replication_pauses_and_then_sends_the_lost_replicas(self):
+        site, destination = self.site(tls=False), self.site(RestorableSite, tls=False)
+        pair = Pair(site, destination.store(), "plain")
+        destination.take_snapshot()
+        pair.start()
+        pair.put("undone")
+        pair.assert_equal()
+        site.stop()  # A new sender stores the destination's position before it sends.
+        site.start_all()
+        pair.put("later")
+        pair.assert_equal()
+        site.stop()
+        destination.roll_back()
+        site.start_all()
+        pair.wait("the destination was restored", state="paused")
+        pair.run("replication", "resume", pair.name)
+        pair.assert_equal()
+
+
+if __name__ == "__main__":
+    harness.main()
