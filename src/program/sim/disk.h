@@ -95,6 +95,8 @@ class SimDisk {
   std::optional<HardDisks> hard_disks;  // replaces the latencies of `options` for its files
   // Called at the beginning of every operation; an error is what the operation then returns.
   std::function<Result<void>(DiskOperation operation, const std::string& path)> hook;
+  // Called for every lookup and scan of a key-value store.
+  std::function<void(const std::string& path)> on_store_read;
 
   // Damage of what is at rest, by a test. False when there is no such file or byte.
   bool flip_bit(const std::string& path, std::uint64_t offset_bytes);

@@ -49,6 +49,7 @@ class SimStore final : public kv::KeyValueStore, public kv::Checkpoints {
 
  private:
   Result<void> check_readable() {
+    if (disk_.on_store_read) disk_.on_store_read(path_);
     Result<void> readable = disk_.check_path(path_);
     if (!readable) damage_ = kv::Damage{path_ + "/table", readable.error().detail, true};
     return readable;

@@ -66,6 +66,9 @@ TEST(CopyPlan, the_pool_of_the_data_directory_is_preferred_except_after_a_failov
   facts.data_dir = facts.drives[1].directory + "/metadata/copy";
   EXPECT_TRUE(plan_copies(facts).drives[0].is_preferred);
   EXPECT_FALSE(plan_copies(facts).drives[2].is_preferred);
+  facts.configured_disk = 3;
+  EXPECT_FALSE(plan_copies(facts).drives[0].is_preferred);
+  EXPECT_TRUE(plan_copies(facts).drives[2].is_preferred);
 }
 
 }  // namespace

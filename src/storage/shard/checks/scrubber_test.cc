@@ -224,6 +224,26 @@ TEST_F(ScrubSchedule, a_periodic_pass_that_finds_damage_starts_again_with_priori
   EXPECT_TRUE(queue_.contains(key_of(kShardCount)));
 }
 
+TEST_F(ScrubSchedule, a_periodic_pass_leaves_the_disk_alone_between_its_bursts) {
+  machine_.options.scrub_period = 14 * 5s;  // a burst reads 320 KiB, which are two files
+  machine_.options.scrub_bytes_per_second = 0;
+  restart();
+  after(11min);
+  std::set<std::int64_t> busy_seconds;
+  machine_.disk.fault = [&](std::string_view, const std::string&) {
+    busy_seconds.insert(machine_.clock.now().time_since_epoch() / 1s);
+    return Result<void>{};
+  };
+  int resting_count = 0;
+  for (int second = 0; second < 70; ++second) resting_count += after(1s).is_running() ? 1 : 0;
+  machine_.disk.fault = nullptr;
+  EXPECT_NEAR(static_cast<double>(busy_seconds.size()), 14, 2);
+  EXPECT_GT(resting_count, 35);
+  corrupt(kShardCount - 1);
+  after(70s);
+  EXPECT_EQ(queue_, std::set{key_of(kShardCount - 1)});
+}
+
 TEST_F(ScrubSchedule, a_torn_write_is_no_damage_but_a_lost_acknowledged_record_is) {
   machine_.kill();
   ASSERT_TRUE(machine_.open());
@@ -335,6 +355,20 @@ TEST(ScrubHistory, a_burst_of_faults_is_one_incident_and_expires) {
   for (const auto at : {0min, 1min, 2min, 60min, 3000min}) record.add_fault(WallTime{at});
   EXPECT_EQ(record.fault_count(WallTime{3000min}), 3U);
   EXPECT_EQ(record.fault_count(WallTime{31 * 24h}), 1U);
+}
+
+TEST(ScrubPace, daily_bursts_cover_a_large_drive_and_yield_to_clients) {
+  const ShardStoreOptions defaults;
+  constexpr std::uint64_t kUsedBytes = std::uint64_t{13} << 40;
+  EXPECT_EQ(burst_interval(defaults), 24h);
+  EXPECT_EQ(burst_bytes(kUsedBytes, defaults), kUsedBytes / 13);
+  ScrubStep step{.size_bytes = 1U << 20, .duration = 5ms, .drive_used_bytes = kUsedBytes};
+  const Duration steady = pause_after(step, defaults);
+  EXPECT_GT(steady, 50ms);
+  step.is_burst = true;
+  EXPECT_EQ(pause_after(step, defaults), 0ms);
+  step.has_clients = true;
+  EXPECT_EQ(pause_after(step, defaults), steady);
 }
 
 TEST(ScrubPace, a_priority_pass_yields_only_to_load_and_a_periodic_one_fits_its_period) {

@@ -101,6 +101,33 @@ TEST_F(DriveHang, a_write_that_is_under_way_goes_to_another_drive) {
   EXPECT_TRUE(machine_.close());
 }
 
+TEST_F(DriveHang, a_disk_that_spins_up_for_20_seconds_is_neither_failed_nor_slow) {
+  machine_.options.drives.resize(1);
+  ASSERT_TRUE(machine_.open());
+  const auto access = machine_.set->access_of(info(0).id);
+  for (std::uint32_t round = 1; round <= 4; ++round) {
+    machine_.run_for(3min);
+    gates_.at("/d0")->hang();
+    const auto written = std::make_shared<std::optional<Result<void>>>();
+    machine_.start(machine_.write(testing::key_of(round), testing::stamp_of(round),
+                                  testing::segments_of(round, 3000), machine_.clock.now() + 40s),
+                   written);
+    for (int second = 0; second < 30; ++second) {
+      if (second == 20) gates_.at("/d0")->answer_again();
+      machine_.run_for(1s);
+      ASSERT_EQ(info(0).state, DriveState::ok);
+      ASSERT_FALSE(info(0).is_slow || info(0).has_slow_syncs);
+      ASSERT_FALSE(is_unresponsive(*access, info(0).status));
+    }
+    ASSERT_TRUE(*written && **written);
+  }
+  gates_.at("/d0")->hang();  // it has just been written to
+  machine_.run_for(10s);
+  EXPECT_TRUE(is_unresponsive(*access, info(0).status));
+  gates_.at("/d0")->answer_again();
+  EXPECT_TRUE(machine_.close());
+}
+
 TEST_F(DriveHang, a_write_that_hangs_is_answered_when_the_drive_is_taken_out) {
   machine_.options.drives.resize(1);
   ASSERT_TRUE(machine_.open());
