@@ -379,7 +379,7 @@ cluster::NodeStatus Node::status() const {
   status.drive = parts_->drives->status();
   status.drives = parts_->drives->drives();
   status.upkeep = parts_->care->status();
-  if (is_read_only()) status.upkeep.reconcile.is_running = false;  // the first pass never starts
+  if (is_read_only()) status.upkeep = {};  // the verification never starts
   if (parts_->scrub != nullptr) status.integrity = parts_->scrub->status();
   if (auto& own = status.integrity; own && options_.copies && options_.copies->is_scrub_pending())
     own->is_scrubbing = own->has_priority = true;

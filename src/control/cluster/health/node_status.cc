@@ -160,8 +160,9 @@ bool has_only_failed_drives(const std::vector<shard::DriveInfo>& drives) {
 }
 
 bool is_verifying_shards(const NodeStatus& status) {
+  const repair::ReconcileStatus& reconcile = status.upkeep.reconcile;
   return status.is_adopting ||
-         (status.upkeep.reconcile.passes == 0 && status.upkeep.reconcile.is_running);
+         status.upkeep.is_verifying.value_or(reconcile.passes == 0 && reconcile.is_running);
 }
 
 bool are_drives_good(const NodeStatus& status) {
@@ -192,8 +193,10 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   }
   if (io.has_more()) activity_fields(io, status);
   // The sender may omit the remaining sections, but none that precedes one that it sends.
-  const bool has_sleep =
-      std::ranges::any_of(status.drives, [](const auto& info) { return info.status.may_sleep; });
+  const bool has_verifying = status.upkeep.is_verifying.has_value();
+  const bool has_sleep = has_verifying || std::ranges::any_of(status.drives, [](const auto& info) {
+                           return info.status.may_sleep;
+                         });
   const bool has_disks = has_sleep || std::ranges::any_of(status.drives, has_disk);
   const bool has_checks = has_disks || status.integrity || !status.replica.state_damage.empty() ||
                           std::ranges::any_of(status.drives, &shard::DriveInfo::has_slow_syncs);
@@ -221,6 +224,10 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
     io(info.status.disk, info.status.size_bytes, info.status.limit_bytes);
   if (!io.has_more(has_sleep)) return;
   for (auto& info : status.drives) io(info.status.may_sleep);
+  if (!io.has_more(has_verifying)) return;
+  bool is_verifying = status.upkeep.is_verifying.value_or(false);
+  io(is_verifying);
+  io.set(status.upkeep.is_verifying, std::optional{is_verifying});
 };
 
 std::string encode_node_status(const NodeStatus& status) {

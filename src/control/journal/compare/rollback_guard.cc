@@ -179,6 +179,12 @@ Task<Result<void>> RollbackGuard::check_branches(const Catalog* catalog) {
     PREDA_CO_CHECK(co_await parts_.meta.set_cluster_options(options, deadline));
     PREDA_CO_CHECK(co_await meta::settings::kIsRecovered.put(
         parts_.meta, meta::settings::kHasDiverged, deadline));
+    // The branch may have deleted or moved shards, which the drive marks do not reveal.
+    const meta::Setting<std::uint64_t> reconciles{meta::settings::kReconcileRequestName};
+    const auto increment = [](std::optional<std::uint64_t> count) {
+      return std::optional{count.value_or(0) + 1};
+    };
+    PREDA_CO_CHECK(co_await reconciles.update(parts_.meta, increment, deadline));
     const meta::JournalCutoff ended{catalog->newest_history().value(), 0, 0, true};
     PREDA_CO_CHECK(co_await store(ended));
     if (const auto tenure = parts_.appender.tenure()) tenure->is_over = true;

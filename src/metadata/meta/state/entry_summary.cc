@@ -23,7 +23,7 @@ bool is_idle_proposal(const pb::Proposal& proposal) {
   if (command.has_put_setting()) return is_idle_setting(command.put_setting().name());
   if (command.has_change_setting()) return is_idle_setting(command.change_setting().name());
   return command.has_tick() || command.has_keep_alive() || command.has_open_session() ||
-         command.has_report_drives();
+         command.has_report_drives() || command.has_open_drives();
 }
 
 }  // namespace

@@ -67,9 +67,11 @@ DriveCare::DriveCare(Environment env, NodeId self, DriveCareOptions options,
       drives_(drives),
       gate_(gate),
       shards_(std::make_unique<Shards>(drives, may_sweep)),
-      audit_(env, with_self(options_.audit, self), meta, *shards_) {
+      audit_(env, with_self(options_.audit, self), meta, *shards_),
+      exact_(env, self, meta, drives, audit_) {
   audit_.on_done = [this] {
     is_reconciled_ = true;
+    if (!is_exact_ && !compared_.empty()) exact_.note_verified();
     wake();
   };
 }
@@ -86,13 +88,26 @@ Task<void> DriveCare::run() {
 
 UpkeepStatus DriveCare::status() const {
   UpkeepStatus status = audit_.status();
-  // The first pass counts as running from the start: no shard is verified until it has ended.
-  if (status.reconcile.passes == 0) status.reconcile.is_running = true;
-  status.drives_rolled_back = rolled_back_.size();
+  status.is_verifying = !exact_.is_verified();
+  if (!exact_.is_verified()) status.reconcile.is_running = true;  // as older nodes expect
+  status.drives_rolled_back = rolled_back_.size() + exact_.rolled_back_count();
   return status;
 }
 
 Task<Result<void>> DriveCare::run_once() {
+  PREDA_CO_TRY(is_exact_,
+               co_await meta_.has_reached(feature::kExactMarks, env_.clock.now() + kCallTimeout));
+  if (!is_exact_) co_return co_await update_reported_marks();
+  PREDA_CO_CHECK(co_await exact_.update());
+  // The feature level may have risen during a check.
+  if (!audit_.is_requested()) {
+    rolled_back_.clear();
+    gate_.open();
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> DriveCare::update_reported_marks() {
   Result<void> result;
   // A drive that is given up may return without a restart, and is then compared again.
   for (const shard::DriveInfo& drive : drives_.drives()) {
@@ -114,7 +129,8 @@ Task<Result<void>> DriveCare::run_once() {
 }
 
 Instant DriveCare::next_run(Instant now) {
-  if (last_error()) return std::min(next_report_, now + kRetryAfter);
+  if (last_error()) return now + kRetryAfter;
+  if (is_exact_) return drives_.is_whole() ? PeriodicTask::next_run(now) : now + kRetryAfter;
   return has_news() ? now : next_report_;
 }
 

@@ -7,6 +7,7 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
+#include "repair/drives/exact_marks.h"
 #include "repair/maintenance/audit.h"
 #include "shard/drives/drive_set.h"
 #include "shard/service/gated_shards.h"
@@ -18,11 +19,11 @@ struct DriveCareOptions {
   AuditOptions audit;
 };
 
-// What a node does on its own drives: it tells the metadata how far they are, and when one of them
-// opens below what was told, its shards are kept from readers until it is reconciled; it sweeps; it
-// reconciles, in its time and whenever a drive is not what it was or was given up. On the loop of
-// `env`; run() has ended before it goes.
+// Runs the audit of a node's drives, and requests a full check when they may have lost shards.
+// ExactMarks decides that. Used on the loop of `env`; run() must end before its destruction.
 //
+// Below feature::kExactMarks, the node reports its marks periodically instead, checks all shards
+// after every opening, and blocks reads while a drive is behind its mark.
 // Order of writes when a drive was behind: everything that it lacks is in the repair queue, then
 // the metadata takes the drive as it is, then the gate opens. A crash between does all of it again.
 class DriveCare final : public PeriodicTask {
@@ -43,6 +44,7 @@ class DriveCare final : public PeriodicTask {
   class Shards;
   Task<Result<void>> run_once() override;
   Instant next_run(Instant now) override;
+  Task<Result<void>> update_reported_marks();
   bool has_news() const;
   Task<Result<void>> compare_with_marks();
   void request_reconcile(bool is_behind, bool was_rebuilt);
@@ -57,6 +59,8 @@ class DriveCare final : public PeriodicTask {
   shard::GatedShards& gate_;
   std::unique_ptr<OwnShards> shards_;
   Audit audit_;
+  ExactMarks exact_;
+  bool is_exact_ = false;
   Instant next_report_{};
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
   std::vector<DriveId> compared_;     // with what was told of them

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 namespace predastore::repair {
 
@@ -27,7 +28,9 @@ struct ReconcileStatus {
 struct UpkeepStatus {
   SweepStatus sweep;
   ReconcileStatus reconcile;
-  std::uint64_t drives_rolled_back = 0;  // that are kept from readers until they are reconciled
+  std::uint64_t drives_rolled_back = 0;  // and not reconciled yet
+  // The node does not know yet which shards it lacked at its start. Older nodes do not report it.
+  std::optional<bool> is_verifying{};
 };
 
 }  // namespace predastore::repair

@@ -482,7 +482,13 @@ Task<Result<std::vector<ShardInfo>>> ShardStore::inventory(std::optional<ShardKe
     PREDA_CHECK(iterator->status());
     return infos;
   };
-  co_return co_await run_blocking(env_.blocking, std::move(collect));
+  auto found = co_await run_blocking(env_.blocking, std::move(collect));
+  // Opening a drive reads no entry, so a restart alone would not replace a damaged index.
+  if (!found && found.error().code == ErrorCode::Corruption) {
+    co_await writer_->doubt_index();
+    writer_->fail_index(found.error());
+  }
+  co_return found;
 }
 
 Task<Result<void>> ShardStore::verify(ShardKey key, Instant deadline) {

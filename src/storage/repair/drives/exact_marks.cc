@@ -1,0 +1,128 @@
+#include "repair/drives/exact_marks.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "meta/client/requests.h"
+#include "telemetry/log.h"
+
+namespace predastore::repair {
+namespace {
+
+constexpr Duration kMarksTimeout = 10s;
+
+// Whether the metadata and the drives agree on which runs are open.
+bool are_runs_recorded(const meta::pb::DriveMarks& marks, const std::vector<DriveRun>& runs) {
+  std::set<std::pair<RunId, ShortDriveId>> recorded;
+  std::set<std::pair<RunId, ShortDriveId>> open;
+  for (const meta::pb::RunMark& row : marks.runs()) {
+    if (row.ended_epoch() == 0) recorded.emplace(RunId{row.run()}, ShortDriveId{row.drive()});
+  }
+  for (const DriveRun& run : runs) {
+    if (!run.has_ended) open.emplace(run.run, run.drive);
+  }
+  return marks.check().revision() > 0 && recorded == open;
+}
+
+}  // namespace
+
+// The only place that lets a start skip the full check. Apply has compared the runs with the marks.
+bool ExactMarks::needs_full_check(const meta::pb::DriveCheck& check) const {
+  return check.completed() < check.requested() || !drives_.unreconciled().empty();
+}
+
+Task<Result<void>> ExactMarks::update() {
+  if (!drives_.is_whole()) co_return Result<void>{};
+  PREDA_CO_TRY(meta::pb::DriveMarks marks, co_await fetch_marks());
+  if (!are_runs_recorded(marks, drives_.runs())) {
+    note_rollbacks(marks);
+    PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), std::nullopt));
+    PREDA_CO_TRY(marks, co_await fetch_marks());
+    if (!are_runs_recorded(marks, drives_.runs()))
+      co_return make_error(ErrorCode::Unavailable, "the drives are changing");
+  }
+  // A check that has passed a part of the shards does not cover a later loss.
+  if (running_ &&
+      (running_->lost != marks.check().lost() || running_->unreconciled != drives_.unreconciled()))
+    running_.reset();
+  if (running_) {
+    if (audit_.is_requested()) co_return Result<void>{};
+    const Check ended = *running_;
+    if (marks.check().completed() < ended.number) {
+      PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), ended.number));
+    }
+    if (!ended.unreconciled.empty()) {
+      PREDA_CO_CHECK(co_await drives_.mark_reconciled(ended.unreconciled));
+    }
+    running_.reset();
+  } else if (needs_full_check(marks.check())) {
+    co_return co_await start_check(marks.check());
+  }
+  rolled_back_.clear();
+  is_verified_ = true;
+  co_return Result<void>{};
+}
+
+// The marks first rise to cover the shards that were stored without a receipt. So a rollback during
+// or after the check cannot remove a shard that the check has seen.
+Task<Result<void>> ExactMarks::start_check(meta::pb::DriveCheck check) {
+  PREDA_CO_CHECK(co_await record_runs(check.revision(), std::nullopt));
+  Check started{check.requested(), check.lost(), drives_.unreconciled()};
+  std::string reason = "the marks of the drives do not cover all shards";
+  if (!started.unreconciled.empty()) reason = "a drive was replaced, lost or offline";
+  if (!rolled_back_.empty()) reason = "a drive was rolled back";
+  std::string token;
+  if (check.completed() < check.requested()) token = std::to_string(check.requested());
+  audit_.request(std::move(reason), std::move(token));
+  running_ = std::move(started);
+  co_return Result<void>{};
+}
+
+void ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
+  const std::vector<DriveRun> runs = drives_.runs();
+  const std::vector<shard::DriveInfo> drives = drives_.drives();
+  for (const meta::pb::RunMark& row : marks.runs()) {
+    const auto known = std::ranges::find(runs, RunId{row.run()}, &DriveRun::run);
+    if (row.ended_epoch() != 0 || (known != runs.end() && !known->has_ended)) continue;
+    // A shard of a run that the metadata never saw open was committed after the run was lost.
+    if (known == runs.end() && row.drive() == 0) is_verified_ = false;
+    for (const shard::DriveInfo& drive : drives) {
+      if (!drive.status.is_available || shard::short_id(drive.id).value() != row.drive()) continue;
+      if (row.mark() <= drive.opened_sequence || !rolled_back_.insert(drive.id).second) continue;
+      telemetry::log_error("detected a rolled-back drive", {{"drive", to_hex(drive.id.span())},
+                                                            {"sequence", drive.opened_sequence},
+                                                            {"was", row.mark()}});
+    }
+  }
+}
+
+Task<Result<meta::pb::DriveMarks>> ExactMarks::fetch_marks() {
+  meta::pb::GetDriveMarks query;
+  query.set_node(self_.value());
+  return meta_.fetch(std::move(query), env_.clock.now() + kMarksTimeout);
+}
+
+// Apply treats every run that is not listed as lost.
+Task<Result<void>> ExactMarks::record_runs(std::uint64_t revision,
+                                           std::optional<std::uint64_t> completed) {
+  if (!drives_.is_whole())
+    co_return make_error(ErrorCode::Unavailable, "a drive is offline or being opened");
+  meta::pb::OpenDrives command;
+  command.set_node(self_.value());
+  command.set_revision(revision);
+  command.set_completed(completed.value_or(0));
+  if (revision == 0) command.set_first_check(env_.random.next_u64() / 2);
+  for (const DriveRun& run : drives_.runs()) {
+    meta::pb::ListedRun& listed = *command.add_runs();
+    listed.set_run(run.run.value());
+    listed.set_drive(run.drive.value());
+    listed.set_sequence(run.sequence.value());
+    listed.set_has_ended(run.has_ended);
+  }
+  auto submitting = meta_.submit(std::move(command), env_.clock.now() + kMarksTimeout);
+  co_return co_await std::move(submitting);
+}
+
+}  // namespace predastore::repair

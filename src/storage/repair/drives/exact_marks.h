@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "env/environment.h"
+#include "meta/meta_service.h"
+#include "repair/maintenance/audit.h"
+#include "shard/drives/drive_set.h"
+
+namespace predastore::meta::pb {
+class DriveCheck;
+class DriveMarks;
+}  // namespace predastore::meta::pb
+
+namespace predastore::repair {
+
+// Records the runs of a node's drives in the metadata, and has the audit check all shards unless
+// the marks prove that none is lost (docs/internals/drive_marks.md). Used on one loop.
+//
+// Order of writes after a loss: apply requests the check, the audit queues the missing shards,
+// apply records the check's end, and the drive list is updated. A restart continues the check.
+class ExactMarks {
+ public:
+  // `meta`, `drives` and `audit` outlive this.
+  ExactMarks(Environment env, NodeId self, meta::MetaService& meta, shard::DriveSet& drives,
+             Audit& audit)
+      : env_(std::move(env)), self_(self), meta_(meta), drives_(drives), audit_(audit) {}
+
+  // Call it when a drive changes or a pass ends, and periodically. It does nothing while a drive is
+  // being opened or waited for.
+  Task<Result<void>> update();
+  // After a full check below feature::kExactMarks.
+  void note_verified() { is_verified_ = true; }
+
+  // The repair queue has every shard that the drives lacked when the node started.
+  bool is_verified() const { return is_verified_; }
+  std::size_t rolled_back_count() const { return rolled_back_.size(); }
+
+ private:
+  struct Check {
+    std::uint64_t number = 0;
+    std::uint64_t lost = 0;  // as in pb::DriveCheck, when the check started
+    std::vector<DriveId> unreconciled;
+  };
+  bool needs_full_check(const meta::pb::DriveCheck& check) const;
+  void note_rollbacks(const meta::pb::DriveMarks& marks);
+  Task<Result<meta::pb::DriveMarks>> fetch_marks();
+  Task<Result<void>> record_runs(std::uint64_t revision, std::optional<std::uint64_t> completed);
+  Task<Result<void>> start_check(meta::pb::DriveCheck check);
+
+  Environment env_;
+  NodeId self_;
+  meta::MetaService& meta_;
+  shard::DriveSet& drives_;
+  Audit& audit_;
+  std::optional<Check> running_;
+  std::set<DriveId> rolled_back_;  // until the check has ended
+  bool is_verified_ = false;
+};
+
+}  // namespace predastore::repair
