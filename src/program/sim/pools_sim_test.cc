@@ -308,6 +308,36 @@ TEST_F(TwoPools, a_drain_moves_shards_within_their_pool) {
   expect_complete();
 }
 
+TEST_F(TwoPools, a_standby_follows_a_transition_without_a_second_transfer) {
+  start_with_pools(1);
+  put_infrequent_access_on_hdds();
+  ImportSource source{scheduler_, 52, external_network_};
+  const Door door = source.door();
+  meta::LifecycleClient rules{door.node().meta()};
+  ASSERT_EQ(source.request("DELETE", "/old").status, 204U);
+  ASSERT_TRUE(try_run(door->host.process, rules.set_day_length(5000, soon())).value());
+  source.create_versioned_bucket("old");
+  for (const char byte : {'a', 'b'})
+    ASSERT_EQ(source.request("PUT", "/old/k", std::string(100'000, byte)).status, 200U);
+  const Door standby{cluster_->life(0)};
+  ASSERT_TRUE(call_admin(standby, admin::api::kStartStandby, source.standby_request()));
+  const auto status = [&] { return call_admin(standby, admin::api::kGetStandby).value(); };
+  ASSERT_TRUE(holds_within(1min, [&] { return status().state == "following"; }));
+  ASSERT_GT(count_shards_in(Pool{}), 0U);
+  const std::uint64_t bytes_copied = status().buckets.at(0).bytes_copied;
+
+  const std::vector<lifecycle::Step> steps{{.days = 1U, .storage_class = "STANDARD_IA"}};
+  const lifecycle::Rule rule{.id = "cold", .transitions = steps, .noncurrent_transitions = steps};
+  auto set_rules = rules.set_rules(lifecycle::rules_change("old", {{rule}}), soon());
+  ASSERT_TRUE(try_run(door->host.process, std::move(set_rules)).value());
+  EXPECT_TRUE(holds_within(5min, [this] { return count_shards_in(Pool{}) == 0; }));
+  const auto found = run(meta().get_object("old", "k", 0, 1, soon())).value();
+  EXPECT_EQ(storage_class_of(found.record.headers), "STANDARD_IA");
+  EXPECT_EQ(found.layouts.at(0).pool, hdd_pool());
+  EXPECT_EQ(status().retained_versions, 0U);
+  EXPECT_EQ(status().buckets.at(0).bytes_copied, bytes_copied);
+}
+
 TEST_F(TwoPools, a_standby_maps_classes_and_buckets_to_its_own_pools) {
   start_with_pools(1);
   put_infrequent_access_on_hdds();

@@ -7,13 +7,31 @@
 #include "access/identity/record.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/store.h"
 
 namespace predastore::standby {
 namespace {
 
 constexpr const char* kRevokedKeysHistory = "revoked_keys";
-constexpr const char* kComparedMark = "compared";  // an empty history would be erased
+// An empty history would be erased. The value is kFollowedRollbackMs, or 1 without a rollback.
+constexpr const char* kComparedMark = "compared";
 constexpr std::size_t kSuccessionMaxBytes = std::size_t{56} << 10;  // a document has 64 KiB
+
+// The copy has the lost history, so it relates to the source as after an unplanned promotion. Also
+// adds that history's revoked secrets to `source`.
+NamedValues find_lost_revocations(const access::AccessState& local, NamedValues& source,
+                                  std::int64_t complete_until_ms) {
+  for (const access::Record* record : local.list(meta::access_records::kRevokedSecrets)) {
+    if (record->is_mirrored()) source.try_emplace(record->name, record->stored.SerializeAsString());
+  }
+  const Succession lost{.has_identities = true, .promoted_ms = complete_until_ms};
+  NamedValues found = find_revoked_keys(local, source, lost, Demotion{.id = "unplanned"});
+  std::erase_if(found, [&local](const auto& each) {
+    const access::Record* own = local.find(each.first);
+    return own != nullptr && !own->is_mirrored();
+  });
+  return found;
+}
 
 }  // namespace
 
@@ -53,22 +71,31 @@ Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin
   PREDA_CO_TRY(const History history, co_await store.fetch_history(kRevokedKeysHistory));
   PREDA_CO_TRY(const auto demotion, co_await kDemotion.get(context.meta, context.deadline()));
   PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  PREDA_CO_TRY(const auto rollback_ms,
+               co_await kFollowedRollbackMs.get(context.meta, context.deadline()));
   const NamedValues known = history.state_at(0).values;
+  const std::string mark = std::to_string(rollback_ms.value_or(1));
+  // Only the latest state can come from the history that follows a rollback.
+  const bool is_first = (is_latest || !rollback_ms) &&
+                        (!known.contains(kComparedMark) || known.at(kComparedMark) != mark);
   const auto disable = [&] {
-    NamedValues found =
-        find_revoked_keys(*local, *source, rejoin->succession, demotion.value_or(Demotion{}));
-    found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
-    if (!known.empty())
+    NamedValues found;
+    if (rollback_ms)
+      found = find_lost_revocations(*local, *source, *rollback_ms);
+    else if (rejoin != nullptr)
+      found = find_revoked_keys(*local, *source, rejoin->succession, demotion.value_or(Demotion{}));
+    if (rejoin != nullptr) found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
+    if (!is_first)
       std::erase_if(found, [&known](const auto& each) { return !known.contains(each.first); });
     disable_keys(
         found, *source, *notes,
-        "stays disabled, because only this cluster had revoked it. Revoke it at the other "
+        "stays disabled, because only this cluster has its revocation. Revoke it at the other "
         "site too. To use it, run `predastore key enable` here, after a pause or promotion");
     return found;
   };
   NamedValues revoked = co_await run_blocking(context.env.blocking, disable);
-  revoked.emplace(kComparedMark, "1");
-  if (revoked == known || (!is_latest && !known.empty())) co_return Result<void>{};
+  revoked.emplace(kComparedMark, mark);
+  if (revoked == known || (!is_latest && !is_first)) co_return Result<void>{};
   const MirrorTimes times{context.now_ms(), context.now_ms()};
   co_return co_await store.record(kRevokedKeysHistory, revoked, times);
 }

@@ -4,8 +4,8 @@
 
 #include "standby/mirror/mirror.h"
 
-// On the way back, the successor can have keys that this cluster revoked after their last copy.
-// They stay disabled here. See docs/internals/switchover.md.
+// The source can have valid keys that are revoked here: on the way back, and after it has returned
+// to a snapshot. They stay disabled here. See docs/internals/switchover.md.
 namespace predastore::standby {
 
 // At the end of a promotion, while the histories exist: sets `own_keys` and `promoted_ms`.
@@ -14,7 +14,7 @@ Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_m
 
 // Disables those keys in `source`, with a note for each. The first call stores their names, before
 // the local records are replaced. If `source` is the latest state, a key that both sites agree on
-// is followed normally from then on.
+// is followed normally from then on. `rejoin` is null unless this cluster is on its way back.
 Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin, bool is_latest,
                                      NamedValues* source, MirrorNotes* notes);
 
