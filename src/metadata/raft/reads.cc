@@ -110,11 +110,9 @@ Task<Result<ReadPoint>> Reads::ask(NodeId leader, Instant deadline) {
                                                    std::move(body), deadline, net::Lane::raft));
   if (is_stopping_) co_return make_error(ErrorCode::Cancelled);
   question_ = stream.get();
-  Result<Buffer> answer = make_error(ErrorCode::Cancelled);
-  const auto finished = co_await stream->finish();
-  if (finished.has_value()) answer = co_await rpc::read_answer(*stream, deadline);
+  (void)co_await stream->finish();  // as in rpc::Client::call
+  Result<Buffer> answer = co_await rpc::read_answer(*stream, deadline);
   question_ = nullptr;
-  if (!finished.has_value()) co_return finished.error();
   if (!answer.has_value()) co_return std::move(answer).error();
   co_return decode_read_point(*answer);
 }
