@@ -32,6 +32,7 @@ class Overflow(harness.ClusterTest):
             for index in range(60):
                 ledger.put(self.s3, "hot", f"k{index}", Pattern(index, 8 * MIB))
         self.assertEqual(rejected.exception.response["Error"]["Code"], "InsufficientStorage")
+        self.assertIn("The pool default does not", rejected.exception.response["Error"]["Message"])
         self.assertEqual(self.hdd_bytes(), 0)
         filling = list(ledger.objects)
 

@@ -56,6 +56,12 @@ constexpr const char* kRetainedMessage =
     "The bucket has versions that a standby retained. It can be deleted when they have expired, "
     "or after `predastore standby purge`.";
 
+S3Error pool_is_full(const Error& error) {
+  const std::string_view argument = argument_of(error);
+  return S3Error{InsufficientStorage, "The pool " + std::string{argument.substr(0, argument.find(':'))} +
+                                   " does not have enough free space to complete this request."};
+}
+
 // The switch has no default, so a new reason does not compile until it is listed here.
 S3Error translate_reason(const Error& error, ErrorContext context) {
   switch (reason_of(error)) {
@@ -91,6 +97,7 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
               "The bucket's notification backlog is full. Writes resume when its target accepts "
               "events again."};
     case Reason::overloaded: return SlowDown;
+    case Reason::pool_full: return pool_is_full(error);
     case Reason::compaction_pending:
       return {SlowDown, "A drive is still reclaiming the space of deleted objects. Please retry."};
     // S3 has no specific code for these.

@@ -54,6 +54,7 @@ constexpr auto kReasons = std::to_array<ReasonRow>({
     {Reason::feed_full, NoSpace, "change feed full", Match::exact,
      "the bucket's notification backlog is full; see `predastore target ls`"},
     {Reason::overloaded, Unavailable, "overloaded: ", Match::prefix},
+    {Reason::pool_full, NoSpace, "in pool ", Match::prefix},
     {Reason::compaction_pending, NoSpace, "the drive is full until compaction has freed space"},
     {Reason::tcp_failure, Unavailable, "TCP: ", Match::prefix},
     {Reason::proposal_expired, Unavailable, "the proposal came too late", Match::exact,

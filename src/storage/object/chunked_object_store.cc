@@ -99,8 +99,7 @@ Task<Result<Uploaded>> ChunkedObjectStore::upload(std::string bucket, std::strin
   Result<Uploaded> uploaded = co_await upload.run();
   if (!uploaded && has_pools && uploaded.error().code == ErrorCode::NoSpace &&
       reason_of(uploaded) == Reason::none)
-    co_return make_error(ErrorCode::NoSpace,
-                         "in pool " + pool.name() + ": " + uploaded.error().detail);
+    co_return make_error(Reason::pool_full, pool.name() + ": " + uploaded.error().detail);
   if (!uploaded || is_queued_by_apply) co_return uploaded;
   // If the request is lost, the chunks keep their spare shard and only use more space.
   const auto is_narrowed = [rs](const ChunkLayout& layout) { return layout.rs != rs; };
