@@ -110,9 +110,13 @@ Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t dri
     telemetry::log_warn("failed to store the key shares", {{"error", done.error().detail}});
   }
   exposure_ = done ? layout_problem(layout) : done.error().detail;
-  if (has_plain_keyrings_)
-    exposure_ = lacks_spare_share ? "the keyrings must survive another drive failure"
-                                  : "writes during an outage must be recoverable from one volume";
+  if (!has_plain_keyrings_) co_return;
+  if (lacks_spare_share)
+    exposure_ = "the keyrings must survive another drive failure";
+  else if (config_.startup.bundle_key_id.empty())
+    exposure_ = "the node's only drive in a pool must restore the keyrings without the other pools";
+  else
+    exposure_ = "writes during an outage must be recoverable from one volume";
 }
 
 Task<BundleKeeper::Layout> BundleKeeper::load_layout(std::vector<SaveTarget> working,

@@ -18,7 +18,7 @@ enum class BundlePolicy : std::uint8_t {
   unknown,
   may_downgrade,
   one_drive_suffices,
-  plain_keyrings,  // a peer's volume suffices for some objects, but must not reveal the CA key
+  plain_keyrings,  // one drive of the node must yield the keyrings, but must not reveal the CA key
   encrypt,
 };
 

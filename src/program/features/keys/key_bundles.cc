@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "drives/mount_points.h"
 #include "drives/node_saver.h"
 
 namespace predastore::features {
@@ -15,7 +16,7 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Move a file that the warning names. Otherwise encrypt the disks, or erase each disk before it "
+    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme or pool. Otherwise encrypt the disks, or erase each disk before it "
     "leaves. See \"Keys on data drives\" in the guide \"Certificates and secrets\"."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
@@ -52,7 +53,8 @@ class BundlePolicyTask final : public PeriodicTask {
     if (!is_final) co_return drives::BundlePolicy::may_downgrade;
     const bool has_mirrored_chunks = std::ranges::any_of(topology.schemes, is_mirrored);
     if (host_.saver.bundle().key_id().empty()) {
-      topology.schemes.insert(host_.bucket_rs());  // may be outdated after a start
+      // May be outdated after a start. If other pools have all data, no bucket may ever use it.
+      if (!topology.has_pools() || topology.schemes.empty()) topology.schemes.insert(host_.bucket_rs());
     } else if (!host_.options.config.startup.bundle_key_id.empty()) {
       topology.schemes.clear();  // every rolling restart mirrors some chunks
     }
@@ -67,8 +69,25 @@ class BundlePolicyTask final : public PeriodicTask {
       buckets_due_ = host_.env.clock.now() + (10ms * std::ssize(buckets));  // limits the load
     }
     if (has_mirrored_bucket_) co_return drives::BundlePolicy::one_drive_suffices;
-    co_return has_mirrored_chunks ? drives::BundlePolicy::plain_keyrings
+    const bool needs_keyrings = has_mirrored_chunks || has_lone_drive(topology);
+    co_return needs_keyrings ? drives::BundlePolicy::plain_keyrings
                                   : drives::BundlePolicy::encrypt;
+  }
+
+  // A pool's drives must restore its objects without the other pools. If the node has only one drive
+  // in a pool, the shares of other nodes do not help it to decrypt the keyrings.
+  bool has_lone_drive(const meta::Topology& topology) const {
+    const node::Config& config = host_.options.config;
+    if (!topology.has_pools() || !config.startup.bundle_key_id.empty()) return false;
+    const std::string data_dir = drives::absolute_path(config.configured_data_dir);
+    const bool has_plain_home = !drives::is_home_on_data_disk(config);
+    const std::vector<shard::DriveInfo> all = host_.drives.drives();
+    return std::ranges::any_of(all, [&](const shard::DriveInfo& drive) {
+      const bool is_system_disk =
+          has_plain_home && drives::is_beneath(drives::absolute_path(drive.directory), data_dir);
+      return !is_system_disk && topology.pools.chunks.contains(drive.pool) &&
+             std::ranges::count(all, drive.pool, &shard::DriveInfo::pool) == 1;
+    });
   }
 
   static bool is_mirrored(RsConfig rs) { return rs.data_shards == 1; }
