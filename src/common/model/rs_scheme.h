@@ -18,6 +18,10 @@ inline constexpr const char* kWhyNoParity =
 // What a cluster has whose scheme nobody chose, with so many nodes that may hold data.
 RsConfig automatic_rs(std::size_t node_count);
 
+// The scheme of new data from this many nodes on.
+inline constexpr std::size_t kLargeClusterNodes = 6;
+inline constexpr RsConfig kLargeClusterRs{3, 2};
+
 // DATA+PARITY, such as 2+1. InvalidArgument: it is no scheme, or one that is not offered.
 Result<RsConfig> parse_rs(std::string_view text);
 std::string to_text(RsConfig rs);

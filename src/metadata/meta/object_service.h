@@ -173,8 +173,10 @@ struct WriteContext {
 
   // Null if the pool does not exist.
   const RingRecord* ring_of(Pool pool) const;
-  // The rings to try, in order, while the pool of `ring` is full. All fit `bucket.rs`.
+  // The rings to try, in order, while the pool of `ring` is full. All fit their scheme_in().
   std::vector<RingRecord> overflow_rings() const;
+  // `bucket.rs`, unless `pool` takes the overflow of `bucket.pool` and has its own scheme.
+  RsConfig scheme_in(Pool pool) const;
 };
 // The context with the settings and the ring of a storage class. Apply it only once.
 WriteContext in_storage_class(WriteContext context, std::string_view name);

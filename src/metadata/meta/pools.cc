@@ -47,6 +47,27 @@ Result<void> check_pool_is_unused(const Pools& pools, Pool pool) {
 
 }  // namespace
 
+RsConfig PoolDefaults::scheme_of(const RingRecord& ring) const {
+  if (holder_count(ring) >= kLargeClusterNodes) return kLargeClusterRs;
+  const std::size_t places = place_count(ring);
+  return automatic_rs(mirrored.contains(ring.pool) ? std::min<std::size_t>(places, 2) : places);
+}
+
+RsConfig PoolDefaults::for_bucket(const RingRecord& ring, RsConfig rs) const {
+  const bool is_kept = rs != automatic_rs(rs.width()) && rs.width() <= place_count(ring);
+  return !is_automatic || is_kept ? rs : scheme_of(ring);
+}
+
+RsConfig PoolDefaults::for_class(const RingRecord& ring, RsConfig rs) const {
+  // 2+1 on the drives of two nodes would not survive a node.
+  return rs == automatic_rs(2) && holder_count(ring) == 2 ? rs : for_bucket(ring, rs);
+}
+
+RsConfig PoolDefaults::for_overflow(const RingRecord& ring, RsConfig rs) const {
+  const RsConfig own = for_class(ring, rs);
+  return own.parity_shards < rs.parity_shards ? rs : own;
+}
+
 const RingRecord* Pools::find(const RingRecord& default_ring, Pool pool) const {
   if (pool.is_default()) return &default_ring;
   const auto found = std::ranges::find(rings, pool, &RingRecord::pool);
@@ -76,6 +97,15 @@ std::size_t place_count(const RingRecord& ring) {
   return count;
 }
 
+Selection requested_selection(const RingRecord& default_ring, const Pools& pools, Selection bucket,
+                              const StorageClass& storage_class) {
+  const Pool pool = storage_class.pool.value_or(bucket.pool);
+  const RingRecord* ring = pools.find(default_ring, pool);
+  if (storage_class.rs || pool == bucket.pool || ring == nullptr)
+    return {pool, storage_class.rs.value_or(bucket.rs)};
+  return {pool, pools.defaults.for_class(*ring, bucket.rs)};
+}
+
 Selection selection_of(Selection bucket, const StorageClass& storage_class, std::size_t places) {
   const Pool pool = storage_class.pool.value_or(bucket.pool);
   if (storage_class.rs) return {pool, *storage_class.rs};
@@ -87,6 +117,7 @@ Selection selection_of(Selection bucket, const StorageClass& storage_class, std:
 
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,
                        const StorageClass& storage_class) {
+  if (pools.defaults.is_automatic) return requested_selection(default_ring, pools, bucket, storage_class);
   const RingRecord* ring = pools.find(default_ring, storage_class.pool.value_or(bucket.pool));
   return selection_of(bucket, storage_class, ring == nullptr ? 0 : place_count(*ring));
 }
@@ -104,8 +135,10 @@ Selections selections_of(const RingRecord& default_ring, const Pools& pools,
       all.try_emplace(selection_of(default_ring, pools, bucket, each), user);
     // The class also applies to the next bucket.
     const RingRecord* ring = pools.find(default_ring, each.pool.value_or(pools.of_new_buckets));
-    if (ring != nullptr && (each.rs || (each.pool && buckets.empty())))
-      all.try_emplace({ring->pool, each.rs.value_or(automatic_rs(place_count(*ring)))}, user);
+    if (ring != nullptr && (each.rs || (each.pool && buckets.empty()))) {
+      const RsConfig own = pools.defaults.for_bucket(*ring, automatic_rs(place_count(*ring)));
+      all.try_emplace({ring->pool, each.rs.value_or(own)}, user);
+    }
   }
   return all;
 }
@@ -126,11 +159,12 @@ Result<void> check_ring_fits(const RingRecord& ring, const Pools& pools,
                        ring.pool.name());
   for (const auto& [selection, user] : selections) {
     const bool overflows = std::ranges::count(pools.overflow_of(selection.pool), ring.pool) > 0;
-    if ((selection.pool != ring.pool && !overflows) || selection.rs.width() <= places) continue;
+    const RsConfig rs = overflows ? pools.defaults.for_overflow(ring, selection.rs) : selection.rs;
+    if ((selection.pool != ring.pool && !overflows) || rs.width() <= places) continue;
     return make_error(
         ErrorCode::Conflict,
         fmt::format("{}{} uses {}, but {} would have {}. {}", overflows ? "the overflow of " : "",
-                    user, describe_need(selection.rs, ring), subject, places, advice));
+                    user, describe_need(rs, ring), subject, places, advice));
   }
   if (const auto stored = pools.chunks.find(ring.pool); stored != pools.chunks.end()) {
     for (const auto& [rs, count] : stored->second) {
@@ -180,11 +214,14 @@ Result<void> check_selections(const RingRecord& default_ring, const Pools& pools
   return {};
 }
 
-Selections overflow_selections(const Pools& pools, const Selections& selections) {
+Selections overflow_selections(const RingRecord& default_ring, const Pools& pools, const Selections& selections) {
   Selections found;
   for (const auto& [selection, user] : selections) {
-    for (const Pool target : pools.overflow_of(selection.pool))
-      found.try_emplace({target, selection.rs}, "the overflow of " + user);
+    for (const Pool target : pools.overflow_of(selection.pool)) {
+      const RingRecord* ring = pools.find(default_ring, target);
+      const RsConfig rs = ring == nullptr ? selection.rs : pools.defaults.for_overflow(*ring, selection.rs);
+      found.try_emplace({target, rs}, "the overflow of " + user);
+    }
   }
   return found;
 }

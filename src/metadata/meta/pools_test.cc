@@ -1,5 +1,6 @@
 #include "meta/pools.h"
 
+#include "meta/administration.h"
 #include "meta/drive_removal.h"
 #include "meta/redundancy.h"
 #include "meta/ring_settlement.h"
@@ -81,6 +82,35 @@ TEST_F(MetaPools, a_class_stays_writable_for_a_bucket_that_outgrows_its_pool) {
   ASSERT_TRUE(set_class(hdd_));
   ASSERT_TRUE(choose(Pool{}, RsConfig{3, 1}));
   EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{2, 1}));
+}
+
+TEST_F(MetaPools, data_gets_the_scheme_of_the_pool_that_it_enters_unless_one_is_named) {
+  ASSERT_TRUE(set_ring(ssd_, 1));
+  ASSERT_TRUE(run(service().set_pool({.defaults = PoolDefaults{.is_automatic = true}}, soon())));
+  EXPECT_EQ(code_of(overflow(Pool{}, ssd_)), ErrorCode::Conflict);  // it would lose its parity
+  EXPECT_EQ(choose(ssd_).value().rs, (RsConfig{1, 0}));
+  ASSERT_TRUE(set_class(hdd_));
+  ASSERT_TRUE(overflow(ssd_, hdd_));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{2, 1}));
+  EXPECT_EQ(context().scheme_in(hdd_), (RsConfig{2, 1}));
+  EXPECT_EQ(choose(hdd_).value().rs, (RsConfig{2, 1}));
+
+  ASSERT_TRUE(choose(Pool{}, RsConfig{1, 2}));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{1, 2}));
+  ASSERT_TRUE(set_class(hdd_, RsConfig{1, 1}));
+  EXPECT_EQ(in_storage_class(context(), "STANDARD_IA").bucket.rs, (RsConfig{1, 1}));
+  ASSERT_TRUE(choose(Pool{}, RsConfig{1, 1}));
+  ASSERT_TRUE(run(service().set_bucket_document({"b", kChosenRs, "1+1", {}}, soon())));
+  EXPECT_EQ(choose(hdd_).value().rs, (RsConfig{1, 1}));
+}
+
+TEST_F(MetaPools, the_cluster_never_replaces_the_pool_that_an_operator_chose_for_new_buckets) {
+  const PoolChange automatic{.pool = hdd_, .takes_new_buckets = true, .defaults = PoolDefaults{.is_automatic = true, .mirrored = {hdd_}}};
+  ASSERT_TRUE(run(service().set_pool(automatic, soon())));
+  EXPECT_EQ(make_bucket("c").rs, (RsConfig{1, 1}));
+  ASSERT_TRUE(run(service().set_pool({.takes_new_buckets = true}, soon())));
+  EXPECT_FALSE(run(service().set_pool(automatic, soon())));
+  EXPECT_EQ(make_bucket("d").pool, Pool{});
 }
 
 TEST_F(MetaPools, a_bad_choice_changes_nothing) {

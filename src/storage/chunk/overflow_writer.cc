@@ -31,8 +31,10 @@ bool can_take(const NodeHealth& health, const ChunkTarget& target) {
 }  // namespace
 
 Result<void> OverflowWriter::open(ChunkTarget target) {
+  if (caller_stripe_bytes_ == 0) caller_stripe_bytes_ = stripe_size_bytes(target.rs);
   while (!overflow_.targets.empty() && should_skip(target)) target = pop_target();
   pool_ = target.pool;
+  stripe_bytes_ = stripe_size_bytes(target.rs);
   PREDA_TRY(writer_, service_.create(std::move(target)));
   return {};
 }
@@ -58,6 +60,11 @@ ChunkTarget OverflowWriter::pop_target() {
 }
 
 Task<Result<void>> OverflowWriter::write(Buffer bytes, Hold hold) {
+  size_bytes_ += bytes.size();
+  // Uploads could deadlock if each kept the memory of a partial stripe while it waited for more.
+  if (stripe_bytes_ > caller_stripe_bytes_ && bytes.size() == caller_stripe_bytes_ &&
+      size_bytes_ % stripe_bytes_ != 0)
+    hold.reset();
   if (overflow_.targets.empty()) return writer_->write(std::move(bytes), std::move(hold));
   return write_or_overflow(std::move(bytes), std::move(hold));
 }

@@ -37,6 +37,9 @@ class OverflowWriter {
   ChunkService& service_;
   Overflow overflow_;  // with the targets that were not tried yet
   Pool pool_;
+  std::size_t caller_stripe_bytes_ = 0;  // of the first target
+  std::size_t stripe_bytes_ = 0;         // of the current one
+  std::uint64_t size_bytes_ = 0;
   std::unique_ptr<ChunkWriter> writer_;
   std::vector<Buffer> kept_;
 };

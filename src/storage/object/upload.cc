@@ -278,7 +278,9 @@ Result<void> Upload::begin_chunk() {
 Result<chunk::OverflowWriter::Overflow> Upload::overflow_of(const chunk::ChunkTarget& target) {
   chunk::OverflowWriter::Overflow overflow;
   for (const RingRecord& ring : context_.overflow_rings()) {
-    PREDA_TRY(auto placed, store_.chunks_.placed(target, ring, bucket_, key_));
+    chunk::ChunkTarget other = target;
+    other.rs = context_.scheme_in(ring.pool);
+    PREDA_TRY(auto placed, store_.chunks_.placed(std::move(other), ring, bucket_, key_));
     overflow.targets.push_back(std::move(placed));
   }
   if (overflow.targets.empty()) return overflow;

@@ -19,6 +19,7 @@ import { ForceField, useClasses } from "./fields";
 type StorageClass = Schema<"StorageClass">;
 
 const OF_BUCKET = "Same as the bucket";
+const AUTOMATIC = "Automatic";
 
 export function Classes({ pools }: { pools: string[] }) {
   const classes = useClasses();
@@ -26,7 +27,7 @@ export function Classes({ pools }: { pools: string[] }) {
   const columns: Column<StorageClass>[] = [
     { header: "Class", cell: ({ name }) => name },
     { header: "Pool", cell: ({ pool }) => pool ?? OF_BUCKET },
-    { header: "Coding scheme", cell: ({ rs }) => (rs === "default" ? OF_BUCKET : rs) },
+    { header: "Coding scheme", cell: ({ rs }) => (rs === "default" ? AUTOMATIC : rs) },
     {
       header: "Actions",
       kind: "actions",
@@ -75,7 +76,7 @@ function ClassDialog({ stored, pools, onClose }: { stored: StorageClass; pools: 
       <p>The settings apply to new objects and transitions. Existing objects stay until they are migrated.</p>
       <div class="columns">
         <Select label="Pool" options={[{ value: "none", label: OF_BUCKET }, ...pools]} {...bind("pool")} />
-        <TextField label="Coding scheme" placeholder={OF_BUCKET} hint="DATA+PARITY, such as 4+2." {...bind("rs")} />
+        <TextField label="Coding scheme" placeholder={AUTOMATIC} hint="DATA+PARITY, such as 4+2." {...bind("rs")} />
       </div>
       <ForceField {...bind("force")} />
       <Command

@@ -18,6 +18,11 @@ Error invalid_storage(std::string reason) {
   return make_error(ErrorCode::InvalidArgument, std::move(reason));
 }
 
+Error needs_force(const Error& error) {
+  if (error.code != ErrorCode::Conflict) return error;
+  return invalid_storage(error.detail + " (in an apply file: force = true)");
+}
+
 Result<std::optional<Pool>> parse_pool_or_none(const std::optional<std::string>& name) {
   if (!name || *name == "none") return std::optional<Pool>{};
   PREDA_TRY(const Pool pool, Pool::parse(*name));
@@ -105,7 +110,7 @@ Task<Result<void>> DeclaredStorage::load(const api::Manifest& manifest) {
   PREDA_CO_TRY(topology_, co_await meta.topology(target_.deadline()));
   PREDA_CO_TRY(buckets_, co_await meta.list_buckets(target_.deadline()));
   for (const auto& entry : manifest.buckets) {
-    if (!entry.second.rs) continue;
+    if (!entry.second.rs && !entry.second.pool) continue;
     const auto mark =
         co_await meta.get_bucket_document(entry.first, meta::kChosenRs, target_.deadline());
     if (!mark && mark.error().code != ErrorCode::NotFound) co_return mark.error();
@@ -141,14 +146,18 @@ Result<void> DeclaredStorage::plan_bucket(const std::string& name,
   if (options.pool == before.pool) options.pool.reset();
   if (options.rs == before.rs && pinned_.contains(name)) options.rs.reset();
   if (!options.pool && !options.rs) return {};
-  const meta::Selection after{options.pool.value_or(before.pool), options.rs.value_or(before.rs)};
+  const meta::Selection after = cluster::selection_after(topology_, before, options, pinned_.contains(name));
   const std::string user = "the bucket " + name;
+  if (!is_new && !options.rs && settings.force != true) {
+    if (const auto kept = cluster::check_keeps_parity(user, before.rs, after); !kept)
+      return needs_force(kept.error());
+  }
   PREDA_CHECK(
       choose(meta::added_selections(selections_in(before, user), selections_in(after, user)),
              settings.force == true));
   if (!is_new) std::tie(bucket->pool, bucket->rs) = std::tie(after.pool, after.rs);
   if (options.pool) note("bucket", name, "store new objects in the pool " + after.pool.name());
-  if (options.rs)
+  if (options.rs || after.rs != before.rs)
     note("bucket", name,
          fmt::format("set the scheme to {}{}", to_text(after.rs),
                      after.rs.parity_shards == 0 ? ", without redundancy" : ""));
@@ -174,13 +183,10 @@ Result<void> DeclaredStorage::plan_class(const std::string& name,
   if (!change.sets_pool) change.settings.pool.reset();
   if (change.sets_pool || change.sets_rs || change.sets_compression) classes_.push_back(change);
   if (!(change.sets_pool || change.sets_rs) || !(stored->pool || stored->rs)) return {};
-  meta::Selections chosen;
-  const auto add = [&](Pool pool, RsConfig rs) {
-    chosen.try_emplace({stored->pool.value_or(pool), stored->rs.value_or(rs)}, "the class");
-  };
-  add(topology_.pools.of_new_buckets, usual_rs_);
-  for (const BucketRecord& bucket : buckets_) add(bucket.pool, bucket.rs);
-  return choose(chosen, settings.force == true);
+  const bool is_forced = settings.force == true;
+  const auto chosen = cluster::class_selections(topology_, buckets_, *stored, usual_rs_, is_forced);
+  if (!chosen) return needs_force(chosen.error());
+  return choose(*chosen, is_forced);
 }
 
 // Outdated overflows end first, so that reversing one forms no cycle.
@@ -205,14 +211,16 @@ Result<void> DeclaredStorage::plan_pool(const std::string& name, const api::Pool
     PREDA_CHECK(meta::check_no_cycle(pools, change.pool, *change.overflow));
     auto written = meta::selections_of(topology_.ring, pools, buckets_, topology_.classes);
     written.try_emplace({pools.of_new_buckets, usual_rs_}, "new buckets");
-    const meta::Selections before = meta::overflow_selections(pools, written);
+    const meta::Selections before = meta::overflow_selections(topology_.ring, pools, written);
     pools.overflow[change.pool] = *change.overflow;
-    PREDA_CHECK(choose(meta::added_selections(before, meta::overflow_selections(pools, written)),
+    PREDA_CHECK(choose(meta::added_selections(before, meta::overflow_selections(topology_.ring, pools, written)),
                        settings.force));
     pools_.push_back({.pool = change.pool, .sets_overflow = true, .overflow = change.overflow});
     note("pool", name, "overflow to " + change.overflow->name());
   }
-  if (!change.takes_new_buckets || pools.of_new_buckets == change.pool) return {};
+  // The cluster may revise its own choice, but not that of an operator.
+  const bool is_final = pools.is_chosen || !pools.defaults.is_automatic;
+  if (!change.takes_new_buckets || (pools.of_new_buckets == change.pool && is_final)) return {};
   RsConfig rs = usual_rs_;
   if (target_.view != nullptr && target_.view->sources().growth.is_automatic())
     rs = automatic_rs(meta::place_count(*topology_.ring_of(change.pool)));
@@ -228,7 +236,7 @@ meta::Selections DeclaredStorage::selections_in(meta::Selection bucket,
                                                 const std::string& user) const {
   meta::Selections found{{bucket, user}};
   for (const StorageClass& each : topology_.classes)
-    found.try_emplace({each.pool.value_or(bucket.pool), each.rs.value_or(bucket.rs)},
+    found.try_emplace(meta::requested_selection(topology_.ring, topology_.pools, bucket, each),
                       "the storage class " + each.name);
   return found;
 }
@@ -239,7 +247,7 @@ Result<void> DeclaredStorage::choose(const meta::Selections& selections, bool is
   };
   PREDA_TRY(const std::vector<RingRecord> widened, plan_rings(true));
   if (const auto safe = plan_rings(is_forced || !topology_.has_pools()); !safe)
-    return invalid_storage(safe.error().detail + " (in an apply file: force = true)");
+    return needs_force(safe.error());
   for (const RingRecord& ring : widened) {
     *std::ranges::find(topology_.pools.rings, ring.pool, &RingRecord::pool) = ring;
     rings_.push_back(ring);

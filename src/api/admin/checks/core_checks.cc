@@ -98,7 +98,7 @@ Task<Result<FeatureHealth>> check_jobs(meta::MetaService* meta, Instant deadline
 }
 
 bool may_have_weak_class(const cluster::ClusterReport& report) {
-  if (!report.state) return false;
+  if (!report.state || report.state->pools.defaults.is_automatic) return false;
   std::size_t parity = 0;
   for (const meta::Selection& each : report.selections)
     parity = std::max<std::size_t>(parity, each.rs.parity_shards);

@@ -186,7 +186,7 @@ Task<Result<void>> AutomaticGrowth::follow_pools(meta::Topology topology) {
   const Peers::Self& self = peers_.self();
   if (now < follow_pools_at_ || !should_follow_pools(topology, self.status(), self.is_leader()))
     co_return Result<void>{};
-  PoolFollower follower{env_, {rs(), near_full_share_, full_share_}, meta_, peers_};
+  PoolFollower follower{env_, {rs(), near_full_share_, full_share_}, meta_, peers_, is_automatic_};
   const auto followed = co_await follower.follow(now >= narrow_at_);
   if (!followed) co_return followed.error();
   follow_pools_at_ = env_.clock.now() + kFollowPoolsInterval;

@@ -31,7 +31,12 @@ meta::Topology narrowed_to(const meta::Topology& whole, const RingRecord& ring,
   std::erase_if(topology.schemes,
                 [&](RsConfig rs) { return !topology.pools.chunks[ring.pool].contains(rs); });
   auto written = meta::selections_of(whole.ring, whole.pools, buckets, whole.classes);
-  written.merge(meta::overflow_selections(whole.pools, written));
+  written.merge(meta::overflow_selections(whole.ring, whole.pools, written));
+  // An upgrade starts no migration for data that has the scheme of a bucket in another pool.
+  meta::Pools inheriting = whole.pools;
+  inheriting.defaults = {};
+  written.merge(meta::selections_of(whole.ring, inheriting, buckets, whole.classes));
+  written.merge(meta::overflow_selections(whole.ring, inheriting, written));
   topology.classes.clear();
   for (const auto& [selection, user] : written) {
     if (selection.pool == ring.pool) topology.classes.push_back({user, selection.rs});

@@ -49,8 +49,9 @@ void choose_schemes(const ClusterReport& whole, const meta::ClusterState& state,
   part.is_selected = false;
   for (const meta::Selection& each : selections) {
     part.is_selected = part.is_selected || each.pool == pool;
-    if (each.pool == pool || std::ranges::count(state.pools.overflow_of(each.pool), pool) > 0)
-      candidates.insert(each.rs);
+    if (each.pool == pool) candidates.insert(each.rs);
+    if (std::ranges::count(state.pools.overflow_of(each.pool), pool) > 0)
+      candidates.insert(state.pools.defaults.for_overflow(state.ring, each.rs));
   }
   if (candidates.empty()) candidates = part.stored_schemes;
   part.is_used = !candidates.empty();

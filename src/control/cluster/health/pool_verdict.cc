@@ -10,6 +10,7 @@
 #include "cluster/health/node_status.h"
 #include "cluster/health/pool_report.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/scheme_checks.h"
 #include "cluster/health/zones.h"
 
 namespace predastore::cluster {
@@ -171,11 +172,6 @@ void judge_redundancy(const ClusterReport& part, Verdict& verdict) {
         fmt::format("some data{} has too few shards on nodes that are up", in_pool(part)));
   if (!part.state) return;
   verdict.repair_pending = part.state->repair_pending;
-  if (part.rs.parity_shards == 0 || has_unprotected_chunks(part))
-    verdict.add_warning({ProblemKind::no_redundancy},
-                        fmt::format("nothing may fail{}: 1+0 has no redundancy", in_pool(part)));
-  if (auto advice = migration_advice(part))
-    verdict.add_warning({ProblemKind::weak_scheme}, *std::move(advice));
   if (data.shards < 0) return;
   verdict.state = State::healthy;
   const int voters = voters_to_spare(part);
@@ -208,6 +204,7 @@ Verdict judge_pool(const ClusterReport& part, const std::vector<ClusterReport>& 
   if (part.pool) explain_lost_members(part, verdict);
   judge_space(part, parts, verdict);
   judge_redundancy(part, verdict);
+  if (part.state) judge_schemes(part, parts, verdict);
   judge_zones(part, verdict);
   // The verdict of the cluster explains these.
   const auto is_faulty = [](const NodeReport& node) {

@@ -5,14 +5,13 @@
 
 #include "meta/topology_service.h"
 #include "model/feature_level.h"
+#include "model/rs_scheme.h"
 
 // The defaults of a large cluster tolerate the failure of two nodes, and leave a node to rebuild
 // on.
 namespace predastore::cluster {
 
-inline constexpr std::size_t kLargeClusterNodes = 6;
 inline constexpr std::size_t kLargeClusterVoters = 5;
-inline constexpr RsConfig kLargeClusterRs{3, 2};
 
 // Counts the nodes that accept new data.
 inline bool is_large_cluster(const meta::Topology& topology) {

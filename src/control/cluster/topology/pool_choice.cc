@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/growth/automatic_growth.h"
+#include "meta/administration.h"
 #include "model/rs_scheme.h"
 
 namespace predastore::cluster {
@@ -55,11 +56,51 @@ meta::Selections selections_in_bucket(const meta::Topology& topology, meta::Sele
 
 }  // namespace
 
+meta::Selection selection_after(const meta::Topology& topology, meta::Selection before,
+                                const meta::BucketOptions& options, bool is_rs_named) {
+  const Pool pool = options.pool.value_or(before.pool);
+  const RingRecord* ring = topology.ring_of(pool);
+  if (options.rs || is_rs_named || pool == before.pool || ring == nullptr || meta::holder_count(*ring) == 0)
+    return {pool, options.rs.value_or(before.rs)};
+  return {pool, topology.pools.defaults.for_bucket(*ring, before.rs)};
+}
+
+Result<void> check_keeps_parity(const std::string& user, RsConfig before, meta::Selection after) {
+  if (before.parity_shards == 0 || after.rs.parity_shards > 0) return {};
+  return make_error(ErrorCode::Conflict,
+                    fmt::format("{} would have no redundancy, because the pool {} has one drive. "
+                                "Add a drive to that pool, or pass --force",
+                                user, after.pool.name()));
+}
+
+Result<meta::Selections> class_selections(const meta::Topology& topology,
+                                          const std::vector<BucketRecord>& buckets,
+                                          const StorageClass& storage_class, RsConfig usual_rs,
+                                          bool is_forced) {
+  if (storage_class.pool) {
+    PREDA_CHECK(check_known_pool(topology, *storage_class.pool));
+  }
+  std::set<meta::Selection> sources;
+  for (const BucketRecord& bucket : buckets) sources.insert({bucket.pool, bucket.rs});
+  const Pool usual = topology.pools.of_new_buckets;
+  sources.insert({usual, topology.pools.defaults.for_bucket(*topology.ring_of(usual), usual_rs)});
+  const std::string user = "the storage class " + storage_class.name;
+  meta::Selections chosen;
+  for (const meta::Selection& source : sources) {
+    const auto requested = meta::requested_selection(topology.ring, topology.pools, source, storage_class);
+    if (!storage_class.rs && !is_forced) {
+      PREDA_CHECK(check_keeps_parity(user, source.rs, requested));
+    }
+    chosen.try_emplace(requested, user);
+  }
+  return chosen;
+}
+
 Result<std::vector<RingRecord>> plan_choice(meta::Topology topology,
                                             const repair::DriveCounts& drives,
                                             meta::Selections chosen, RsConfig usual_rs,
                                             bool is_forced) {
-  chosen.merge(meta::overflow_selections(topology.pools, chosen));
+  chosen.merge(meta::overflow_selections(topology.ring, topology.pools, chosen));
   const RingRecord usual = *topology.ring_of(topology.pools.of_new_buckets);
   std::vector<RingRecord> widened;
   for (const auto& [selection, user] : chosen) {
@@ -93,15 +134,28 @@ Task<Result<void>> check_bucket_choice(PoolChooser chooser, meta::BucketOptions 
   if (!options.pool && !options.rs) co_return Result<void>{};
   PREDA_CO_TRY(const auto facts, co_await fetch_choice_facts(chooser, options.pool.has_value()));
   if (!facts) co_return Result<void>{};
-  meta::Selection before{facts->topology.pools.of_new_buckets, chooser.view.sources().growth.rs()};
+  const meta::Topology& topology = facts->topology;
+  meta::Selection before{topology.pools.of_new_buckets, chooser.view.sources().growth.rs()};
   const auto bucket = std::ranges::find(facts->buckets, options.bucket, &BucketRecord::name);
-  if (bucket != facts->buckets.end()) before = {bucket->pool, bucket->rs};
-  const meta::Selection after{options.pool.value_or(before.pool), options.rs.value_or(before.rs)};
+  bool is_rs_named = false;
+  if (bucket != facts->buckets.end()) {
+    before = {bucket->pool, bucket->rs};
+    PREDA_CO_TRY(const meta::BucketDocument mark,
+                 co_await chooser.view.sources().meta.get_bucket_document(
+                     options.bucket, meta::kChosenRs, choice_deadline(chooser)));
+    is_rs_named = mark.value.has_value();
+  }
+  const meta::Selection after = selection_after(topology, before, options, is_rs_named);
   if (after == before) co_return Result<void>{};
-  auto chosen = selections_in_bucket(facts->topology, after, "the bucket " + options.bucket);
-  for (const StorageClass& each : facts->topology.classes) {
-    if (each.pool && !each.rs && after.rs != before.rs)
-      chosen.try_emplace({*each.pool, after.rs}, "the storage class " + each.name);
+  const std::string user = "the bucket " + options.bucket;
+  if (!options.rs && !chooser.is_forced) {
+    PREDA_CO_CHECK(check_keeps_parity(user, before.rs, after));
+  }
+  auto chosen = selections_in_bucket(topology, after, user);
+  for (const StorageClass& each : topology.classes) {
+    const auto requested = meta::requested_selection(topology.ring, topology.pools, after, each);
+    if (requested != meta::requested_selection(topology.ring, topology.pools, before, each))
+      chosen.try_emplace(requested, "the storage class " + each.name);
   }
   co_return co_await prepare_choice(chooser, &*facts, std::move(chosen));
 }
@@ -119,13 +173,9 @@ Task<Result<void>> check_class_choice(PoolChooser chooser, meta::StorageClassCha
     if (after.rs == before->rs && after.pool == before->pool) co_return Result<void>{};
   }
   if (!after.rs && !after.pool) co_return Result<void>{};
-  meta::Selections chosen;
-  const auto add = [&](Pool pool, RsConfig rs) {
-    chosen.try_emplace({after.pool.value_or(pool), after.rs.value_or(rs)},
-                       "the storage class " + after.name);
-  };
-  add(topology.pools.of_new_buckets, chooser.view.sources().growth.rs());
-  for (const BucketRecord& bucket : facts->buckets) add(bucket.pool, bucket.rs);
+  PREDA_CO_TRY(meta::Selections chosen,
+               class_selections(topology, facts->buckets, after, chooser.view.sources().growth.rs(),
+                                chooser.is_forced));
   co_return co_await prepare_choice(chooser, &*facts, std::move(chosen));
 }
 
@@ -139,14 +189,14 @@ Task<Result<void>> check_pool_choice(PoolChooser chooser, meta::PoolChange chang
   if (change.sets_overflow) {
     auto written = meta::selections_of(topology.ring, pools, facts->buckets, topology.classes);
     written.try_emplace({pools.of_new_buckets, growth.rs()}, "new buckets");
-    const meta::Selections before = meta::overflow_selections(pools, written);
+    const meta::Selections before = meta::overflow_selections(topology.ring, pools, written);
     pools.overflow.erase(change.pool);
     if (change.overflow) {
       PREDA_CO_CHECK(check_known_pool(topology, *change.overflow));
       PREDA_CO_CHECK(meta::check_no_cycle(pools, change.pool, *change.overflow));
       pools.overflow[change.pool] = *change.overflow;
     }
-    chosen = meta::added_selections(before, meta::overflow_selections(pools, written));
+    chosen = meta::added_selections(before, meta::overflow_selections(topology.ring, pools, written));
   }
   if (change.takes_new_buckets && change.pool != pools.of_new_buckets) {
     const std::size_t places = meta::place_count(*topology.ring_of(change.pool));

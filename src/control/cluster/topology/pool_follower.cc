@@ -3,15 +3,17 @@
 #include <algorithm>
 
 #include "base/reason.h"
+#include "cluster/growth/automatic_growth.h"
 #include "cluster/health/cluster_view.h"
+#include "cluster/topology/pool_defaults.h"
 #include "telemetry/log.h"
 
 namespace predastore::cluster {
 namespace {
 
 constexpr Duration kDriveReportTimeout = 1s;
-// New rings, the buckets, the ring of `default`, and retries after concurrent changes.
-constexpr int kFollowRoundsMax = 8;
+// New rings, the buckets, the ring of `default`, the defaults, and retries after concurrent changes.
+constexpr int kFollowRoundsMax = 10;
 
 // If no member has a drive in `default`: the pool of the first drive that is wide enough for the
 // existing buckets.
@@ -95,6 +97,7 @@ bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, 
 std::map<std::string, std::string> weakened_classes(const meta::Topology& topology,
                                                     const std::vector<BucketRecord>& buckets) {
   std::map<std::string, std::string> found;
+  if (topology.pools.defaults.is_automatic) return found;
   for (const StorageClass& each : topology.classes) {
     const RingRecord* ring = each.pool && !each.rs ? topology.ring_of(*each.pool) : nullptr;
     if (ring == nullptr) continue;
@@ -107,7 +110,7 @@ std::map<std::string, std::string> weakened_classes(const meta::Topology& topolo
 }
 
 PoolFollower::PoolFollower(Environment env, const ClusterView& view)
-    : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view) {}
+    : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view), is_rs_automatic_(view.sources().growth.is_automatic()) {}
 
 Task<Result<PoolFollower::Facts>> PoolFollower::follow(bool may_narrow) {
   for (int round = 0; round < kFollowRoundsMax; ++round) {
@@ -117,6 +120,7 @@ Task<Result<PoolFollower::Facts>> PoolFollower::follow(bool may_narrow) {
     PREDA_CO_TRY(facts.buckets, co_await meta_.list_buckets(deadline()));
     Result<bool> changed = co_await change_rings(&facts, may_narrow && round == 0);
     if (changed && !*changed) changed = co_await leave_default(&facts);
+    if (changed && !*changed) changed = co_await change_defaults(&facts);
     if (changed && !*changed) co_return facts;
     if (!changed && reason_of(changed) != Reason::ring_epoch_changed &&
         reason_of(changed) != Reason::ring_changed)
@@ -187,10 +191,23 @@ Task<Result<bool>> PoolFollower::leave_default(const Facts* facts) {
     is_changed = true;
   }
   if (!chosen.is_default()) co_return is_changed;
-  const meta::PoolChange change{.pool = *substitute, .takes_new_buckets = true};
+  meta::PoolChange change{.pool = *substitute, .takes_new_buckets = true};
+  PREDA_CO_TRY(const bool has_defaults, co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
+  if (has_defaults && !facts->topology.pools.is_chosen) change.defaults = facts->topology.pools.defaults;
   PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
   telemetry::log_info("selected a pool for new buckets, because no drive is in the pool default",
                       {{"pool", substitute->name()}});
+  co_return true;
+}
+
+Task<Result<bool>> PoolFollower::change_defaults(const Facts* facts) {
+  const meta::PoolChange change = plan_pool_defaults(facts->topology, facts->statuses, is_rs_automatic_);
+  if (!change.takes_new_buckets && change.defaults == facts->topology.pools.defaults) co_return false;
+  PREDA_CO_TRY(const bool is_supported, co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
+  if (!is_supported) co_return false;
+  PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
+  if (change.takes_new_buckets)
+    telemetry::log_info("selected a pool with redundancy for new buckets", {{"pool", change.pool.name()}});
   co_return true;
 }
 

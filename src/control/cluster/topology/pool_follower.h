@@ -23,6 +23,7 @@ bool has_labels(const NodeStatus& status);
 // nothing. From then on, the leader follows the drives.
 bool should_follow_pools(const meta::Topology& topology, const NodeStatus& own, bool is_leader);
 // The classes whose pool is too small for the parity that they inherit, each with one such bucket.
+// None if each pool has its own scheme.
 std::map<std::string, std::string> weakened_classes(const meta::Topology& topology,
                                                     const std::vector<BucketRecord>& buckets);
 
@@ -35,8 +36,8 @@ class PoolFollower {
     NodeStatuses statuses;
     std::vector<BucketRecord> buckets;  // empty in a cluster without labels
   };
-  PoolFollower(Environment env, RingFitter::Options fit, meta::MetaService& meta, Peers& peers)
-      : env_(env), meta_(meta), peers_(peers), fitter_(env, fit, meta, peers) {}
+  PoolFollower(Environment env, RingFitter::Options fit, meta::MetaService& meta, Peers& peers, bool is_rs_automatic)
+      : env_(env), meta_(meta), peers_(peers), fitter_(env, fit, meta, peers), is_rs_automatic_(is_rs_automatic) {}
   PoolFollower(Environment env, const ClusterView& view);
 
   // Returns the facts after the changes. A ring with unchanged nodes switches from drives to nodes
@@ -48,6 +49,7 @@ class PoolFollower {
   // These return whether they changed anything.
   Task<Result<bool>> change_rings(const Facts* facts, bool may_narrow);
   Task<Result<bool>> leave_default(const Facts* facts);
+  Task<Result<bool>> change_defaults(const Facts* facts);
   Task<Result<void>> replace_ring(const Facts* facts, RingRecord ring);
   Instant deadline() const { return env_.clock.now() + 10s; }
 
@@ -55,6 +57,7 @@ class PoolFollower {
   meta::MetaService& meta_;
   Peers& peers_;
   RingFitter fitter_;
+  const bool is_rs_automatic_;
 };
 
 }  // namespace predastore::cluster

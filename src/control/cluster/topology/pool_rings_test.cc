@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/topology/pool_choice.h"
+#include "cluster/topology/pool_defaults.h"
 #include "repair/shape/shape_plan.h"
 #include "ring/ring.h"
 
@@ -148,6 +149,34 @@ TEST_F(PoolRings, a_class_keeps_the_parity_of_a_wider_bucket_or_is_reported) {
     EXPECT_EQ(meta::selection_of({Pool{}, {3, 2}}, topology_.classes[0], rs.width()).rs, rs);
     EXPECT_EQ(weakened_classes(topology_, facts_.buckets).empty(), rs.parity_shards == 2);
   }
+}
+
+TEST_F(PoolRings, new_buckets_bypass_their_pool_while_it_allows_no_parity) {
+  meta::Pools& pools = topology_.pools;
+  const auto settle = [&](bool is_rs_automatic) {
+    const meta::PoolChange change = plan_pool_defaults(topology_, {}, is_rs_automatic);
+    pools.defaults = change.defaults.value_or(meta::PoolDefaults{});
+    if (change.takes_new_buckets) pools.of_new_buckets = change.pool;
+    return pools.of_new_buckets;
+  };
+  follow({1});
+  pools.of_new_buckets = hdd_;
+  EXPECT_EQ(settle(false), hdd_);
+  EXPECT_EQ(settle(true), Pool{});
+  EXPECT_EQ(settle(true), Pool{});
+  follow({1, 1});
+  EXPECT_EQ(settle(true), hdd_);
+  EXPECT_FALSE(pools.defaults.bypassed);
+}
+
+TEST_F(PoolRings, the_scheme_of_a_pool_silently_costs_neither_all_parity_nor_a_node) {
+  topology_.pools.defaults.is_automatic = true;
+  const StorageClass cold{.name = "STANDARD_IA", .pool = hdd_};
+  follow({1});
+  EXPECT_EQ(class_selections(topology_, {}, cold, {2, 1}, false).error().code, ErrorCode::Conflict);
+  EXPECT_TRUE(class_selections(topology_, {}, cold, {2, 1}, true));
+  follow({2, 2});
+  EXPECT_EQ(topology_.pools.defaults.for_class(hdd(), {1, 1}), (RsConfig{1, 1}));
 }
 
 TEST_F(PoolRings, a_zone_applies_to_all_pools) {

@@ -19,9 +19,17 @@ std::vector<RingRecord> WriteContext::overflow_rings() const {
   if (!rings) return found;
   for (const Pool pool : rings->pools.overflow_of(ring.pool)) {
     const RingRecord* target = ring_of(pool);
-    if (target != nullptr && place_count(*target) >= bucket.rs.width()) found.push_back(*target);
+    if (target != nullptr && place_count(*target) >= scheme_in(pool).width()) found.push_back(*target);
   }
   return found;
+}
+
+RsConfig WriteContext::scheme_in(Pool pool) const {
+  if (!rings || pool == bucket.pool) return bucket.rs;
+  const RingRecord* target = ring_of(pool);
+  if (target == nullptr || std::ranges::count(rings->pools.overflow_of(bucket.pool), pool) == 0)
+    return bucket.rs;
+  return rings->pools.defaults.for_overflow(*target, bucket.rs);
 }
 
 WriteContext in_storage_class(WriteContext context, std::string_view name) {
@@ -60,6 +68,14 @@ Task<Result<void>> TopologyService::set_pool(PoolChange change, Instant deadline
   request.set_has_overflow(change.overflow.has_value());
   request.set_overflow(change.overflow.value_or(Pool{}).stored());
   request.set_takes_new_buckets(change.takes_new_buckets);
+  if (change.defaults) {
+    const PoolDefaults& defaults = *change.defaults;
+    pb::PoolDefaults& message = *request.mutable_defaults();
+    message.set_is_automatic(defaults.is_automatic);
+    for (const Pool pool : defaults.mirrored) message.add_mirrored(pool.stored());
+    if (defaults.bypassed) message.set_bypassed(defaults.bypassed->name());
+    PREDA_CO_CHECK(co_await require_level(feature::kPoolSchemes, "The scheme of a pool", deadline));
+  }
   const Result<void> done = co_await submit(std::move(request), deadline);
   contexts_->forget_all();
   co_return done;

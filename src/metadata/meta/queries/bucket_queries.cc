@@ -92,8 +92,7 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
   for (StorageClass& each : load_storage_classes(state)) {
     if (each.compression == Compression::by_default) each.compression = compression;
     pb::ClassContext& context = *out.add_classes();
-    const auto ring = each.pool ? current_ring(state, system, *each.pool) : nullptr;
-    each.rs = selection_of({found.pool, found.rs}, each, ring ? ring->place_count() : 0).rs;
+    each.rs = load_selection(state, system, {found.pool, found.rs}, each).rs;
     context.set_inline_max_bytes(inline_max_bytes(state, nodes, system, *each.rs));
     *context.mutable_settings() = to_message(each);
   }

@@ -18,8 +18,7 @@ Selection selection_of_class(Transaction& txn, const BucketRecord& bucket,
   const std::vector<StorageClass> classes = load_storage_classes(txn.state);
   const auto found = std::ranges::find(classes, name, &StorageClass::name);
   if (found == classes.end()) return standard;
-  const auto ring = current_ring(txn.state, txn.system, found->pool.value_or(bucket.pool));
-  return selection_of(standard, *found, ring == nullptr ? 0 : ring->place_count());
+  return load_selection(txn.state, txn.system, standard, *found);
 }
 
 void put_conversion(Transaction& txn, const BucketRecord& bucket, const std::string& key,

@@ -54,7 +54,11 @@ Result<pb::Bucket> apply_set_bucket_options(Transaction& txn, pb::SetBucketOptio
                  static_cast<std::uint8_t>(command.parity_shards())};
   }
   if (!command.pool().empty()) {
-    PREDA_TRY(bucket.pool, Pool::parse(command.pool()));
+    PREDA_TRY(const Pool pool, Pool::parse(command.pool()));
+    if (pool != bucket.pool && !command.has_rs() &&
+        !txn.state.view().has(kTopology, keys::bucket_document(bucket.incarnation, kChosenRs)))
+      bucket.rs = load_bucket_scheme(txn.state, txn.system, pool, bucket.rs);
+    bucket.pool = pool;
   }
   if (!command.pool().empty() || (command.has_rs() && has_pools(txn.system))) {
     PREDA_CHECK(check_bucket_pool(txn, bucket));

@@ -53,10 +53,10 @@ Result<void> set_overflow(Transaction& txn, PoolFacts facts, Pool pool,
     PREDA_CHECK(check_pool_exists(facts.default_ring, pools, target));
     PREDA_CHECK(check_no_cycle(pools, pool, target));
     const Selections selections = facts.selections(load_distinct_buckets(txn));
-    const Selections before = overflow_selections(pools, selections);
+    const Selections before = overflow_selections(facts.default_ring, pools, selections);
     pools.overflow[pool] = target;
     PREDA_CHECK(check_selections(facts.default_ring, pools,
-                                 added_selections(before, overflow_selections(pools, selections))));
+                                 added_selections(before, overflow_selections(facts.default_ring, pools, selections))));
   }
   txn.system.mutable_pools()->clear_overflow();
   for (const auto& [source, target] : pools.overflow) {
@@ -73,6 +73,15 @@ Result<void> apply_set_pool(Transaction& txn, pb::SetPool& command) {
   PREDA_TRY(const Pool pool, Pool::from_stored(command.pool()));
   PREDA_TRY(PoolFacts facts, load_pool_facts(txn));
   PREDA_CHECK(check_pool_exists(facts.default_ring, facts.pools, pool));
+  if (command.has_defaults()) {
+    if (!txn.has_reached(feature::kPoolSchemes))
+      return make_error(ErrorCode::Unsupported, "the schemes of pools require feature level 23");
+    if (command.takes_new_buckets() && facts.pools.is_chosen) return make_error(Reason::ring_changed);
+    PREDA_TRY(facts.pools.defaults, from_message(command.defaults()));
+    *txn.system.mutable_pools()->mutable_defaults() = command.defaults();
+  } else if (command.takes_new_buckets() && txn.has_reached(feature::kPoolSchemes)) {
+    txn.system.mutable_pools()->set_is_chosen(true);
+  }
   if (command.takes_new_buckets()) {
     facts.pools.of_new_buckets = pool;
     PREDA_CHECK(check_selections(facts.default_ring, facts.pools, facts.selections({})));
@@ -124,7 +133,7 @@ Result<void> check_class_pool(Transaction& txn, const StorageClass& storage_clas
   if (storage_class.rs) selections.try_emplace({pool, *storage_class.rs}, user);
   for (const BucketRecord& bucket : load_distinct_buckets(txn))
     selections.try_emplace(
-        {storage_class.pool.value_or(bucket.pool), storage_class.rs.value_or(bucket.rs)},
+        requested_selection(facts.default_ring, facts.pools, {bucket.pool, bucket.rs}, storage_class),
         user + " in the bucket " + bucket.name);
   return check_selections(facts.default_ring, facts.pools, selections);
 }

@@ -165,9 +165,12 @@ Result<pb::Bucket> apply_create_bucket(Transaction& txn, pb::CreateBucket& comma
   if (bucket.was_versioned() != (bucket.history.value() != 0) ||
       (bucket.has_object_lock && bucket.versioning != Versioning::enabled))
     return make_error(ErrorCode::InvalidArgument, "inconsistent versioning state of a new bucket");
-  if (bucket.pool.is_default()) {
+  const bool names_pool = !bucket.pool.is_default();
+  if (!names_pool) {
     PREDA_TRY(bucket.pool, Pool::from_stored(txn.system.pools().of_new_buckets()));
-  } else {
+  }
+  bucket.rs = load_bucket_scheme(txn.state, txn.system, bucket.pool, bucket.rs);
+  if (names_pool) {
     PREDA_CHECK(check_bucket_pool(txn, bucket));
   }
   bucket.created_ms = txn.time_ms;

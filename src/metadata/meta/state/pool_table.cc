@@ -49,6 +49,38 @@ std::shared_ptr<const ring::Ring> current_ring(State& state, const pb::System& s
   return state.made_ring(current_epoch(system, pool));
 }
 
+RsConfig load_bucket_scheme(State& state, const pb::System& system, Pool pool, RsConfig rs) {
+  if (!has_pools(system) || !system.pools().defaults().is_automatic()) return rs;
+  const auto defaults = state.view().kept(from_message(system.pools().defaults()));
+  const auto ring = state.find_ring(current_epoch(system, pool));
+  return defaults && ring ? defaults->for_bucket(*ring, rs) : rs;
+}
+
+Selection load_selection(State& state, const pb::System& system, Selection bucket,
+                         const StorageClass& storage_class) {
+  const Pool pool = storage_class.pool.value_or(bucket.pool);
+  if (storage_class.rs || pool == bucket.pool) return {pool, storage_class.rs.value_or(bucket.rs)};
+  if (!system.pools().defaults().is_automatic()) {
+    const auto made = current_ring(state, system, pool);
+    return selection_of(bucket, storage_class, made == nullptr ? 0 : made->place_count());
+  }
+  const auto defaults = state.view().kept(from_message(system.pools().defaults()));
+  const auto ring = state.find_ring(current_epoch(system, pool));
+  return {pool, defaults && ring ? defaults->for_class(*ring, bucket.rs) : bucket.rs};
+}
+
+Result<PoolDefaults> from_message(const pb::PoolDefaults& message) {
+  PoolDefaults defaults{.is_automatic = message.is_automatic()};
+  for (const std::string& name : message.mirrored()) {
+    PREDA_TRY(const Pool pool, Pool::from_stored(name));
+    defaults.mirrored.insert(pool);
+  }
+  if (!message.bypassed().empty()) {
+    PREDA_TRY(defaults.bypassed, Pool::parse(message.bypassed()));
+  }
+  return defaults;
+}
+
 pb::PoolsAnswer load_pools(State& state, const pb::System& system) {
   pb::PoolsAnswer message;
   *message.mutable_table() = system.pools();
@@ -70,6 +102,8 @@ Result<Pools> from_message(const pb::PoolsAnswer& message) {
     PREDA_TRY(pools.overflow[source], Pool::from_stored(link.value()));
   }
   PREDA_TRY(pools.of_new_buckets, Pool::from_stored(message.table().of_new_buckets()));
+  PREDA_TRY(pools.defaults, from_message(message.table().defaults()));
+  pools.is_chosen = message.table().is_chosen();
   pools.last_epoch = RingEpoch{message.table().last_epoch()};
   for (const pb::SchemeCount& scheme : message.schemes()) {
     PREDA_TRY(const Pool pool, Pool::from_stored(scheme.pool()));

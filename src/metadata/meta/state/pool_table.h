@@ -19,6 +19,13 @@ void set_current_ring(pb::System& system, const RingRecord& ring);
 // Null if the pool does not exist. Not for a ring of this command, which may yet be rolled back.
 std::shared_ptr<const ring::Ring> current_ring(State& state, const pb::System& system, Pool pool);
 
+// See PoolDefaults::for_bucket(). `rs` is the bucket's scheme before it enters the pool.
+RsConfig load_bucket_scheme(State& state, const pb::System& system, Pool pool, RsConfig rs);
+// As selection_of(), but reads only the ring of the class.
+Selection load_selection(State& state, const pb::System& system, Selection bucket,
+                         const StorageClass& storage_class);
+
+Result<PoolDefaults> from_message(const pb::PoolDefaults& message);
 pb::PoolsAnswer load_pools(State& state, const pb::System& system);
 Result<Pools> from_message(const pb::PoolsAnswer& message);
 

@@ -115,8 +115,10 @@ Result<void> print_new_node(const procedures::FirstNode& created, node::Config c
   }
   config.s3_address = config.nodes.front().s3_address;  // clients cannot use a wildcard address
   const std::size_t drives = created.pools.drives.size() + 1;
+  // New buckets bypass a first pool without parity, so its scheme would mislead.
+  const std::string scheme = config.rs.parity_shards == 0 ? "" : " (" + to_text(config.rs) + ")";
   fmt::print("created a new cluster of one node in {}{}\n", created.directory,
-             drives == 1 ? "" : fmt::format(" with {} drives ({})", drives, to_text(config.rs)));
+             drives == 1 ? "" : fmt::format(" with {} drives{}", drives, scheme));
   if (!created.generates_key) return {};
   PREDA_TRY(const node::RootKey key, node::load_root_key(config.root_key_file));
   fmt::print("credentials for S3 clients (shown once, and saved in {}/root_key.toml):\n  {}\n",

@@ -150,7 +150,10 @@ class Provisioner {
     cluster::PoolFollower follower{env_, node_.view()};
     while (env_.clock.now() < until) {
       const auto facts = co_await follower.follow(false);
-      if (facts && own.growth.has_seen(facts->topology.last_epoch())) break;
+      // A change of the pool of new buckets does not advance the epoch.
+      if (facts && own.growth.has_seen(facts->topology.last_epoch()) &&
+          (own.growth.rs().parity_shards > 0 || !facts->topology.pools.defaults.bypassed))
+        break;
       co_await sleep_for(env_.clock, 100ms);
     }
   }

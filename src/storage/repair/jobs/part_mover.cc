@@ -121,12 +121,14 @@ Task<Result<void>> PartMover::move_version(meta::ObjectAndLayouts version) {
 
 // A narrowed scheme has one parity shard. Nobody has asked a conversion to change any other.
 bool PartMover::is_narrowed(const ChunkLayout& layout) const {
-  const RsConfig wanted = context_.bucket.rs;
+  const RsConfig wanted = context_.scheme_in(layout.pool);
+  // Without automatic schemes, an overflow kept that of its bucket.
+  if (layout.rs == context_.bucket.rs) return layout.rs.parity_shards < wanted.parity_shards;
   return layout.rs != wanted && layout.rs.parity_shards == 1 && wanted.parity_shards >= 1;
 }
 
 bool PartMover::is_outdated(const ObjectPart& part, const ChunkLayout& layout) const {
-  const RsConfig wanted = context_.bucket.rs;
+  const RsConfig wanted = context_.scheme_in(layout.pool);
   const bool is_elsewhere = layout.pool != context_.ring.pool;
   // In a standby, a conversion also completes the transitions of the source.
   if (options_.is_conversion && !context_.bucket.is_standby)
@@ -156,8 +158,9 @@ Task<Result<void>> PartMover::move_part(ObjectPart part, const std::vector<Chunk
 Task<Result<void>> PartMover::copy_part(ObjectPart part, std::vector<ChunkLayout> layouts,
                                         RingRecord ring) {
   PartTarget target = new_target();
+  target.context.bucket.rs = context_.scheme_in(ring.pool);
   target.context.ring = std::move(ring);
-  target.object_id = migrated_id(part.object_id, context_.bucket, target.object_id);
+  target.object_id = migrated_id(part.object_id, target.context.bucket, target.object_id);
   const meta::MoveParts::Move move{part.object_id, target.object_id, 0};
   const std::uint64_t size_bytes = part.size_bytes;
   PartCopy copy{env_, options_.copy, meta_, chunks_, control_, std::move(target)};
