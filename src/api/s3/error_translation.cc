@@ -58,8 +58,9 @@ constexpr const char* kRetainedMessage =
 
 S3Error pool_is_full(const Error& error) {
   const std::string_view argument = argument_of(error);
-  return S3Error{InsufficientStorage, "The pool " + std::string{argument.substr(0, argument.find(':'))} +
-                                   " does not have enough free space to complete this request."};
+  return S3Error{InsufficientStorage,
+                 "The pool " + std::string{argument.substr(0, argument.find(':'))} +
+                     " does not have enough free space to complete this request."};
 }
 
 // The switch has no default, so a new reason does not compile until it is listed here.

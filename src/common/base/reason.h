@@ -42,7 +42,7 @@ enum class Reason : std::uint8_t {
   feed_full,
   // Transient failures.
   overloaded,          // nothing is broken, and the client should slow down
-  pool_full,  // argument: "POOL: CAUSE"
+  pool_full,           // argument: "POOL: CAUSE"
   compaction_pending,  // NoSpace, but a later attempt can succeed
   tcp_failure,
   proposal_expired,

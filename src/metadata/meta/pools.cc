@@ -117,7 +117,8 @@ Selection selection_of(Selection bucket, const StorageClass& storage_class, std:
 
 Selection selection_of(const RingRecord& default_ring, const Pools& pools, Selection bucket,
                        const StorageClass& storage_class) {
-  if (pools.defaults.is_automatic) return requested_selection(default_ring, pools, bucket, storage_class);
+  if (pools.defaults.is_automatic)
+    return requested_selection(default_ring, pools, bucket, storage_class);
   const RingRecord* ring = pools.find(default_ring, storage_class.pool.value_or(bucket.pool));
   return selection_of(bucket, storage_class, ring == nullptr ? 0 : place_count(*ring));
 }
@@ -214,12 +215,14 @@ Result<void> check_selections(const RingRecord& default_ring, const Pools& pools
   return {};
 }
 
-Selections overflow_selections(const RingRecord& default_ring, const Pools& pools, const Selections& selections) {
+Selections overflow_selections(const RingRecord& default_ring, const Pools& pools,
+                               const Selections& selections) {
   Selections found;
   for (const auto& [selection, user] : selections) {
     for (const Pool target : pools.overflow_of(selection.pool)) {
       const RingRecord* ring = pools.find(default_ring, target);
-      const RsConfig rs = ring == nullptr ? selection.rs : pools.defaults.for_overflow(*ring, selection.rs);
+      const RsConfig rs =
+          ring == nullptr ? selection.rs : pools.defaults.for_overflow(*ring, selection.rs);
       found.try_emplace({target, rs}, "the overflow of " + user);
     }
   }

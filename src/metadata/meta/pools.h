@@ -88,7 +88,8 @@ Selections selections_of(const RingRecord& default_ring, const Pools& pools,
                          const std::vector<BucketRecord>& buckets,
                          const std::vector<StorageClass>& classes);
 // What `selections` write while their pools are full.
-Selections overflow_selections(const RingRecord& default_ring, const Pools& pools, const Selections& selections);
+Selections overflow_selections(const RingRecord& default_ring, const Pools& pools,
+                               const Selections& selections);
 Selections added_selections(const Selections& before, Selections after);
 
 // Conflict, with advice, if `ring` is too small for a selection or a stored chunk of its pool, or

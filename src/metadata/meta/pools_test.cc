@@ -105,7 +105,9 @@ TEST_F(MetaPools, data_gets_the_scheme_of_the_pool_that_it_enters_unless_one_is_
 }
 
 TEST_F(MetaPools, the_cluster_never_replaces_the_pool_that_an_operator_chose_for_new_buckets) {
-  const PoolChange automatic{.pool = hdd_, .takes_new_buckets = true, .defaults = PoolDefaults{.is_automatic = true, .mirrored = {hdd_}}};
+  const PoolChange automatic{.pool = hdd_,
+                             .takes_new_buckets = true,
+                             .defaults = PoolDefaults{.is_automatic = true, .mirrored = {hdd_}}};
   ASSERT_TRUE(run(service().set_pool(automatic, soon())));
   EXPECT_EQ(make_bucket("c").rs, (RsConfig{1, 1}));
   ASSERT_TRUE(run(service().set_pool({.takes_new_buckets = true}, soon())));

@@ -146,7 +146,8 @@ Result<void> DeclaredStorage::plan_bucket(const std::string& name,
   if (options.pool == before.pool) options.pool.reset();
   if (options.rs == before.rs && pinned_.contains(name)) options.rs.reset();
   if (!options.pool && !options.rs) return {};
-  const meta::Selection after = cluster::selection_after(topology_, before, options, pinned_.contains(name));
+  const meta::Selection after =
+      cluster::selection_after(topology_, before, options, pinned_.contains(name));
   const std::string user = "the bucket " + name;
   if (!is_new && !options.rs && settings.force != true) {
     if (const auto kept = cluster::check_keeps_parity(user, before.rs, after); !kept)
@@ -213,8 +214,9 @@ Result<void> DeclaredStorage::plan_pool(const std::string& name, const api::Pool
     written.try_emplace({pools.of_new_buckets, usual_rs_}, "new buckets");
     const meta::Selections before = meta::overflow_selections(topology_.ring, pools, written);
     pools.overflow[change.pool] = *change.overflow;
-    PREDA_CHECK(choose(meta::added_selections(before, meta::overflow_selections(topology_.ring, pools, written)),
-                       settings.force));
+    PREDA_CHECK(choose(
+        meta::added_selections(before, meta::overflow_selections(topology_.ring, pools, written)),
+        settings.force));
     pools_.push_back({.pool = change.pool, .sets_overflow = true, .overflow = change.overflow});
     note("pool", name, "overflow to " + change.overflow->name());
   }

@@ -26,7 +26,8 @@ std::optional<RsConfig> automatic_scheme(const ClusterReport& part) {
 
 // A stored scheme with less parity than `own` that no bucket or class selects any more.
 std::optional<RsConfig> superseded_scheme(const ClusterReport& part, RsConfig own) {
-  if (!part.state || !part.pool || !part.selections.contains({*part.pool, own})) return std::nullopt;
+  if (!part.state || !part.pool || !part.selections.contains({*part.pool, own}))
+    return std::nullopt;
   for (const RsConfig rs : part.stored_schemes) {
     const bool may_be_temporary = rs.parity_shards > 0 && part.state->conversion_pending > 0;
     if (rs.parity_shards < own.parity_shards && !may_be_temporary &&
@@ -59,9 +60,10 @@ void judge_schemes(const ClusterReport& part, const std::vector<ClusterReport>& 
   const std::optional<RsConfig> own = automatic_scheme(part);
   const std::optional<RsConfig> old = own ? superseded_scheme(part, *own) : std::nullopt;
   if (own && old) {
-    verdict.add_warning({.advice = old->parity_shards == 0 ? &kAddParityAdvice : &kMoreParityAdvice},
-                        fmt::format("some objects{} use {}, although the pool allows {}",
-                                    in_pool(part), to_text(*old), to_text(*own)));
+    verdict.add_warning(
+        {.advice = old->parity_shards == 0 ? &kAddParityAdvice : &kMoreParityAdvice},
+        fmt::format("some objects{} use {}, although the pool allows {}", in_pool(part),
+                    to_text(*old), to_text(*own)));
     if (old->parity_shards == 0) return;
   }
   if (part.rs.parity_shards == 0 || has_unprotected_chunks(part)) {

@@ -60,7 +60,8 @@ meta::Selection selection_after(const meta::Topology& topology, meta::Selection 
                                 const meta::BucketOptions& options, bool is_rs_named) {
   const Pool pool = options.pool.value_or(before.pool);
   const RingRecord* ring = topology.ring_of(pool);
-  if (options.rs || is_rs_named || pool == before.pool || ring == nullptr || meta::holder_count(*ring) == 0)
+  if (options.rs || is_rs_named || pool == before.pool || ring == nullptr ||
+      meta::holder_count(*ring) == 0)
     return {pool, options.rs.value_or(before.rs)};
   return {pool, topology.pools.defaults.for_bucket(*ring, before.rs)};
 }
@@ -87,7 +88,8 @@ Result<meta::Selections> class_selections(const meta::Topology& topology,
   const std::string user = "the storage class " + storage_class.name;
   meta::Selections chosen;
   for (const meta::Selection& source : sources) {
-    const auto requested = meta::requested_selection(topology.ring, topology.pools, source, storage_class);
+    const auto requested =
+        meta::requested_selection(topology.ring, topology.pools, source, storage_class);
     if (!storage_class.rs && !is_forced) {
       PREDA_CHECK(check_keeps_parity(user, source.rs, requested));
     }
@@ -196,7 +198,8 @@ Task<Result<void>> check_pool_choice(PoolChooser chooser, meta::PoolChange chang
       PREDA_CO_CHECK(meta::check_no_cycle(pools, change.pool, *change.overflow));
       pools.overflow[change.pool] = *change.overflow;
     }
-    chosen = meta::added_selections(before, meta::overflow_selections(topology.ring, pools, written));
+    chosen =
+        meta::added_selections(before, meta::overflow_selections(topology.ring, pools, written));
   }
   if (change.takes_new_buckets && change.pool != pools.of_new_buckets) {
     const std::size_t places = meta::place_count(*topology.ring_of(change.pool));

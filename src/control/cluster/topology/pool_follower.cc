@@ -12,7 +12,8 @@ namespace predastore::cluster {
 namespace {
 
 constexpr Duration kDriveReportTimeout = 1s;
-// New rings, the buckets, the ring of `default`, the defaults, and retries after concurrent changes.
+// New rings, the buckets, the ring of `default`, the defaults, and retries after concurrent
+// changes.
 constexpr int kFollowRoundsMax = 10;
 
 // If no member has a drive in `default`: the pool of the first drive that is wide enough for the
@@ -110,7 +111,11 @@ std::map<std::string, std::string> weakened_classes(const meta::Topology& topolo
 }
 
 PoolFollower::PoolFollower(Environment env, const ClusterView& view)
-    : env_(env), meta_(view.sources().meta), peers_(view.sources().peers), fitter_(env, view), is_rs_automatic_(view.sources().growth.is_automatic()) {}
+    : env_(env),
+      meta_(view.sources().meta),
+      peers_(view.sources().peers),
+      fitter_(env, view),
+      is_rs_automatic_(view.sources().growth.is_automatic()) {}
 
 Task<Result<PoolFollower::Facts>> PoolFollower::follow(bool may_narrow) {
   for (int round = 0; round < kFollowRoundsMax; ++round) {
@@ -192,8 +197,10 @@ Task<Result<bool>> PoolFollower::leave_default(const Facts* facts) {
   }
   if (!chosen.is_default()) co_return is_changed;
   meta::PoolChange change{.pool = *substitute, .takes_new_buckets = true};
-  PREDA_CO_TRY(const bool has_defaults, co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
-  if (has_defaults && !facts->topology.pools.is_chosen) change.defaults = facts->topology.pools.defaults;
+  PREDA_CO_TRY(const bool has_defaults,
+               co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
+  if (has_defaults && !facts->topology.pools.is_chosen)
+    change.defaults = facts->topology.pools.defaults;
   PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
   telemetry::log_info("selected a pool for new buckets, because no drive is in the pool default",
                       {{"pool", substitute->name()}});
@@ -201,13 +208,17 @@ Task<Result<bool>> PoolFollower::leave_default(const Facts* facts) {
 }
 
 Task<Result<bool>> PoolFollower::change_defaults(const Facts* facts) {
-  const meta::PoolChange change = plan_pool_defaults(facts->topology, facts->statuses, is_rs_automatic_);
-  if (!change.takes_new_buckets && change.defaults == facts->topology.pools.defaults) co_return false;
-  PREDA_CO_TRY(const bool is_supported, co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
+  const meta::PoolChange change =
+      plan_pool_defaults(facts->topology, facts->statuses, is_rs_automatic_);
+  if (!change.takes_new_buckets && change.defaults == facts->topology.pools.defaults)
+    co_return false;
+  PREDA_CO_TRY(const bool is_supported,
+               co_await meta_.has_reached(feature::kPoolSchemes, deadline()));
   if (!is_supported) co_return false;
   PREDA_CO_CHECK(co_await meta_.set_pool(change, deadline()));
   if (change.takes_new_buckets)
-    telemetry::log_info("selected a pool with redundancy for new buckets", {{"pool", change.pool.name()}});
+    telemetry::log_info("selected a pool with redundancy for new buckets",
+                        {{"pool", change.pool.name()}});
   co_return true;
 }
 

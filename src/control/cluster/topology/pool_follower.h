@@ -36,8 +36,13 @@ class PoolFollower {
     NodeStatuses statuses;
     std::vector<BucketRecord> buckets;  // empty in a cluster without labels
   };
-  PoolFollower(Environment env, RingFitter::Options fit, meta::MetaService& meta, Peers& peers, bool is_rs_automatic)
-      : env_(env), meta_(meta), peers_(peers), fitter_(env, fit, meta, peers), is_rs_automatic_(is_rs_automatic) {}
+  PoolFollower(Environment env, RingFitter::Options fit, meta::MetaService& meta, Peers& peers,
+               bool is_rs_automatic)
+      : env_(env),
+        meta_(meta),
+        peers_(peers),
+        fitter_(env, fit, meta, peers),
+        is_rs_automatic_(is_rs_automatic) {}
   PoolFollower(Environment env, const ClusterView& view);
 
   // Returns the facts after the changes. A ring with unchanged nodes switches from drives to nodes

@@ -19,7 +19,8 @@ std::vector<RingRecord> WriteContext::overflow_rings() const {
   if (!rings) return found;
   for (const Pool pool : rings->pools.overflow_of(ring.pool)) {
     const RingRecord* target = ring_of(pool);
-    if (target != nullptr && place_count(*target) >= scheme_in(pool).width()) found.push_back(*target);
+    if (target != nullptr && place_count(*target) >= scheme_in(pool).width())
+      found.push_back(*target);
   }
   return found;
 }

@@ -55,8 +55,9 @@ Result<void> set_overflow(Transaction& txn, PoolFacts facts, Pool pool,
     const Selections selections = facts.selections(load_distinct_buckets(txn));
     const Selections before = overflow_selections(facts.default_ring, pools, selections);
     pools.overflow[pool] = target;
-    PREDA_CHECK(check_selections(facts.default_ring, pools,
-                                 added_selections(before, overflow_selections(facts.default_ring, pools, selections))));
+    PREDA_CHECK(check_selections(
+        facts.default_ring, pools,
+        added_selections(before, overflow_selections(facts.default_ring, pools, selections))));
   }
   txn.system.mutable_pools()->clear_overflow();
   for (const auto& [source, target] : pools.overflow) {
@@ -76,7 +77,8 @@ Result<void> apply_set_pool(Transaction& txn, pb::SetPool& command) {
   if (command.has_defaults()) {
     if (!txn.has_reached(feature::kPoolSchemes))
       return make_error(ErrorCode::Unsupported, "the schemes of pools require feature level 23");
-    if (command.takes_new_buckets() && facts.pools.is_chosen) return make_error(Reason::ring_changed);
+    if (command.takes_new_buckets() && facts.pools.is_chosen)
+      return make_error(Reason::ring_changed);
     PREDA_TRY(facts.pools.defaults, from_message(command.defaults()));
     *txn.system.mutable_pools()->mutable_defaults() = command.defaults();
   } else if (command.takes_new_buckets() && txn.has_reached(feature::kPoolSchemes)) {
@@ -132,9 +134,9 @@ Result<void> check_class_pool(Transaction& txn, const StorageClass& storage_clas
   Selections selections;
   if (storage_class.rs) selections.try_emplace({pool, *storage_class.rs}, user);
   for (const BucketRecord& bucket : load_distinct_buckets(txn))
-    selections.try_emplace(
-        requested_selection(facts.default_ring, facts.pools, {bucket.pool, bucket.rs}, storage_class),
-        user + " in the bucket " + bucket.name);
+    selections.try_emplace(requested_selection(facts.default_ring, facts.pools,
+                                               {bucket.pool, bucket.rs}, storage_class),
+                           user + " in the bucket " + bucket.name);
   return check_selections(facts.default_ring, facts.pools, selections);
 }
 

@@ -54,7 +54,9 @@ void add_class_commands(Command& root) {
   ClusterCommand set{group, "set", "Set the scheme, pool or compression of a storage class"};
   auto& request = set.state<api::SetStorageClass>();
   set.runs(set_class, set.argument("NAME", kNameHelp, class_name_error), request);
-  set.option("--rs", request.rs, "Set the Reed-Solomon scheme, as DATA+PARITY. With default, objects get that of their bucket, or in another pool that of the pool");
+  set.option("--rs", request.rs,
+             "Set the Reed-Solomon scheme, as DATA+PARITY. With default, objects get that of their "
+             "bucket, or in another pool that of the pool");
   set.option("--compression", request.compression, "Compress new objects with this algorithm")
       .one_of({"default", "none", "lz4", "snappy", "zstd"});
   set.option("--pool", request.pool,

@@ -16,7 +16,8 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme or pool. Otherwise encrypt the disks, or erase each disk before it "
+    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme or "
+    "pool. Otherwise encrypt the disks, or erase each disk before it "
     "leaves. See \"Keys on data drives\" in the guide \"Certificates and secrets\"."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
@@ -54,7 +55,8 @@ class BundlePolicyTask final : public PeriodicTask {
     const bool has_mirrored_chunks = std::ranges::any_of(topology.schemes, is_mirrored);
     if (host_.saver.bundle().key_id().empty()) {
       // May be outdated after a start. If other pools have all data, no bucket may ever use it.
-      if (!topology.has_pools() || topology.schemes.empty()) topology.schemes.insert(host_.bucket_rs());
+      if (!topology.has_pools() || topology.schemes.empty())
+        topology.schemes.insert(host_.bucket_rs());
     } else if (!host_.options.config.startup.bundle_key_id.empty()) {
       topology.schemes.clear();  // every rolling restart mirrors some chunks
     }
@@ -70,12 +72,11 @@ class BundlePolicyTask final : public PeriodicTask {
     }
     if (has_mirrored_bucket_) co_return drives::BundlePolicy::one_drive_suffices;
     const bool needs_keyrings = has_mirrored_chunks || has_lone_drive(topology);
-    co_return needs_keyrings ? drives::BundlePolicy::plain_keyrings
-                                  : drives::BundlePolicy::encrypt;
+    co_return needs_keyrings ? drives::BundlePolicy::plain_keyrings : drives::BundlePolicy::encrypt;
   }
 
-  // A pool's drives must restore its objects without the other pools. If the node has only one drive
-  // in a pool, the shares of other nodes do not help it to decrypt the keyrings.
+  // A pool's drives must restore its objects without the other pools. If the node has only one
+  // drive in a pool, the shares of other nodes do not help it to decrypt the keyrings.
   bool has_lone_drive(const meta::Topology& topology) const {
     const node::Config& config = host_.options.config;
     if (!topology.has_pools() || !config.startup.bundle_key_id.empty()) return false;

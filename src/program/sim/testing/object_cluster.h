@@ -156,6 +156,7 @@ class ObjectCluster : public ::testing::Test {
     request.bucket = bucket;
     request.key = key;
     request.body = &body;
+    if (!storage_class_.empty()) request.headers[kStorageClassHeader] = storage_class_;
     if (form == Form::encrypted) {
       PREDA_TRY(const BucketRecord record, run(meta().get_bucket(bucket, soon())));
       PREDA_TRY(const kms::DataKey made, run(node(gateway_).key_service().generate(
@@ -257,6 +258,7 @@ class ObjectCluster : public ::testing::Test {
   std::unique_ptr<Cluster> cluster_;
   std::size_t gateway_ = 0;
   std::vector<Stored> stored_;
+  std::string storage_class_;  // of the next versions that are not multipart
 
  private:
   bool do_rings_match_drives() {
