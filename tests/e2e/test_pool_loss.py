@@ -68,7 +68,8 @@ class OneMachine(DeclaredServerTest):
         wait_for_recovery_point(self.expect_status)
         kill(self.server)
         self.insert(SSDS)
-        done = self.execute([BINARY, "recover", *SSDS, *HDDS, "--yes", "--allow-missing-drives"], {})
+        words = [*SSDS, *HDDS, "--yes", "--allow-missing-drives"]
+        done = self.execute([BINARY, "recover", *words], {})
         self.assertEqual(done.returncode, 0, done)
         self.start()
         self.wait_healthy()

@@ -7,7 +7,7 @@
 #include "admin/api/classes.h"
 #include "admin/api/status.h"
 #include "model/rs_scheme.h"
-#include "sim/testing/import_source.h"
+#include "sim/testing/api_cluster.h"
 #include "sim/testing/object_cluster.h"
 #include "sim/testing/recover_command.h"
 
@@ -35,8 +35,8 @@ class DefaultPools : public ObjectCluster {
   void use_class_in(Pool pool) {
     storage_class_ = "STANDARD_IA";
     const admin::api::SetStorageClass request{.pool = pool.name(), .force = true};
-    const auto set =
-        call_admin(Door{cluster_->life(0)}, admin::api::kSetClass, request, {storage_class_});
+    const auto set = call_admin(Door{cluster_->life(0)}, admin::api::kSetClass, request,
+                                "/v1/classes/STANDARD_IA");
     ASSERT_TRUE(set) << set.error().to_string();
   }
   admin::api::Status status() {
