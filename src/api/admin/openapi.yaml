@@ -2623,7 +2623,7 @@ components:
         shards: { type: array, items: { $ref: "#/components/schemas/ShardPlacement" } }
     Cluster:
       type: object
-      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile, balancing]
+      required: [admin, compression, sweep, inline_max_bytes, write_epoch, commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption, degraded_writes, minio_profile, balancing, strict_zones]
       properties:
         name: { type: string, description: "Shown in the console." }
         admin: { type: string, enum: ["operators", "nodes"], description: "Whose certificates may administer; `nodes` includes operators." }
@@ -2643,6 +2643,7 @@ components:
         degraded_writes: { type: string, enum: ["protect", "allow", "reject"], description: "What a write does if only K nodes can store it." }
         minio_profile: { type: boolean, description: "Whether S3 requests follow MinIO's rules. Includes minio_clients." }
         balancing: { type: boolean, description: "Whether node weights are fitted to capacity automatically." }
+        strict_zones: { type: boolean, description: "Whether a full zone rejects uploads." }
     CompletedScrub:
       type: object
       required: [age_seconds, findings]
@@ -4164,6 +4165,7 @@ components:
         minio_profile: { type: boolean, description: "From feature level 14." }
         accept_loss: { type: boolean, description: "Turns the sweep on although the journal has changes that the metadata lacks." }
         balancing: { type: boolean, description: "Turning it on may move data. From feature level 22." }
+        strict_zones: { type: boolean, description: "From feature level 23." }
     SetSharedSettings:
       type: object
       additionalProperties: false

@@ -73,4 +73,14 @@ std::size_t zone_limit(Candidates candidates, RsConfig rs) {
   return limit;
 }
 
+std::size_t places_within_zones(Candidates candidates, RsConfig rs, Space worst) {
+  const std::size_t limit = zone_limit(candidates, rs);
+  std::map<Domain, std::size_t> used;
+  std::size_t places = 0;
+  for (const Candidate& candidate : candidates) {
+    if (candidate.space <= worst && ++used[domain_of(candidate)] <= limit) ++places;
+  }
+  return places;
+}
+
 }  // namespace predastore::ring

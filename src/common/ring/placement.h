@@ -48,5 +48,8 @@ std::size_t shards_in_fullest_zone(Candidates candidates, std::span<const NodeId
 // The most shards of a chunk that one zone should hold: M, so that the zone may fail, or more if
 // the candidates allow no better. Ignores their space.
 std::size_t zone_limit(Candidates candidates, RsConfig rs);
+// How many shards of a chunk fit on candidates with `worst` or more space, within zone_limit().
+// Callers omit the drives that are down: an outage relaxes the limit, but a full zone does not.
+std::size_t places_within_zones(Candidates candidates, RsConfig rs, Space worst = Space::reserved);
 
 }  // namespace predastore::ring

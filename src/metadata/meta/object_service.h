@@ -170,6 +170,7 @@ struct WriteContext {
   bool encrypts_by_default = false;                  // the cluster's setting
   DegradedWrites degraded_writes = DegradedWrites::protect;
   std::shared_ptr<const Rings> rings{};  // null in a cluster with one pool
+  bool has_strict_zones = false;
 
   // Null if the pool does not exist.
   const RingRecord* ring_of(Pool pool) const;

@@ -99,11 +99,13 @@ TEST_F(MetaRedundancy, misplaced_chunks_are_counted_when_stored_deleted_or_the_z
   EXPECT_EQ(cluster().misplaced_count, 3U);
   check_all_layouts();
   EXPECT_EQ(cluster().misplaced_count, 6U);
+  EXPECT_EQ(cluster().misplaced_by_pool.at("default"), 6U);
   ASSERT_TRUE(erase("new"));
   EXPECT_EQ(run(fetch_misplaced(&service(), {}, 100, soon())).value(), get("old")->layouts);
   assign_zones({"a", "b", "c", "c"});
   check_all_layouts();
   EXPECT_EQ(cluster().misplaced_count, 0U);
+  EXPECT_EQ(cluster().misplaced_by_pool.at("default"), 0U);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -96,6 +97,9 @@ struct ClusterState {
   std::uint64_t misplaced_count = 0;      // chunks
   bool is_placement_checked = false;      // that count includes all stored layouts
   Pools pools{};
+  // By pool name. Chunks that were found before feature::kStrictZones may be in any pool.
+  std::map<std::string, std::uint64_t> misplaced_by_pool{};
+  bool has_strict_zones = false;
 
   bool has_pools() const { return !pools.rings.empty(); }
   const RingRecord* ring_of(Pool pool) const { return pools.find(ring, pool); }

@@ -55,6 +55,8 @@ inline constexpr Setting<int> kIsVoterCountChosen{"meta/voters_chosen"};  // by 
 // 1: weights are fitted to capacity. 0: an operator disabled that. Absent: the cluster was created
 // before feature::kBalancing, and its operator has not decided.
 inline constexpr Setting<int> kBalancing{"ring/balancing"};
+// 1: a full zone rejects writes. Absent in a cluster from before feature::kStrictZones.
+inline constexpr Setting<int> kStrictZones{"ring/strict_zones"};
 inline constexpr Setting<std::int64_t> kLastRefitMs{"ring/last_refit/"};  // by pool
 inline constexpr Setting<std::uint64_t> kStagedRingVersion{"ring.staged.version"};
 // Set in a cluster that was created with feature::kStrictSenders; see Permit::require_sender().

@@ -345,6 +345,9 @@ void add_cluster_set(Command& cluster) {
              "--minio-clients");
   set.on_off("--balancing", request.balancing,
              "Fit node weights to capacity automatically, and move data accordingly");
+  set.on_off("--strict-zones", request.strict_zones,
+             "Reject uploads while a zone is full, instead of storing too many shards in the "
+             "others (default: on, but off in upgraded clusters)");
   set.parsed("--rebuild-after", request.rebuild_after_seconds, parse_rebuild_seconds,
              "Rebuild the shards of a node on other nodes, and replace its vote, after it has "
              "been down for this long, such as 30m or 2h, or never (default: 1h)");

@@ -146,11 +146,9 @@ class Balancing : public ObjectCluster {
     EXPECT_GE(stored_units(), 0.93 * possible_units);
     EXPECT_NEAR(stored_units(), expected, 0.07 * possible_units);
   }
-  // Zone rules give way to a full zone, so this writes a fixed amount.
-  void expect_to_fill_within_zones(double possible_units, std::uint64_t misplaced_max = 0) {
-    write(static_cast<std::size_t>(0.93 * possible_units * kUnitBytes / kObjectBytes) + 1);
-    EXPECT_GE(stored_units(), 0.93 * possible_units);
-    EXPECT_LE(state().misplaced_count, misplaced_max);
+  void expect_to_fill_within_zones(double possible_units) {
+    expect_to_fill(possible_units);
+    EXPECT_EQ(state().misplaced_count, 0U);
   }
 
   std::vector<double> sizes_;
@@ -186,24 +184,7 @@ TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
   found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
   // Every chunk needs one of the two small nodes of zone a, so these fill first.
-  expect_to_fill_within_zones(12, 7);
-  for (const ChunkLayout& layout : layouts()) {
-    const auto shards_on_machine = [&](std::size_t machine) {
-      return std::ranges::count(layout.places, cluster_->node_of(machine), &ShardPlace::node);
-    };
-    for (std::size_t machine = 0; machine < sizes_.size(); ++machine) {
-      const std::size_t first = machine / 3 * 3;
-      const auto in_zone =
-          shards_on_machine(first) + shards_on_machine(first + 1) + shards_on_machine(first + 2);
-      if (in_zone >= 2 || shards_on_machine(machine) > 0) continue;
-      const shard::DriveInfo drive = node(machine).drives().drives().front();
-      EXPECT_EQ(drive.state, shard::DriveState::full)
-          << "a shard left the zone of " << name_of_machine(machine) << ", which uses "
-          << drive.status.used_bytes << " of " << sizes_[machine] * kUnitBytes << " bytes";
-    }
-  }
-  RecordProperty("misplaced_chunks", std::to_string(state().misplaced_count));
-  EXPECT_TRUE(state().misplaced_count == 0 || verdict().zone_failures_left == 0U);
+  expect_to_fill_within_zones(12);
 }
 
 TEST_F(Balancing, a_cluster_is_not_healthy_until_its_second_node_is_in_the_ring) {

@@ -187,6 +187,42 @@ TEST_F(Redundancy, chunks_that_were_written_without_a_zone_are_spread_when_it_re
   EXPECT_EQ(count_unreadable(), 0U);
 }
 
+TEST_F(Redundancy, a_full_zone_rejects_writes_until_it_has_space) {
+  start(4);
+  assign_zones();
+  create_bucket("b", {2, 1});
+  fill(2);
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    pass(6s);
+    const Result<void> stored = put("b", "rejected");
+    ASSERT_FALSE(stored);
+    EXPECT_EQ(stored.error().code, ErrorCode::NoSpace) << stored.error().to_string();
+  }
+  EXPECT_FALSE(verdict().is_writable);
+  EXPECT_THAT(verdict().reasons, ::testing::Contains(::testing::HasSubstr("a zone is full")));
+  make_room(2);
+  pass(6s);
+  put_each_form("b", "accepted");
+  EXPECT_EQ(state().misplaced_count, 0U);
+}
+
+TEST_F(Redundancy, an_upgraded_cluster_keeps_writing_beside_a_full_zone) {
+  tunables_.first_level = FeatureLevel::twenty_second;
+  tunables_.upgrade_wait = 1s;
+  start(4);
+  ASSERT_TRUE(holds_within(60s, [this] { return state().feature_level >= feature::kStrictZones; }));
+  assign_zones();
+  create_bucket("b", {2, 1});
+  fill(2);
+  pass(12s);
+  put_each_form("b", "accepted");
+  EXPECT_GT(state().misplaced_count, 0U);
+  EXPECT_TRUE(verdict().is_writable);
+  ASSERT_TRUE(run(meta::settings::kStrictZones.put(meta(), 1, soon())));
+  pass(5s);
+  EXPECT_FALSE(put("b", "rejected"));
+}
+
 TEST_F(Redundancy, existing_chunks_are_checked_and_spread_when_zones_are_assigned) {
   start_with_bucket(6);
   put_many("k");

@@ -46,7 +46,8 @@ struct ChunkTarget {
   bool needs_all_shards = false;
   // Called when the write continues without the shard of this node. May be empty.
   std::function<void(NodeId)> on_shard_skipped{};
-  Pool pool{};  // of the ring
+  Pool pool{};                    // of the ring
+  bool has_strict_zones = false;  // a full zone causes NoSpace instead of overfilling another
 };
 
 inline shard::PooledKey key_of(const ChunkLayout& layout, ShardRole role) {

@@ -9,9 +9,22 @@
 namespace predastore::chunk {
 namespace {
 
+ring::Space space_within_zones(const NodeHealth& health, const ChunkTarget& target) {
+  std::vector<ring::Candidate> candidates;
+  for (std::size_t i = 0; i < target.candidates.size(); ++i) {
+    const NodeId node = target.candidates[i];
+    candidates.push_back({node, target.zones[i], health.space_of(node)});
+  }
+  for (const ring::Space space : {ring::Space::ample, ring::Space::reserved}) {
+    if (ring::places_within_zones(candidates, target.rs, space) >= target.rs.width()) return space;
+  }
+  return ring::Space::none;
+}
+
 // The space of the fullest node that the chunk needs. A node that is down is not full.
 ring::Space space_for(const NodeHealth& health, const ChunkTarget& target) {
   if (health.is_calm() || target.candidates.size() < target.rs.width()) return ring::Space::ample;
+  if (target.has_strict_zones && !target.zones.empty()) return space_within_zones(health, target);
   std::vector<ring::Space> spaces;
   for (const NodeId node : target.candidates) spaces.push_back(health.space_of(node));
   std::ranges::sort(spaces);

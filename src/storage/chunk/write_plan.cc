@@ -24,6 +24,7 @@ WritePlan::WritePlan(NodeHealth& health, const ChunkTarget& target, NodeFailures
   if (failures_.empty() && health_.is_calm()) return;
   load_candidates();
   choose();
+  keep_zone_limit();
   decide_on_skipped();
 }
 
@@ -102,6 +103,42 @@ void WritePlan::choose() {
   }
 }
 
+// If the substitute of a role overfills its zone: the full nodes that would not. Nodes that are
+// down do not count for the limit, as in ring::capacity_of().
+std::vector<NodeId> WritePlan::bypassed_full_nodes(std::size_t role) const {
+  const Place& place = places_[role];
+  if (!target_.has_strict_zones || target_.zones.empty() || place.node == place.home) return {};
+  std::vector<ring::Candidate> working;
+  for (std::size_t i = 0; i < candidates_.size(); ++i) {
+    if (!is_down_[i]) working.push_back(candidates_[i]);
+  }
+  std::vector<NodeId> holders;
+  for (const Place& each : places_) {
+    if (!each.is_skipped) holders.push_back(each.node);
+  }
+  const std::size_t limit = ring::zone_limit(working, rs_);
+  if (ring::shards_in_zone_of(working, holders, place.node) <= limit) return {};
+  std::vector<NodeId> full;
+  for (const ring::Candidate& each : working) {
+    if (each.space == ring::Space::none &&
+        std::ranges::count(places_, each.node, &Place::node) == 0 &&
+        ring::shards_in_zone_of(working, holders, each.node) < limit)
+      full.push_back(each.node);
+  }
+  return full;
+}
+
+// A full zone is treated like a full node without a substitute: it is tried once.
+void WritePlan::keep_zone_limit() {
+  for (std::size_t role = 0; role < places_.size(); ++role) {
+    const std::vector<NodeId> full = bypassed_full_nodes(role);
+    for (const NodeId node : full) {
+      if (failures_.contains(node)) obstacle_ = failures_.at(node);
+    }
+    if (!full.empty()) places_[role].node = full.front();
+  }
+}
+
 void WritePlan::decide_on_skipped() {
   const auto blocked = std::ranges::find(places_, true, &Place::is_skipped);
   if (target_.needs_all_shards && blocked != places_.end()) {
@@ -156,8 +193,11 @@ bool WritePlan::substitute(std::size_t role, const Error& reason) {
     is_down_[i] = reason.code != ErrorCode::NoSpace;
   }
   const auto best = best_for(role);
-  if (best) places_[role].node = *best;
-  return best.has_value();
+  if (!best) return false;
+  places_[role].node = *best;
+  if (reason.code != ErrorCode::NoSpace || bypassed_full_nodes(role).empty()) return true;
+  places_[role].node = failed;
+  return false;
 }
 
 bool WritePlan::has_spare_node() {

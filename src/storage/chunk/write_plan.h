@@ -46,6 +46,8 @@ class WritePlan {
  private:
   void load_candidates();
   void choose();
+  std::vector<NodeId> bypassed_full_nodes(std::size_t role) const;
+  void keep_zone_limit();
   void decide_on_skipped();
   bool is_down(NodeId node);
   bool is_full(NodeId node) const;

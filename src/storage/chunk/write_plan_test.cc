@@ -60,5 +60,20 @@ TEST_F(SlowNodePlan, a_job_follows_the_ring) {
   EXPECT_THAT(holders(), ElementsAre(1U, 2U, 3U));
 }
 
+using FullZonePlan = SlowNodePlan;
+
+TEST_F(FullZonePlan, only_an_outage_or_lenient_zones_overfill_another_zone) {
+  target_.zones = {1, 2, 3, 1};
+  health_.set_drives(NodeId{2}, {.space = ring::Space::none});
+  EXPECT_THAT(holders(), ElementsAre(1U, 4U, 3U));
+  target_.has_strict_zones = true;
+  EXPECT_THAT(holders(), ElementsAre(1U, 2U, 3U));
+  const Error full = make_error(ErrorCode::NoSpace);
+  EXPECT_FALSE(WritePlan(health_, target_, {}).substitute(1, full));
+  EXPECT_TRUE(WritePlan(health_, target_, {{NodeId{2}, full}}).obstacle());
+  health_.failed(NodeId{2}, NodeUse::write);
+  EXPECT_THAT(holders(), ElementsAre(1U, 4U, 3U));
+}
+
 }  // namespace
 }  // namespace predastore::chunk

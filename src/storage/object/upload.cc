@@ -261,6 +261,7 @@ Result<void> Upload::begin_chunk() {
   target.incarnation = context_.bucket.incarnation;
   target.compression = context_.compression;
   target.degraded_writes = context_.degraded_writes;
+  target.has_strict_zones = context_.has_strict_zones;
   if (!in_flight_) in_flight_ = store_.uploads_->add(store_.env_.clock.now());
   target.on_shard_skipped = [tracker = store_.uploads_, upload = in_flight_](NodeId node) {
     tracker->mark_skipped(upload, node);

@@ -105,12 +105,13 @@ struct Cluster {
   std::string degraded_writes{};
   bool minio_profile = false;  // Whether S3 requests follow MinIO's rules. Includes minio_clients.
   bool balancing = false;      // Whether node weights are fitted to capacity automatically.
+  bool strict_zones = false;   // Whether a full zone rejects uploads.
 };
 BOOST_DESCRIBE_STRUCT(Cluster, (),
                       (name, admin, compression, sweep, inline_max_bytes, write_epoch,
                        commit_epochs, garbage_epochs, feature_level, new_buckets, minio_clients,
                        rebuild_after_seconds, drive_bytes_per_second, bulk_transport, encryption,
-                       degraded_writes, minio_profile, balancing))
+                       degraded_writes, minio_profile, balancing, strict_zones))
 
 // At least one field must be present.
 struct SetCluster {
@@ -137,13 +138,14 @@ struct SetCluster {
   std::optional<bool> minio_profile{};           // From feature level 14.
   // Turns the sweep on although the journal has changes that the metadata lacks.
   std::optional<bool> accept_loss{};
-  std::optional<bool> balancing{};  // Turning it on may move data. From feature level 22.
+  std::optional<bool> balancing{};     // Turning it on may move data. From feature level 22.
+  std::optional<bool> strict_zones{};  // From feature level 23.
 };
 BOOST_DESCRIBE_STRUCT(SetCluster, (),
                       (name, compression, reconcile, inline_max_bytes, sweep, upgrade, admin,
                        new_buckets, minio_clients, rebuild_after_seconds, drive_bytes_per_second,
                        bulk_transport, encryption, degraded_writes, minio_profile, accept_loss,
-                       balancing))
+                       balancing, strict_zones))
 
 bool has_no_fields(const auto& request) { return encode_json(request) == "{}"; }
 

@@ -306,6 +306,7 @@ Task<Result<api::Cluster>> show_cluster(const Call& call) {
   PREDA_CO_TRY(const auto balancing,
                co_await meta::settings::kBalancing.get(call.meta, call.deadline()));
   body.balancing = balancing == 1;
+  body.strict_zones = state.has_strict_zones;
   co_return body;
 }
 
@@ -360,6 +361,15 @@ Task<Result<void>> set_balancing(const Call& call, std::optional<bool> is_on) {
   }
   const int value = *is_on ? 1 : 0;
   co_return co_await meta::settings::kBalancing.put(call.meta, value, call.deadline());
+}
+
+Task<Result<void>> set_strict_zones(const Call& call, std::optional<bool> is_on) {
+  if (!is_on.has_value()) co_return Result<void>{};
+  if (*is_on) {
+    PREDA_CO_CHECK(co_await require_level(call, feature::kStrictZones, "the strict zone rule"));
+  }
+  const int value = *is_on ? 1 : 0;
+  co_return co_await meta::settings::kStrictZones.put(call.meta, value, call.deadline());
 }
 
 Task<Result<void>> set_cluster_name(const Call& call, const api::SetCluster& request) {
@@ -439,6 +449,7 @@ Task<Result<api::Cluster>> change_cluster(const Call& call, api::SetCluster requ
   }
   PREDA_CO_CHECK(co_await set_repair_options(call, request));
   PREDA_CO_CHECK(co_await set_balancing(call, request.balancing));
+  PREDA_CO_CHECK(co_await set_strict_zones(call, request.strict_zones));
   if (const auto& policy = request.degraded_writes) {
     PREDA_CO_CHECK(co_await kDegradedWrites.put(call.meta, *policy, call.deadline()));
   }

@@ -88,6 +88,10 @@ ClusterReport pool_report(const ClusterReport& report, Pool pool) {
     settings->drive_bytes_per_second = settings->drive_speed(pool);
   }
   state.layout_count = part.chunk_count;
+  for (const auto& [name, count] : state.misplaced_by_pool) {
+    if (name != pool.name()) state.misplaced_count -= std::min(state.misplaced_count, count);
+  }
+  state.misplaced_count = std::min(state.misplaced_count, part.chunk_count);
   std::erase_if(state.shared_nodes, [pool](const auto& shared) { return shared.pool != pool; });
   // Queued chunks that were not examined may be in any pool.
   const std::uint64_t elsewhere =

@@ -94,7 +94,8 @@ bool is_any_full(const ClusterReport& report) {
 }
 
 bool has_space(const ClusterReport& part) {
-  return places_with_room(part) >= places_required(part);
+  return places_with_room(part) >= places_required(part) &&
+         (!is_any_full(part) || !has_full_zone(part));
 }
 
 std::optional<Pool> overflow_target(const ClusterReport& full,
@@ -116,6 +117,11 @@ std::string no_space_text(const ClusterReport& part) {
                     part.pool->name());
   else if (ring_node_count(part) < part.nodes.size())
     hint = ". Nodes outside the ring need `ring assign`";
+  if (has_full_zone(part))
+    return fmt::format(
+        "new objects{} are rejected: a zone is full, and the others would hold too many shards. "
+        "Delete objects, or add drives or nodes to that zone{}",
+        in_pool(part), hint);
   return fmt::format(
       "new objects{} are rejected: {} of {} {} have free space, and {} are required. "
       "{}, or add drives or nodes{}",

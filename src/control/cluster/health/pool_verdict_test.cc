@@ -45,6 +45,16 @@ class PoolHealth : public ::testing::Test {
   std::vector<NodeReport>& nodes_ = report_.nodes;
 };
 
+TEST_F(PoolHealth, misplaced_chunks_count_only_for_their_pool) {
+  add_used_hdds();
+  report_.state->misplaced_count = 4;
+  report_.state->misplaced_by_pool["hdd"] = 4;
+  EXPECT_EQ(pool_report(report_, Pool{}).state->misplaced_count, 0U);
+  EXPECT_EQ(pool_report(report_, hdd_).state->misplaced_count, 4U);
+  report_.state->misplaced_count = 5;  // one is from before the upgrade
+  EXPECT_EQ(pool_report(report_, Pool{}).state->misplaced_count, 1U);
+}
+
 TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
   add_used_hdds();
   EXPECT_EQ(judge(report_).may_fail, "any 1 node");

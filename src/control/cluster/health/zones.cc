@@ -18,6 +18,12 @@
 namespace predastore::cluster {
 namespace {
 
+constexpr Advice kLenientZonesAdvice{
+    "zone_placement",
+    "Repair moves the shards when each zone has a running node with free space. Wait for this "
+    "before you stop a zone. To reject uploads while a zone is full, enable strict zones.",
+    "cluster set --strict-zones on"};
+
 struct ZoneVoters {
   std::size_t all = 0;
   std::size_t working = 0;
@@ -66,18 +72,25 @@ std::optional<std::string> scheme_obstacle(const ClusterReport& report, const ri
   return std::nullopt;
 }
 
-std::optional<std::string> placement_obstacle(const meta::ClusterState& state) {
+std::optional<std::string> placement_obstacle(const ClusterReport& report) {
+  const meta::ClusterState& state = *report.state;
   if (state.feature_level < feature::kPlacementCheck)
     return "the placement of existing chunks is verified only from feature level 12";
   if (state.misplaced_count > 0)
-    return fmt::format("{} {} too many shards in one zone", state.misplaced_count,
-                       state.misplaced_count == 1 ? "chunk has" : "chunks have");
+    return fmt::format("{} {} too many shards in one zone{}", state.misplaced_count,
+                       state.misplaced_count == 1 ? "chunk has" : "chunks have", in_pool(report));
   if (!state.is_placement_checked) return "the placement of existing chunks is being verified";
   return std::nullopt;
 }
 
+int least_parity(const ClusterReport& report) {
+  int parity = report.rs.parity_shards;
+  for (const RsConfig rs : report.stored_schemes) parity = std::min<int>(parity, rs.parity_shards);
+  return parity;
+}
+
 void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
-  const std::optional<std::string> reason = placement_obstacle(*report.state);
+  const std::optional<std::string> reason = placement_obstacle(report);
   if (!reason) return;
   std::map<std::string, std::set<NodeId>> failed;
   for (const RingSlot& slot : report.state->ring.slots) {
@@ -90,6 +103,7 @@ void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
   }
   for (const auto& [zone, nodes] : failed) {
     if (nodes.size() < 2) continue;
+    if (std::ssize(nodes) > least_parity(report)) verdict.is_readable = false;
     verdict.add_reason({ProblemKind::zone_placement},
                        fmt::format("{} nodes of zone {} have failed, and some data may be "
                                    "unreadable: {}",
@@ -99,12 +113,32 @@ void explain_failed_zones(const ClusterReport& report, Verdict& verdict) {
 
 // Every chunk still has all the parity of its scheme.
 bool has_all_shards(const ClusterReport& report) {
-  int parity = report.rs.parity_shards;
-  for (const RsConfig rs : report.stored_schemes) parity = std::min<int>(parity, rs.parity_shards);
-  return report.state->repair_pending == 0 && data_tolerance(report).shards >= parity;
+  return report.state->repair_pending == 0 && data_tolerance(report).shards >= least_parity(report);
 }
 
 }  // namespace
+
+bool has_full_zone(const ClusterReport& report) {
+  if (!report.state || !report.state->has_strict_zones) return false;
+  const auto ring = ring::Ring::make(report.state->ring);
+  if (!ring || !ring->has_shared_zones()) return false;
+  const auto has_room = [](const shard::DriveInfo& drive) {
+    return drive.state == shard::DriveState::ok || drive.state == shard::DriveState::near_full;
+  };
+  std::vector<ring::Candidate> working;
+  std::size_t with_room = 0;
+  for (ring::Candidate candidate : ring->drives()) {
+    const auto node = std::ranges::find(report.nodes, candidate.node, &NodeReport::id);
+    if (node == report.nodes.end() || !node->is_up || working_drives(*node) == 0) continue;
+    if (std::ranges::any_of(node->drives, has_room))
+      ++with_room;
+    else
+      candidate.space = ring::Space::none;
+    working.push_back(candidate);
+  }
+  const std::size_t width = report.rs.width();
+  return with_room >= width && ring::places_within_zones(working, report.rs) < width;
+}
 
 void judge_zones(const ClusterReport& report, Verdict& verdict) {
   if (!report.state) return;
@@ -138,8 +172,15 @@ void judge_zones(const ClusterReport& report, Verdict& verdict) {
   }
   // Apply does not check the zones of a ring by drive.
   if (ring->is_by_drive()) return warn(ProblemKind::zone_layout, "the ring places shards by drive");
-  if (const auto reason = placement_obstacle(state))
-    return warn(ProblemKind::zone_placement, *reason);
+  if (const auto reason = placement_obstacle(report)) {
+    if (state.misplaced_count == 0) return warn(ProblemKind::zone_placement, *reason);
+    const std::string text = "the cluster may not survive the loss of a zone: " + *reason;
+    if (state.has_strict_zones || state.feature_level < feature::kStrictZones)
+      verdict.add_reason({ProblemKind::zone_placement}, text);
+    else
+      verdict.add_reason({.advice = &kLenientZonesAdvice}, text);
+    return;
+  }
   // The reasons for anything else are reported already.
   if (verdict.failures_left > 0 && has_all_shards(report) &&
       !needed_zone(voters, &ZoneVoters::working))

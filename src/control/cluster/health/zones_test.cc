@@ -37,7 +37,11 @@ TEST(Zones, status_states_a_zone_failure_only_if_data_and_voters_tolerate_it) {
 
   ClusterReport report = in_zones("abca");
   report.state->misplaced_count = 7;
-  expect_zone_warning(report, "7 chunks have too many shards in one zone");
+  EXPECT_EQ(judge(report).state, State::degraded);
+  EXPECT_EQ(judge(report).may_fail, "any 1 node");
+  EXPECT_THAT(
+      judge(report).reasons,
+      ::testing::ElementsAre(::testing::HasSubstr("7 chunks have too many shards in one zone")));
   report.state->misplaced_count = 0;
   report.state->is_placement_checked = false;
   expect_zone_warning(report, "being verified");
@@ -61,7 +65,9 @@ TEST(Zones, the_loss_of_a_tolerated_zone_leaves_the_data_readable) {
   EXPECT_EQ(judge(report).state, State::degraded);
   EXPECT_EQ(judge(report).failures_left, 0U);
   EXPECT_EQ(judge(report).reasons.size(), 2U);
+  EXPECT_TRUE(judge(report).is_readable);
   report.state->misplaced_count = 1;
+  EXPECT_FALSE(judge(report).is_readable);
   EXPECT_EQ(judge(report).state, State::degraded);
   EXPECT_THAT(judge(report).reasons,
               ::testing::Contains(::testing::HasSubstr("some data may be unreadable")));

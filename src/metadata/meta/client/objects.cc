@@ -76,6 +76,7 @@ Task<Result<WriteContext>> ObjectService::fetch_write_context(std::string bucket
   context.inline_max_bytes = found.inline_max_bytes();
   context.feature_level = feature_level_from(found.feature_level());
   context.encrypts_by_default = found.encrypts_by_default();
+  context.has_strict_zones = found.has_strict_zones();
   if (found.degraded_writes() <= static_cast<std::uint32_t>(DegradedWrites::reject))
     context.degraded_writes = static_cast<DegradedWrites>(found.degraded_writes());
   for (const pb::ClassContext& each : found.classes()) {

@@ -58,6 +58,9 @@ Task<Result<ClusterState>> RepairService::cluster_state(Instant deadline) {
   state.conversion_pending = found.conversion_pending();
   state.conversion_sequence = found.conversion_sequence();
   state.misplaced_count = found.misplaced_count();
+  for (const pb::PoolCount& each : found.misplaced_by_pool())
+    state.misplaced_by_pool[each.pool()] = each.count();
+  state.has_strict_zones = found.has_strict_zones();
   state.is_placement_checked = found.is_placement_checked();
   for (const pb::SharedNodeCount& count : found.shared_nodes()) {
     const RsConfig rs{static_cast<std::uint8_t>(count.data_shards()),

@@ -98,6 +98,8 @@ Result<void> answer_write_context(State& state, const pb::GetWriteContext& query
   }
   out.set_feature_level(system.feature_level());
   out.set_encrypts_by_default(encrypts_by_default(state));
+  out.set_has_strict_zones(
+      state.view().get(kTopology, keys::setting(settings::kStrictZones.name)) == "1");
   const auto policy = state.view().get(kTopology, keys::setting(settings::kDegradedWrites.name));
   if (const auto parsed = parse_degraded_writes(policy.value_or("")))
     out.set_degraded_writes(static_cast<std::uint32_t>(*parsed));

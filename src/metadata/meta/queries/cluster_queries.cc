@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "meta/queries/queries.h"
+#include "meta/settings.h"
 #include "meta/state/pool_table.h"
 #include "meta/state/storage_classes.h"
 
@@ -65,6 +66,9 @@ Result<void> answer_cluster_state(State& state, const pb::GetClusterState& /*que
   out.set_conversion_pending(system.conversion_pending());
   out.set_conversion_sequence(system.conversion_sequence());
   out.set_misplaced_count(system.misplaced_count());
+  *out.mutable_misplaced_by_pool() = system.misplaced_by_pool();
+  out.set_has_strict_zones(
+      state.view().get(kTopology, keys::setting(settings::kStrictZones.name)) == "1");
   out.set_is_placement_checked(is_placement_checked(state, system));
   for (const std::uint64_t id : unsettled_nodes(state, system, state.nodes()))
     out.add_unsettled_nodes(id);

@@ -10,16 +10,34 @@ namespace {
 
 constexpr std::uint32_t kCheckedLayoutsMax = 10'000;
 
-void set_misplaced(Transaction& txn, std::string_view chunk, bool is_misplaced) {
+// The value of a row names the chunk's pool. It is empty before feature::kStrictZones.
+void count_misplaced(pb::System& system, const std::string& pool, bool is_added) {
+  const auto changed = [is_added](std::uint64_t count) { return is_added ? count + 1 : count - 1; };
+  system.set_misplaced_count(changed(system.misplaced_count()));
+  if (pool.empty()) return;
+  for (pb::PoolCount& each : *system.mutable_misplaced_by_pool()) {
+    if (each.pool() != pool) continue;
+    each.set_count(changed(each.count()));
+    return;
+  }
+  pb::PoolCount& added = *system.add_misplaced_by_pool();
+  added.set_pool(pool);
+  added.set_count(is_added ? 1 : 0);
+}
+
+void set_misplaced(Transaction& txn, std::string_view chunk, bool is_misplaced, Pool pool = {}) {
   if (!is_misplaced && txn.system.misplaced_count() == 0) return;
   std::string row = keys::misplaced(chunk);
-  if (txn.state.view().has(kTopology, row) == is_misplaced) return;
-  if (is_misplaced) {
-    txn.state.view().put(kTopology, std::move(row), {});
-    txn.system.set_misplaced_count(txn.system.misplaced_count() + 1);
+  const std::optional<std::string> stored = txn.state.view().get(kTopology, row);
+  std::optional<std::string> wanted;
+  if (is_misplaced) wanted = txn.has_reached(feature::kStrictZones) ? pool.name() : "";
+  if (stored == wanted) return;
+  if (stored) count_misplaced(txn.system, *stored, false);
+  if (wanted) {
+    count_misplaced(txn.system, *wanted, true);
+    txn.state.view().put(kTopology, std::move(row), *std::move(wanted));
   } else {
     txn.state.view().erase(kTopology, std::move(row));
-    txn.system.set_misplaced_count(txn.system.misplaced_count() - 1);
   }
 }
 
@@ -30,7 +48,7 @@ void note_placement(Transaction& txn, const ChunkLayout& layout) {
   const auto ring = current_ring(txn.state, txn.system, layout.pool);
   const bool is_misplaced = ring != nullptr && ring->is_misplaced(layout);
   if (is_misplaced || txn.system.misplaced_count() > 0)
-    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);
+    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced, layout.pool);
 }
 
 void forget_placement(Transaction& txn, const ObjectPart& part) {
@@ -76,7 +94,7 @@ Result<void> apply_check_placement(Transaction& txn, pb::CheckPlacement& command
     const auto ring = current_ring(txn.state, txn.system, layout.pool);
     const bool is_misplaced =
         ring != nullptr && ring->is_misplaced(layout) && !txn.state.is_released(layout.object_id);
-    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced);
+    set_misplaced(txn, chunk_key(layout.object_id, layout.chunk_index), is_misplaced, layout.pool);
   }
   if (layouts.size() < count_max) {
     check->set_is_complete(true);
