@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "env/disk_rest.h"
 #include "meta/pools.h"
-#include "repair/maintenance/sweeper.h"
+#include "repair/maintenance/own_shards.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {

@@ -46,6 +46,11 @@ class DriveCare::Shards final : public OwnShards {
       co_return make_error(ErrorCode::Unavailable, "the drives must be scanned first");
     co_return co_await drives_.remove(std::move(removals), deadline);
   }
+  bool has_resting_drive() const override {
+    return std::ranges::any_of(drives_.drives(), [](const shard::DriveInfo& drive) {
+      return drive.status.is_available && drive.status.may_sleep;
+    });
+  }
   bool is_whole() const override { return drives_.is_whole(); }
   Task<ShortDriveId> drive_of(ShardKey key, WriteId write_id, Instant deadline) override {
     const std::vector<DriveId> holders = co_await drives_.holders_of(key, write_id, deadline);

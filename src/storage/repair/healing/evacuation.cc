@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "meta/settings.h"
+
 namespace predastore::repair {
 namespace {
 
@@ -16,6 +18,12 @@ bool has_shard_on(const ChunkLayout& layout, NodeId node) {
   });
 }
 
+std::string outage_token(const std::set<NodeId>& out) {
+  std::string token;
+  for (const NodeId node : out) token += meta::settings::id_of(node);
+  return token;
+}
+
 }  // namespace
 
 Task<Result<void>> Evacuation::update() {
@@ -23,6 +31,9 @@ Task<Result<void>> Evacuation::update() {
   const auto is_same = [](const auto& scan, NodeId node) { return scan.first == node; };
   if (!std::equal(scans_.begin(), scans_.end(), planner_.out.begin(), planner_.out.end(),
                   is_same)) {
+    for (auto& entry : scans_) {
+      if (entry.second.position) (void)co_await entry.second.position->clear();
+    }
     scans_.clear();
     for (const NodeId node : planner_.out) scans_[node];
   }
@@ -44,17 +55,21 @@ bool Evacuation::is_busy() const {
 
 // `scan` is the caller's, who waits for this.
 Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
-  if (scan->pass && scan->pass->is_scanned && scan->ready.empty()) end_pass(*scan);
+  if (scan->pass && scan->pass->is_scanned && scan->ready.empty()) {
+    PREDA_CO_CHECK(co_await scan->position->clear());
+    end_pass(*scan);
+  }
   if (!scan->pass) {
     if (clock_.now() < scan->next_pass) co_return Result<void>{};
-    PREDA_CO_TRY(const meta::Topology topology,
-                 co_await meta_.topology(clock_.now() + options_.call_timeout));
-    scan->pass = Pass{};
-    scan->pass->is_urgent = std::exchange(scan->is_first_pass, false) && scans_.size() > 1;
-    scan->pass->started_at = clock_.now();
-    scan->pass->layouts_total = topology.layout_count;
+    PREDA_CO_CHECK(co_await start_pass(node, scan));
   }
   Pass& pass = *scan->pass;
+  // A pass with repairs is followed by another, which finds the chunks that `ready` had.
+  if (!pass.is_urgent && !pass.is_scanned && pass.chunks_repaired > 0) {
+    const PassRecord record{outage_token(planner_.out), pass.after,
+        {pass.layouts_scanned, pass.chunks_found, pass.bytes_found, pass.chunks_repaired}};
+    co_await scan->position->save(record);
+  }
   const Instant until = clock_.now() + kScanPerRound;
   while (!pass.is_scanned && scan->ready.size() < options_.list_max && clock_.now() < until) {
     PREDA_CO_TRY(meta::LayoutPage page,
@@ -65,6 +80,23 @@ Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
     pass.layouts_scanned += options_.page_items;
     for (ChunkLayout& layout : page.layouts) take(node, std::move(layout), *scan);
   }
+  co_return Result<void>{};
+}
+
+// Continues the pass of the previous leader, if the same nodes were out.
+Task<Result<void>> Evacuation::start_pass(NodeId node, Scan* scan) {
+  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(clock_.now() + options_.call_timeout));
+  scan->position.emplace(clock_, meta_, "evacuate/" + planner_.ring().pool().name() + "/" + meta::settings::id_of(node));
+  PREDA_CO_TRY(PassRecord stored, co_await scan->position->load(outage_token(planner_.out)));
+  const bool is_first = std::exchange(scan->is_first_pass, false) && stored.cursor.empty();
+  scan->pass = Pass{.is_urgent = is_first && scans_.size() > 1,
+                    .after = std::move(stored.cursor),
+                    .started_at = clock_.now(),
+                    .layouts_total = topology.layout_count,
+                    .layouts_scanned = stored.counts[0],
+                    .chunks_found = stored.counts[1],
+                    .bytes_found = stored.counts[2],
+                    .chunks_repaired = stored.counts[3]};
   co_return Result<void>{};
 }
 

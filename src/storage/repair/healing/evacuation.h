@@ -9,6 +9,7 @@
 #include "meta/meta_service.h"
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_settings.h"
+#include "repair/pass_position.h"
 
 namespace predastore::repair {
 
@@ -51,6 +52,7 @@ class Evacuation {
   };
   struct Scan {
     std::optional<Pass> pass;
+    std::optional<PassPosition> position;
     std::deque<PendingChunk> ready;
     bool is_first_pass = true;
     std::optional<OutageState> result;  // of the last pass that repaired nothing
@@ -60,6 +62,7 @@ class Evacuation {
   };
 
   Task<Result<void>> advance(NodeId node, Scan* scan);
+  Task<Result<void>> start_pass(NodeId node, Scan* scan);
   void take(NodeId node, ChunkLayout layout, Scan& scan) const;
   void end_pass(Scan& scan) const;
 

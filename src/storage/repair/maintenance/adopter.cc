@@ -58,6 +58,7 @@ Adopter::Adopter(Environment env, AdoptOptions options, meta::MetaService& meta,
       own_(own),
       all_(all),
       setting_id_(meta::settings::id_of(options.self)),
+      position_(env.clock, meta, "adopt/" + setting_id_),
       late_at_(env.clock.now() + options.wait_for_nodes) {}
 
 Task<void> Adopter::run() {
@@ -65,15 +66,17 @@ Task<void> Adopter::run() {
     const auto wanted = co_await is_wanted();
     is_done_ = wanted && !*wanted;
     if (is_done_) co_return;
-    if (wanted) {
+    Result<void> loaded;
+    if (wanted) loaded = co_await load_position();
+    if (wanted && loaded) {
       if (!has_returned_) co_await relink();
       AdoptResult result;
       const auto looked = co_await look_through(&result);
       if (looked && *looked && (has_returned_ || is_relinked_)) {
         const bool was_returned = has_returned_;
-        Result<void> reported;
-        if (was_returned) reported = co_await finish(result);
-        if (!was_returned) reported = co_await report(result);
+        Result<void> reported = co_await position_.clear();
+        if (reported && was_returned) reported = co_await finish(result);
+        if (reported && !was_returned) reported = co_await report(result);
         if (reported && was_returned) continue;
         is_done_ = reported.has_value();
         if (is_done_) co_return;
@@ -83,13 +86,25 @@ Task<void> Adopter::run() {
   }
 }
 
+// A position is valid for one restore and one set of drives. It is stored only after relinking.
+Task<Result<void>> Adopter::load_position() {
+  const Instant deadline = env_.clock.now() + options_.call_timeout;
+  PREDA_CO_TRY(const auto restored, co_await meta::settings::kRestoredFromMs.get(meta_, deadline));
+  PREDA_CO_TRY(const auto recovered, co_await meta::settings::kRecoveredMs.get(meta_, deadline));
+  std::string token = fmt::format("{} {} {} ", has_returned_, restored.value_or(0), recovered.value_or(0));
+  for (const DriveId& id : own_.drive_ids()) token += as_text(id.span());
+  PREDA_CO_TRY(scanned_, co_await position_.load(std::move(token)));
+  if (!has_returned_ && !scanned_.cursor.empty()) is_relinked_ = true;
+  co_return Result<void>{};
+}
+
 // A pass reads all object records, so the pause before another pass is as long as the pass.
 Task<void> Adopter::relink() {
   const Instant started = env_.clock.now();
   if (is_relinked_ || started < relink_at_) co_return;
   const bool had_all_drives = own_.is_whole();
   Relinker relinker{env_, options_.self, meta_, own_, all_, *this};
-  const Result<RelinkResult> pass = co_await relinker.run();
+  const Result<RelinkResult> pass = co_await relinker.run(scanned_.token);
   relink_at_ = env_.clock.now() + (env_.clock.now() - started);
   if (!pass) co_return;
   if (pass->relinked_parts > 0)
@@ -156,15 +171,21 @@ Task<Result<void>> Adopter::register_self() {
 Task<Result<bool>> Adopter::look_through(AdoptResult* result) {
   if (!own_.is_whole()) co_return false;
   bool is_complete = true;
-  std::optional<ShardKey> after;
+  const std::vector<DriveId> drives = own_.drive_ids();
+  std::optional<ShardKey> after = shard_key_of(scanned_.cursor);
+  *result = {scanned_.counts[0], scanned_.counts[1], scanned_.counts[2]};
   while (!is_stopping()) {
     PREDA_CO_TRY(auto page, co_await own_.inventory(after, options_.page_size));
     if (page.empty()) co_return is_complete&& own_.is_whole();
     after = page.back().key;
     const bool is_last = page.size() < options_.page_size;
     PREDA_CO_TRY(const bool is_done, co_await look_at(std::move(page), result));
-    is_complete = is_complete && is_done;
+    is_complete = is_complete && is_done && drives == own_.drive_ids();
     if (is_last) co_return (is_complete && own_.is_whole());
+    if (!is_complete || !(has_returned_ || is_relinked_)) continue;
+    scanned_.cursor = shard_cursor(*after);
+    scanned_.counts = {result->adopted, result->unnamed_chunks, result->unnamed_bytes};
+    co_await position_.save(scanned_);
   }
   co_return false;
 }

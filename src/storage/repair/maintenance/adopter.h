@@ -10,6 +10,7 @@
 #include "meta/meta_service.h"
 #include "meta/settings.h"
 #include "repair/maintenance/own_shards.h"
+#include "repair/pass_position.h"
 
 namespace predastore::repair {
 
@@ -59,6 +60,7 @@ class Adopter : public StopSignal {
  private:
   Task<Result<bool>> is_wanted();
   Task<Result<void>> register_self();
+  Task<Result<void>> load_position();
   Task<void> relink();
   Task<ChunkLayout> with_own_drives(ChunkLayout layout, Instant deadline);
   Task<Result<void>> finish(AdoptResult result);
@@ -75,6 +77,8 @@ class Adopter : public StopSignal {
   OwnShards& own_;
   shard::ShardService& all_;
   std::string setting_id_;
+  PassPosition position_;
+  PassRecord scanned_;  // nothing up to its cursor remains to be adopted
   Instant late_at_;
   Instant relink_at_{};
   bool is_relinked_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "env/disk_rest.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
@@ -14,6 +15,8 @@ constexpr Duration kAuditQueryTimeout = 10s;
 constexpr Duration kAuditSaveInterval = 10s;
 // Scheduled passes leave a node that has just started to its clients and to repair.
 constexpr Duration kAuditStartDelay = 10min;
+constexpr Duration kAuditBurstLength = 25min;
+constexpr Duration kRestingIntervalMin = 1h;
 constexpr std::uint32_t kRepeatLayoutsPerSecond = 20'000;
 constexpr std::size_t kAuditStateMaxBytes = 65'536;
 constexpr std::uint32_t kRequestCountersMax = 4096;
@@ -198,6 +201,20 @@ void Audit::start_scheduled() {
   state_.scheduled = {.finds_missing = reconciles, .deletes_orphans = now >= sweep_at_};
 }
 
+// Idle disks are read only in the daily burst, unless an operator has chosen short intervals, or
+// the bursts have not sufficed.
+AuditWindow Audit::current_window() const {
+  if (std::min(options_.sweep_interval, options_.reconcile_interval) <= kRestingIntervalMin ||
+      !shards_.has_resting_drive())
+    return AuditWindow::open;
+  const Instant now = env_.clock.now();
+  if (next_burst(env_.clock, now - kAuditBurstLength) <= now) return AuditWindow::burst;
+  const std::int64_t due_ms = std::min(state_.swept_ms + options_.sweep_interval / 1ms,
+                                       state_.reconciled_ms + options_.reconcile_interval / 1ms);
+  const bool is_overdue = wall_ms() - due_ms > std::max(options_.spread, kBurstIntervalMax) / 1ms;
+  return is_overdue ? AuditWindow::open : AuditWindow::closed;
+}
+
 // Reads what a pass needs when it starts or resumes.
 Task<Result<void>> Audit::prepare(AuditPass* pass) {
   prepared_ = nullptr;
@@ -222,6 +239,7 @@ Task<Result<void>> Audit::advance(AuditPass* pass) {
   const Instant started = env_.clock.now();
   if (pass->deletes_orphans && status_.sweep.is_off) {
     pass->deletes_orphans = false;
+    state_.swept_ms = wall_ms();
     sweep_at_ = started + options_.sweep_interval;
   }
   // The reconcile stays due, and starts again when all drives are available.

@@ -47,7 +47,6 @@ class Audit final : public PeriodicTask {
   UpkeepStatus status() const;
 
   std::function<void()> on_done;        // after a pass that covers all requests so far
-  std::function<AuditWindow()> window;  // empty: always open
 
  private:
   Task<Result<void>> run_once() override;
@@ -61,7 +60,7 @@ class Audit final : public PeriodicTask {
   Task<Result<void>> prepare(AuditPass* pass);
   void finish(AuditPass& pass);
   Duration pause_after(const AuditPass& pass, Duration page_time) const;
-  AuditWindow current_window() const { return window ? window() : AuditWindow::open; }
+  AuditWindow current_window() const;
   std::int64_t wall_ms() const { return env_.clock.wall_now().time_since_epoch().count(); }
 
   Environment env_;

@@ -42,4 +42,14 @@ std::optional<ShardKey> last_shard_of(std::string_view chunk) {
   return ShardKey{ObjectId::from(id), index, ShardRole{std::numeric_limits<std::uint8_t>::max()}};
 }
 
+std::string shard_cursor(const ShardKey& key) {
+  return chunk_key(key.object_id, key.chunk_index) + static_cast<char>(key.role.value());
+}
+
+std::optional<ShardKey> shard_key_of(std::string_view cursor) {
+  std::optional<ShardKey> key = last_shard_of(cursor.substr(0, cursor.size() - 1));
+  if (key) key->role = ShardRole{static_cast<std::uint8_t>(cursor.back())};
+  return key;
+}
+
 }  // namespace predastore::repair

@@ -27,6 +27,8 @@ class OwnShards {
   // False: some drive is out of order or being opened, so that what is not in the inventory may be
   // there all the same.
   virtual bool is_whole() const = 0;
+  // Whether reading the inventory could spin up a disk.
+  virtual bool has_resting_drive() const { return false; }
   // Durable when it returns. A shard that is not there is no error.
   virtual Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals,
                                     Instant deadline) = 0;
@@ -39,6 +41,10 @@ std::optional<ShardKey> key_before(ShardKey key);
 
 // The highest shard key of a chunk. None if `chunk` is not a chunk key.
 std::optional<ShardKey> last_shard_of(std::string_view chunk);
+
+// A shard key as the cursor of a pass, and back.
+std::string shard_cursor(const ShardKey& key);
+std::optional<ShardKey> shard_key_of(std::string_view cursor);
 
 inline bool is_same_chunk(const ShardKey& one, const ShardKey& other) {
   return one.object_id == other.object_id && one.chunk_index == other.chunk_index;

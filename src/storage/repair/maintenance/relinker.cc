@@ -59,7 +59,27 @@ void drop_colocated_shards(ChunkLayout& layout) {
 
 Instant Relinker::call_deadline() const { return env_.clock.now() + kRelinkCallTimeout; }
 
-Task<Result<RelinkResult>> Relinker::run() {
+Task<Result<RelinkResult>> Relinker::run(std::string token) {
+  has_missed_drive_ = !own_.is_whole();
+  PREDA_CO_TRY(resumed_, co_await position_.load(std::move(token)));
+  PREDA_CO_TRY(const RelinkResult result, co_await run_phases());
+  PREDA_CO_CHECK(co_await position_.clear());
+  co_return result;
+}
+
+std::string Relinker::resumed_cursor(Phase phase) const {
+  return resumed_phase() == phase ? resumed_.cursor : std::string{};
+}
+
+// Only while nothing before the cursor needs another attempt.
+Task<void> Relinker::save_position(Phase phase, std::string cursor) {
+  if (!own_.is_whole()) has_missed_drive_ = true;
+  if (has_missed_drive_ || result_.failed_objects + result_.undecided_parts > 0) co_return;
+  const PassRecord record{resumed_.token, std::move(cursor), {static_cast<std::uint64_t>(phase)}};
+  co_await position_.save(record);
+}
+
+Task<Result<RelinkResult>> Relinker::run_phases() {
   PREDA_CO_TRY(const bool is_required, co_await has_orphaned_migrated_shard());
   if (!is_required) co_return result_;
   PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(call_deadline()));
@@ -70,12 +90,7 @@ Task<Result<RelinkResult>> Relinker::run() {
     if (!node.is_departed) nodes_.insert(node.node);
   }
   has_lookup_failed_ = !nodes_.contains(self_);
-  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
-               co_await meta_.list_buckets(call_deadline()));
-  for (const BucketRecord& bucket : buckets) {
-    const Result<void> done = co_await relink_bucket(bucket.name);
-    if (!done && done.error().code != ErrorCode::NotFound) co_return done.error();
-  }
+  PREDA_CO_CHECK(co_await relink_buckets());
   if (result_.failed_objects > 0) co_return result_;
   result_.undecided_parts = 0;  // the check counts them again
   const Result<void> checked = co_await check_no_part_remains();
@@ -87,9 +102,25 @@ Task<Result<RelinkResult>> Relinker::run() {
   co_return result_;
 }
 
+// The cursor is BUCKET/KEY.
+Task<Result<void>> Relinker::relink_buckets() {
+  if (resumed_phase() > Phase::objects) co_return Result<void>{};
+  const std::string cursor = resumed_cursor(Phase::objects);
+  const std::string first = cursor.substr(0, cursor.find('/'));
+  PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(call_deadline()));
+  for (const BucketRecord& bucket : buckets) {
+    if (bucket.name < first) continue;
+    std::string after_key;
+    if (cursor.starts_with(bucket.name + "/")) after_key = cursor.substr(first.size() + 1);
+    const Result<void> done = co_await relink_bucket(bucket.name, std::move(after_key));
+    if (!done && done.error().code != ErrorCode::NotFound) co_return done.error();
+  }
+  co_return Result<void>{};
+}
+
 // Only a part that can still be relinked fails the check, so other changes cause no further pass.
 Task<Result<void>> Relinker::check_no_part_remains() {
-  std::string after;
+  std::string after = resumed_cursor(Phase::layouts);
   std::optional<ObjectId> previous;
   for (;;) {
     PREDA_CO_TRY(const auto page,
@@ -103,13 +134,16 @@ Task<Result<void>> Relinker::check_no_part_remains() {
         co_return make_error(ErrorCode::Conflict, "the object moved or changed during the scan");
     }
     after = chunk_key(page.back().object_id, page.back().chunk_index);
+    co_await save_position(Phase::layouts, after);
   }
 }
 
 // Avoids reading every object record in the usual case, without a migration since the backup.
 Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
-  std::optional<ShardKey> after;
+  if (resumed_phase() > Phase::drives) co_return true;
+  std::optional<ShardKey> after = shard_key_of(resumed_.cursor);
   while (!stop_.is_stopping()) {
+    if (after) co_await save_position(Phase::drives, shard_cursor(*after));
     PREDA_CO_TRY(const auto page, co_await own_.inventory(after, meta::kLayoutsOfMax));
     if (page.empty()) co_return false;
     after = page.back().key;
@@ -128,15 +162,16 @@ Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
 }
 
 // Uploads come first: one that completes meanwhile is then found among the versions.
-Task<Result<void>> Relinker::relink_bucket(std::string bucket) {
+Task<Result<void>> Relinker::relink_bucket(std::string bucket, std::string after_key) {
   PREDA_CO_CHECK(co_await relink_uploads(bucket));
-  for (VersionScan scan{meta_, bucket, {}, kRelinkPageEntries}; !scan.is_done();) {
+  for (VersionScan scan{meta_, bucket, after_key, kRelinkPageEntries}; !scan.is_done();) {
     PREDA_CO_TRY(const auto page, co_await scan.next(call_deadline()));
     for (const meta::ListedVersion& object : page) {
       if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
       const Result<void> done = co_await relink_object(owner_of(bucket, object));
       note_outcome(bucket, object.key, done);
     }
+    co_await save_position(Phase::objects, bucket + "/" + scan.completed_key());
   }
   co_return Result<void>{};
 }

@@ -11,6 +11,8 @@
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
 #include "repair/maintenance/own_shards.h"
+#include "repair/pass_position.h"
+#include "meta/settings.h"
 #include "ring/ring.h"
 
 namespace predastore::repair {
@@ -38,11 +40,13 @@ class Relinker {
   // All references outlive this. The pass ends with Cancelled once `stop` is signalled.
   Relinker(Environment env, NodeId self, meta::MetaService& meta, OwnShards& own,
            shard::ShardService& all, const StopSignal& stop)
-      : env_(env), self_(self), meta_(meta), own_(own), all_(all), stop_(stop) {}
+      : env_(env), self_(self), meta_(meta), own_(own), all_(all), stop_(stop), position_(env.clock, meta, "relink/" + meta::settings::id_of(self)) {}
 
-  Task<Result<RelinkResult>> run();
+  // Continues an interrupted pass that had the same token.
+  Task<Result<RelinkResult>> run(std::string token = {});
 
  private:
+  enum class Phase : std::uint8_t { drives, objects, layouts };  // stored
   // All chunks of a migrated id are in one pool.
   struct Relative {
     ObjectId id;
@@ -53,8 +57,13 @@ class Relinker {
     shard::ShardStamp stamp;
   };
 
+  Task<Result<RelinkResult>> run_phases();
+  Task<Result<void>> relink_buckets();
+  Phase resumed_phase() const { return static_cast<Phase>(resumed_.counts[0]); }
+  std::string resumed_cursor(Phase phase) const;
+  Task<void> save_position(Phase phase, std::string cursor);
   Task<Result<bool>> has_orphaned_migrated_shard();
-  Task<Result<void>> relink_bucket(std::string bucket);
+  Task<Result<void>> relink_bucket(std::string bucket, std::string after_key);
   Task<Result<void>> relink_uploads(std::string bucket);
   Task<Result<void>> relink_upload(meta::MoveParts owner);
   Task<Result<void>> relink_object(meta::MoveParts owner);
@@ -79,6 +88,9 @@ class Relinker {
   OwnShards& own_;
   shard::ShardService& all_;
   const StopSignal& stop_;
+  PassPosition position_;
+  PassRecord resumed_;
+  bool has_missed_drive_ = false;
   std::map<Pool, ring::Ring> rings_;
   std::set<NodeId> nodes_;  // without those that have timed out in this pass
   bool has_lookup_failed_ = false;
