@@ -35,11 +35,19 @@ BOOST_DESCRIBE_STRUCT(HealingNode, (),
                       (name, chunks_repaired, bytes_repaired, client_requests,
                        client_requests_late))
 
+// A node that is comparing its drives with the metadata.
+struct ShardScan {
+  std::string node{};
+  double percent = 0;
+  std::uint64_t missing_shards = 0;  // Found so far.
+};
+BOOST_DESCRIBE_STRUCT(ShardScan, (), (node, percent, missing_shards))
+
 struct Heal {
   // One of: idle, healing, waiting, paused, unknown. `waiting`: the remaining chunks wait for nodes
   // or are unrepairable. `unknown`: a leader has just been elected.
   std::string state{};
-  double percent = 0;  // Of the bytes queued under this leader.
+  double percent = 0;  // Of the bytes, including those that running scans are expected to find.
   std::uint64_t chunks_done = 0;
   std::uint64_t chunks_left = 0;
   std::uint64_t chunks_waiting = 0;       // Remaining chunks that wait for a node or a retry.
@@ -54,14 +62,42 @@ struct Heal {
   std::vector<DamagedChunk> damaged{};           // The first 100 unrepairable chunks.
   std::vector<HealingNode> nodes{};
   std::uint64_t chunks_acknowledged = 0;  // Unrepairable, and not counted in `chunks_left`.
+  std::vector<ShardScan> scans{};
 };
 BOOST_DESCRIBE_STRUCT(Heal, (),
                       (state, percent, chunks_done, chunks_left, chunks_waiting,
                        chunks_unrepairable, bytes_done, bytes_left, bytes_per_second,
                        limit_bytes_per_second, elapsed_seconds, seconds_left, by_redundancy,
-                       damaged, nodes, chunks_acknowledged))
+                       damaged, nodes, chunks_acknowledged, scans))
+
+struct ListLostObjects {
+  std::string cursor{};  // From the previous page. Valid on every node, and after restarts.
+};
+BOOST_DESCRIBE_STRUCT(ListLostObjects, (), (cursor))
+
+struct LostObject {
+  std::string bucket{};
+  std::string key{};
+  std::optional<std::string> version_id{};  // Absent if the bucket was never versioned.
+  std::optional<std::string> upload_id{};   // Of an incomplete multipart upload.
+  bool current = false;
+  std::uint64_t size_bytes = 0;
+  // One of: lost, suspected, unavailable. `suspected`: repair has not examined all damaged chunks
+  // yet. `unavailable`: a node or drive is offline, and may have intact shards.
+  std::string state{};
+};
+BOOST_DESCRIBE_STRUCT(LostObject, (), (bucket, key, version_id, upload_id, current, size_bytes, state))
+
+struct LostObjects {
+  std::vector<LostObject> objects{};
+  std::optional<std::string> cursor{};  // Absent on the last page.
+  std::uint64_t versions_scanned = 0;
+  std::vector<ShardScan> scans{};  // These may find further losses.
+};
+BOOST_DESCRIBE_STRUCT(LostObjects, (), (objects, cursor, versions_scanned, scans))
 
 inline constexpr Endpoint<Empty, Heal> kGetHeal{"GET", "/v1/heal"};
+inline constexpr Endpoint<ListLostObjects, LostObjects> kListLostObjects{"POST", "/v1/lost-objects"};
 inline constexpr Endpoint<Empty, Heal> kChangeHeal{"POST", "/v1/heal/{verb}",
                                                    "start/pause/resume/acknowledge"};
 

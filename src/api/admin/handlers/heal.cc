@@ -7,12 +7,16 @@
 #include "base/text.h"
 #include "cluster/health/acknowledged_loss.h"
 #include "cluster/health/repair_outlook.h"
+#include "cluster/health/offline_drives.h"
+#include "meta/owners.h"
+#include "repair/healing/heal_estimate.h"
 #include "repair/maintenance/audit.h"
 
 namespace predastore::admin {
 namespace {
 
 constexpr Duration kNameSearchTimeout = 3s;
+constexpr std::size_t kLostPageObjects = 1000;
 
 // Empty unless the leader has responded and has scanned the repair queue.
 repair::HealProgress leader_progress(const cluster::ClusterReport& report) {
@@ -46,9 +50,24 @@ const char* heal_state(const repair::HealProgress& progress, const meta::Cluster
   return stuck < state.repair_pending ? "healing" : "waiting";
 }
 
-// The queue length in `state` is current, whereas `progress` is from the leader's last scan.
-api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterState& state,
-                      const repair::Outage& outages) {
+std::vector<api::ShardScan> running_scans(const cluster::ClusterReport& report) {
+  std::vector<api::ShardScan> scans;
+  for (const cluster::NodeReport& node : report.nodes) {
+    const repair::ReconcileStatus& scan = node.upkeep.reconcile;
+    if (node.is_up && scan.is_running)
+      scans.push_back({node.name, 100 * repair::scanned_share(scan), scan.shards_missing});
+  }
+  return scans;
+}
+
+// The queue length in `report` is current, whereas `progress` is from the leader's last scan.
+api::Heal heal_totals(const repair::HealProgress& progress, const cluster::ClusterReport& report) {
+  const meta::ClusterState& state = *report.state;
+  const repair::Outage outages = outage_totals(report);
+  double unfound = 0;
+  for (const cluster::NodeReport& node : report.nodes) {
+    if (node.is_up) unfound += repair::shards_to_find(node.upkeep.reconcile);
+  }
   api::Heal heal{.state = heal_state(progress, state, outages),
                  .chunks_done = progress.chunks_done,
                  .chunks_left = state.repair_pending + outages.chunks_left,
@@ -60,9 +79,11 @@ api::Heal heal_totals(const repair::HealProgress& progress, const meta::ClusterS
                  .limit_bytes_per_second = progress.limit_bytes_per_second,
                  .elapsed_seconds = static_cast<double>(progress.elapsed_ms) / 1000.0};
   const auto done = static_cast<double>(heal.bytes_done);
-  const auto left = static_cast<double>(heal.bytes_left);
+  const auto left = repair::bytes_to_heal(progress, state.repair_pending, unfound) + static_cast<double>(outages.bytes_left);
+  heal.scans = running_scans(report);
+  if (unfound >= 1 && heal.state == "idle") heal.state = "healing";
   if (done > 0) heal.percent = std::min(99.9, 100.0 * done / (done + left));
-  if (heal.chunks_left == 0) heal.percent = 100;
+  if (heal.chunks_left == 0 && unfound < 1) heal.percent = 100;
   if (heal.chunks_left > 0 && heal.bytes_per_second > 0)
     heal.seconds_left = left / static_cast<double>(heal.bytes_per_second);
   for (std::size_t i = 0; i < repair::kRedundancyLevels; ++i) {
@@ -83,6 +104,13 @@ void list_new_losses_first(const cluster::ClusterReport& report, repair::HealPro
   progress.damaged = std::move(listed);
 }
 
+// A retained version's own id could name an intact live version, which an operator might delete.
+std::optional<std::string> shown_version(const std::string& version_id, RetainedId retained_id) {
+  if (retained_id != RetainedId{}) return "retained-" + std::to_string(retained_id.value());
+  if (version_id.empty()) return std::nullopt;
+  return version_id;
+}
+
 Task<Result<api::Heal>> get_heal(const Call& call) {
   const cluster::ClusterReport report = co_await call.poll_nodes();
   if (!report.state)
@@ -94,7 +122,7 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
   const auto names =
       co_await call.object_names.find(std::move(damaged), call.deadline(kNameSearchTimeout));
 
-  api::Heal heal = heal_totals(progress, *report.state, outage_totals(report));
+  api::Heal heal = heal_totals(progress, report);
   heal.chunks_acknowledged = report.acknowledged_chunks.size();
   if (heal.state == "waiting" && heal.chunks_waiting + heal.chunks_unrepairable <
                                      report.state->repair_pending + heal.chunks_acknowledged)
@@ -107,12 +135,7 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
     if (const auto name = names.find(chunk.object_id); name != names.end()) {
       heal.damaged.back().bucket = name->second.bucket;
       heal.damaged.back().key = name->second.key;
-      if (!name->second.version_id.empty())
-        heal.damaged.back().version_id = name->second.version_id;
-      // Its own id could name an intact live version, which the operator might then delete.
-      if (name->second.retained_id != RetainedId{})
-        heal.damaged.back().version_id =
-            "retained-" + std::to_string(name->second.retained_id.value());
+      heal.damaged.back().version_id = shown_version(name->second.version_id, name->second.retained_id);
     }
   }
   for (const cluster::NodeReport& node : report.nodes) {
@@ -121,6 +144,49 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
                           node.heal.clients.in_flight, node.heal.clients.late});
   }
   co_return heal;
+}
+
+const char* loss_state(const cluster::ClusterReport& report, const repair::HealProgress& progress) {
+  for (const cluster::NodeReport& node : report.nodes) {
+    if ((node.may_hold_data && !node.is_up) || std::ranges::any_of(node.drives, cluster::is_offline))
+      return "unavailable";
+  }
+  const std::uint64_t unreadable = std::max<std::uint64_t>(progress.chunks_by_redundancy[0], 1);
+  const bool is_surveyed = !progress.is_paused && progress.chunks_left >= report.state->repair_pending;
+  return is_surveyed && progress.chunks_unrepairable >= unreadable ? "lost" : "suspected";
+}
+
+Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLostObjects request) {
+  const std::optional<std::string> cursor = from_hex(request.cursor);
+  if (!cursor) co_return make_error(ErrorCode::InvalidArgument, "invalid cursor");
+  const cluster::ClusterReport report = co_await call.poll_nodes();
+  if (!report.state)
+    co_return make_error(ErrorCode::Unavailable, "the metadata has no leader with a quorum");
+  const repair::HealProgress progress = leader_progress(report);
+  meta::OwnerQuery query;
+  query.includes_lost = true;
+  query.cursor = *cursor;
+  // The queue does not show a chunk whose shards are readable, but do not match its checksum.
+  for (const repair::DamagedChunk& chunk : progress.damaged) query.ids.insert(chunk.object_id);
+  api::LostObjects lost{.scans = running_scans(report)};
+  const std::string state = loss_state(report, progress);
+  const Instant until = call.deadline(kNameSearchTimeout);
+  do {
+    auto page = co_await meta::fetch_owners(&call.meta, query, call.deadline());
+    if (!page && page.error().code == ErrorCode::Unsupported)
+      co_return make_error(ErrorCode::Conflict, "the metadata leader cannot list lost objects. Upgrade all nodes");
+    if (!page) co_return page.error();
+    for (const meta::ChunkOwner& owner : page->owners) {
+      lost.objects.push_back({.bucket = owner.bucket, .key = owner.key,
+                              .version_id = shown_version(owner.version_id, owner.retained_id),
+                              .current = owner.is_current, .size_bytes = owner.size_bytes, .state = state});
+      if (!owner.upload_id.empty()) lost.objects.back().upload_id = owner.upload_id;
+    }
+    lost.versions_scanned += page->rows_read;
+    query.cursor = std::move(page->cursor);
+  } while (!query.cursor.empty() && lost.objects.size() < kLostPageObjects && call.env.clock.now() < until);
+  if (!query.cursor.empty()) lost.cursor = to_hex(as_bytes(query.cursor));
+  co_return lost;
 }
 
 Task<Result<api::Heal>> acknowledge_lost_chunks(const Call& call) {
@@ -151,6 +217,8 @@ std::span<const Route> heal_routes() {
       route<get_heal>(api::kGetHeal, Audience::nodes, "predastore:GetHeal",
                       "Show the progress of repair, as the leader reports it.",
                       {.is_shared = true}),
+      route<list_lost_objects>(api::kListLostObjects, Audience::nodes, "predastore:GetHeal",
+          "List the objects that have too few intact shards. A page may be empty and have a cursor.", {.is_read_only = true}),
       route<change_heal>(
           api::kChangeHeal, Audience::operators, "predastore:ChangeHeal",
           "Start, pause or resume repair. `start` also scans all drives for missing shards. "

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "admin/api/heal.h"
 #include "cli/cluster/answer_fields.h"
@@ -38,6 +39,8 @@ void print_damaged(const api::Heal& heal) {
     fmt::print("  object id {}  chunk {}  {}, {} required\n", chunk.object_id, chunk.chunk,
                counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
+  if (std::cmp_less(std::ranges::count_if(heal.damaged, [](const auto& each) { return each.key.has_value(); }), heal.chunks_unrepairable))
+    fmt::print("to list all affected objects by name, run `predastore heal lost`\n");
   if (std::ranges::any_of(heal.damaged,
                           [](const auto& each) { return each.version_id && !is_retained(each); }))
     fmt::print("to delete a damaged version, specify its id; a delete marker does not remove it\n");
@@ -50,6 +53,11 @@ void print_damaged(const api::Heal& heal) {
                counted(heal.chunks_acknowledged, "chunk"));
   if (heal.chunks_left > 0)
     fmt::print("if a lost version cannot be deleted, run `predastore heal acknowledge`\n");
+}
+
+void print_scans(const std::vector<api::ShardScan>& scans) {
+  for (const api::ShardScan& scan : scans)
+    fmt::print("node {} has scanned {:.1f} % of its shards, and found {} missing so far\n", scan.node, scan.percent, scan.missing_shards);
 }
 
 void print_heal(const api::Heal& heal) {
@@ -69,8 +77,56 @@ void print_heal(const api::Heal& heal) {
       fmt::print("  {} can lose {}\n", counted(level.chunks, "chunk"),
                  counted(static_cast<std::uint64_t>(level.shards_to_spare), "more shard"));
   }
+  print_scans(heal.scans);
   print_damaged(heal);
   print_nodes(heal);
+}
+
+void print_lost(const api::LostObjects& lost) {
+  Table table{"STATE", numeric("SIZE"), "VERSION", "OBJECT"};
+  for (const api::LostObject& object : lost.objects) {
+    const std::string version = object.upload_id ? "upload " + *object.upload_id : object.version_id.value_or("-");
+    table.add(object.state, size_text(object.size_bytes), version, object.bucket + "/" + object.key);
+  }
+  if (!lost.objects.empty()) table.print();
+  if (lost.objects.empty() && !lost.cursor) fmt::print("no lost objects were found\n");
+  if (std::ranges::count(lost.objects, "unavailable", &api::LostObject::state) > 0)
+    fmt::print("a node or drive is offline, and may have intact shards. Keep these objects, and run `predastore status`\n");
+  if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
+    fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
+  print_scans(lost.scans);
+}
+
+// After a failure, prints the pages so far and the cursor that continues the list.
+int list_lost(const ClusterChoice& cluster, const std::string& cursor) {
+  api::ListLostObjects request{cursor};
+  api::LostObjects all;
+  int exit_code = kExitOk;
+  do {
+    auto reply = call_cluster(cluster, api::kListLostObjects, {}, request);
+    // The node may have restarted during the request.
+    if (reply.exit_code != kExitOk && all.cursor) reply = call_cluster(cluster, api::kListLostObjects, {}, request);
+    exit_code = reply.exit_code;
+    if (exit_code != kExitOk) break;
+    api::LostObjects page;
+    (void)decode_json(reply.json, page);  // unlike reply.body, with the exact keys
+    all.objects.insert(all.objects.end(), page.objects.begin(), page.objects.end());
+    all.versions_scanned += page.versions_scanned;
+    if (!page.scans.empty()) all.scans = page.scans;
+    all.cursor = page.cursor;
+    request.cursor = page.cursor.value_or("");
+    if (all.cursor && !cluster.is_json())
+      fmt::print(stderr, "scanned {}, found {}\n", counted(all.versions_scanned, "version"), all.objects.size());
+  } while (all.cursor);
+  if (exit_code != kExitOk && !all.cursor) return exit_code;
+  const std::string json = printable_json(encode_json(all));
+  if (cluster.is_json()) {
+    fmt::print("{}\n", json);
+  } else {
+    print_lost(decode_response<api::LostObjects>(json));
+  }
+  if (exit_code == kExitOk) return kExitOk;
+  return fail(exit_code, "the list is incomplete. Continue it with --cursor " + request.cursor);
 }
 
 }  // namespace
@@ -79,6 +135,10 @@ void add_heal_commands(Command& root) {
   Command heal = root.group("heal", "Monitor and control shard repair");
   ClusterCommand{heal, "status", "Show repair progress and unrepairable chunks"}.sends(
       api::kGetHeal, print_heal);
+  ClusterCommand lost{heal, "lost", "List all objects that have too few intact shards"};
+  auto& cursor = lost.state<std::string>();
+  lost.option("--cursor", cursor, "Continue an interrupted list");
+  lost.runs(list_lost, cursor);
   ClusterCommand{heal, "start", "Scan all drives for missing shards and repair them"}.sends(
       api::kChangeHeal, print_heal, "start");
   ClusterCommand{heal, "pause", "Pause repair"}.sends(api::kChangeHeal, print_heal, "pause");
@@ -92,6 +152,7 @@ void add_heal_commands(Command& root) {
       "drive's time; see `predastore cluster set --drive-speed`.\n\n"
       "EXAMPLES\n"
       "    predastore heal status\n"
+      "    predastore heal lost --output json\n"
       "    predastore heal start\n"
       "    predastore heal pause\n"
       "    predastore heal resume\n"

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -19,9 +20,8 @@ struct ObjectName {
   friend bool operator==(const ObjectName&, const ObjectName&) = default;
 };
 
-// Whose bytes an ObjectID is. The metadata know it in the other direction only, so this looks at
-// all versions, until its deadline; the next search resumes there. It is for the few chunks
-// that are damaged beyond repair. Used on one loop.
+// Names a few damaged objects in a report that cannot wait for a complete scan (meta/owners.h).
+// Each search ends at its deadline, and the next one resumes there. Used on one loop.
 class ObjectNames {
  public:
   ObjectNames(Environment env, meta::MetaService& meta) : env_(env), meta_(meta) {}
@@ -31,20 +31,12 @@ class ObjectNames {
   Task<std::map<ObjectId, ObjectName>> find(std::set<ObjectId> ids, Instant until);
 
  private:
-  struct Search {
-    std::set<ObjectId> missing;
-    Instant until;
-    bool is_over(Instant now) const { return missing.empty() || now >= until; }
-  };
-  Task<void> forget_what_changed(Search* search);
-  Task<void> look_everywhere(Search* search);
-  Task<void> look_into(Search* search, ObjectName after);
-  Task<void> look_at(Search* search, Semaphore* slots, ObjectName name);
+  Task<std::optional<ObjectName>> confirm(ObjectId id, Instant until);
 
   Environment env_;
   meta::MetaService& meta_;
   std::map<ObjectId, ObjectName> known_;  // of the last searches
-  ObjectName place_;                      // up to which the last one looked
+  std::string cursor_;
 };
 
 }  // namespace predastore::repair
