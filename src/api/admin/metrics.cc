@@ -268,6 +268,8 @@ void add_upkeep(Page& page, const repair::UpkeepStatus& upkeep) {
 void add_heal(Page& page, const repair::HealStatus& heal) {
   page.counter("predastore_heal_chunks_total", "Chunks that this node has repaired.",
                heal.chunks_repaired);
+  page.counter("predastore_heal_commands_total",
+               "Metadata commands that stored this node's repairs.", heal.command_count);
   page.counter("predastore_heal_bytes_total", "Logical bytes of repaired chunks.",
                heal.bytes_repaired);
   page.gauge("predastore_client_requests", "Client data requests active within the last second.",

@@ -345,6 +345,9 @@ void Node::open_repair() {
   cluster::HealPeers::Access access{parts_->peers, registry(), [this](repair::RepairOrder order) {
                                       return parts_->repairer->repair(order);
                                     }};
+  access.batch_here = [this](repair::RepairBatch batch) {
+    return parts_->repairer->repair_batch(std::move(batch));
+  };
   access.move_here = [this](repair::MoveOrder order) {
     return parts_->repairer->move_chunk(std::move(order));
   };

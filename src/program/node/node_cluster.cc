@@ -284,7 +284,8 @@ void Node::attach_handlers() {
   attached.messages({Type::ping}, parts_->peers);
   attached.messages({Type::health_report}, *parts_->survey);
   attached.messages({Type::clock}, parts_->clocks);
-  attached.messages({Type::repair_chunk, Type::move_chunk, Type::copy_chunk}, *parts_->heal_peers);
+  attached.messages({Type::repair_chunk, Type::repair_batch, Type::move_chunk, Type::copy_chunk},
+                    *parts_->heal_peers);
   attached.messages({Type::presence}, *parts_->identity);
   attached.messages({Type::addresses}, *parts_->address_exchange);
   attached.messages({Type::drive_call}, *parts_->drive_router);

@@ -86,7 +86,8 @@ struct LostObject {
   // yet. `unavailable`: a node or drive is offline, and may have intact shards.
   std::string state{};
 };
-BOOST_DESCRIBE_STRUCT(LostObject, (), (bucket, key, version_id, upload_id, current, size_bytes, state))
+BOOST_DESCRIBE_STRUCT(LostObject, (),
+                      (bucket, key, version_id, upload_id, current, size_bytes, state))
 
 struct LostObjects {
   std::vector<LostObject> objects{};
@@ -97,7 +98,8 @@ struct LostObjects {
 BOOST_DESCRIBE_STRUCT(LostObjects, (), (objects, cursor, versions_scanned, scans))
 
 inline constexpr Endpoint<Empty, Heal> kGetHeal{"GET", "/v1/heal"};
-inline constexpr Endpoint<ListLostObjects, LostObjects> kListLostObjects{"POST", "/v1/lost-objects"};
+inline constexpr Endpoint<ListLostObjects, LostObjects> kListLostObjects{"POST",
+                                                                         "/v1/lost-objects"};
 inline constexpr Endpoint<Empty, Heal> kChangeHeal{"POST", "/v1/heal/{verb}",
                                                    "start/pause/resume/acknowledge"};
 

@@ -6,8 +6,8 @@
 #include "admin/route.h"
 #include "base/text.h"
 #include "cluster/health/acknowledged_loss.h"
-#include "cluster/health/repair_outlook.h"
 #include "cluster/health/offline_drives.h"
+#include "cluster/health/repair_outlook.h"
 #include "meta/owners.h"
 #include "repair/healing/heal_estimate.h"
 #include "repair/maintenance/audit.h"
@@ -79,7 +79,8 @@ api::Heal heal_totals(const repair::HealProgress& progress, const cluster::Clust
                  .limit_bytes_per_second = progress.limit_bytes_per_second,
                  .elapsed_seconds = static_cast<double>(progress.elapsed_ms) / 1000.0};
   const auto done = static_cast<double>(heal.bytes_done);
-  const auto left = repair::bytes_to_heal(progress, state.repair_pending, unfound) + static_cast<double>(outages.bytes_left);
+  const auto left = repair::bytes_to_heal(progress, state.repair_pending, unfound) +
+                    static_cast<double>(outages.bytes_left);
   heal.scans = running_scans(report);
   if (unfound >= 1 && heal.state == "idle") heal.state = "healing";
   if (done > 0) heal.percent = std::min(99.9, 100.0 * done / (done + left));
@@ -135,7 +136,8 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
     if (const auto name = names.find(chunk.object_id); name != names.end()) {
       heal.damaged.back().bucket = name->second.bucket;
       heal.damaged.back().key = name->second.key;
-      heal.damaged.back().version_id = shown_version(name->second.version_id, name->second.retained_id);
+      heal.damaged.back().version_id =
+          shown_version(name->second.version_id, name->second.retained_id);
     }
   }
   for (const cluster::NodeReport& node : report.nodes) {
@@ -148,11 +150,13 @@ Task<Result<api::Heal>> get_heal(const Call& call) {
 
 const char* loss_state(const cluster::ClusterReport& report, const repair::HealProgress& progress) {
   for (const cluster::NodeReport& node : report.nodes) {
-    if ((node.may_hold_data && !node.is_up) || std::ranges::any_of(node.drives, cluster::is_offline))
+    if ((node.may_hold_data && !node.is_up) ||
+        std::ranges::any_of(node.drives, cluster::is_offline))
       return "unavailable";
   }
   const std::uint64_t unreadable = std::max<std::uint64_t>(progress.chunks_by_redundancy[0], 1);
-  const bool is_surveyed = !progress.is_paused && progress.chunks_left >= report.state->repair_pending;
+  const bool is_surveyed =
+      !progress.is_paused && progress.chunks_left >= report.state->repair_pending;
   return is_surveyed && progress.chunks_unrepairable >= unreadable ? "lost" : "suspected";
 }
 
@@ -174,17 +178,22 @@ Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLost
   do {
     auto page = co_await meta::fetch_owners(&call.meta, query, call.deadline());
     if (!page && page.error().code == ErrorCode::Unsupported)
-      co_return make_error(ErrorCode::Conflict, "the metadata leader cannot list lost objects. Upgrade all nodes");
+      co_return make_error(ErrorCode::Conflict,
+                           "the metadata leader cannot list lost objects. Upgrade all nodes");
     if (!page) co_return page.error();
     for (const meta::ChunkOwner& owner : page->owners) {
-      lost.objects.push_back({.bucket = owner.bucket, .key = owner.key,
+      lost.objects.push_back({.bucket = owner.bucket,
+                              .key = owner.key,
                               .version_id = shown_version(owner.version_id, owner.retained_id),
-                              .current = owner.is_current, .size_bytes = owner.size_bytes, .state = state});
+                              .current = owner.is_current,
+                              .size_bytes = owner.size_bytes,
+                              .state = state});
       if (!owner.upload_id.empty()) lost.objects.back().upload_id = owner.upload_id;
     }
     lost.versions_scanned += page->rows_read;
     query.cursor = std::move(page->cursor);
-  } while (!query.cursor.empty() && lost.objects.size() < kLostPageObjects && call.env.clock.now() < until);
+  } while (!query.cursor.empty() && lost.objects.size() < kLostPageObjects &&
+           call.env.clock.now() < until);
   if (!query.cursor.empty()) lost.cursor = to_hex(as_bytes(query.cursor));
   co_return lost;
 }
@@ -218,7 +227,9 @@ std::span<const Route> heal_routes() {
                       "Show the progress of repair, as the leader reports it.",
                       {.is_shared = true}),
       route<list_lost_objects>(api::kListLostObjects, Audience::nodes, "predastore:GetHeal",
-          "List the objects that have too few intact shards. A page may be empty and have a cursor.", {.is_read_only = true}),
+                               "List the objects that have too few intact shards. A page may be "
+                               "empty and have a cursor.",
+                               {.is_read_only = true}),
       route<change_heal>(
           api::kChangeHeal, Audience::operators, "predastore:ChangeHeal",
           "Start, pause or resume repair. `start` also scans all drives for missing shards. "

@@ -92,6 +92,15 @@ Task<Result<repair::RepairAnswer>> HealPeers::repair(NodeId worker, repair::Repa
   co_return repair::decode_repair_answer(answer);
 }
 
+Task<Result<repair::BatchAnswers>> HealPeers::repair_batch(NodeId worker, repair::RepairBatch batch,
+                                                           Instant deadline) {
+  if (worker == access_.peers.self().id) co_return co_await access_.batch_here(std::move(batch));
+  BufferChain body{Buffer::take(repair::encode_repair_batch(batch))};
+  PREDA_CO_TRY(const Buffer response, co_await client_.call(worker, rpc::MessageType::repair_batch,
+                                                            std::move(body), deadline));
+  co_return repair::decode_batch_answers(response);
+}
+
 Task<Result<std::uint64_t>> HealPeers::move_chunk(NodeId worker, repair::MoveOrder order,
                                                   Instant deadline) {
   if (worker == access_.peers.self().id) co_return co_await access_.move_here(order);
@@ -119,6 +128,11 @@ Task<Result<std::string>> HealPeers::execute(rpc::MessageType type, Buffer reque
     PREDA_CO_TRY(const auto order, repair::decode_repair_order(request));
     PREDA_CO_TRY(const auto answer, co_await access_.repair_here(order));
     co_return encode(answer);
+  }
+  if (type == rpc::MessageType::repair_batch) {
+    PREDA_CO_TRY(auto batch, repair::decode_repair_batch(request));
+    PREDA_CO_TRY(const auto answers, co_await access_.batch_here(std::move(batch)));
+    co_return repair::encode_batch_answers(answers);
   }
   if (type == rpc::MessageType::copy_chunk) {
     PREDA_CO_TRY(auto order, repair::decode_copy_order(request));

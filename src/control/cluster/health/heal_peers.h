@@ -23,6 +23,7 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
     std::function<Task<Result<repair::RepairAnswer>>(repair::RepairOrder order)> repair_here;
     std::function<Task<Result<std::uint64_t>>(repair::MoveOrder order)> move_here{};
     std::function<Task<Result<repair::CopiedChunk>>(repair::CopyOrder order)> copy_here{};
+    std::function<Task<Result<repair::BatchAnswers>>(repair::RepairBatch batch)> batch_here{};
     double near_full_share = 0.85;  // the watermarks of drives
     double full_share = 0.95;
   };
@@ -35,6 +36,8 @@ class HealPeers final : public PeriodicTask, public repair::HealNodes {
   repair::PoolCapacities capacities() const override { return capacities_; }
   Task<Result<repair::RepairAnswer>> repair(NodeId worker, repair::RepairOrder order,
                                             Instant deadline) override;
+  Task<Result<repair::BatchAnswers>> repair_batch(NodeId worker, repair::RepairBatch batch,
+                                                  Instant deadline) override;
   Task<Result<std::uint64_t>> move_chunk(NodeId worker, repair::MoveOrder order,
                                          Instant deadline) override;
   Task<Result<repair::CopiedChunk>> copy_chunk(NodeId worker, repair::CopyOrder order,

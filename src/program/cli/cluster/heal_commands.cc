@@ -39,7 +39,9 @@ void print_damaged(const api::Heal& heal) {
     fmt::print("  object id {}  chunk {}  {}, {} required\n", chunk.object_id, chunk.chunk,
                counted(chunk.shards_good, "intact shard"), chunk.shards_needed);
   }
-  if (std::cmp_less(std::ranges::count_if(heal.damaged, [](const auto& each) { return each.key.has_value(); }), heal.chunks_unrepairable))
+  if (std::cmp_less(std::ranges::count_if(heal.damaged,
+                                          [](const auto& each) { return each.key.has_value(); }),
+                    heal.chunks_unrepairable))
     fmt::print("to list all affected objects by name, run `predastore heal lost`\n");
   if (std::ranges::any_of(heal.damaged,
                           [](const auto& each) { return each.version_id && !is_retained(each); }))
@@ -57,7 +59,8 @@ void print_damaged(const api::Heal& heal) {
 
 void print_scans(const std::vector<api::ShardScan>& scans) {
   for (const api::ShardScan& scan : scans)
-    fmt::print("node {} has scanned {:.1f} % of its shards, and found {} missing so far\n", scan.node, scan.percent, scan.missing_shards);
+    fmt::print("node {} has scanned {:.1f} % of its shards, and found {} missing so far\n",
+               scan.node, scan.percent, scan.missing_shards);
 }
 
 void print_heal(const api::Heal& heal) {
@@ -85,13 +88,17 @@ void print_heal(const api::Heal& heal) {
 void print_lost(const api::LostObjects& lost) {
   Table table{"STATE", numeric("SIZE"), "VERSION", "OBJECT"};
   for (const api::LostObject& object : lost.objects) {
-    const std::string version = object.upload_id ? "upload " + *object.upload_id : object.version_id.value_or("-");
-    table.add(object.state, size_text(object.size_bytes), version, object.bucket + "/" + object.key);
+    const std::string version =
+        object.upload_id ? "upload " + *object.upload_id : object.version_id.value_or("-");
+    table.add(object.state, size_text(object.size_bytes), version,
+              object.bucket + "/" + object.key);
   }
   if (!lost.objects.empty()) table.print();
   if (lost.objects.empty() && !lost.cursor) fmt::print("no lost objects were found\n");
   if (std::ranges::count(lost.objects, "unavailable", &api::LostObject::state) > 0)
-    fmt::print("a node or drive is offline, and may have intact shards. Keep these objects, and run `predastore status`\n");
+    fmt::print(
+        "a node or drive is offline, and may have intact shards. Keep these objects, and run "
+        "`predastore status`\n");
   if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
   print_scans(lost.scans);
@@ -105,7 +112,8 @@ int list_lost(const ClusterChoice& cluster, const std::string& cursor) {
   do {
     auto reply = call_cluster(cluster, api::kListLostObjects, {}, request);
     // The node may have restarted during the request.
-    if (reply.exit_code != kExitOk && all.cursor) reply = call_cluster(cluster, api::kListLostObjects, {}, request);
+    if (reply.exit_code != kExitOk && all.cursor)
+      reply = call_cluster(cluster, api::kListLostObjects, {}, request);
     exit_code = reply.exit_code;
     if (exit_code != kExitOk) break;
     api::LostObjects page;
@@ -116,7 +124,8 @@ int list_lost(const ClusterChoice& cluster, const std::string& cursor) {
     all.cursor = page.cursor;
     request.cursor = page.cursor.value_or("");
     if (all.cursor && !cluster.is_json())
-      fmt::print(stderr, "scanned {}, found {}\n", counted(all.versions_scanned, "version"), all.objects.size());
+      fmt::print(stderr, "scanned {}, found {}\n", counted(all.versions_scanned, "version"),
+                 all.objects.size());
   } while (all.cursor);
   if (exit_code != kExitOk && !all.cursor) return exit_code;
   const std::string json = printable_json(encode_json(all));

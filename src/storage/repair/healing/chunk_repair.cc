@@ -13,6 +13,7 @@ namespace predastore::repair {
 namespace {
 
 constexpr Duration kStatTimeout = 2s;
+constexpr Duration kBatchStartTimeout = 20s;
 
 using chunk::key_of;
 
@@ -32,6 +33,13 @@ RepairAnswer answer_of(RepairOutcome outcome) {
   RepairAnswer answer;
   answer.outcome = outcome;
   return answer;
+}
+
+void log_failure(const RepairOrder& order, const Result<RepairAnswer>& answer) {
+  if (answer || is_away(answer.error()) || answer.error().code == ErrorCode::Conflict) return;
+  telemetry::log_warn(
+      "failed to repair a chunk",
+      {{"object", to_hex(order.object_id.span().last(8))}, {"detail", answer.error().to_string()}});
 }
 
 }  // namespace
@@ -56,19 +64,49 @@ ChunkRepair::ChunkRepair(Environment env, ChunkRepairOptions options, meta::Repa
 Task<Result<RepairAnswer>> ChunkRepair::repair(RepairOrder order) {
   PREDA_CO_CHECK(co_await slots_.acquire(1, env_.clock.now() + options_.chunk_timeout));
   const SemaphoreHold slot{slots_, 1};
-  const std::string name = to_hex(order.object_id.span().last(8));
-  auto answer = co_await repair_chunk(order);
-  if (!answer && !is_away(answer.error()) && answer.error().code != ErrorCode::Conflict) {
-    telemetry::log_warn("failed to repair a chunk",
-                        {{"object", name}, {"detail", answer.error().to_string()}});
-  }
+  const Instant deadline = env_.clock.now() + options_.chunk_timeout;
+  PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
+  auto answer = co_await repair_chunk(order, cluster, nullptr, deadline);
+  log_failure(order, answer);
   co_return answer;
 }
 
-Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order) {
+Task<Result<BatchAnswers>> ChunkRepair::repair_batch(RepairBatch batch) {
   const Instant deadline = env_.clock.now() + options_.chunk_timeout;
-  // Before the layout is read: see RebuildRequest.
+  PREDA_CO_CHECK(co_await slots_.acquire(1, deadline));
+  const SemaphoreHold slot{slots_, 1};
   PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(deadline));
+  BatchAnswers answers(batch.orders.size());
+  RepairGroup group{env_.clock, meta_, answers.size(), batch.reads_at_once};
+  TaskGroup tasks{env_.executor, env_.clock};
+  for (std::size_t i = 0; i < answers.size(); ++i)
+    tasks.spawn(repair_member(std::move(batch.orders[i]), &cluster, &group, deadline, &answers[i]));
+  (void)co_await tasks.join();
+  command_count_ += group.command_count();
+  co_return answers;
+}
+
+// The pointers are the caller's, which waits for this.
+Task<void> ChunkRepair::repair_member(RepairOrder order, const meta::ClusterState* cluster,
+                                      RepairGroup* group, Instant deadline,
+                                      std::optional<RepairAnswer>* out) {
+  RepairGroup::Member member{*group};
+  // A slow batch returns its remaining chunks, so that the leader can react to a failed node.
+  const Result<void> started = co_await member.start_reading(env_.clock.now() + kBatchStartTimeout);
+  if (!started) *out = answer_of(RepairOutcome::waiting);
+  if (started && !stop_.is_stopping()) {
+    const auto answer = co_await repair_chunk(order, *cluster, &member, deadline);
+    log_failure(order, answer);
+    if (answer) *out = *answer;
+  }
+  member.finish();
+}
+
+// `cluster` is the caller's, and was read before the layout: see RebuildRequest.
+Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order,
+                                                     const meta::ClusterState& cluster,
+                                                     RepairGroup::Member* member,
+                                                     Instant deadline) {
   auto item = co_await meta_.repair_item(order.object_id, order.chunk_index, deadline);
   if (!item && item.error().code == ErrorCode::NotFound) co_return answer_of(RepairOutcome::gone);
   if (!item) co_return item.error();
@@ -77,7 +115,8 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order) {
   // With drive budgets, the leader has already yielded to clients.
   jobs::Throttle throttle{env_, stop_, order.bytes_per_second,
                           is_distributed ? jobs::Throttle::Load{} : load_};
-  const Examination found = start_examination(order, *item, cluster);
+  Examination found = start_examination(order, *item, cluster);
+  found.member = member;
   if (found.targets.empty() && !found.is_complete && !order.is_damaged)
     co_return answer_of(RepairOutcome::waiting);
   // The order came from an obsolete hint.
@@ -96,6 +135,9 @@ Task<Result<RepairAnswer>> ChunkRepair::repair_chunk(RepairOrder order) {
       if (outcome && outcome->outcome != RepairOutcome::unrepairable) co_return outcome;
       if (!outcome && outcome.error().code == ErrorCode::Conflict) co_return outcome;
     }
+  }
+  if (member != nullptr) {
+    PREDA_CO_CHECK(co_await member->start_reading(deadline));
   }
   co_return co_await examine_and_rebuild(*item, found, deadline, &throttle);
 }
@@ -255,6 +297,14 @@ meta::SwapLayout ChunkRepair::swap_of(ChunkLayout layout, const Examination& fou
   return swap;
 }
 
+Task<Result<void>> ChunkRepair::swap_layout(ChunkLayout layout, const Examination& found,
+                                            Instant deadline) {
+  meta::SwapLayout swap = swap_of(std::move(layout), found);
+  if (found.member != nullptr) return found.member->swap_layout(std::move(swap), deadline);
+  ++command_count_;
+  return meta_.swap_layout(std::move(swap), deadline);
+}
+
 Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination found,
                                                 Instant deadline, jobs::Throttle* throttle) {
   if (found.targets.empty()) {
@@ -263,7 +313,7 @@ Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination 
     // What was reported is there and good: the next generation says so.
     layout.generation = next(layout.generation);
     layout.write_epoch = found.write_epoch;
-    PREDA_CO_CHECK(co_await meta_.swap_layout(swap_of(std::move(layout), found), deadline));
+    PREDA_CO_CHECK(co_await swap_layout(std::move(layout), found, deadline));
     ++chunks_repaired_;
     co_return answer_of(RepairOutcome::repaired);
   }
@@ -274,6 +324,8 @@ Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination 
   request.write_epoch = found.write_epoch;
   request.targets = found.targets;
   request.nameable_since = found.nameable_since;
+  if (found.member != nullptr)
+    request.before_commit = [member = found.member] { return member->wait_for_others(); };
   const Instant paced_until = env_.clock.now() + options_.pacing_max;
   chunk::Pace pace = [throttle, paced_until](std::uint64_t bytes) {
     return throttle->pass(bytes, paced_until);
@@ -282,7 +334,7 @@ Task<Result<RepairAnswer>> ChunkRepair::rebuild(ChunkLayout layout, Examination 
   auto rebuilt = co_await chunk::rebuild_at(std::move(pace), chunks_, std::move(request), deadline);
   if (!rebuilt) co_return not_rebuilt(before, found, rebuilt.error());
   is_room_told_ = false;
-  const auto swapped = co_await meta_.swap_layout(swap_of(*std::move(rebuilt), found), deadline);
+  const auto swapped = co_await swap_layout(*std::move(rebuilt), found, deadline);
   if (!swapped && swapped.error().code == ErrorCode::NotFound)
     co_return answer_of(RepairOutcome::gone);  // deleted meanwhile
   if (!swapped) {

@@ -13,6 +13,7 @@
 #include "env/sync.h"
 #include "jobs/throttle.h"
 #include "meta/repair_service.h"
+#include "repair/healing/repair_group.h"
 #include "repair/healing/repair_order.h"
 #include "shard/shard_service.h"
 
@@ -24,7 +25,7 @@ struct ChunkRepairOptions {
   Duration pacing_max = 30s;      // of it, so that a low rate does not make it fail
 };
 
-// Repairs one chunk at a time, on whichever node was asked to: rebuilds what is missing of it, and
+// Repairs chunks, on whichever node was asked to: rebuilds what is missing of one, and
 // where that is not enough looks at all of it. Can be done twice or by two nodes at once and stays
 // right: a layout is changed by comparison.
 //
@@ -44,10 +45,12 @@ class ChunkRepair {
 
   // An error: try again later. The order's word may be old; what is changed is what is read here.
   Task<Result<RepairAnswer>> repair(RepairOrder order);
+  Task<Result<BatchAnswers>> repair_batch(RepairBatch batch);
   void stop() { stop_.stop(); }  // repairs that are under way go on without pauses
 
   std::uint64_t chunks_repaired() const { return chunks_repaired_; }
   std::uint64_t bytes_repaired() const { return bytes_repaired_; }  // of the chunks, logical
+  std::uint64_t command_count() const { return command_count_; }    // that swap layouts
 
  private:
   struct Examination {
@@ -64,9 +67,14 @@ class ChunkRepair {
     bool is_complete = true;   // every node answered
     bool is_thorough = false;  // all shards were read
     std::uint8_t shards_good = 0;
+    RepairGroup::Member* member = nullptr;  // in a batch
   };
 
-  Task<Result<RepairAnswer>> repair_chunk(RepairOrder order);
+  Task<void> repair_member(RepairOrder order, const meta::ClusterState* cluster, RepairGroup* group,
+                           Instant deadline, std::optional<RepairAnswer>* out);
+  Task<Result<RepairAnswer>> repair_chunk(RepairOrder order, const meta::ClusterState& cluster,
+                                          RepairGroup::Member* member, Instant deadline);
+  Task<Result<void>> swap_layout(ChunkLayout layout, const Examination& found, Instant deadline);
   static Examination start_examination(const RepairOrder& order, const meta::RepairItem& item,
                                        const meta::ClusterState& cluster);
   Task<bool> add_absent_shards(const meta::RepairItem& item, Examination* found, Instant deadline);
@@ -97,6 +105,7 @@ class ChunkRepair {
   bool is_room_told_ = false;  // that it is wanting, until there is some again
   std::uint64_t chunks_repaired_ = 0;
   std::uint64_t bytes_repaired_ = 0;
+  std::uint64_t command_count_ = 0;
 };
 
 // The node did not respond, so the error proves nothing about its shard.

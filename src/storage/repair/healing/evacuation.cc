@@ -66,7 +66,9 @@ Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
   Pass& pass = *scan->pass;
   // A pass with repairs is followed by another, which finds the chunks that `ready` had.
   if (!pass.is_urgent && !pass.is_scanned && pass.chunks_repaired > 0) {
-    const PassRecord record{outage_token(planner_.out), pass.after,
+    const PassRecord record{
+        outage_token(planner_.out),
+        pass.after,
         {pass.layouts_scanned, pass.chunks_found, pass.bytes_found, pass.chunks_repaired}};
     co_await scan->position->save(record);
   }
@@ -85,8 +87,11 @@ Task<Result<void>> Evacuation::advance(NodeId node, Scan* scan) {
 
 // Continues the pass of the previous leader, if the same nodes were out.
 Task<Result<void>> Evacuation::start_pass(NodeId node, Scan* scan) {
-  PREDA_CO_TRY(const meta::Topology topology, co_await meta_.topology(clock_.now() + options_.call_timeout));
-  scan->position.emplace(clock_, meta_, "evacuate/" + planner_.ring().pool().name() + "/" + meta::settings::id_of(node));
+  PREDA_CO_TRY(const meta::Topology topology,
+               co_await meta_.topology(clock_.now() + options_.call_timeout));
+  scan->position.emplace(
+      clock_, meta_,
+      "evacuate/" + planner_.ring().pool().name() + "/" + meta::settings::id_of(node));
   PREDA_CO_TRY(PassRecord stored, co_await scan->position->load(outage_token(planner_.out)));
   const bool is_first = std::exchange(scan->is_first_pass, false) && stored.cursor.empty();
   scan->pass = Pass{.is_urgent = is_first && scans_.size() > 1,

@@ -28,8 +28,9 @@ inline double bytes_to_heal(const HealProgress& progress, std::uint64_t queue_le
   std::uint64_t read = 0;
   for (const std::uint64_t count : progress.chunks_by_redundancy) read += count;
   const double unread = static_cast<double>(queue_length - std::min(queue_length, read));
-  const double average = static_cast<double>(progress.bytes_done + progress.bytes_left) /
-                         static_cast<double>(std::max<std::uint64_t>(progress.chunks_done + read, 1));
+  const double average =
+      static_cast<double>(progress.bytes_done + progress.bytes_left) /
+      static_cast<double>(std::max<std::uint64_t>(progress.chunks_done + read, 1));
   return static_cast<double>(progress.bytes_left) + (unread + unqueued_chunks) * average;
 }
 

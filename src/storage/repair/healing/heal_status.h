@@ -47,6 +47,7 @@ struct HealStatus {
   std::uint64_t bytes_repaired = 0;
   std::uint64_t reports_waiting = 0;  // damaged shards that are not in the repair queue yet
   jobs::ClientLoad clients;           // of this node
+  std::uint64_t command_count = 0;    // that swapped layouts; not sent to other nodes
 };
 
 // The place of a redundancy in chunks_by_redundancy.

@@ -10,6 +10,19 @@ constexpr Duration kSettingsFor = 1s;  // they are believed
 constexpr Duration kLately = 10s;      // what the rate is measured over
 constexpr std::size_t kReceivingMin = 6;
 
+// A sync and a metadata command cost more than the transfer of such a shard.
+constexpr std::uint64_t kBatchShardMaxBytes = 128 * 1024;
+constexpr std::uint64_t kBatchMaxBytes = 8 * 1024 * 1024;  // of shards, which wait in memory
+constexpr std::size_t kBatchChunksMin = 8;
+constexpr std::size_t kBatchChunksPerDrive = 64;
+constexpr std::size_t kRemoteBatchChunks = 32;     // each holds a stream to another node
+constexpr std::uint64_t kBatchingFromChunks = 64;  // fewer are repaired sooner by all nodes
+constexpr Duration kBatchFillTime = 1s;  // when a rate limit or the budget paces the chunks
+
+std::uint64_t rebuilt_shard_bytes(const PendingChunk& chunk) {
+  return chunk.item.layout.size_bytes / chunk.item.layout.rs.data_shards;
+}
+
 std::set<NodeId> full_nodes(const NodeCapacities& capacities) {
   std::set<NodeId> full;
   for (const auto& [node, capacity] : capacities) {
@@ -35,6 +48,21 @@ bool may_be_on_offline_drive(const RepairPlanner& planner, const ChunkLayout& la
 
 }  // namespace
 
+struct Healer::Round {
+  struct Batch {
+    std::vector<Work> works;
+    std::uint64_t shard_bytes = 0;
+  };
+
+  explicit Round(Environment env) : tasks(env.executor, env.clock) {}
+
+  TaskGroup tasks;
+  std::size_t repaired = 0;
+  std::map<Destinations, Batch> open_batches;
+  int open_redundancy = 0;  // of all their chunks
+  Instant opened_at{};
+};
+
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
                std::function<bool()> is_active, jobs::Throttle::Load load)
     : PeriodicTask(env.clock, {"heal", options.interval, true}),
@@ -51,7 +79,8 @@ Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, He
       worker_freed_(env.clock),
       settings_read_(env.clock.now() - kSettingsFor),
       backlog_(env.clock, options_, meta, planners_, *this, progress_),
-      misplacements_(env.clock, options_, meta, planners_) {}
+      misplacements_(env.clock, options_, meta, planners_),
+      stored_progress_(env.clock, meta, "heal") {}
 
 Task<Result<void>> Healer::run_once() {
   if (is_active_()) {
@@ -60,6 +89,7 @@ Task<Result<void>> Healer::run_once() {
     if (repaired > 0) wake();
   } else {
     progress_ = {};
+    stored_chunks_done_.reset();
     began_.reset();
     backlog_.clear();
     misplacements_.clear();
@@ -79,6 +109,7 @@ Task<Result<std::size_t>> Healer::heal_once() {
 
 Task<Result<std::size_t>> Healer::round() {
   PREDA_CO_CHECK(co_await refresh());
+  PREDA_CO_CHECK(co_await resume_progress());
   if (progress_.is_paused) {
     backlog_.invalidate();
     co_return std::size_t{0};
@@ -102,7 +133,34 @@ Task<Result<std::size_t>> Healer::round() {
     began_ = env_.clock.now();
     progress_.chunks_done = progress_.bytes_done = 0;
   }
-  co_return co_await work_off();
+  const std::size_t repaired = co_await work_off();
+  co_await store_progress();
+  co_return repaired;
+}
+
+// Continues the previous leader's figures.
+Task<Result<void>> Healer::resume_progress() {
+  if (stored_chunks_done_) co_return Result<void>{};
+  std::string token;
+  PREDA_CO_TRY(const PassRecord record, co_await stored_progress_.load(std::move(token)));
+  stored_chunks_done_ = progress_.chunks_done = record.counts[0];
+  progress_.bytes_done = record.counts[1];
+  if (progress_.chunks_done > 0)
+    began_ =
+        env_.clock.now() - std::chrono::milliseconds{static_cast<std::int64_t>(record.counts[2])};
+  co_return Result<void>{};
+}
+
+Task<void> Healer::store_progress() {
+  if (is_stopping()) co_return;
+  if (!began_) {
+    (void)co_await stored_progress_.clear();
+  } else if (stored_chunks_done_ != progress_.chunks_done) {
+    stored_chunks_done_ = progress_.chunks_done;
+    const PassRecord record{
+        .counts = {progress_.chunks_done, progress_.bytes_done, progress().elapsed_ms}};
+    co_await stored_progress_.save(record);
+  }
 }
 
 // Reads the settings and the state of the nodes.
@@ -245,47 +303,143 @@ Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
 
 Task<std::size_t> Healer::work_off() {
   const Instant began = env_.clock.now();
-  std::size_t repaired = 0;
-  TaskGroup tasks{env_.executor, env_.clock};
+  Round work_round{env_};
   for (;;) {
     const bool is_over = co_await is_round_over(began);
     if (is_over) break;
     std::optional<PendingChunk> chunk = next_chunk();
     if (!chunk) break;
-    const ChunkLayout& layout = chunk->item.layout;
-    RepairOrder order = planners_.of(chunk->item).order_for(chunk->item);
-    std::vector<NodeId> destinations = destinations_of(*chunk, order);
-    std::optional<NodeId> worker = free_worker(layout);
-    while ((!worker || is_any_saturated(destinations, layout.pool)) && !busy_.empty()) {
-      co_await worker_freed_.wait();
-      worker = free_worker(layout);
+    if (chunk->redundancy != work_round.open_redundancy ||
+        env_.clock.now() >= work_round.opened_at + kBatchFillTime)
+      co_await start_open_batches(&work_round);
+    const RepairPlanner& planner = planners_.of(chunk->item);
+    Work work;
+    work.order = planner.order_for(chunk->item);
+    work.may_return = may_be_on_offline_drive(planner, chunk->item.layout);
+    work.chunk = *std::move(chunk);
+    Destinations to{destinations_of(work.chunk, work.order), work.chunk.item.layout.pool};
+    std::ranges::sort(to.first);
+    co_await pace(work.chunk, &work.order);
+    if (is_batchable(work.chunk, to)) {
+      co_await add_to_batch(std::move(work), std::move(to), &work_round);
+    } else {
+      const bool is_started = co_await start_one(std::move(work), std::move(to), &work_round);
+      if (!is_started) break;
     }
-    if (!worker || is_stopping()) break;
-    ++busy_[*worker];
-    for (const NodeId node : destinations) receiving_.emplace(node, layout.pool);
-    co_await pace(*chunk, &order);
-    tasks.spawn(
-        work_on(*std::move(chunk), std::move(order), *worker, std::move(destinations), &repaired));
   }
-  (void)co_await tasks.join();
-  co_return repaired;
+  co_await start_open_batches(&work_round);
+  (void)co_await work_round.tasks.join();
+  co_return work_round.repaired;
 }
 
-// `repaired` is the caller's, who waits for this.
-Task<void> Healer::work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
-                           std::vector<NodeId> destinations, std::size_t* repaired) {
-  const bool may_return = may_be_on_offline_drive(planners_.of(chunk.item), chunk.item.layout);
-  auto answer = co_await nodes_.repair(worker, order, env_.clock.now() + options_.chunk_timeout);
-  if (may_return && answer && answer->outcome == RepairOutcome::unrepairable &&
+// The first destination repairs a batch. A chunk that failed there gets another worker.
+bool Healer::is_batchable(const PendingChunk& chunk, const Destinations& to) const {
+  return cluster_.feature_level >= feature::kBatchedRepair &&
+         progress_.chunks_done + progress_.chunks_left >= kBatchingFromChunks &&
+         chunk.redundancy >= 0 && rebuilt_shard_bytes(chunk) <= kBatchShardMaxBytes &&
+         !to.first.empty() && up_.contains(to.first.front()) &&
+         backlog_.failed_worker(chunk.item.layout) != to.first.front();
+}
+
+// `round` is the caller's, which waits for all its tasks; likewise below.
+Task<void> Healer::add_to_batch(Work work, Destinations to, Round* round) {
+  if (round->open_batches.empty()) round->opened_at = env_.clock.now();
+  round->open_redundancy = work.chunk.redundancy;
+  const NodeCapacities& capacities = planners_.of(work.chunk.item).capacities;
+  const auto node = capacities.find(to.first.front());
+  const std::size_t drives = node == capacities.end() ? 1 : node->second.drives;
+  const std::size_t chunks_max =
+      to.first.front() != to.first.back()
+          ? kRemoteBatchChunks
+          : std::clamp(drives * kBatchChunksPerDrive, meta::kSwapsMax, kBatchChunksMax);
+  Round::Batch& batch = round->open_batches[to];
+  batch.shard_bytes += rebuilt_shard_bytes(work.chunk) * to.first.size();
+  batch.works.push_back(std::move(work));
+  if (batch.works.size() < chunks_max && batch.shard_bytes < kBatchMaxBytes) co_return;
+  std::vector<Work> works = std::move(batch.works);
+  round->open_batches.erase(to);
+  co_await start_batch(std::move(works), std::move(to), round);
+}
+
+Task<void> Healer::start_open_batches(Round* round) {
+  for (auto& entry : round->open_batches)
+    co_await start_batch(std::move(entry.second.works), entry.first, round);
+  round->open_batches.clear();
+}
+
+// A batch takes half of its destinations' streams, so that one reads while another commits.
+Task<void> Healer::start_batch(std::vector<Work> works, Destinations to, Round* round) {
+  if (works.size() < kBatchChunksMin) {
+    for (Work& work : works) (void)co_await start_one(std::move(work), to, round);
+    co_return;
+  }
+  while (is_any_saturated(to.first, to.second)) co_await worker_freed_.wait();
+  if (is_stopping() || progress_.is_paused) co_return;
+  const auto streams = static_cast<std::uint8_t>(
+      (budget_.transfers_max(to.first.front(), to.second, kReceivingMin) + 1) / 2);
+  occupy(to.first.front(), to, streams);
+  round->tasks.spawn(run_batch(std::move(works), std::move(to), streams, round));
+}
+
+// False if no node can work.
+Task<bool> Healer::start_one(Work work, Destinations to, Round* round) {
+  std::optional<NodeId> worker = free_worker(work.chunk.item.layout);
+  while ((!worker || is_any_saturated(to.first, to.second)) && !busy_.empty()) {
+    co_await worker_freed_.wait();
+    worker = free_worker(work.chunk.item.layout);
+  }
+  if (!worker || is_stopping()) co_return false;
+  occupy(*worker, to, 1);
+  round->tasks.spawn(run_one(std::move(work), *worker, std::move(to), round));
+  co_return true;
+}
+
+void Healer::occupy(NodeId worker, const Destinations& to, std::size_t streams) {
+  ++busy_[worker];
+  for (std::size_t i = 0; i < streams; ++i) {
+    for (const NodeId node : to.first) receiving_.emplace(node, to.second);
+  }
+}
+
+void Healer::release(NodeId worker, const Destinations& to, std::size_t streams) {
+  if (--busy_[worker] == 0) busy_.erase(worker);
+  for (std::size_t i = 0; i < streams; ++i) {
+    for (const NodeId node : to.first) receiving_.erase(receiving_.find({node, to.second}));
+  }
+  worker_freed_.notify_all();
+}
+
+Task<void> Healer::run_batch(std::vector<Work> works, Destinations to, std::uint8_t streams,
+                             Round* round) {
+  const NodeId worker = to.first.front();
+  RepairBatch batch{.reads_at_once = streams};
+  // The chunks have already waited for the rate limit.
+  for (const Work& work : works) batch.orders.emplace_back(work.order).bytes_per_second = 0;
+  const auto answers = co_await nodes_.repair_batch(worker, std::move(batch),
+                                                    env_.clock.now() + options_.chunk_timeout);
+  release(worker, to, streams);
+  for (std::size_t i = 0; i < works.size(); ++i) {
+    Result<RepairAnswer> answer = ErrorCode::Unavailable;
+    if (answers && i < answers->size() && (*answers)[i]) answer = *(*answers)[i];
+    note(std::move(works[i]), worker, std::move(answer), *round);
+  }
+}
+
+Task<void> Healer::run_one(Work work, NodeId worker, Destinations to, Round* round) {
+  auto answer =
+      co_await nodes_.repair(worker, work.order, env_.clock.now() + options_.chunk_timeout);
+  release(worker, to, 1);
+  note(std::move(work), worker, std::move(answer), *round);
+}
+
+void Healer::note(Work work, NodeId worker, Result<RepairAnswer> answer, Round& round) {
+  PendingChunk& chunk = work.chunk;
+  if (work.may_return && answer && answer->outcome == RepairOutcome::unrepairable &&
       answer->shards_good < answer->shards_needed)
     answer->outcome = RepairOutcome::waiting;
-  if (--busy_[worker] == 0) busy_.erase(worker);
-  for (const NodeId node : destinations)
-    receiving_.erase(receiving_.find({node, chunk.item.layout.pool}));
-  worker_freed_.notify_all();
   if (answer && answer->outcome == RepairOutcome::repaired) {
     const Instant now = env_.clock.now();
-    ++*repaired;
+    ++round.repaired;
     ++progress_.chunks_done;
     progress_.bytes_done += chunk.item.layout.size_bytes;
     lately_.emplace_back(now, chunk.item.layout.size_bytes);

@@ -21,6 +21,7 @@
 #include "repair/healing/repair_backlog.h"
 #include "repair/healing/repair_order.h"
 #include "repair/jobs/copy_order.h"
+#include "repair/pass_position.h"
 
 namespace predastore::repair {
 
@@ -33,6 +34,8 @@ class HealNodes {
   virtual PoolCapacities capacities() const = 0;  // of the same nodes
   // Has a node repair a chunk. An error: it did not, or its answer was lost.
   virtual Task<Result<RepairAnswer>> repair(NodeId worker, RepairOrder order, Instant deadline) = 0;
+  virtual Task<Result<BatchAnswers>> repair_batch(NodeId worker, RepairBatch batch,
+                                                  Instant deadline) = 0;
   // The same for a move. Returns the transferred bytes.
   virtual Task<Result<std::uint64_t>> move_chunk(NodeId worker, MoveOrder order,
                                                  Instant deadline) = 0;
@@ -69,14 +72,34 @@ class Healer final : public PeriodicTask {
     Outages outages;
   };
 
+  struct Work {
+    PendingChunk chunk;
+    RepairOrder order;
+    bool may_return = false;  // a shard may be on an offline drive
+  };
+  // The nodes that receive the rebuilt shards of a chunk, and its pool.
+  using Destinations = std::pair<std::vector<NodeId>, Pool>;
+  struct Round;
+
   Task<Result<std::size_t>> round();
+  Task<Result<void>> resume_progress();
+  Task<void> store_progress();
   Task<Result<void>> refresh();
   Task<Result<void>> refresh_pool(Pool pool, NodeCapacities capacities, RepairSettings settings);
   Evacuation* most_urgent_evacuation();
   std::optional<PendingChunk> next_chunk();
   Task<std::size_t> work_off();
-  Task<void> work_on(PendingChunk chunk, RepairOrder order, NodeId worker,
-                     std::vector<NodeId> destinations, std::size_t* repaired);
+  bool is_batchable(const PendingChunk& chunk, const Destinations& to) const;
+  Task<void> add_to_batch(Work work, Destinations to, Round* round);
+  Task<void> start_open_batches(Round* round);
+  Task<void> start_batch(std::vector<Work> works, Destinations to, Round* round);
+  Task<bool> start_one(Work work, Destinations to, Round* round);
+  Task<void> run_batch(std::vector<Work> works, Destinations to, std::uint8_t streams,
+                       Round* round);
+  Task<void> run_one(Work work, NodeId worker, Destinations to, Round* round);
+  void occupy(NodeId worker, const Destinations& to, std::size_t streams);
+  void release(NodeId worker, const Destinations& to, std::size_t streams);
+  void note(Work work, NodeId worker, Result<RepairAnswer> answer, Round& round);
   Task<void> pace(const PendingChunk& chunk, RepairOrder* order);
   std::vector<NodeId> destinations_of(const PendingChunk& chunk, const RepairOrder& order) const;
   bool is_any_saturated(const std::vector<NodeId>& destinations, Pool pool) const;
@@ -105,6 +128,8 @@ class Healer final : public PeriodicTask {
   PoolPlanners planners_;
   RepairBacklog backlog_;
   Misplacements misplacements_;
+  PassPosition stored_progress_;
+  std::optional<std::uint64_t> stored_chunks_done_;  // none until this leader has read it
   std::map<Pool, PoolOutages> pools_;
   bool have_nodes_changed_ = false;                       // since the round began
   std::deque<std::pair<Instant, std::uint64_t>> lately_;  // bytes by the time of their repair

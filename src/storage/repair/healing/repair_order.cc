@@ -4,10 +4,10 @@
 
 namespace predastore::repair {
 
-constexpr auto kRepairOrderFields = [](auto& io, auto& order) {
+constexpr auto kRepairOrderFields = [](auto& io, auto& order, bool is_in_batch = false) {
   io(order.object_id, order.chunk_index, order.buildable_roles, order.bytes_per_second);
   io.flags(order.is_damaged);
-  if (!io.has_more(!order.relocations.empty())) return;
+  if (!is_in_batch && !io.has_more(!order.relocations.empty())) return;
   io.list(order.relocations, wire::Count8{},
           [&](auto& each) { io(each.role, each.from, each.to); });
 };
@@ -27,6 +27,39 @@ std::string encode(const RepairAnswer& answer) { return wire::encode(kRepairAnsw
 
 Result<RepairAnswer> decode_repair_answer(ByteSpan bytes) {
   return wire::decode<RepairAnswer>(kRepairAnswerFields, bytes, "malformed repair response");
+}
+
+constexpr auto kRepairBatchFields = [](auto& io, auto& batch) {
+  io(batch.reads_at_once);
+  io.check(batch.reads_at_once > 0);
+  io.list(batch.orders, wire::Count16{kBatchChunksMax},
+          [&](auto& order) { kRepairOrderFields(io, order, true); });
+};
+
+std::string encode_repair_batch(const RepairBatch& batch) {
+  return wire::encode(kRepairBatchFields, batch);
+}
+
+Result<RepairBatch> decode_repair_batch(ByteSpan bytes) {
+  return wire::decode<RepairBatch>(kRepairBatchFields, bytes, "malformed repair request");
+}
+
+constexpr auto kBatchAnswersFields = [](auto& io, auto& answers) {
+  io.list(answers, wire::Count16{kBatchChunksMax}, [&](auto& answer) {
+    bool has_succeeded = answer.has_value();
+    io.flags(has_succeeded);
+    if (!has_succeeded) return;
+    io.set(answer, RepairAnswer{});
+    kRepairAnswerFields(io, *answer);
+  });
+};
+
+std::string encode_batch_answers(const BatchAnswers& answers) {
+  return wire::encode(kBatchAnswersFields, answers);
+}
+
+Result<BatchAnswers> decode_batch_answers(ByteSpan bytes) {
+  return wire::decode<BatchAnswers>(kBatchAnswersFields, bytes, "malformed repair response");
 }
 
 constexpr auto kMoveOrderFields = [](auto& io, auto& order) {

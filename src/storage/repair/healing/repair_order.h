@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,14 @@ struct RepairAnswer {
   friend bool operator==(const RepairAnswer&, const RepairAnswer&) = default;
 };
 
+// Small chunks that one node repairs together (repair_group.h). From feature::kBatchedRepair on.
+inline constexpr std::size_t kBatchChunksMax = 1024;
+struct RepairBatch {
+  std::uint8_t reads_at_once = 1;
+  std::vector<RepairOrder> orders{};
+};
+using BatchAnswers = std::vector<std::optional<RepairAnswer>>;  // by order; none: it failed
+
 // One chunk that a node is to move for a rebalance. From feature::kDistributedRepair on.
 struct MoveOrder {
   ObjectId object_id;
@@ -61,6 +70,13 @@ std::string encode(const RepairOrder& order);
 Result<RepairOrder> decode_repair_order(ByteSpan bytes);  // Corruption
 std::string encode(const RepairAnswer& answer);
 Result<RepairAnswer> decode_repair_answer(ByteSpan bytes);  // Corruption
+
+// Batch: {reads u8, count u16, orders that always have their count of relocations}.
+// Answers: {count u16, {succeeded u8, answer if it did}}.
+std::string encode_repair_batch(const RepairBatch& batch);
+Result<RepairBatch> decode_repair_batch(ByteSpan bytes);  // Corruption
+std::string encode_batch_answers(const BatchAnswers& answers);
+Result<BatchAnswers> decode_batch_answers(ByteSpan bytes);  // Corruption
 
 // {object id 32 bytes, chunk index u32, generation u32, ring epoch u32, count u8, nodes u64 each}.
 // The response is {transferred bytes u64}.

@@ -1,6 +1,10 @@
+#include "base/codec.h"
+#include "digest/crc.h"
 #include "repair/healing/repair_order.h"
 #include "repair/healing/repair_settings.h"
 #include "repair/jobs/copy_order.h"
+#include "repair/maintenance/audit_state.h"
+#include "repair/pass_position.h"
 
 // What one node asks another: whatever is understood is said again in the same bytes.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -24,6 +28,20 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto list = OutageList::decode(as_text(bytes))) {
     PREDA_ASSERT(list->encode() == as_text(bytes));
+  }
+  if (const auto batch = decode_repair_batch(bytes)) {
+    PREDA_ASSERT(as_text(bytes).starts_with(encode_repair_batch(*batch)));
+  }
+  if (const auto answers = decode_batch_answers(bytes)) {
+    PREDA_ASSERT(as_text(bytes).starts_with(encode_batch_answers(*answers)));
+  }
+  if (const auto record = PassRecord::decode(as_text(bytes))) {
+    PREDA_ASSERT(as_text(bytes).starts_with(record->encode()));
+  }
+  Encoder file;
+  file.le(digest::crc32c(bytes)).raw(bytes);
+  if (const auto state = decode_audit_state(as_bytes(file.str()))) {
+    PREDA_ASSERT(encode_audit_state(*state) == file.str());
   }
   return 0;
 }

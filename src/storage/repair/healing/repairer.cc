@@ -5,6 +5,7 @@
 
 #include "env/beat.h"
 #include "repair/jobs/chunk_copy.h"
+#include "repair/maintenance/audit.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -61,6 +62,7 @@ HealStatus Repairer::status() const {
   status.progress = healer_.progress();
   status.chunks_repaired = chunk_repair_.chunks_repaired();
   status.bytes_repaired = chunk_repair_.bytes_repaired();
+  status.command_count = chunk_repair_.command_count();
   status.reports_waiting = reports_waiting();
   if (loads_.node) status.clients = loads_.node();
   return status;
@@ -76,6 +78,7 @@ Task<void> Repairer::run_garbage() {
     } else {
       cleaned_.clear();
       garbage_stuck_since_.clear();
+      asked_to_sweep_.clear();
     }
     const Instant now = env_.clock.now();
     const Duration delay =
@@ -151,6 +154,12 @@ Task<Result<std::size_t>> Repairer::collect_once() {
   const std::size_t count = done.size();
   PREDA_CO_CHECK(
       co_await meta_.garbage_done(std::move(done), env_.clock.now() + options_.call_timeout));
+  for (const Holder& holder : round.abandoned) {
+    if (asked_to_sweep_.contains(holder)) continue;
+    const auto asked =
+        co_await request_sweep(meta_, holder.first, env_.clock.now() + options_.call_timeout);
+    if (asked) asked_to_sweep_.insert(holder);
+  }
   co_return count;
 }
 
@@ -190,6 +199,7 @@ Task<void> Repairer::remove_share(Holder holder, NodeShare* share) {
     health.succeeded(node, chunk::NodeUse::write);
     share->is_removed = true;
     garbage_stuck_since_.erase(holder);
+    asked_to_sweep_.erase(holder);
   } else if (is_away(removed.error())) {
     health.failed(node, chunk::NodeUse::write);
   }
@@ -210,7 +220,9 @@ void Repairer::leave_to_sweeps(GarbageRound& round) {
     auto& [id, waits] = *item;
     if (waits.empty() || !std::ranges::all_of(waits, is_long_away)) continue;
     waiting += round.layout_counts[id];
-    if (waiting > options_.garbage_waiting_max) waits.clear();
+    if (waiting <= options_.garbage_waiting_max) continue;
+    round.abandoned.insert(waits.begin(), waits.end());
+    waits.clear();
   }
 }
 

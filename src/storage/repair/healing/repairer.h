@@ -65,6 +65,9 @@ class Repairer {
   std::size_t reports_waiting() const { return reports_.size() + reports_under_way_.size(); }
   // One chunk, as another node asks for it.
   Task<Result<RepairAnswer>> repair(RepairOrder order) { return chunk_repair_.repair(order); }
+  Task<Result<BatchAnswers>> repair_batch(RepairBatch batch) {
+    return chunk_repair_.repair_batch(std::move(batch));
+  }
   Task<Result<std::uint64_t>> move_chunk(MoveOrder order) {
     return mover_.execute(std::move(order));
   }
@@ -91,6 +94,7 @@ class Repairer {
     std::map<Holder, NodeShare> shares;
     std::map<std::uint64_t, std::set<Holder>> waits;     // of each item, for which nodes
     std::map<std::uint64_t, std::size_t> layout_counts;  // of each item
+    std::set<Holder> abandoned;  // some of their shards are left to their sweeps
   };
   GarbageRound share_out(const std::vector<meta::GarbageItem>& items);
   Task<void> remove_share(Holder holder, NodeShare* share);
@@ -116,6 +120,7 @@ class Repairer {
   std::set<NodeId> departed_;  // what they have is of no interest any more
   // Since when garbage cannot be removed from a node, for want of an answer.
   std::map<Holder, Instant> garbage_stuck_since_;
+  std::set<Holder> asked_to_sweep_;    // since they became stuck
   std::uint64_t garbage_pending_ = 0;  // items, at the last round
 };
 

@@ -69,6 +69,9 @@ class CopyWorkersTest : public JobTest, public HealNodes {
   Task<Result<RepairAnswer>> repair(NodeId, RepairOrder, Instant) override {
     co_return make_error(ErrorCode::Unsupported, "repair");
   }
+  Task<Result<BatchAnswers>> repair_batch(NodeId, RepairBatch, Instant) override {
+    co_return make_error(ErrorCode::Unsupported, "repair");
+  }
   Task<Result<std::uint64_t>> move_chunk(NodeId, MoveOrder, Instant) override {
     co_return make_error(ErrorCode::Unsupported, "move");
   }

@@ -91,7 +91,8 @@ Task<Result<void>> Adopter::load_position() {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
   PREDA_CO_TRY(const auto restored, co_await meta::settings::kRestoredFromMs.get(meta_, deadline));
   PREDA_CO_TRY(const auto recovered, co_await meta::settings::kRecoveredMs.get(meta_, deadline));
-  std::string token = fmt::format("{} {} {} ", has_returned_, restored.value_or(0), recovered.value_or(0));
+  std::string token =
+      fmt::format("{} {} {} ", has_returned_, restored.value_or(0), recovered.value_or(0));
   for (const DriveId& id : own_.drive_ids()) token += as_text(id.span());
   PREDA_CO_TRY(scanned_, co_await position_.load(std::move(token)));
   if (!has_returned_ && !scanned_.cursor.empty()) is_relinked_ = true;

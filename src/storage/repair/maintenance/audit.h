@@ -46,7 +46,7 @@ class Audit final : public PeriodicTask {
   bool is_requested() const;
   UpkeepStatus status() const;
 
-  std::function<void()> on_done;        // after a pass that covers all requests so far
+  std::function<void()> on_done;  // after a pass that covers all requests so far
 
  private:
   Task<Result<void>> run_once() override;

@@ -107,7 +107,8 @@ Task<Result<void>> Relinker::relink_buckets() {
   if (resumed_phase() > Phase::objects) co_return Result<void>{};
   const std::string cursor = resumed_cursor(Phase::objects);
   const std::string first = cursor.substr(0, cursor.find('/'));
-  PREDA_CO_TRY(const std::vector<BucketRecord> buckets, co_await meta_.list_buckets(call_deadline()));
+  PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
+               co_await meta_.list_buckets(call_deadline()));
   for (const BucketRecord& bucket : buckets) {
     if (bucket.name < first) continue;
     std::string after_key;

@@ -10,9 +10,9 @@
 #include "env/environment.h"
 #include "env/periodic_task.h"
 #include "meta/meta_service.h"
+#include "meta/settings.h"
 #include "repair/maintenance/own_shards.h"
 #include "repair/pass_position.h"
-#include "meta/settings.h"
 #include "ring/ring.h"
 
 namespace predastore::repair {
@@ -40,7 +40,13 @@ class Relinker {
   // All references outlive this. The pass ends with Cancelled once `stop` is signalled.
   Relinker(Environment env, NodeId self, meta::MetaService& meta, OwnShards& own,
            shard::ShardService& all, const StopSignal& stop)
-      : env_(env), self_(self), meta_(meta), own_(own), all_(all), stop_(stop), position_(env.clock, meta, "relink/" + meta::settings::id_of(self)) {}
+      : env_(env),
+        self_(self),
+        meta_(meta),
+        own_(own),
+        all_(all),
+        stop_(stop),
+        position_(env.clock, meta, "relink/" + meta::settings::id_of(self)) {}
 
   // Continues an interrupted pass that had the same token.
   Task<Result<RelinkResult>> run(std::string token = {});

@@ -31,6 +31,14 @@ class TestHealNodes final : public HealNodes {
     if (dead_workers.contains(worker)) co_return make_error(ErrorCode::Unavailable, "no answer");
     co_return co_await repairer->repair(order);
   }
+  Task<Result<BatchAnswers>> repair_batch(NodeId worker, RepairBatch batch, Instant) override {
+    orders_of[worker] += batch.orders.size();
+    orders.insert(orders.end(), batch.orders.begin(), batch.orders.end());
+    if (dead_workers.contains(worker)) co_return make_error(ErrorCode::Unavailable, "no answer");
+    const RepairBatch received = decode_repair_batch(as_bytes(encode_repair_batch(batch))).value();
+    PREDA_CO_TRY(const BatchAnswers answers, co_await repairer->repair_batch(received));
+    co_return decode_batch_answers(as_bytes(encode_batch_answers(answers)));
+  }
   Task<Result<std::uint64_t>> move_chunk(NodeId worker, MoveOrder order, Instant) override {
     ++moves_of[worker];
     if (dead_workers.contains(worker)) co_return make_error(ErrorCode::Cancelled, "stopping");
