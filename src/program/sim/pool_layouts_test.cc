@@ -206,11 +206,13 @@ TEST_F(DefaultPools, a_pool_that_missed_segments_is_reported_until_one_of_its_dr
     return {};
   };
   ASSERT_TRUE(put("data", "key"));
-  pass(30s);
+  pass(150s);  // the other pools get several checkpoints
+  EXPECT_THAT(cluster_->disk(0).file_paths(),
+              ::testing::Contains(::testing::StartsWith("/data/drives/5/journal/psj1-e-")));
   EXPECT_THAT(problem("metadata_journal").text,
               ::testing::HasSubstr("pool archive cannot restore"));
   cluster_->disk(0).hook = {};
-  ASSERT_TRUE(holds_within(3min, [this] {
+  ASSERT_TRUE(holds_within(5min, [this] {
     pass(2s);
     return problem("metadata_journal").code.empty();
   }));

@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kAuditTimeout = 10s;
 constexpr Duration kRemovalTimeout = 1min;
 constexpr Duration kAuditInterval = 1min;
+constexpr Duration kPoolRetryMax = 1h;
 constexpr Duration kRestartAllowance = 5min;  // before the fragments of an absent node are replaced
 // If the metadata was rolled back, the previous history has the lost writes.
 constexpr Duration kRollbackAllowance = 48h;
@@ -135,6 +136,12 @@ Task<Result<void>> Checkpointer::audit() {
   for (const Piece& piece : obsolete)
     tenure_->stored_bytes -= piece.name.fragment_bytes() * piece.fragments.size();
   co_await parts_.client.remove(std::move(obsolete), env_.clock.now() + kRemovalTimeout);
+  // Garbage collection does not wait for a single pool, so a restore from that pool must warn.
+  if (std::exchange(audit_.needs_mark, false)) {
+    const PieceName mark{
+        .history = before.history, .last = before.index, .kind = PieceKind::overrun};
+    (void)co_await parts_.writer.write_mark(mark);
+  }
   (void)co_await parts_.writer.fetch_key();
   co_return Result<void>{};
 }
@@ -181,22 +188,45 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
 bool Checkpointer::judge_pools(const Catalog& catalog, const DriveSurvey::View& view,
                                const PieceName& newest, std::uint64_t index) {
   const std::map<Pool, Instant> before = std::exchange(tenure_->incomplete_pools, {});
+  const Instant now = env_.clock.now();
   bool is_any_weakened = false;
   for (const auto& [pool, holders] : holders_by_pool(view.holders)) {
-    const std::optional<Chain> chain = chain_in_pool(catalog, holders, tenure_->history, index);
+    std::optional<Chain> chain = chain_in_pool(catalog, holders, index);
     // Retention deletes a chain in plaintext or with an old key.
-    if (!chain || chain->checkpoint.name.key_version != newest.key_version) {
-      tenure_->incomplete_pools[pool] = before.contains(pool) ? before.at(pool) : env_.clock.now();
-      audit_.has_lagging_pool = true;
-    } else if (chain->checkpoint.name.run == newest.run) {
-      is_any_weakened |= is_weakened(*chain, holders, view.objects);
-    } else {
-      audit_.has_lagging_pool |= is_weakened(*chain, holders, view.objects);
-      for (const Piece& piece : chain->checkpoint.pieces) audit_.spared.insert(piece.name);
-      for (const Piece& piece : chain->segments) audit_.spared.insert(piece.name);
+    if (chain && chain->checkpoint.name.key_version != newest.key_version) chain.reset();
+    const bool is_newest = chain && chain->checkpoint.name.run == newest.run;
+    if (chain && !is_newest) spare(catalog, *chain);
+    Duration retry_after = kPoolRetryMax;
+    if (!chain || chain->end().history != tenure_->history || chain->end().last < index) {
+      const Instant since = before.contains(pool) ? before.at(pool) : now;
+      tenure_->incomplete_pools[pool] = since;
+      audit_.needs_mark |= chain && tenure_->is_restorable && !before.contains(pool);
+      retry_after = std::min<Duration>(retry_after, (now - since) / 2);
+    } else if (!is_weakened(*chain, holders, view.objects)) {
+      continue;
+    } else if (is_newest) {
+      is_any_weakened = true;
+      continue;
     }
+    // Each attempt also writes to all other pools.
+    audit_.has_lagging_pool |=
+        !tenure_->pool_errors.contains(pool) || now >= finished_at_ + retry_after;
   }
   return is_any_weakened;
+}
+
+// Even a chain that ends early is the only way to restore from its pool.
+void Checkpointer::spare(const Catalog& catalog, const Chain& chain) {
+  for (const std::vector<Piece>* pieces : {&chain.checkpoint.pieces, &chain.segments}) {
+    for (const Piece& piece : *pieces) {
+      audit_.spared.insert(piece.name);
+      for (const auto& [role, drive] : catalog.pieces().at(piece.name).fragments)
+        audit_.uses_leaving_drive |= audit_.released.erase(drive) > 0;
+    }
+  }
+  for (const auto& [name, piece] : catalog.pieces()) {
+    if (name.kind == PieceKind::overrun) audit_.spared.insert(name);
+  }
 }
 
 std::string_view Checkpointer::reason_for_checkpoint() const {

@@ -55,6 +55,7 @@ class Checkpointer final : public PeriodicTask {
     bool offers_lease = true;  // a checkpoint may have been interrupted since the last audit
     CheckpointLease lease{};
     bool has_lagging_pool = false;  // it has missed a piece, and needs a checkpoint
+    bool needs_mark = false;        // the chain of a pool has just ended early
     std::set<PieceName> spared{};   // the chains of pools that have missed the newest checkpoint
   };
 
@@ -64,6 +65,7 @@ class Checkpointer final : public PeriodicTask {
   // Returns whether the chain of a pool is weakened.
   bool judge_pools(const Catalog& catalog, const DriveSurvey::View& view, const PieceName& newest,
                    std::uint64_t index);
+  void spare(const Catalog& catalog, const Chain& chain);
   std::string_view reason_for_checkpoint() const;  // empty: none is due
   Task<void> attempt_checkpoint(std::string_view reason);
   Task<void> remove_incomplete(Written written, bool is_finished);

@@ -118,19 +118,16 @@ bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfi
 }
 
 std::optional<Chain> chain_in_pool(const Catalog& catalog, const std::vector<Holder>& holders,
-                                   HistoryId history, std::uint64_t index) {
+                                   std::uint64_t index) {
   const Zones members = zones_of(holders);
   Catalog own;
   for (const auto& [name, piece] : catalog.pieces()) {
     for (const auto& [role, drive] : piece.fragments) {
-      if (name.history == history && members.contains(drive)) own.add({name, role}, drive);
+      if (members.contains(drive)) own.add({name, role}, drive);
     }
   }
   for (Checkpoint& checkpoint : own.checkpoints()) {
-    if (checkpoint.pieces.empty()) continue;
-    Chain chain = own.chain_from(std::move(checkpoint), index);
-    if (chain.end().last < index) break;
-    return chain;
+    if (!checkpoint.pieces.empty()) return own.chain_from(std::move(checkpoint), index);
   }
   return std::nullopt;
 }

@@ -37,9 +37,10 @@ std::optional<Placement> place_piece(const std::vector<Holder>& holders, RsConfi
 // and a new checkpoint would survive more. Only fragments on `holders` count.
 bool is_weakened(const Chain& chain, const std::vector<Holder>& holders, RsConfig objects);
 
-// What a restore would read if only `holders` were left. None if it would not reach `index`.
+// What a restore would read if only `holders` were left. It may end before `index`, or in an
+// earlier history. None without a complete checkpoint.
 std::optional<Chain> chain_in_pool(const Catalog& catalog, const std::vector<Holder>& holders,
-                                   HistoryId history, std::uint64_t index);
+                                   std::uint64_t index);
 
 // Whether the drive has a fragment of this checkpoint or of a later segment.
 bool has_fragment_since(const Catalog& catalog, const PieceName& checkpoint, DriveAddress drive);

@@ -57,11 +57,14 @@ TEST(JournalPlacement, a_pool_needs_its_own_checkpoint_and_every_later_segment) 
   EXPECT_FALSE(has_fragment_since(catalog, checkpoint, hdd[0].address));
   store({.history = history, .last = 9, .first = 6}, hdd);
   EXPECT_TRUE(has_fragment_since(catalog, checkpoint, hdd[0].address));
-  EXPECT_FALSE(chain_in_pool(catalog, ssd, history, 9));
-  EXPECT_FALSE(chain_in_pool(catalog, hdd, history, 9));
+  const auto reach = [&catalog](const std::vector<Holder>& pool) -> std::uint64_t {
+    const std::optional<Chain> chain = chain_in_pool(catalog, pool, 9);
+    return chain ? chain->end().last : 0;
+  };
+  EXPECT_EQ(reach(ssd), 5U);
+  EXPECT_EQ(reach(hdd), 0U);
   store(checkpoint, hdd);
-  EXPECT_TRUE(chain_in_pool(catalog, hdd, history, 9));
-  EXPECT_FALSE(chain_in_pool(catalog, hdd, HistoryId{2}, 9));
+  EXPECT_EQ(reach(hdd), 9U);
 }
 
 // Otherwise the leader would write checkpoints without end.
