@@ -105,9 +105,7 @@ Result<void> IndexReplay::finish(Sequence last_decision) {
 Sequence IndexReplay::last_complete() const {
   auto ranges = added_;
   std::ranges::sort(ranges);
-  Sequence last = complete_after_.value_or(Sequence{});
-  if (!ranges.empty() && ranges.front().first.value() == last.value() + kSequenceGap)
-    last = ranges.front().first;
+  Sequence last = std::max(complete_after_.value_or(Sequence{}), get_run_start(index_));
   for (const auto& [from, to] : ranges) {
     if (from <= next(last)) last = std::max(last, to);
   }

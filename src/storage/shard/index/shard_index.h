@@ -24,8 +24,6 @@ inline constexpr kv::Family kDeadFamily = 2;    // shard key -> files, encode_de
 inline constexpr kv::Family kReplayFamily = 3;  // scratch of a rebuild; empty otherwise
 inline constexpr std::uint32_t kShardSegmentsMax = 1 << 16;
 inline constexpr std::string_view kStateKey = "state";
-// An opening skips so many sequences, in case the last ones that were used are unreadable.
-inline constexpr std::uint64_t kSequenceGap = 1 << 16;
 
 // A run of records of one shard that follow each other in one file and are equally long.
 struct Extent {

@@ -62,8 +62,7 @@ DriveWriter::DriveWriter(Environment env, std::shared_ptr<const ShardStoreOption
       file_sealed_(env.clock),
       compaction_wanted_(env.clock),
       space_changed_(env.clock),
-      next_sequence_(start.last_sequence.value() == 0 ? 1
-                                                      : start.last_sequence.value() + kSequenceGap),
+      next_sequence_(start.first_sequence()),
       last_decision_(start.last_decision),
       position_{start.run, start.last_decision},
       used_bytes_(start.used_bytes),

@@ -65,6 +65,11 @@ class DriveWriter {
     Sequence last_decision;
     std::uint64_t used_bytes = 0;
     FileUsage usage;  // of all files, which are sealed
+
+    // Leaves a gap, in case the last sequences that were used are unreadable.
+    std::uint64_t first_sequence() const {
+      return last_sequence == Sequence{} ? 1 : last_sequence.value() + (1U << 16);
+    }
   };
   DriveWriter(Environment env, std::shared_ptr<const ShardStoreOptions> options,
               std::shared_ptr<kv::KeyValueStore> index, std::shared_ptr<DriveReaders> readers,
