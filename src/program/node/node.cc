@@ -394,6 +394,7 @@ cluster::NodeStatus Node::status() const {
   status.is_metadata_near_full = status.replica.is_voter && parts_->metadata_space.is_near_full();
   status.is_metadata_full = !is_read_only() && !options_.has_room();
   status.is_starting = is_starting_;
+  status.is_catching_up = is_catching_up_;
   status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
   const Instant now = env_.clock.now();
   if (is_running_) status.uptime = now - serving_since_;

@@ -179,6 +179,7 @@ class Node {
 
   cluster::NodeStatus status() const;
   void set_starting(bool is_starting) { is_starting_ = is_starting; }  // for status()
+  void note_caught_up() { is_catching_up_ = false; }
   // Asks another node (or this one, at once). Unavailable or TimedOut: it is not up.
   Task<Result<cluster::NodeStatus>> ping(NodeId node, Instant deadline);
   // How far the clocks of the other nodes are ahead of this one's, of those that answered in time.
@@ -233,6 +234,7 @@ class Node {
   Instant serving_since_{};
   bool is_running_ = false;  // all of it
   bool is_starting_ = false;
+  bool is_catching_up_ = true;
 };
 
 }  // namespace predastore::node

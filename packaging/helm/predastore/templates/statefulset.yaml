@@ -144,8 +144,9 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           # Holds a rolling update until the node has the shards that it missed.
+          # While no pod is ready, as after a power cut, the first one passes and serves.
           readinessProbe:
-            httpGet: {path: /-/ready, port: s3{{ $scheme }}}
+            httpGet: {path: "/-/ready?fallback", port: s3{{ $scheme }}}
             periodSeconds: 3
             timeoutSeconds: 3
           lifecycle:

@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kUploadCheckTimeout = 750ms;
 constexpr int kIncompleteRoundsMax = 3;
+constexpr Duration kFallbackAfter = 15s;  // an ordinary start is ready sooner
 
 }  // namespace
 
@@ -28,6 +29,27 @@ bool awaits_shard_on(const meta::RepairItem& item, NodeId node) {
     is_lost_on_node = is_lost_on_node || place.node == node;
   }
   return is_lost_on_node && lost <= item.layout.rs.parity_shards;
+}
+
+bool is_fallback_node(NodeId self, std::vector<NodeRecord> nodes, const NodeStatuses& responses) {
+  const auto is_ready = [](const auto& response) { return !response.second.is_catching_up; };
+  std::erase_if(nodes, [&](const NodeRecord& node) {
+    const auto found = responses.find(node.node);
+    return found == responses.end() || found->second.is_starting;
+  });
+  if (nodes.size() < 2 || std::ranges::any_of(responses, is_ready)) return false;
+  const auto ordinal = [](const NodeRecord& node) {
+    return std::pair{node.name.size(), node.name};
+  };
+  return std::ranges::min_element(nodes, {}, ordinal)->node == self;
+}
+
+Task<bool> CatchUp::is_fallback() {
+  if (!connected_at_ || clock_.now() - *connected_at_ < kFallbackAfter) co_return false;
+  const std::vector<NodeId> ids = member_ids(node_.registry.nodes());
+  const NodeStatuses responses =
+      co_await node_.peers.ping_all(ids, clock_.now() + kUploadCheckTimeout);
+  co_return is_fallback_node(node_.local.node_id, node_.registry.nodes(), responses);
 }
 
 Task<Result<void>> CatchUp::check(Instant deadline) {

@@ -14,6 +14,10 @@ namespace predastore::cluster {
 // its parity does not count: waiting for it would keep the node out of service permanently.
 bool awaits_shard_on(const meta::RepairItem& item, NodeId node);
 
+// Whether `self` takes the clients because no node is ready, as after a power cut. Only the first
+// node by name does, which Kubernetes updates last. The others hold back restarts and evictions.
+bool is_fallback_node(NodeId self, std::vector<NodeRecord> nodes, const NodeStatuses& responses);
+
 // Checks whether a node has recovered everything that it missed while it was down, so that the next
 // node of a rolling restart may stop. Used on the node's loop, one call at a time.
 class CatchUp {
@@ -22,6 +26,7 @@ class CatchUp {
 
   // The error describes what the node is waiting for.
   Task<Result<void>> check(Instant deadline);
+  Task<bool> is_fallback();  // after check() has failed; see is_fallback_node()
 
  private:
   Task<Result<void>> check_uploads(Instant deadline);

@@ -7,6 +7,26 @@
 namespace predastore::cluster {
 namespace {
 
+TEST(CatchUp, only_the_first_node_takes_the_clients_and_only_while_none_is_ready) {
+  std::vector<NodeRecord> nodes;
+  NodeStatuses responses;
+  for (const std::uint64_t number : {10U, 2U, 3U}) {
+    NodeRecord& node = nodes.emplace_back();
+    node.node = NodeId{number};
+    node.name = "store-" + std::to_string(number);
+    responses[node.node].is_catching_up = true;
+  }
+  for (const NodeRecord& node : nodes)
+    EXPECT_EQ(is_fallback_node(node.node, nodes, responses), node.node == NodeId{2});
+  responses[NodeId{10}].is_catching_up = false;
+  EXPECT_FALSE(is_fallback_node(NodeId{2}, nodes, responses));
+  responses[NodeId{10}].is_catching_up = true;
+  responses.erase(NodeId{2});
+  EXPECT_TRUE(is_fallback_node(NodeId{3}, nodes, responses));
+  responses.erase(NodeId{10});
+  EXPECT_FALSE(is_fallback_node(NodeId{3}, nodes, responses)) << "the silent nodes may be ready";
+}
+
 TEST(CatchUp, a_node_waits_only_for_its_own_repairable_shards) {
   meta::RepairItem item;
   item.layout.rs = {2, 1};

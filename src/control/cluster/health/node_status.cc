@@ -226,7 +226,7 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   for (auto& info : status.drives) io(info.status.may_sleep);
   if (!io.has_more(has_verifying)) return;
   bool is_verifying = status.upkeep.is_verifying.value_or(false);
-  io(is_verifying);
+  io(is_verifying, status.is_catching_up);
   io.set(status.upkeep.is_verifying, std::optional{is_verifying});
 };
 

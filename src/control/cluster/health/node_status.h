@@ -32,8 +32,9 @@ struct NodeStatus {
   std::uint64_t node_digest = 0;      // of the nodes it knows; 0: of a version that did not tell
   FeatureLevel feature_level = FeatureLevel::first;  // the highest that it knows
   bool is_starting = false;                          // its S3 port is not open yet
-  bool is_adopting = false;  // it may hold shards that restored metadata does not refer to yet
-  Duration uptime{};         // zero: unknown
+  bool is_adopting = false;     // it may hold shards that restored metadata does not refer to yet
+  bool is_catching_up = false;  // /-/ready has not succeeded since its start
+  Duration uptime{};            // zero: unknown
   object::UploadsInFlight uploads{};
   LaneStatus lane{};
   bool is_metadata_near_full = false;                  // a voter without space for inline objects

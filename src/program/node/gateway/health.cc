@@ -19,6 +19,7 @@ std::optional<Probe> probe_at(const http::RequestHead& request) {
   const std::string_view path = request.path();
   if (path == "/-/live") return Probe::live;
   if (path == "/-/health") return Probe::health;
+  if (request.target == "/-/ready?fallback") return Probe::ready_or_fallback;
   if (path == "/-/ready") return Probe::ready;
   if (path == "/-/writable") return Probe::writable;
   if (!path.starts_with("/minio/health/")) return std::nullopt;
@@ -76,8 +77,8 @@ Health::Health(Environment env, Sources sources)
       looked_(env.clock),
       may_stop_(env.clock, kLooksApart, sources_.may_stop),
       is_active_site_(env.clock, kRoleQueryPause,
-                      [this] { return sources_.is_active_site(env_.clock.now() + kLookTimeout); }) {
-}
+                      [this] { return sources_.is_active_site(env_.clock.now() + kLookTimeout); }),
+      is_fallback_(env.clock, kLooksApart, sources_.is_fallback) {}
 
 http::Handler Health::around(http::Handler next) {
   return answer_health([this](Probe probe) { return problem(probe); }, std::move(next));
@@ -101,8 +102,13 @@ Task<std::string> Health::problem(Probe probe) {
     const bool is_active = co_await is_active_site_.fetch();
     if (!is_active) co_return "the cluster is a standby or demoted";
   }
-  const bool needs_catch_up = probe == Probe::ready && problem_.empty() && !is_stopping_;
+  const bool needs_catch_up = (probe == Probe::ready || probe == Probe::ready_or_fallback) &&
+                              problem_.empty() && !is_stopping_;
   if (needs_catch_up) co_await check_caught_up();
+  if (needs_catch_up && probe == Probe::ready_or_fallback && !catch_up_problem_.empty()) {
+    const bool is_fallback = co_await is_fallback_.fetch();
+    if (is_fallback && !is_stopping_) co_return problem_;
+  }
   if (is_stopping_) co_return "the node is stopping";
   co_return needs_catch_up ? catch_up_problem_ : problem_;
 }
@@ -121,6 +127,7 @@ Task<void> Health::check_caught_up() {
   std::string found = checked ? std::string{} : checked.error().to_string();
   if (checked) {
     telemetry::log_info("became ready", {});
+    if (sources_.on_caught_up) sources_.on_caught_up();
   } else if (found != catch_up_problem_) {
     telemetry::log_info("readiness check failed", {{"reason", found}});
   }

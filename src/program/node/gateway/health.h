@@ -19,6 +19,8 @@ enum class Probe : std::uint8_t {
   // /-/ready: it serves, and it has caught up since it started. Later failures of other nodes do
   // not revoke this, or one failure would take every node out of service.
   ready,
+  // /-/ready?fallback: it is ready, or it serves and takes the clients while no node is ready.
+  ready_or_fallback,
   // MinIO's ?maintenance=true: the cluster can do without this node. It fails with 412.
   maintenance,
   writable,  // /-/writable: it serves, and its cluster is neither a standby nor demoted
@@ -48,6 +50,8 @@ class Health {
     std::function<Task<Result<void>>(Instant deadline)> check_caught_up;  // see CatchUp
     std::function<Task<bool>()> may_stop{};
     std::function<Task<bool>(Instant deadline)> is_active_site{};  // false if unknown
+    std::function<Task<bool>()> is_fallback{};
+    std::function<void()> on_caught_up{};
   };
 
   Health(Environment env, Sources sources);
@@ -75,6 +79,7 @@ class Health {
   Signal looked_;
   SharedQuery<bool> may_stop_;
   SharedQuery<bool> is_active_site_;
+  SharedQuery<bool> is_fallback_;
 };
 
 }  // namespace predastore::node

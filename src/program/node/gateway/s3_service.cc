@@ -92,7 +92,9 @@ Health::Sources S3Service::health_sources() {
           [this] { return node_.registry().nodes().size(); },
           [catch_up](Instant deadline) { return catch_up->check(deadline); },
           [this] { return dispatcher_->may_stop_node(); },
-          [this](Instant deadline) { return is_active_site(&node_.meta(), deadline); }};
+          [this](Instant deadline) { return is_active_site(&node_.meta(), deadline); },
+          [catch_up] { return catch_up->is_fallback(); },
+          [this] { node_.note_caught_up(); }};
 }
 
 // For one of the loops.

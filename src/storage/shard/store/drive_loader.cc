@@ -216,7 +216,8 @@ Task<Result<void>> DriveLoader::begin_run() {
   };
   PREDA_CO_TRY(loaded_.ended_runs, co_await run_blocking(env_.blocking, std::move(read)));
   kv::Batch batch;
-  put_runs(batch, loaded_.ended_runs, {loaded_.start.run, Sequence{loaded_.start.first_sequence() - 1}});
+  put_runs(batch, loaded_.ended_runs,
+           {loaded_.start.run, Sequence{loaded_.start.first_sequence() - 1}});
   auto write = [index = loaded_.index, batch = std::move(batch)]() -> Result<void> {
     PREDA_CHECK(index->write(batch));
     return index->flush();
