@@ -124,11 +124,15 @@ class SameSites(SiteTest):
         standby = Standby(second, first.create_key("--standby"))
         standby.run("start", "--wait")
 
-        def expect_pool(key, pool):
-            standby.catch_up()
+        def copy(key):
             first.store().put("cold", key, os.urandom(300_000))
             standby.catch_up()
-            self.assertEqual(second.pools_of("cold", key), {pool})
+            return second.pools_of("cold", key)
+
+        def expect_pool(key, pool):
+            """Writers cache a bucket's pool for a moment."""
+            standby.catch_up()
+            harness.wait_for(f"a copy in the pool {pool}", lambda: copy(key) == {pool}, 60)
 
         expect_pool("a", "hdd")
         first.query("bucket", "set", "cold", "--pool", "default")

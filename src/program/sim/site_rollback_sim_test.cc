@@ -119,6 +119,8 @@ class SiteRollback : public ::testing::TestWithParam<std::uint64_t> {
         bodies.insert(site.request("GET", fmt::format("/{}/{}", bucket, name)).body);
       for (const auto& version : retained(site, bucket)) {
         if (!required_.contains(unquoted(version.etag))) continue;
+        // No client deletes a version of this bucket, so a copy that expires does not count.
+        if (std::string_view{bucket} == "old" && !version.is_diverged.has_value()) continue;
         const admin::api::RestoreRetained wanted{.select = {.key = version.key},
                                                  .id = version.id,
                                                  .into = fmt::format("{}-{}-", bucket, version.id),
@@ -218,7 +220,9 @@ class SiteRollback : public ::testing::TestWithParam<std::uint64_t> {
     if (has_diverged) {
       ASSERT_NE(standby.send(admin::api::kPromoteStandby), "");
       request.diverged = true;
-      request.force = !standby.status().complete_until_ms;
+      const auto status = standby.status();
+      request.force = !status.complete_until_ms ||
+                      std::ranges::count(status.problems, "reads", &admin::api::StandbyProblem::key) > 0;
     }
     ASSERT_NO_FATAL_FAILURE(promote(standby, request));
     for (const char* bucket : kBuckets)

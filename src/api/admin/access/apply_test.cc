@@ -1,6 +1,7 @@
 #include "admin/access/apply.h"
 
 #include "access/testing/access_fixture.h"
+#include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
 
 namespace predastore::admin {
@@ -49,6 +50,24 @@ TEST_F(ApplyManifest, a_second_run_writes_nothing) {
   const std::pair before{state()->generation(), (*bucket())->changes};
   EXPECT_TRUE(apply()->changes.empty());
   EXPECT_EQ(std::pair(state()->generation(), (*bucket())->changes), before);
+}
+
+TEST_F(ApplyManifest, a_promotion_undoes_neither_a_newer_secret_nor_the_removal_of_a_user) {
+  manifest_.buckets.clear();
+  const access::Edit promote = [this](access::Transaction& transaction) {
+    return add_missing_identities(transaction, manifest_);
+  };
+  ASSERT_TRUE(change(promote));
+  manifest_.keys[0].second.secret_access_key = "an-older-secret";
+  ASSERT_TRUE(change(promote));
+  EXPECT_EQ(state()->find("key/" + key_.id)->key().secret(), key_.secret);
+
+  const access::Edit remove = [](access::Transaction& transaction) {
+    return AccountEditor{transaction, access::kTestAccount}.remove(access::Entity::USER, "app");
+  };
+  ASSERT_TRUE(change(remove));
+  ASSERT_TRUE(change(promote));
+  EXPECT_EQ(state()->find("key/" + key_.id), nullptr);
 }
 
 TEST_F(ApplyManifest, a_dry_run_and_an_invalid_last_entry_change_nothing) {

@@ -100,7 +100,7 @@ Task<std::string> Health::problem(Probe probe) {
   }
   if (probe == Probe::writable && problem_.empty() && !is_stopping_) {
     const bool is_active = co_await is_active_site_.fetch();
-    if (!is_active) co_return "the cluster is a standby or demoted";
+    if (!is_active) co_return "the cluster is not known to accept writes";
   }
   const bool needs_catch_up = (probe == Probe::ready || probe == Probe::ready_or_fallback) &&
                               problem_.empty() && !is_stopping_;

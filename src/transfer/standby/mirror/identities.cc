@@ -20,7 +20,6 @@
 #include "standby/mirror/responses.h"
 #include "standby/mirror/revoked_keys.h"
 #include "standby/origin/answers.h"
-#include "standby/store.h"
 #include "telemetry/log.h"
 
 namespace predastore::standby {
@@ -104,20 +103,14 @@ Task<Result<std::uint64_t>> mirror_identities(const MirrorContext* context,
   std::set<std::string> owners;
   for (const BucketRecord& bucket : buckets) owners.insert(bucket.owner);
   PREDA_CO_TRY(const auto rejoin, co_await kRejoin.get(context->meta, context->deadline()));
-  PREDA_CO_TRY(const auto rollback_ms,
-               co_await kFollowedRollbackMs.get(context->meta, context->deadline()));
-  const bool may_lack_revocations = rejoin.has_value() || rollback_ms.has_value();
-  NamedValues restricted;
-  if (may_lack_revocations) {
-    const Rejoin* way_back = rejoin ? &*rejoin : nullptr;
-    restricted = *source;
-    PREDA_CO_CHECK(co_await keep_keys_revoked(*context, way_back, !fences, &restricted, &notes));
-  }
+  const Rejoin* way_back = rejoin ? &*rejoin : nullptr;
+  NamedValues restricted = *source;
+  PREDA_CO_CHECK(co_await keep_keys_revoked(*context, way_back, !fences, &restricted, &notes));
   PREDA_CO_TRY(const std::uint64_t replaced_at, co_await replace_local_identities(context, source));
   bool was_interrupted = false;
   const IdentityPlanner planner = [&](const access::AccessState& local) {
     was_interrupted = local.generation() != replaced_at;
-    IdentityPlan plan = plan_mirroring(local, may_lack_revocations ? restricted : *source, owners);
+    IdentityPlan plan = plan_mirroring(local, restricted, owners);
     if (rejoin && !source->empty()) note_shared_key(local, *source, rejoin->root_key, plan.notes);
     return plan;
   };

@@ -75,6 +75,17 @@ TEST_F(SharedIdentities, a_key_that_the_source_removed_earlier_stays_revoked_aft
   EXPECT_TRUE(access::is_secret_revoked(*local(), {key_.id, key_.secret}));
 }
 
+TEST_F(SharedIdentities, a_key_that_is_disabled_only_here_stays_so) {
+  declare_at_both_sites();
+  change(set_enabled(key_.id, false)).value();
+  for (const char* user : {"alice", "bob"}) {
+    run(source_.add_user(user, ""));
+    follow();
+    EXPECT_FALSE(may(key_, "s3:GetObject"));
+    EXPECT_THAT(noted(), ::testing::ElementsAre("key/" + key_.id));
+  }
+}
+
 TEST_F(SharedIdentities, a_user_is_replaced_together_with_its_keys) {
   const access::TestKey ours = run(here_.add_user("alice", access::allow_policy("*")));
   const access::TestKey theirs = run(source_.add_user("alice", access::allow_policy("*")));

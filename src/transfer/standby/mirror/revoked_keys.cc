@@ -76,17 +76,23 @@ Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin
   const NamedValues known = history.state_at(0).values;
   const std::string mark = std::to_string(rollback_ms.value_or(1));
   // Only the latest state can come from the history that follows a rollback.
-  const bool is_first = (is_latest || !rollback_ms) &&
-                        (!known.contains(kComparedMark) || known.at(kComparedMark) != mark);
+  const bool compares_copies = rollback_ms ? is_latest : rejoin != nullptr;
+  const bool is_first =
+      compares_copies && (!known.contains(kComparedMark) || known.at(kComparedMark) != mark);
+  const auto is_settled = [&](const auto& each) {
+    const access::Record* own = local->find(each.first);
+    return !known.contains(each.first) && (own == nullptr || own->is_mirrored());
+  };
   const auto disable = [&] {
     NamedValues found;
     if (rollback_ms)
       found = find_lost_revocations(*local, *source, *rollback_ms);
     else if (rejoin != nullptr)
       found = find_revoked_keys(*local, *source, rejoin->succession, demotion.value_or(Demotion{}));
+    else
+      found = find_revoked_keys(*local, *source, Succession{}, Demotion{});
     if (rejoin != nullptr) found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
-    if (!is_first)
-      std::erase_if(found, [&known](const auto& each) { return !known.contains(each.first); });
+    if (!is_first) std::erase_if(found, is_settled);
     disable_keys(
         found, *source, *notes,
         "stays disabled, because only this cluster has its revocation. Revoke it at the other "
@@ -94,7 +100,7 @@ Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin
     return found;
   };
   NamedValues revoked = co_await run_blocking(context.env.blocking, disable);
-  revoked.emplace(kComparedMark, mark);
+  if (compares_copies || !known.empty()) revoked.emplace(kComparedMark, mark);
   if (revoked == known || (!is_latest && !is_first)) co_return Result<void>{};
   const MirrorTimes times{context.now_ms(), context.now_ms()};
   co_return co_await store.record(kRevokedKeysHistory, revoked, times);

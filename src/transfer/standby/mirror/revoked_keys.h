@@ -4,8 +4,9 @@
 
 #include "standby/mirror/mirror.h"
 
-// The source can have valid keys that are revoked here: on the way back, and after it has returned
-// to a snapshot. They stay disabled here. See docs/internals/switchover.md.
+// The source can have valid keys that are revoked here: on the way back, after it has returned to a
+// snapshot, and if both sites had declared them. They stay disabled here. See
+// docs/internals/switchover.md.
 namespace predastore::standby {
 
 // At the end of a promotion, while the histories exist: sets `own_keys` and `promoted_ms`.
