@@ -221,8 +221,9 @@ class SiteRollback : public ::testing::TestWithParam<std::uint64_t> {
       ASSERT_NE(standby.send(admin::api::kPromoteStandby), "");
       request.diverged = true;
       const auto status = standby.status();
-      request.force = !status.complete_until_ms ||
-                      std::ranges::count(status.problems, "reads", &admin::api::StandbyProblem::key) > 0;
+      request.force =
+          !status.complete_until_ms ||
+          std::ranges::count(status.problems, "reads", &admin::api::StandbyProblem::key) > 0;
     }
     ASSERT_NO_FATAL_FAILURE(promote(standby, request));
     for (const char* bucket : kBuckets)

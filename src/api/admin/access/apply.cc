@@ -339,7 +339,8 @@ Result<void> add_missing_identities(access::Transaction& transaction, api::Manif
   remove_existing(access::Entity::GROUP, manifest.groups);
   remove_existing(access::Entity::USER, manifest.users);
   std::erase_if(manifest.keys, [&editor](const auto& each) {
-    return access::get_key(editor.state(), each.first).has_value() || access::was_key_revoked(editor.state(), each.first);
+    return access::get_key(editor.state(), each.first).has_value() ||
+           access::was_key_revoked(editor.state(), each.first);
   });
   return put_identities(editor, manifest);
 }

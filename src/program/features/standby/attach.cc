@@ -42,7 +42,8 @@ Task<Result<void>> run_standby_and_apply(const Host* host, const standby::Contro
   PREDA_CO_TRY(const auto snapshot,
                co_await standby::fetch_snapshot(&host->meta, &host->env.clock, mirror.deadline()));
   // A rewind can remove a user that the source has disabled since.
-  if (!snapshot.outcome || !snapshot.outcome->is_promoted || snapshot.outcome->rewound_to_ms != 0 || snapshot.demotion)
+  if (!snapshot.outcome || !snapshot.outcome->is_promoted || snapshot.outcome->rewound_to_ms != 0 ||
+      snapshot.demotion)
     co_return Result<void>{};
   const access::Edit edit = [&manifest](access::Transaction& transaction) {
     return admin::add_missing_identities(transaction, *manifest);
