@@ -32,12 +32,12 @@ class RocksLog final : public rocksdb::Logger {
       : rocksdb::Logger(rocksdb::InfoLogLevel::WARN_LEVEL), directory_(std::move(directory)) {}
 
   using rocksdb::Logger::Logv;
-  void Logv(const char* format, va_list arguments) override {
+  [[gnu::format(printf, 2, 0)]] void Logv(const char* format, va_list arguments) override {
     Logv(rocksdb::InfoLogLevel::WARN_LEVEL, format, arguments);
   }
   // Any thread. RocksDB has gone on by itself, or the call that failed returns the error: no line
   // is more than a warning.
-  void Logv(const rocksdb::InfoLogLevel level, const char* format, va_list arguments) override {
+  [[gnu::format(printf, 3, 0)]] void Logv(const rocksdb::InfoLogLevel level, const char* format, va_list arguments) override {
     const bool is_relevant =
         level >= GetInfoLogLevel() && level != rocksdb::InfoLogLevel::HEADER_LEVEL;
     if (!is_relevant || is_of_checkpoint(format)) return;

@@ -276,6 +276,28 @@ TEST_F(QuicTransportTest, a_silent_peer_is_dialled_anew_long_before_the_idle_tim
   expect_echo(kAnna, kBert, 1000);
 }
 
+TEST_F(QuicTransportTest, among_many_peers_only_a_connection_with_streams_is_watched) {
+  UdpRelay relay{cluster().loop(), cluster().port_of(kBert)};
+  QuicOptions options = cluster().options_of(kAnna);
+  options.keep_alive = 50ms;
+  options.silence_max = 300ms;
+  options.idle_timeout = 600s;
+  cluster().place(kAnna, options);
+  for (std::uint64_t id = 100; id < 130; ++id) cluster().at(kAnna).set_address(NodeId{id}, relay.address());
+  cluster().at(kAnna).set_address(kBert, relay.address());
+  case_.serve_echo(kBert);
+  expect_echo(kAnna, kBert, 1000);
+  bool is_quiet = false;
+  for (int attempt = 0; attempt < 50 && !is_quiet; ++attempt) {
+    const std::size_t before = relay.passed();
+    wait(400ms);
+    is_quiet = relay.passed() == before;
+  }
+  EXPECT_TRUE(is_quiet);
+  relay.clog();
+  EXPECT_EQ(ask(kAnna, kBert, pattern(10, 1)).error().code, ErrorCode::Unavailable);
+}
+
 TEST_F(QuicTransportTest, streams_to_a_silent_peer_end_long_before_the_idle_timeout) {
   UdpRelay relay{cluster().loop(), cluster().port_of(kBert)};
   QuicOptions options = cluster().options_of(kAnna);

@@ -180,6 +180,61 @@ TEST_P(SimulatedCheckpointCrash, loses_nothing_older_than_15_seconds) {
 INSTANTIATE_TEST_SUITE_P(At, SimulatedCheckpointCrash, ::testing::Range(1, 31, 3));
 INSTANTIATE_TEST_SUITE_P(WithPools, SimulatedCheckpointCrash, ::testing::Range(2, 31, 9));
 
+// The leader loses power while it writes the third piece of a checkpoint.
+class InterruptedCheckpoint : public SimulatedJournal {
+ protected:
+  void SetUp() override {
+    tunables_.checkpoint_interval = 100s;
+    start_with_bucket(3);
+    put_each_form("data", "key");
+    std::uint64_t noise = 1;
+    for (int i = 0; i < 220; ++i) {
+      std::string value(60'000, '\0');
+      for (char& byte : value) {
+        noise = noise * 0x9E37'79B9'7F4A'7C15U + 1;
+        byte = static_cast<char>(noise >> 56);
+      }
+      ASSERT_TRUE(run(meta().put_setting("filler" + std::to_string(i), value, soon())));
+    }
+    writer_ = leader();
+    gateway_ = (writer_ + 1) % 3;
+    watch_journal([this](DiskOperation) {
+      for (const std::string& path : journal_files(gateway_)) {
+        const auto name = journal::parse_file_name(path.substr(path.rfind('/') + 1));
+        if (name && name->piece.kind == journal::PieceKind::checkpoint && name->piece.first == 2)
+          started_ms_ = static_cast<std::int64_t>(name->piece.time_ms);
+      }
+      return Result<void>{};
+    });
+    scheduler_.run([this] { return started_ms_ != 0; }, scheduler_.now() + 3min);
+    watch_journal({});
+    ASSERT_NE(started_ms_, 0);
+    cluster_->kill(writer_, Cluster::Death::power);
+    pass(10s);
+    ASSERT_LT(health().checkpoint_ms, started_ms_);
+  }
+
+  std::size_t writer_ = 0;
+  std::int64_t started_ms_ = 0;
+};
+
+TEST_F(InterruptedCheckpoint, is_finished_by_its_writer_under_the_next_leader) {
+  cluster_->start(writer_);
+  ASSERT_TRUE(holds_within(1min, [this] { return health().checkpoint_ms == started_ms_; }));
+  EXPECT_NE(leader(), writer_);
+  lose_metadata();
+  EXPECT_THAT(restore(), ::testing::IsEmpty());
+  EXPECT_EQ(count_unreadable(), 0U);
+}
+
+TEST_F(InterruptedCheckpoint, is_replaced_if_its_writer_stays_down) {
+  ASSERT_TRUE(holds_within(3min, [this] { return health().checkpoint_ms > started_ms_; }));
+  cluster_->start(writer_);
+  pass(15s);
+  EXPECT_THAT(cluster_->disk(writer_).file_paths(),
+              ::testing::Each(::testing::Not(::testing::HasSubstr("backup-copy"))));
+}
+
 TEST_F(SimulatedJournal, continues_without_a_checkpoint_after_the_leader_fails) {
   start_with_bucket(3);
   const std::int64_t checkpoint_ms = health().checkpoint_ms;

@@ -82,6 +82,33 @@ TEST_F(StoredDamage, it_survives_restarts_until_a_state_is_installed_and_leaves_
   EXPECT_EQ(fault.directory, base_);
 }
 
+TEST_F(StoredDamage, a_discarded_state_serves_nothing_and_leaves_no_files_or_warning) {
+  EXPECT_EQ(raw_->run(state().discard(1U << 30)).error().code, ErrorCode::NoSpace);
+  EXPECT_FALSE(state().damage());
+  ASSERT_TRUE(raw_->run(state().discard(1)));
+  for (int restarts = 0; restarts < 2; ++restarts, restart()) {
+    EXPECT_EQ(state().stored_bytes(), 0U);
+    EXPECT_EQ(raw_->run(state().query({})).error().code, ErrorCode::Unavailable);
+    EXPECT_FALSE(raw_->apply(raft::CommittedEntry{2, 1, {}}));
+  }
+  ASSERT_TRUE(raw_->run(state().install(base_ + "/intact")));
+  EXPECT_EQ(raw_->tick().code(), 0U);
+  EXPECT_FALSE(state().damage_record().recent_fault());
+  EXPECT_FALSE(std::filesystem::exists(base_ + "/state.damaged"));
+}
+
+TEST_F(StoredDamage, a_state_is_discarded_for_a_bad_file_but_not_for_a_difference) {
+  const std::string path = flip_cold_bit();
+  raw_->run(state().check_for_damage());
+  ASSERT_TRUE(raw_->run(state().discard(1)));
+  EXPECT_FALSE(std::filesystem::exists(path));
+  EXPECT_TRUE(state().damage_record().recent_fault());
+  ASSERT_TRUE(raw_->run(state().install(base_ + "/intact")));
+  raw_->run(state().mark_damaged("the other voters store other records"));
+  EXPECT_EQ(raw_->run(state().discard(1)).error().code, ErrorCode::Conflict);
+  EXPECT_GT(state().stored_bytes(), 0U);
+}
+
 TEST_F(StoredDamage, a_damaged_checkpoint_is_rejected) {
   flip_cold_bit();
   EXPECT_TRUE(raw_->run(state().verify_checkpoint(base_ + "/intact")));

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/codec.h"
@@ -61,6 +62,15 @@ class TestStateMachine final : public StateMachine {
     flush();
     ++installs;
     is_damaged = has_bad_files = false;
+    co_return Result<void>{};
+  }
+  std::uint64_t stored_bytes() const override { return state_bytes; }
+  Task<Result<void>> discard(std::uint64_t bytes_min) override {
+    if (state_bytes < bytes_min) co_return make_error(ErrorCode::NoSpace, "the state is too small");
+    disk->capacity_bytes += std::exchange(state_bytes, 0);
+    is_damaged = true;
+    live.clear();
+    flush();
     co_return Result<void>{};
   }
   std::optional<Error> damage() const override {
@@ -130,6 +140,7 @@ class TestStateMachine final : public StateMachine {
 
   std::vector<CommittedEntry> live;
   std::size_t flushed = 0;
+  std::uint64_t state_bytes = 0;  // outside the disk, which gains them with discard()
   std::size_t batches = 0;
   std::size_t checkpoints = 0;
   std::size_t installs = 0;
