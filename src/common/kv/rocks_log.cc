@@ -37,7 +37,8 @@ class RocksLog final : public rocksdb::Logger {
   }
   // Any thread. RocksDB has gone on by itself, or the call that failed returns the error: no line
   // is more than a warning.
-  [[gnu::format(printf, 3, 0)]] void Logv(const rocksdb::InfoLogLevel level, const char* format, va_list arguments) override {
+  [[gnu::format(printf, 3, 0)]] void Logv(const rocksdb::InfoLogLevel level, const char* format,
+                                          va_list arguments) override {
     const bool is_relevant =
         level >= GetInfoLogLevel() && level != rocksdb::InfoLogLevel::HEADER_LEVEL;
     if (!is_relevant || is_of_checkpoint(format)) return;

@@ -283,7 +283,8 @@ TEST_F(QuicTransportTest, among_many_peers_only_a_connection_with_streams_is_wat
   options.silence_max = 300ms;
   options.idle_timeout = 600s;
   cluster().place(kAnna, options);
-  for (std::uint64_t id = 100; id < 130; ++id) cluster().at(kAnna).set_address(NodeId{id}, relay.address());
+  for (std::uint64_t id = 100; id < 130; ++id)
+    cluster().at(kAnna).set_address(NodeId{id}, relay.address());
   cluster().at(kAnna).set_address(kBert, relay.address());
   case_.serve_echo(kBert);
   expect_echo(kAnna, kBert, 1000);

@@ -35,7 +35,8 @@ class StateCosts : public ::testing::Test {
   pb::QueryAnswer fetch(pb::Query query) {
     query.set_version(kQueryVersion);
     pb::QueryAnswer answer;
-    EXPECT_TRUE(answer.ParseFromString(raw_->run(raw_->machine().query(query.SerializeAsString())).value()));
+    EXPECT_TRUE(answer.ParseFromString(
+        raw_->run(raw_->machine().query(query.SerializeAsString())).value()));
     EXPECT_EQ(answer.code(), 0U) << answer.detail();
     return answer;
   }
