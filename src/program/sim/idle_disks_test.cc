@@ -29,6 +29,7 @@ class IdleDisks : public ObjectCluster, public ::testing::WithParamInterface<std
     tunables_.election_timeout = 2s;
     tunables_.heartbeat_interval = 500ms;
     tunables_.repair_interval = 5s;
+    tunables_.sweep_interval = 6h;
     tunables_.drive_pools = {{Pool{}, hdd}};
     if (GetParam() == 1) {
       tunables_.rs = {1, 1};
