@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "raft/copies/copy_survey.h"
+#include "raft/copies/copy_transfer.h"
 #include "telemetry/log.h"
 
 namespace predastore::raft {
@@ -94,6 +95,7 @@ class Choice {
     if (search_.is_dry_run && (!intact_.empty() || has_other_nodes_)) co_return ChosenCopy{};
     co_await avoid_damaged_state();
     prefer_original_pool();
+    if (search_.is_home_replaced) co_await return_home();
     co_await select();
     if (used_ == nullptr) {
       if (!has_other_nodes_ || search_.is_decided) co_return suspend_or_reject(no_usable_copy());
@@ -220,6 +222,59 @@ class Choice {
       return;
     std::ranges::stable_partition(
         intact_, [&](const auto& copy) { return copy->checkpoint && is_preferred(copy); });
+  }
+
+  // Makes the data directory the first choice. After a failure, the node uses another copy.
+  Task<void> return_home() {
+    CopyDrive& home = *search_.home;
+    const auto passive = std::ranges::find_if(
+        intact_, [](const auto& copy) { return copy->checkpoint.has_value(); });
+    if (passive == intact_.end()) co_return;
+    const auto names =
+        co_await home.in_time(home.files().list(home.place() + "/meta"), kDriveTimeout);
+    if (names ? !names->empty() : names.error().code != ErrorCode::NotFound) co_return;
+    const std::string staging = home.place() + "/meta.returning";
+    (void)co_await home.in_time(home.files().remove_tree(staging), kDriveTimeout);
+    const Result<void> returned = co_await install_at_home(*passive, staging);
+    (void)co_await home.in_time(home.files().remove_tree(staging), kDriveTimeout);
+    if (returned)
+      telemetry::log_info("copied the metadata to the data directory",
+                          {{"directory", home.place()}});
+    else
+      telemetry::log_warn("failed to copy the metadata to the data directory",
+                          {{"directory", home.place()}, {"error", returned.error().to_string()}});
+  }
+
+  // Order of writes: a verified copy with a new id in `staging`; its rename; the records. A crash
+  // before the records leaves a copy that they do not name, which no start uses.
+  Task<Result<void>> install_at_home(std::shared_ptr<InspectedCopy> source, std::string staging) {
+    const auto copy = std::make_shared<InspectedCopy>();
+    copy->drive = search_.home;
+    copy->directory = search_.home->place();
+    while (copy->id == 0) copy->id = env_.random.next_u64();
+    CopyDrive& home = *search_.home;
+    FileSystem& files = home.files();
+    const SnapshotManifest manifest = source->checkpoint.value_or(SnapshotManifest{});
+    const Throttle unlimited;
+    PREDA_CO_CHECK(co_await transfer_copy(source, copy->drive, staging));
+    PREDA_CO_CHECK(co_await verify_state(copy->drive, staging, manifest, unlimited));
+    PREDA_CO_CHECK(
+        co_await home.in_time(put_in_use(copy->drive, staging, manifest), kDriveTimeout));
+    PREDA_CO_CHECK(co_await home.in_time(store_copy_id(&files, staging, copy->id), kDriveTimeout));
+    for (const std::string& name : search_.copies.files) {
+      PREDA_CO_CHECK(co_await transfer_file(source, copy->drive, staging, name));
+      const Result<void> moved =
+          co_await home.in_time(files.rename(staging + name, home.place() + name), kDriveTimeout);
+      if (!moved && moved.error().code != ErrorCode::NotFound) co_return moved;
+    }
+    PREDA_CO_CHECK(co_await home.in_time(files.rename(staging + "/meta", home.place() + "/meta"),
+                                         kDriveTimeout));
+    PREDA_CO_CHECK(co_await home.in_time(files.sync_directory(home.place()), kDriveTimeout));
+    PREDA_CO_CHECK(co_await inspect_copy(copy, search_.copies.locate_log));
+    if (copy->replica != source->replica || is_behind(*copy, *source))
+      co_return make_error(ErrorCode::Corruption, "the copy differs from " + source->directory);
+    intact_.insert(intact_.begin(), copy);
+    co_return Result<void>{};
   }
 
   // A recovery accepts lost writes, but never discards a copy that still has them. If no in-sync

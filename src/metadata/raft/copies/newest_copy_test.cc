@@ -258,6 +258,34 @@ TEST(StandaloneHistory, only_writes_after_a_rollback_to_one_drive_prevent_a_star
   }
 }
 
+TEST_F(NewestCopy, a_new_system_disk_gets_the_metadata_and_a_crash_meanwhile_loses_nothing) {
+  expect_survives_loss_of('a');
+  ASSERT_TRUE(node.change_drives("bcd"));
+  ASSERT_TRUE(node.await_spare(1));
+  node.propose_some(5);
+  node.stop();
+  drives.replace('a');
+  const auto images = drives.images();
+  const std::vector<std::string> acknowledged = node.acknowledged;
+  node.is_home_replaced = true;
+  bool has_crashed = true;
+  for (std::uint64_t step = 0; has_crashed && !HasFailure(); ++step) {
+    SCOPED_TRACE(step);
+    node.stop();
+    for (std::size_t i = 0; i < images.size(); ++i)
+      drives.restore(static_cast<char>('a' + i), images[i]);
+    node.acknowledged = acknowledged;
+    drives.crash_at = drives.operation_count + step;
+    (void)node.start();
+    has_crashed = drives.operation_count > drives.crash_at;
+    node.crash();
+    expect_complete_start();
+  }
+  EXPECT_EQ(node.data_dir, "/a/data");
+  expect_survives_loss_of('a');
+  EXPECT_EQ(node.data_dir, "/a/data");
+}
+
 TEST_F(NewestCopy, the_standby_and_the_quorum_leave_the_drives_of_another_pool) {
   node.slow = "cef";
   ASSERT_TRUE(node.change_drives("abcdef"));

@@ -252,6 +252,7 @@ class OneNode {
     search.copies.log_bytes = log_bytes;
     search.copies.on_left = [this](const std::string&) { has_left = true; };
     search.is_decided = is_decided;
+    search.is_home_replaced = is_home_replaced;
     has_left = false;
     auto chosen = world.run(choose_copy(env, std::move(search)));
     if (!chosen) return chosen.error();
@@ -359,6 +360,7 @@ class OneNode {
   Duration retry_after = 60s;
   std::uint64_t log_bytes = 64u << 10;
   bool is_decided = false;
+  bool is_home_replaced = false;
   std::vector<NodeId> voters{NodeId{1}};
   std::string data_dir;
   std::vector<std::string> acknowledged;

@@ -92,6 +92,24 @@ Task<void> prefer_metadata_pool(node::Config* config, raft::CopySearch* search) 
   }
 }
 
+// Whether the data directory is on a new disk without a drive, which no passive copy can reach.
+// The caller waits for this.
+Task<bool> is_on_new_system_disk(const node::Config* config, const raft::CopySearch* search) {
+  raft::CopyDrive& home = *search->home;
+  const std::uint64_t disk = co_await load_failure_domain(search->home);
+  if (disk == 0) co_return false;
+  const FileMode reading;
+  const auto list = co_await home.in_time(home.files().open(node::drive_list_of(*config), reading),
+                                          raft::kDriveTimeout);
+  if (list || list.error().code != ErrorCode::NotFound) co_return false;
+  for (const auto& drive : search->drives) {
+    const std::uint64_t other = co_await load_failure_domain(drive);
+    if (other == disk || (other == 0 && drive->place().starts_with(home.place() + "/")))
+      co_return false;
+  }
+  co_return true;
+}
+
 Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive make_drive,
                                  raft::CopiesOptions options, SearchMode mode) {
   MetadataPlace place;
@@ -123,6 +141,7 @@ Task<Result<MetadataPlace>> find(Environment env, node::Config config, MakeDrive
     const std::vector<cluster::NodeEntry> known = co_await members.load();
     search.has_peers = known.size() > 1 || config.nodes.size() > 1;
     co_await prefer_metadata_pool(&place.config, &search);
+    search.is_home_replaced = co_await is_on_new_system_disk(&config, &search);
   }
   const auto home = search.home;
   const Drives drives = search.drives;
