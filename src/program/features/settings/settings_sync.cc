@@ -83,6 +83,8 @@ Task<Result<void>> SettingsSync::run_once() {
                co_await host_.meta.has_reached(feature::kGatewaySettings, deadline));
   if (is_founded_ && !is_supported) has_seen_old_level_ = true;
   if (!is_founded_ || !is_supported) co_return Result<void>{};
+  // A joining node cannot tell who the founders are, and would count itself among them.
+  if (!stored && !is_sole_founder_ && !host_.is_leader()) co_return Result<void>{};
   const std::function<void(SettingsRecord&)> change = [&](SettingsRecord& record) {
     record.publish(id_, gateway_.configured);
     for (const NodeRecord& member : topology.nodes) {
