@@ -92,13 +92,12 @@ bool is_same_place(const std::string& left, const std::string& right) {
 }
 
 Result<void> check_drive_capacity(std::uint64_t capacity_bytes) {
-  constexpr std::uint64_t kCapacityMinBytes = shard::kDriveReserveBytes + kShardFileSizeBytes;
-  if (capacity_bytes == 0 || capacity_bytes >= kCapacityMinBytes) return {};
+  if (capacity_bytes == 0 || capacity_bytes > shard::kDriveReserveBytes) return {};
   return make_error(
       ErrorCode::InvalidArgument,
       fmt::format("a capacity of {} bytes is too small, because a drive keeps {} MiB "
-                  "free. Specify at least {}MiB",
-                  capacity_bytes, shard::kDriveReserveBytes >> 20, kCapacityMinBytes >> 20));
+                  "free. Specify a larger capacity",
+                  capacity_bytes, shard::kDriveReserveBytes >> 20));
 }
 
 Result<void> check_fstab(const std::string& path) {
