@@ -63,7 +63,7 @@ TEST_F(ServerOverflowTest, a_probe_survives_the_loss_of_its_slot) {
   const Instant begun = host.loop.clock().now();
   RawPeer& probe = connect();
   while (server->stats().accepted == 0) run(sleep_for(host.loop.clock(), 1ms));
-  run(sleep_for(host.loop.clock(), 1ms));  // the connection starts to read
+  run(sleep_for(host.loop.clock(), 1ms));  // runs the queued start of the connection
   start_upload();
   const bool has_stalled = host.loop.clock().now() - begun >= 1s;  // the probe counts as silent
   EXPECT_TRUE(run(exchange_with(probe, kProbe)).ends_with("GET /probe") || has_stalled);
