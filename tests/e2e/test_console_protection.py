@@ -251,6 +251,8 @@ class DamagedDrive(StorageTest):
         drive = rows(page, "Drives").filter(has_text="disk2")
         expect(drive).to_contain_text("ago: 1 damaged shard")
         expect(drive.locator(".badge.tone-warning")).to_be_visible()
+        metadata = page.locator(".card", has_text="Last metadata scrub")
+        expect(metadata).to_contain_text("ago: no damage")
         review(page, "node-scrub")
         go(page, "overview")
         expect(fact(page, "Scrub")).to_contain_text("Damage found")

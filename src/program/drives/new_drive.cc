@@ -93,11 +93,10 @@ bool is_same_place(const std::string& left, const std::string& right) {
 
 Result<void> check_drive_capacity(std::uint64_t capacity_bytes) {
   if (capacity_bytes == 0 || capacity_bytes > shard::kDriveReserveBytes) return {};
-  return make_error(
-      ErrorCode::InvalidArgument,
-      fmt::format("a capacity of {} bytes is too small, because a drive keeps {} MiB "
-                  "free. Specify a larger capacity",
-                  capacity_bytes, shard::kDriveReserveBytes >> 20));
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("a capacity of {} bytes is too small, because a drive keeps {} MiB "
+                                "free. Specify a larger capacity",
+                                capacity_bytes, shard::kDriveReserveBytes >> 20));
 }
 
 Result<void> check_fstab(const std::string& path) {

@@ -20,7 +20,7 @@ import {
 } from "../../components";
 import { DrivePoolField } from "../pools/fields";
 import { formatBytes, formatCount } from "../../lib/format";
-import { useScrubColumns, VerifyButton } from "./scrub";
+import { useScrub, VerifyButton } from "./scrub";
 import { percentOf, usageTone, type Drive, type Node } from "./status";
 
 type Change = { verb: "add" | "replace" | "remove"; drive?: Drive };
@@ -80,7 +80,8 @@ const COLUMNS: Column<Drive>[] = [
 
 export function Drives({ node, onChange }: { node: Node; onChange: () => void }) {
   const [change, setChange] = useState<Change>();
-  const columns = [...COLUMNS, ...useScrubColumns(node)];
+  const scrub = useScrub(node);
+  const columns = [...COLUMNS, ...scrub.columns];
   const canChange = can("predastore:ChangeDrives") && node.state === "up";
   const button = (label: string, target: Change) => (
     <Button small onClick={() => setChange(target)}>
@@ -104,30 +105,33 @@ export function Drives({ node, onChange }: { node: Node; onChange: () => void })
     onChange();
   };
   return (
-    <Card
-      title="Drives"
-      flush
-      actions={
-        <>
-          <VerifyButton node={node} />
-          {canChange && button("Add drive", { verb: "add" })}
-        </>
-      }
-    >
-      {node.drives.length > 0 ? (
-        <Table
-          label="Drives"
-          columns={canChange ? [...columns, actions] : columns}
-          rows={node.drives}
-          rowKey={(drive) => drive.place}
-        />
-      ) : (
-        <Empty icon="drive" title="No drive information">
-          The drives are listed while the node is up.
-        </Empty>
-      )}
-      {change && <DriveDialog node={node} {...change} onClose={close} />}
-    </Card>
+    <>
+      <Card
+        title="Drives"
+        flush
+        actions={
+          <>
+            <VerifyButton node={node} />
+            {canChange && button("Add drive", { verb: "add" })}
+          </>
+        }
+      >
+        {node.drives.length > 0 ? (
+          <Table
+            label="Drives"
+            columns={canChange ? [...columns, actions] : columns}
+            rows={node.drives}
+            rowKey={(drive) => drive.place}
+          />
+        ) : (
+          <Empty icon="drive" title="No drive information">
+            The drives are listed while the node is up.
+          </Empty>
+        )}
+        {change && <DriveDialog node={node} {...change} onClose={close} />}
+      </Card>
+      {scrub.metadata}
+    </>
   );
 }
 

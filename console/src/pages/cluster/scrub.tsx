@@ -1,17 +1,24 @@
 import { api, type Schema } from "../../api/client";
 import { can } from "../../api/session";
-import { Button, type Column, Message, toast, toastError } from "../../components";
+import { Button, Card, type Column, Message, toast, toastError } from "../../components";
 import { formatDuration, plural } from "../../lib/format";
 import { POLL_MS, useAction, useLoad } from "../../lib/hooks";
 import type { Drive, Node } from "./status";
 
-/** Empty without the permission. */
-export function useScrubColumns(node: Node): Column<Drive>[] {
+/** The drives' columns, and the card of the node's metadata. Both are empty without the permission. */
+export function useScrub(node: Node) {
   const isAllowed = can("predastore:GetScrub");
   const list = useLoad(isAllowed ? (signal) => api.get("/v1/scrub", { signal }) : null, [], { pollMs: POLL_MS });
   const drives = (!list.error && list.data?.drives.filter((each) => each.node === node.name)) || [];
   const cell = ({ place }: Drive) => <ScrubState scrub={drives.find((each) => each.place === place)?.scrub} />;
-  return isAllowed ? [{ header: "Last scrub", cell }] : [];
+  const columns: Column<Drive>[] = isAllowed ? [{ header: "Last scrub", cell }] : [];
+  const scrub = list.error ? undefined : list.data?.metadata.find((each) => each.node === node.name)?.scrub;
+  const metadata = scrub && (
+    <Card title="Last metadata scrub">
+      <ScrubState scrub={scrub} />
+    </Card>
+  );
+  return { columns, metadata };
 }
 
 const damage = (findings: number): string =>
