@@ -125,8 +125,14 @@ Task<MetadataReport> Journal::report_metadata(JournalEnd end) {
                                      .term = parts_.replica.status().term};
   } else if (group != 0) {
     const auto position = co_await load_position(env_, parts_.data_dir, &parts_.state, end);
-    if (position) report.replica = *position;
+    if (position)
+      report.replica = *position;
+    else
+      report.failure = position.error().detail;
+  } else if (std::string failure = parts_.replica.status().failure; !failure.empty()) {
+    report.failure = std::move(failure);
   }
+  if (report.failure) report.failed_index = index;
   co_await load_replaced_groups(&env_.files, parts_.data_dir, parts_.cluster, &report);
   co_return report;
 }

@@ -29,6 +29,10 @@ void advance(ReplicaPosition& position, const raft::Entry& entry) {
       is_recovery ? stored->cutoff.time_ms : meta::summarize_entry(entry.command).time_ms;
 }
 
+raft::CommittedEntry as_journaled(const raft::Entry& entry) {
+  return {entry.index, entry.term, entry.is_configuration ? "" : entry.command};
+}
+
 // `position` describes the state, and is extended by the entries that follow it.
 Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition position,
                                        JournalEnd end) {
@@ -42,7 +46,7 @@ Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition posi
   bool has_conflict = false;
   const bool wants_tail = position.state_damage && position.finding == raft::Finding::none &&
                           position.voters.size() == 1 && position.voters.front() == position.id &&
-                          end.index > position.applied_index;
+                          end.index > position.applied_index && end.index <= terms.last_index();
   for (auto index = std::max(position.index, terms.base_index() + 1);
        index <= terms.last_index();) {
     PREDA_CO_TRY(const auto entries, co_await log->read(index, terms.last_index(), kLogReadBytes));
@@ -50,13 +54,13 @@ Task<Result<ReplicaPosition>> scan_log(raft::EntryLog* log, ReplicaPosition posi
       advance(position, entry);
       if (entry.index == position.applied_index) applied = position;
       if (entry.index == end.index && entry.index > position.applied_index)
-        has_conflict = link_of({entry.index, entry.term, entry.command}) != end.link;
-      if (wants_tail && !has_conflict && entry.index > end.index)
-        position.tail.push_back(
-            {entry.index, entry.term, entry.is_configuration ? "" : entry.command});
+        has_conflict = link_of(as_journaled(entry)) != end.link;
+      if (wants_tail && entry.index > end.restorable_index.value_or(end.index))
+        position.tail.push_back(as_journaled(entry));
     }
     index += entries.size();
   }
+  if (has_conflict) position.tail.clear();
   // A deposed leader has entries that were never committed, and that only make it look newer.
   const bool is_cut_off = position.cutoff && position.cutoff->history >= end.history;
   if (has_conflict && !is_cut_off && position.index >= end.index) {

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "journal/restore/restore_plan.h"
+
 namespace predastore::journal {
 namespace {
 
@@ -58,8 +60,12 @@ Task<Result<void>> fetch_replicas(Clock* clock, FragmentClient* client, std::vec
 JournalEnd end_of(const Catalog& catalog) {
   JournalEnd end;
   for (const auto& [name, piece] : catalog.pieces()) {
-    if (name.kind == PieceKind::segment) end = {name.history.value(), name.last, name.link};
+    const bool has_link = name.kind == PieceKind::segment || (name.kind == PieceKind::checkpoint_end && name.link != 0);
+    if (has_link) end = {name.history.value(), name.last, name.link};
   }
+  const Result<RestorePlan> plan = plan_restore(catalog, {});
+  if (plan && plan->chain.end().history.value() == end.history && plan->last_index < end.index)
+    end.restorable_index = plan->last_index;
   return end;
 }
 

@@ -240,7 +240,7 @@ Result<RecoveryPlan> plan_accepted_loss(const Sources& sources) {
                       "all changes after " + describe_entry(own.index, own.time_ms)};
 }
 
-// Adds the entries after `kept_index` that only replicas with a damaged state have.
+// Adds the entries after `kept_index` that only damaged replicas have.
 Result<RecoveryPlan> with_damaged_loss(const Sources& sources, RecoveryPlan plan,
                                        std::uint64_t kept_index, bool accepts_loss) {
   for (const NodeMetadata* node : replica_nodes(sources)) {
@@ -254,6 +254,10 @@ Result<RecoveryPlan> with_damaged_loss(const Sources& sources, RecoveryPlan plan
                       describe_replica(*node), plan.node.empty() ? node->name : plan.node,
                       plan.newest));
     plan.loss += "; and the later changes in " + describe_replica(*node) + ", which is damaged";
+  }
+  for (const NodeMetadata& peer : sources.scan.peers) {
+    if (const std::uint64_t index = peer.failed_index.value_or(0); index > kept_index)
+      plan.loss += fmt::format("; and the changes up to entry {} in the unusable replica of node {}", index, peer.name);
   }
   return plan;
 }

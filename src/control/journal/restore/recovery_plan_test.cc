@@ -79,6 +79,29 @@ TEST_F(RecoveryChoice, damaged_states_vote_but_are_no_source) {
   EXPECT_THAT(plan()->repair, HasSubstr("from its log"));
 }
 
+TEST_F(RecoveryChoice, names_the_changes_that_only_an_unusable_replica_has) {
+  node(2).failed_index = 20;
+  EXPECT_THAT(plan()->loss, ::testing::Not(HasSubstr("n2")));
+  node(2).failed_index = 25;
+  EXPECT_THAT(plan()->loss, HasSubstr("entry 25 in the unusable replica of node n2"));
+  set_replica(1, 22);
+  EXPECT_THAT(plan()->loss, HasSubstr("entry 25 in the unusable replica of node n2"));
+}
+
+TEST_F(RecoveryChoice, the_tail_of_a_log_starts_where_a_restore_ends) {
+  EXPECT_FALSE(end_of(catalog_).restorable_index);
+  add_segment(21, 25, 1);
+  EXPECT_EQ(end_of(catalog_).index, 25U);
+  EXPECT_EQ(end_of(catalog_).restorable_index, 20U);
+
+  history_ = HistoryId{2};
+  add({.last = 30, .kind = PieceKind::checkpoint_end, .link = 7});
+  const JournalEnd end = end_of(catalog_);
+  EXPECT_EQ(end.index, 30U);
+  EXPECT_EQ(end.link, 7U);
+  EXPECT_FALSE(end.restorable_index);
+}
+
 TEST_F(RecoveryChoice, a_single_fragment_proves_a_loss) {
   set_replica(1, 20);
   add_segment(21, 25, 1);

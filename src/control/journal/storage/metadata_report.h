@@ -17,6 +17,8 @@ struct JournalEnd {
   std::uint64_t history = 0;
   std::uint64_t index = 0;
   std::uint32_t link = 0;
+  // Not transmitted. A restore ends before `index` if a crash has interrupted the last segment.
+  std::optional<std::uint64_t> restorable_index{};
 };
 BOOST_DESCRIBE_STRUCT(JournalEnd, (), (history, index, link))
 
@@ -34,7 +36,8 @@ struct ReplicaPosition {
   // Not transmitted.
   bool has_complete_log = false;
   raft::Finding finding = raft::Finding::none;  // why it must not continue under its id
-  // Of a sole voter with a damaged state: all entries after the JournalEnd, if its log has that.
+  // Of a sole voter with a damaged state: the entries that a restore lacks, if its log has the
+  // JournalEnd.
   std::vector<raft::CommittedEntry> tail{};
 };
 BOOST_DESCRIBE_STRUCT(ReplicaPosition, (),
@@ -47,7 +50,9 @@ struct MetadataReport {
   bool is_blocked = false;  // its leader has found a rollback
   std::vector<std::uint64_t> replaced_groups{};
   std::optional<ReplicaPosition> replica{};  // none: it has no usable replica
+  std::optional<std::string> failure{};  // why an existing replica is unusable
+  std::optional<std::uint64_t> failed_index{};  // the last entry that it had applied
 };
-BOOST_DESCRIBE_STRUCT(MetadataReport, (), (is_serving, is_blocked, replaced_groups, replica))
+BOOST_DESCRIBE_STRUCT(MetadataReport, (), (is_serving, is_blocked, replaced_groups, replica, failure, failed_index))
 
 }  // namespace predastore::journal

@@ -41,7 +41,10 @@ void print_sources(const journal::Sources& sources) {
   if (!sources.local_damage.empty())
     print_field("replica",
                 fmt::format("node {}, damaged: {}", sources.local.name, sources.local_damage));
-  for (const journal::NodeMetadata& peer : scan.peers) print_replica(peer);
+  for (const journal::NodeMetadata& peer : scan.peers) {
+    print_replica(peer);
+    if (peer.failure) print_field("replica", fmt::format("node {}, unusable: {}", peer.name, *peer.failure));
+  }
   for (const std::string& warning : scan.warnings) print_field("warning", warning);
   if (!scan.warnings.empty())
     print_field("warning", "the missing drives may have later parts of the journal");
