@@ -115,6 +115,8 @@ class PassiveCopy(harness.ClusterTest):
         self.cluster.report("scrub start --wait")
         self.cluster.expect_log(f"{table.name}: checksum mismatch")
         self.assertTrue(self.cluster.is_running(1))
+        (metadata,) = self.cluster.query("scrub", "status")["metadata"]
+        self.assertEqual(metadata["scrub"]["last_pass"]["findings"], 1)
 
 
 if __name__ == "__main__":

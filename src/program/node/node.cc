@@ -384,8 +384,10 @@ cluster::NodeStatus Node::status() const {
   status.upkeep = parts_->care->status();
   if (is_read_only()) status.upkeep = {};  // the verification never starts
   if (parts_->scrub != nullptr) status.integrity = parts_->scrub->status();
-  if (auto& own = status.integrity; own && options_.copies && options_.copies->is_scrub_pending())
-    own->is_scrubbing = own->has_priority = true;
+  if (auto& own = status.integrity; own && options_.copies) {
+    own->last_findings += options_.copies->scrub_findings();
+    if (options_.copies->is_scrub_pending()) own->is_scrubbing = own->has_priority = true;
+  }
   status.heal = parts_->repairer->status();
   status.node_digest = node_digest(parts_->registry->nodes());
   status.clones = parts_->identity->clones();

@@ -131,6 +131,8 @@ class Copies {
   // Verifies the passive copies now, and replaces a damaged one.
   void request_scrub() { is_scrub_requested_ = true; }
   bool is_scrub_pending() const;
+  // The passive copies that failed in the last round that verified any.
+  std::uint64_t scrub_findings() const { return scrub_findings_; }
 
   CopiesStatus status() const;
   bool has_standby() const { return has_standby_; }  // any thread
@@ -216,6 +218,8 @@ class Copies {
   bool is_closed_ = false;
   bool is_scrub_requested_ = false;
   bool is_scrubbing_ = false;  // on request
+  bool has_verified_in_round_ = false;
+  std::uint64_t scrub_findings_ = 0;
   bool is_own_readable_ = true;
   std::atomic<bool> has_standby_;
   std::uint64_t replica_ = 0;  // see load_replica_digest()

@@ -54,6 +54,7 @@ bool Copies::is_scrub_pending() const {
 Task<void> Copies::look() {
   const std::vector<std::shared_ptr<LogCopy>> others = others_;
   is_scrubbing_ = std::exchange(is_scrub_requested_, false);
+  has_verified_in_round_ = false;
   for (const auto& copy : others) co_await maintain(copy);
   is_scrubbing_ = false;
   const auto staying = static_cast<std::size_t>(std::ranges::count_if(
@@ -86,8 +87,11 @@ Task<void> Copies::maintain(std::shared_ptr<LogCopy> copy) {
   if (is_scrubbing_ || !copy->verified_at ||
       (period > Duration::zero() && env_.clock.now() >= *copy->verified_at + period)) {
     const Result<bool> verified = co_await scrub(copy);
+    if (!std::exchange(has_verified_in_round_, true)) scrub_findings_ = 0;
     if (!verified) {
-      if (!is_halted_) mark_faulty(*copy, verified.error().to_string());
+      if (is_halted_) co_return;
+      ++scrub_findings_;
+      mark_faulty(*copy, verified.error().to_string());
       co_return;
     }
     copy->verified_at.reset();
