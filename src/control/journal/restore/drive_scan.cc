@@ -60,7 +60,8 @@ Task<Result<void>> fetch_replicas(Clock* clock, FragmentClient* client, std::vec
 JournalEnd end_of(const Catalog& catalog) {
   JournalEnd end;
   for (const auto& [name, piece] : catalog.pieces()) {
-    const bool has_link = name.kind == PieceKind::segment || (name.kind == PieceKind::checkpoint_end && name.link != 0);
+    const bool has_link = name.kind == PieceKind::segment ||
+                          (name.kind == PieceKind::checkpoint_end && name.link != 0);
     if (has_link) end = {name.history.value(), name.last, name.link};
   }
   const Result<RestorePlan> plan = plan_restore(catalog, {});

@@ -257,7 +257,8 @@ Result<RecoveryPlan> with_damaged_loss(const Sources& sources, RecoveryPlan plan
   }
   for (const NodeMetadata& peer : sources.scan.peers) {
     if (const std::uint64_t index = peer.failed_index.value_or(0); index > kept_index)
-      plan.loss += fmt::format("; and the changes up to entry {} in the unusable replica of node {}", index, peer.name);
+      plan.loss += fmt::format(
+          "; and the changes up to entry {} in the unusable replica of node {}", index, peer.name);
   }
   return plan;
 }

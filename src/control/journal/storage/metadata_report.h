@@ -49,10 +49,11 @@ struct MetadataReport {
   bool is_serving = false;  // it can read the metadata through a leader
   bool is_blocked = false;  // its leader has found a rollback
   std::vector<std::uint64_t> replaced_groups{};
-  std::optional<ReplicaPosition> replica{};  // none: it has no usable replica
-  std::optional<std::string> failure{};  // why an existing replica is unusable
+  std::optional<ReplicaPosition> replica{};     // none: it has no usable replica
+  std::optional<std::string> failure{};         // why an existing replica is unusable
   std::optional<std::uint64_t> failed_index{};  // the last entry that it had applied
 };
-BOOST_DESCRIBE_STRUCT(MetadataReport, (), (is_serving, is_blocked, replaced_groups, replica, failure, failed_index))
+BOOST_DESCRIBE_STRUCT(MetadataReport, (),
+                      (is_serving, is_blocked, replaced_groups, replica, failure, failed_index))
 
 }  // namespace predastore::journal

@@ -43,7 +43,8 @@ void print_sources(const journal::Sources& sources) {
                 fmt::format("node {}, damaged: {}", sources.local.name, sources.local_damage));
   for (const journal::NodeMetadata& peer : scan.peers) {
     print_replica(peer);
-    if (peer.failure) print_field("replica", fmt::format("node {}, unusable: {}", peer.name, *peer.failure));
+    if (peer.failure)
+      print_field("replica", fmt::format("node {}, unusable: {}", peer.name, *peer.failure));
   }
   for (const std::string& warning : scan.warnings) print_field("warning", warning);
   if (!scan.warnings.empty())
