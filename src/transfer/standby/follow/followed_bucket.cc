@@ -136,7 +136,9 @@ std::string stored_text_of(const Error& error) {
   const std::string full = error.detail.empty() ? error.to_string() : error.detail;
   std::string text = to_valid_utf8(full.substr(0, kStoredErrorMaxBytes));
   if (error.code == ErrorCode::Unauthorized)
-    text += ". To use another key, repeat `predastore standby start`";
+    text +=
+        ". A source that was restored to an earlier state may lack the key. To use another key, "
+        "repeat `predastore standby start`";
   if (reason_of(error) == Reason::import_cluster_full)
     text += ", or retain less with `predastore standby set --keep-deleted`";
   return text;

@@ -224,8 +224,10 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   }
   // A task can read a change that no position covers yet, and a restarted source may have lost it.
   // The next follower repeats the tasks since the last overview.
-  if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
-  source_term_ = overview_.term;
+  if (!overview_.position.empty()) {  // otherwise only some of the source's nodes may send a term
+    if (source_term_.value_or(overview_.term) != overview_.term) co_return false;
+    source_term_ = overview_.term;
+  }
   if (has_feed_) {
     PREDA_CO_CHECK(co_await check_origin(context_.mirror, &overview_));
   }
