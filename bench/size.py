@@ -267,7 +267,7 @@ def main() -> int:
     parser.add_argument("--objects", type=int, nargs="+", default=[10**5, 10**6, 10**7])
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
     options = parser.parse_args()
-    machine.build("bench_multiply")
+    machine.build("bench_repair_multiply")
     disks.enter_mount_namespace()
     harness.BINARY, LargeCluster.wait_seconds = options.binary, WAIT_SECONDS
     tempfile.tempdir = str(options.dir.resolve())

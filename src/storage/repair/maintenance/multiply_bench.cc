@@ -1,6 +1,6 @@
 // Adds sharded objects to a stopped cluster, for scripts/bench size and tests/e2e/test_size.py.
 //
-//   bench_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- [DRIVE_DIRECTORY...]
+//   bench_repair_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- [DRIVE_DIRECTORY...]
 //
 // Object N has the key PREFIX + N, with ten digits, and a new id. It copies the rows and shards of
 // one of the bucket's objects under "seed/", which must have one segment in each shard. Drives that
@@ -310,7 +310,7 @@ class DriveFiller {
 int multiply(const std::vector<std::string>& words) {
   const auto separator = std::find(words.begin(), words.end(), "--");
   require(separator != words.end() && separator - words.begin() > 3,
-          "usage: bench_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- [DRIVE_DIRECTORY...]");
+          "usage: bench_repair_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- [DRIVE_DIRECTORY...]");
   std::vector<kv::RocksOptions> replicas;
   std::set<std::uint64_t> applied;
   for (auto path = words.begin() + 3; path != separator; ++path) {
@@ -336,7 +336,7 @@ int main(int argc, char** argv) {
   try {
     return predastore::multiply({argv + 1, argv + argc});
   } catch (const std::exception& error) {
-    fmt::print(stderr, "bench_multiply: {}\n", error.what());
+    fmt::print(stderr, "bench_repair_multiply: {}\n", error.what());
     return 1;
   }
 }
