@@ -310,7 +310,8 @@ class DriveFiller {
 int multiply(const std::vector<std::string>& words) {
   const auto separator = std::find(words.begin(), words.end(), "--");
   require(separator != words.end() && separator - words.begin() > 3,
-          "usage: bench_repair_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- [DRIVE_DIRECTORY...]");
+          "usage: bench_repair_multiply BUCKET PREFIX OBJECTS STATE_DIRECTORY... -- "
+          "[DRIVE_DIRECTORY...]");
   std::vector<kv::RocksOptions> replicas;
   std::set<std::uint64_t> applied;
   for (auto path = words.begin() + 3; path != separator; ++path) {
