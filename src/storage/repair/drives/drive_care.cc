@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/beat.h"
 #include "shard/drives/drive_identity.h"
 #include "telemetry/log.h"
 
@@ -11,6 +12,7 @@ namespace predastore::repair {
 namespace {
 
 constexpr Duration kRetryAfter = 500ms;
+constexpr Duration kMarksPollInterval = 10s;  // apply may request a check at any time
 constexpr Duration kCallTimeout = 10s;
 
 AuditOptions with_self(AuditOptions options, NodeId self) {
@@ -114,9 +116,9 @@ Task<Result<void>> DriveCare::run_once() {
 
 Task<Result<void>> DriveCare::update_reported_marks() {
   Result<void> result;
-  // A drive that is given up may return without a restart, and is then compared again.
+  // A failed drive may return without a restart, and is then compared again.
   for (const shard::DriveInfo& drive : drives_.drives()) {
-    if (drive.is_given_up) std::erase(compared_, drive.id);
+    if (drive.state == shard::DriveState::failed) std::erase(compared_, drive.id);
   }
   if (has_news()) result = co_await compare_with_marks();
   if (std::exchange(is_reconciled_, false)) {
@@ -135,7 +137,7 @@ Task<Result<void>> DriveCare::update_reported_marks() {
 
 Instant DriveCare::next_run(Instant now) {
   if (last_error()) return now + kRetryAfter;
-  if (is_exact_) return drives_.is_whole() ? PeriodicTask::next_run(now) : now + kRetryAfter;
+  if (is_exact_) return next_beat(now, drives_.is_whole() ? std::min(options_.report_interval, kMarksPollInterval) : kRetryAfter);
   return has_news() ? now : next_report_;
 }
 

@@ -30,16 +30,20 @@ bool are_runs_recorded(const meta::pb::DriveMarks& marks, const std::vector<Driv
 
 // The only place that lets a start skip the full check. Apply has compared the runs with the marks.
 bool ExactMarks::needs_full_check(const meta::pb::DriveCheck& check) const {
-  return check.completed() < check.requested() || !drives_.unreconciled().empty();
+  return check.completed() < check.requested() || !rolled_back_.empty() || !drives_.unreconciled().empty();
 }
 
 Task<Result<void>> ExactMarks::update() {
   if (!drives_.is_whole()) co_return Result<void>{};
   PREDA_CO_TRY(meta::pb::DriveMarks marks, co_await fetch_marks());
+  if (note_rollbacks(marks)) running_.reset();
   if (!are_runs_recorded(marks, drives_.runs())) {
-    note_rollbacks(marks);
+    const std::uint64_t lost = marks.check().lost();
     PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), std::nullopt));
     PREDA_CO_TRY(marks, co_await fetch_marks());
+    // The status shows an unreconciled drive anyway, and the first check follows no loss.
+    if (lost != 0 && lost != marks.check().lost() && drives_.unreconciled().empty())
+      is_verified_ = false;
     if (!are_runs_recorded(marks, drives_.runs()))
       co_return make_error(ErrorCode::Unavailable, "the drives are changing");
   }
@@ -80,22 +84,29 @@ Task<Result<void>> ExactMarks::start_check(meta::pb::DriveCheck check) {
   co_return Result<void>{};
 }
 
-void ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
-  const std::vector<DriveRun> runs = drives_.runs();
+// True if another drive is behind a mark. The open run is behind only after the revert of a virtual
+// machine with its memory, which apply cannot see.
+bool ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
+  const std::size_t known_count = unreached_marks_.size();
   const std::vector<shard::DriveInfo> drives = drives_.drives();
-  for (const meta::pb::RunMark& row : marks.runs()) {
-    const auto known = std::ranges::find(runs, RunId{row.run()}, &DriveRun::run);
-    if (row.ended_epoch() != 0 || (known != runs.end() && !known->has_ended)) continue;
-    // A shard of a run that the metadata never saw open was committed after the run was lost.
-    if (known == runs.end() && row.drive() == 0) is_verified_ = false;
-    for (const shard::DriveInfo& drive : drives) {
-      if (!drive.status.is_available || shard::short_id(drive.id).value() != row.drive()) continue;
-      if (row.mark() <= drive.opened_sequence || !rolled_back_.insert(drive.id).second) continue;
-      telemetry::log_error("detected a rolled-back drive", {{"drive", to_hex(drive.id.span())},
-                                                            {"sequence", drive.opened_sequence},
-                                                            {"was", row.mark()}});
+  for (const DriveRun& open : drives_.runs()) {
+    const auto drive = std::ranges::find(drives, open.drive, [](const shard::DriveInfo& each) {
+      return shard::short_id(each.id);
+    });
+    if (open.has_ended || drive == drives.end()) continue;
+    for (const meta::pb::RunMark& row : marks.runs()) {
+      if (row.ended_epoch() != 0 || row.drive() != open.drive.value()) continue;
+      const std::uint64_t reached =
+          row.run() == open.run.value() ? open.sequence.value() : drive->opened_sequence;
+      if (row.mark() <= reached) continue;
+      if (!unreached_marks_.emplace(RunId{row.run()}, Sequence{row.mark()}).second) continue;
+      rolled_back_.insert(drive->id);
+      telemetry::log_error(
+          "detected a rolled-back drive",
+          {{"drive", to_hex(drive->id.span())}, {"sequence", reached}, {"was", row.mark()}});
     }
   }
+  return unreached_marks_.size() > known_count;
 }
 
 Task<Result<meta::pb::DriveMarks>> ExactMarks::fetch_marks() {

@@ -35,7 +35,7 @@ class ExactMarks {
   // After a full check below feature::kExactMarks.
   void note_verified() { is_verified_ = true; }
 
-  // The repair queue has every shard that the drives lacked when the node started.
+  // The repair queue has every shard that the drives lacked when they were opened.
   bool is_verified() const { return is_verified_; }
   std::size_t rolled_back_count() const { return rolled_back_.size(); }
 
@@ -46,7 +46,7 @@ class ExactMarks {
     std::vector<DriveId> unreconciled;
   };
   bool needs_full_check(const meta::pb::DriveCheck& check) const;
-  void note_rollbacks(const meta::pb::DriveMarks& marks);
+  bool note_rollbacks(const meta::pb::DriveMarks& marks);
   Task<Result<meta::pb::DriveMarks>> fetch_marks();
   Task<Result<void>> record_runs(std::uint64_t revision, std::optional<std::uint64_t> completed);
   Task<Result<void>> start_check(meta::pb::DriveCheck check);
@@ -58,6 +58,7 @@ class ExactMarks {
   Audit& audit_;
   std::optional<Check> running_;
   std::set<DriveId> rolled_back_;  // until the check has ended
+  std::set<std::pair<RunId, Sequence>> unreached_marks_;  // each is reported once
   bool is_verified_ = false;
 };
 
