@@ -15,11 +15,13 @@ struct Surroundings {
   Result<void> caught_up;
   int reads = 0;
   bool may_stop = true;
+  bool is_fallback = false;
 
   Task<Result<void>> read(Instant) {
     ++reads;
     co_return metadata;
   }
+  Task<bool> choose() { co_return is_fallback; }
   Task<bool> assess() { co_return may_stop; }
   Task<Result<void>> check() { co_return caught_up; }
   Task<std::vector<Duration>> ask(Instant) { co_return offsets; }
@@ -76,11 +78,14 @@ Task<void> answer_as_a_gateway(http::Exchange& exchange) {
 class HealthTest : public ::testing::Test {
  protected:
   Health make() {
-    return Health{
-        host_.environment(),
-        {[this](Instant deadline) { return around_.read(deadline); },
-         [this](Instant deadline) { return around_.ask(deadline); }, [] { return 3; },
-         [this](Instant) { return around_.check(); }, [this] { return around_.assess(); }}};
+    return Health{host_.environment(),
+                  {[this](Instant deadline) { return around_.read(deadline); },
+                   [this](Instant deadline) { return around_.ask(deadline); },
+                   [] { return 3; },
+                   [this](Instant) { return around_.check(); },
+                   [this] { return around_.assess(); },
+                   {},
+                   [this] { return around_.choose(); }}};
   }
   std::string problem() {
     Health health = make();
@@ -156,6 +161,18 @@ TEST_F(HealthTest, a_node_that_is_catching_up_is_healthy_but_not_ready) {
   const http::Handler handler = health.around(answer_as_a_gateway);
   EXPECT_EQ(ask(handler, "GET", "/-/ready"), 503U);
   EXPECT_EQ(ask(handler, "GET", "/-/health"), 200U);
+}
+
+TEST_F(HealthTest, the_fallback_node_takes_clients_but_holds_back_a_rolling_restart) {
+  around_.caught_up = make_error(ErrorCode::Unavailable);
+  Health health = make();
+  const http::Handler handler = health.around(answer_as_a_gateway);
+  EXPECT_EQ(ask(handler, "GET", "/-/ready?fallback"), 503U);
+  around_.is_fallback = true;
+  EXPECT_EQ(ask(handler, "GET", "/-/ready?fallback"), 200U);
+  EXPECT_EQ(ask(handler, "GET", "/-/ready"), 503U);
+  health.stop();
+  EXPECT_EQ(ask(handler, "GET", "/-/ready?fallback"), 503U);
 }
 
 TEST_F(HealthTest, a_node_that_has_caught_up_is_ready_until_it_stops) {

@@ -30,7 +30,8 @@ bool are_runs_recorded(const meta::pb::DriveMarks& marks, const std::vector<Driv
 
 // The only place that lets a start skip the full check. Apply has compared the runs with the marks.
 bool ExactMarks::needs_full_check(const meta::pb::DriveCheck& check) const {
-  return check.completed() < check.requested() || !rolled_back_.empty() || !drives_.unreconciled().empty();
+  return check.completed() < check.requested() || !rolled_back_.empty() ||
+         !drives_.unreconciled().empty();
 }
 
 Task<Result<void>> ExactMarks::update() {
@@ -90,9 +91,8 @@ bool ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
   const std::size_t known_count = unreached_marks_.size();
   const std::vector<shard::DriveInfo> drives = drives_.drives();
   for (const DriveRun& open : drives_.runs()) {
-    const auto drive = std::ranges::find(drives, open.drive, [](const shard::DriveInfo& each) {
-      return shard::short_id(each.id);
-    });
+    const auto drive = std::ranges::find(
+        drives, open.drive, [](const shard::DriveInfo& each) { return shard::short_id(each.id); });
     if (open.has_ended || drive == drives.end()) continue;
     for (const meta::pb::RunMark& row : marks.runs()) {
       if (row.ended_epoch() != 0 || row.drive() != open.drive.value()) continue;

@@ -57,7 +57,7 @@ class ExactMarks {
   shard::DriveSet& drives_;
   Audit& audit_;
   std::optional<Check> running_;
-  std::set<DriveId> rolled_back_;  // until the check has ended
+  std::set<DriveId> rolled_back_;                         // until the check has ended
   std::set<std::pair<RunId, Sequence>> unreached_marks_;  // each is reported once
   bool is_verified_ = false;
 };

@@ -22,6 +22,7 @@ class DriveLoading : public ::testing::Test {
   }
   void open() {
     files_read_.clear();
+    machine_.index.entry_scan_count = 0;
     ASSERT_TRUE(machine_.open());
   }
   void put(std::uint32_t number, std::uint32_t generation = 1, std::uint64_t size = kSize) {
@@ -49,6 +50,7 @@ class DriveLoading : public ::testing::Test {
   }
   ScrubReport scrub() { return machine_.run(machine_.store->scrub_once()).value(); }
   void expect_shards() {
+    expect_live_bytes_match_entries(machine_, "");
     EXPECT_EQ(machine_.run(machine_.store->inventory({}, 10'000)).value().size(), expected_.size());
     for (const auto& [number, shard] : expected_) {
       const auto segments = machine_.run(machine_.store->fetch(
@@ -76,7 +78,8 @@ class DriveLoading : public ::testing::Test {
   void undo_table_changes(const TestIndex::Content& before) {
     const auto is_ignored = [](const auto& entry) {
       const auto& [family, key] = entry.first;
-      return family == kStateFamily && (key.starts_with("file/") || key == "open");
+      return family == kStateFamily && (key.starts_with("file/") || key == "open" ||
+                                        key.starts_with("live") || key == "runs");
     };
     std::erase_if(machine_.index.live, is_ignored);
     std::ranges::copy_if(before, std::inserter(machine_.index.live, machine_.index.live.end()),
@@ -108,6 +111,10 @@ class DriveLoading : public ::testing::Test {
     expected_[100] = {write_id, size};
     put(1, 2);
   }
+  DriveRun previous_run() const {
+    const std::vector<DriveRun> runs = machine_.store->runs();
+    return runs.at(runs.size() - 2);
+  }
   TestIndex::Content entries() const {
     TestIndex::Content content = machine_.index.live;
     std::erase_if(content, [](const auto& entry) { return entry.first.first != kShardFamily; });
@@ -138,6 +145,61 @@ TEST_F(DriveLoading, ten_times_the_files_cost_no_more_reads_at_startup_or_per_sc
     expect_shards();
     ASSERT_TRUE(machine_.close());
   }
+}
+
+TEST_F(DriveLoading, entries_are_counted_only_after_an_older_release_has_changed_them) {
+  add_files(0, 10);
+  for (const bool is_older_release : {false, true}) {
+    const TestIndex::Content before = machine_.index.live;
+    open();
+    write_mixed_load();
+    compact_all();
+    ASSERT_TRUE(machine_.close());
+    if (is_older_release) undo_table_changes(before);
+    for (const bool is_counted : {is_older_release, false}) {
+      open();
+      EXPECT_EQ(machine_.index.entry_scan_count, is_counted ? 1U : 0U);
+      expect_shards();
+      machine_.lose_power();
+    }
+  }
+}
+
+TEST_F(DriveLoading, a_run_survives_a_power_cut_but_not_a_rebuild) {
+  add_files(0, 2);
+  open();
+  put(2);
+  const DriveRun run = machine_.store->runs().back();
+  cut_power(0);
+  open();
+  EXPECT_EQ(previous_run().run, run.run);
+  EXPECT_EQ(previous_run().sequence, run.sequence);
+  EXPECT_NE(machine_.store->runs().back().run, run.run);
+  ASSERT_TRUE(machine_.close());
+  machine_.disk.live_names.erase(path_of(0));
+  open();
+  EXPECT_EQ(machine_.store->runs().size(), 1U);
+}
+
+TEST_F(DriveLoading, a_run_ends_before_a_lost_file_that_the_index_never_knew) {
+  open();
+  for (std::uint32_t number = 0; number < 4; ++number) put(number, 1, 100'000);  // two in a file
+  const Sequence lost = machine_.store->runs().back().sequence;
+  const std::string path = path_of(3);
+  for (std::uint32_t number = 4; number < 8; ++number) put(number, 1, 100'000);
+  cut_power(0);
+  machine_.disk.live_names.erase(path);
+  open();
+  EXPECT_GT(machine_.store->status().durable_sequence, lost.value());
+  EXPECT_LT(previous_run().sequence, lost);
+}
+
+TEST_F(DriveLoading, a_drive_that_cannot_store_its_run_serves_only_reads) {
+  add_files(0, 2);
+  machine_.index.write_fault = [] { return Result<void>{ErrorCode::NoSpace}; };
+  open();
+  EXPECT_EQ(machine_.store->create(key_of(5), stamp_of(5)).error().code, ErrorCode::NoSpace);
+  expect_shards();
 }
 
 TEST_F(DriveLoading, after_a_kill_only_the_unsealed_file_is_read) {
@@ -309,6 +371,8 @@ TEST_F(DriveLoading, every_prefix_of_the_index_is_completed_to_the_same_entries)
     open();
     expect_recovered_without_rebuild(machine_, std::to_string(kept_count));
     EXPECT_TRUE(entries() == complete) << kept_count;
+    EXPECT_EQ(machine_.index.entry_scan_count, 0U) << kept_count;
+    EXPECT_EQ(previous_run().sequence.value(), machine_.store->status().durable_sequence);
     ASSERT_TRUE(machine_.close());
   }
   open();

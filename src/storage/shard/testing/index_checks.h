@@ -56,10 +56,23 @@ inline void expect_dead_commits_listed(TestMachine& machine, const std::string& 
   }
 }
 
+inline void expect_live_bytes_match_entries(TestMachine& machine, const std::string& where) {
+  std::uint64_t live_bytes = 0;
+  for (const auto& [key, value] : machine.index.live) {
+    if (key.first != kShardFamily) continue;
+    const IndexEntry entry = decode_entry(value).value();
+    live_bytes += segment::kRecordHeaderSizeBytes;
+    for (const Extent& extent : entry.extents)
+      live_bytes += extent.count * extent.record_size_bytes();
+  }
+  EXPECT_EQ(machine.store->status().live_bytes, live_bytes) << where;
+}
+
 // For a store that was just opened after a crash.
 inline void expect_recovered_without_rebuild(TestMachine& machine, const std::string& where) {
   EXPECT_FALSE(machine.store->status().was_rebuilt) << where;
   expect_dead_commits_listed(machine, where);
+  expect_live_bytes_match_entries(machine, where);
 }
 
 }  // namespace predastore::shard::testing

@@ -36,6 +36,7 @@ struct TestIndex {
   Content durable;
   std::vector<kv::Batch> since_flush;
   std::function<Result<void>()> write_fault;
+  std::size_t entry_scan_count = 0;
 
   static void apply(Content& content, const kv::Batch& batch) {
     for (const kv::Operation& operation : batch.operations()) {
@@ -89,6 +90,7 @@ class TestKeyValueStore final : public kv::KeyValueStore {
       kv::Family family_;
       TestIndex::Content::const_iterator at_;
     };
+    if (family == 0) ++index_.entry_scan_count;
     return std::make_unique<Walk>(index_.live, family);
   }
   Result<void> flush() override {
