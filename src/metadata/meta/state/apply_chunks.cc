@@ -289,7 +289,7 @@ Result<void> apply_swap_layout(Transaction& txn, pb::SwapLayout& command) {
   return {};
 }
 
-// A rejected swap has written nothing, because apply_swap_layout() makes all its checks first.
+// A rejected swap is not rolled back. It has at most raised drive marks, which is safe.
 Result<pb::SwapResults> apply_swap_layouts(Transaction& txn, pb::SwapLayouts& command) {
   if (command.swaps_size() > static_cast<int>(kSwapsMax)) return refused("too many swaps");
   pb::SwapResults results;

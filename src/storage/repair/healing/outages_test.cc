@@ -71,6 +71,33 @@ TEST_F(OutageTest, a_node_is_rebuilt_after_an_hour_and_then_another_one_may_fail
   expect_readable();
 }
 
+TEST_F(OutageTest, a_new_leader_continues_the_scan_and_misses_no_chunk) {
+  HealOptions options;
+  options.page_items = 1;
+  options.list_max = 1;
+  cluster_.node(2).faults.is_down = true;
+  const auto rounds = [&](int count, Duration pause) {
+    Healer leader{cluster_.env(), options, meta(), nodes_, [] { return true; }, {}};
+    for (int i = 0; i < count; ++i) {
+      EXPECT_TRUE(run(leader.heal_once()));
+      cluster_.advance(pause);
+    }
+  };
+  const auto position = [this] {
+    const auto text = run(meta().get_setting("pass/evacuate/default/0000000000000002", soon()));
+    return PassRecord::decode(text.value().value_or("")).value_or(PassRecord{});
+  };
+  rounds(4, 1h);
+  const PassRecord first = position();
+  ASSERT_FALSE(first.cursor.empty());
+  rounds(2, 11s);
+  EXPECT_GT(position().cursor, first.cursor);
+  EXPECT_EQ(position().counts[3], first.counts[3] + 1);  // repaired chunks
+  rounds(20, 11s);
+  EXPECT_EQ(shards_on(2), 0U);
+  EXPECT_EQ(position().cursor, "");
+}
+
 TEST_F(OutageTest, a_return_restarts_the_delay_and_a_new_leader_does_not) {
   stop(2);
   heal_after(50min);

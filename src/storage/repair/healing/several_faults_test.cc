@@ -127,6 +127,8 @@ TEST_F(LongGarbage, behind_a_node_that_is_away_is_removed_from_the_others) {
   const std::uint64_t waiting = run(meta().cluster_state(soon()))->garbage_pending;
   EXPECT_GT(waiting, 0U);
   EXPECT_LT(waiting, 4U);  // the youngest; the sweep of node 3 finds the rest
+  const auto requests = run(meta().list_settings("upkeep/sweep/", {}, 10, soon())).value().settings;
+  EXPECT_EQ(requests, (decltype(requests){{"upkeep/sweep/0000000000000003", "1"}}));
   cluster_.heal();
   collect(2);
   EXPECT_EQ(run(meta().cluster_state(soon()))->garbage_pending, 0U);

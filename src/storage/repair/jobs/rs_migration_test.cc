@@ -135,6 +135,19 @@ class RelinkTest : public RsMigrationTest, public OwnShards {
   std::function<Task<Result<void>>()> during_scan_;  // runs after the first record was read
 };
 
+TEST_F(RelinkTest, a_resumed_pass_skips_earlier_keys_and_its_final_check_does_not) {
+  put("k", {kChunkBytes}, 1);
+  const auto before = find("k").layouts;
+  migrate_after_backup(before);
+  const std::string setting = "pass/relink/" + meta::settings::id_of(NodeId{self_});
+  const PassRecord behind_the_key{.cursor = "b/k", .counts = {1}};
+  ASSERT_TRUE(run(meta().put_setting(setting, behind_the_key.encode(), soon())));
+  EXPECT_FALSE(is_pass_final());
+  EXPECT_EQ(find("k").layouts.front().object_id, before.front().object_id);
+  EXPECT_TRUE(is_pass_final());
+  EXPECT_NE(find("k").layouts.front().object_id, before.front().object_id);
+}
+
 TEST_F(RsMigrationTest, after_a_full_node_a_copy_starts_only_if_the_whole_part_fits) {
   put("k", {2 * kChunkBytes}, 1);
   PartTarget target{"b", "k", run(meta().write_context("b", soon())).value(), ObjectId{}};

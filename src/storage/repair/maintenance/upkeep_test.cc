@@ -6,8 +6,7 @@
 #include "meta/testing/test_meta.h"
 #include "repair/healing/repairer.h"
 #include "repair/maintenance/adopter.h"
-#include "repair/maintenance/reconciler.h"
-#include "repair/maintenance/sweeper.h"
+#include "repair/maintenance/audit_scan.h"
 #include "repair/testing/test_heal_nodes.h"
 
 namespace predastore::repair {
@@ -30,8 +29,7 @@ class StoreShards final : public OwnShards {
   Task<Result<void>> remove(std::vector<shard::ShardRemoval> removals, Instant deadline) override {
     return store_.remove(std::move(removals), deadline);
   }
-  bool is_whole() const override { return is_every_drive_there; }
-  bool is_every_drive_there = true;
+  bool is_whole() const override { return true; }
   std::function<void()> before_inventory;
   std::function<void()> after_inventory;
 
@@ -120,30 +118,30 @@ class UpkeepTest : public ::testing::Test {
     for (std::uint64_t id = 1; id <= 3; ++id) count += cluster_.shard_count(NodeId{id});
     return count;
   }
-  Sweeper sweeper(std::uint64_t node, OwnShards& shards, std::size_t page_size = 2) {
-    SweepOptions options;
-    options.self = NodeId{node};
-    options.page_size = page_size;
-    options.shards_per_second = 0;
-    return {cluster_.env(), options, meta(), shards};
+  Result<AuditPass> audit(NodeId node, OwnShards& shards, AuditPass pass, std::uint32_t page_size) {
+    status_ = {};
+    AuditScan scan{cluster_.clock(), node, page_size, meta(), shards, status_};
+    do {
+      PREDA_TRY(pass, run(scan.advance(pass)));
+    } while (!pass.after.empty());
+    return pass;
+  }
+  Result<std::uint64_t> sweep(NodeId node, OwnShards& shards, std::uint32_t page_size = 2) {
+    PREDA_CHECK(audit(node, shards, {.deletes_orphans = true}, page_size));
+    return status_.sweep.removed;
   }
   std::size_t sweep_all() {
     std::size_t removed = 0;
     for (std::uint64_t id = 1; id <= 3; ++id) {
       StoreShards shards{*cluster_.node(id).store};
-      Sweeper one = sweeper(id, shards);
-      const auto swept = run(one.sweep_once());
+      const auto swept = sweep(NodeId{id}, shards);
       EXPECT_TRUE(swept) << swept.error().to_string();
       removed += swept ? *swept : 0;
     }
     return removed;
   }
-  Reconciler reconciler(std::uint64_t node, OwnShards& shards) {
-    ReconcileOptions options;
-    options.self = NodeId{node};
-    options.page_size = 3;
-    options.chunks_per_second = 0;
-    return {cluster_.env(), options, meta(), shards};
+  Result<AuditPass> reconcile(NodeId node, OwnShards& shards) {
+    return audit(node, shards, {.finds_missing = true}, 3);
   }
   std::uint64_t pending() { return run(meta().cluster_state(soon())).value().repair_pending; }
   void lose(const ChunkLayout& layout, std::uint8_t role) {
@@ -152,6 +150,7 @@ class UpkeepTest : public ::testing::Test {
     ASSERT_TRUE(run(cluster_.node(layout.places[role].node).store->remove(removals, soon())));
   }
 
+  UpkeepStatus status_;
   TestCluster cluster_{3};
   meta::TestMeta meta_{cluster_.env(), short_epochs()};
   chunk::ChunkService chunks_{cluster_.env(), cluster_, chunk::ChunkOptions{}};
@@ -221,12 +220,11 @@ TEST_F(UpkeepTest, a_commit_between_the_look_at_the_drive_and_the_read_is_seen) 
                             if (thrown) std::rethrow_exception(thrown);
                           });
   };
-  Sweeper one = sweeper(node.value(), shards, 1000);
-  (void)run(one.sweep_once());
+  (void)sweep(node, shards, 1000);
   cluster_.settle();
   ASSERT_TRUE(is_committed);
   pass_epochs(kG);
-  EXPECT_EQ(run(one.sweep_once()).value(), 0U);
+  EXPECT_EQ(sweep(node, shards, 1000).value(), 0U);
   EXPECT_EQ(read(layout).value(), bytes_of(kSize, 5));
 }
 
@@ -285,14 +283,14 @@ TEST_F(UpkeepTest, what_a_layout_names_and_the_drive_has_not_is_queued_and_rebui
   ASSERT_EQ(lost, 4U);
   EXPECT_EQ(pending(), 0U);
   StoreShards shards{*cluster_.node(2).store};
-  Reconciler one = reconciler(2, shards);
-  EXPECT_EQ(run(one.reconcile_once()).value(), lost);
-  EXPECT_EQ(one.status().chunks_compared, 10U);
-  EXPECT_EQ(one.status().shards_missing, lost);
+  const NodeId node{2};
+  const AuditPass pass = reconcile(node, shards).value();
+  EXPECT_EQ(pass.chunks_compared, 10U);
+  EXPECT_EQ(pass.shards_missing, lost);
   EXPECT_EQ(pending(), lost);
   EXPECT_EQ(run(repairer_.repair_once()).value(), lost);
   EXPECT_EQ(pending(), 0U);
-  EXPECT_EQ(run(one.reconcile_once()).value(), 0U);
+  EXPECT_EQ(reconcile(node, shards).value().shards_missing, 0U);
   cluster_.node(1).faults.is_down = true;
   cluster_.advance(10s);
   for (std::uint64_t i = 0; i < 10; ++i) EXPECT_EQ(read(layouts[i]).value(), bytes_of(kSize, i));
@@ -307,10 +305,10 @@ TEST_F(UpkeepTest, another_try_in_the_place_of_the_named_one_is_found) {
   request.targets = {{ShardRole{0}, layout.places[0].node}};
   ASSERT_TRUE(run(chunks_.rebuild(request, soon())));
   StoreShards shards{*cluster_.node(layout.places[0].node).store};
-  Reconciler one = reconciler(layout.places[0].node.value(), shards);
-  EXPECT_EQ(run(one.reconcile_once()).value(), 1U);
+  const NodeId node = layout.places[0].node;
+  EXPECT_EQ(reconcile(node, shards).value().shards_missing, 1U);
   EXPECT_EQ(run(repairer_.repair_once()).value(), 1U);
-  EXPECT_EQ(run(one.reconcile_once()).value(), 0U);
+  EXPECT_EQ(reconcile(node, shards).value().shards_missing, 0U);
   EXPECT_EQ(read(layout).value(), bytes_of(kSize, 6));
 }
 
@@ -345,85 +343,34 @@ TEST_F(UpkeepTest, a_repair_or_a_new_object_while_it_compares_is_no_loss) {
                           });
     cluster_.settle();
   };
-  Reconciler one = reconciler(1, shards);
-  EXPECT_EQ(run(one.reconcile_once()).value(), 0U);
+  const NodeId node{1};
+  EXPECT_EQ(reconcile(node, shards).value().shards_missing, 0U);
   EXPECT_TRUE(is_done);
 }
 
-TEST_F(UpkeepTest, a_pass_that_cannot_end_says_so_and_is_not_counted) {
-  (void)put("k", 1);
-  class NoShards final : public OwnShards {
-   public:
-    Task<Result<std::vector<shard::ShardInfo>>> inventory(std::optional<ShardKey>,
-                                                          std::size_t) override {
-      co_return make_error(ErrorCode::Unavailable, "the drive is out of order");
-    }
-    Task<Result<void>> remove(std::vector<shard::ShardRemoval>, Instant) override {
-      co_return make_error(ErrorCode::Unavailable, "the drive is out of order");
-    }
-    bool is_whole() const override { return true; }
-  } none;
-  Reconciler one = reconciler(1, none);
-  EXPECT_FALSE(run(one.reconcile_once()));
-  EXPECT_EQ(one.status().passes, 0U);
-  EXPECT_EQ(pending(), 0U);
+TEST_F(UpkeepTest, pages_with_many_orphans_skip_no_layout) {
+  for (std::uint64_t i = 0; i < 20; ++i) (void)upload("interrupted", i);
+  const ChunkLayout kept = put("kept", 1);
+  const ChunkLayout damaged = put("damaged", 2);
+  lose(damaged, 0);
+  pass_epochs(kG);
+  const NodeId node = damaged.places[0].node;
+  StoreShards shards{*cluster_.node(node).store};
+  const AuditPass pass = audit(node, shards, {true, true}, 1).value();
+  EXPECT_EQ(pass.chunks_compared, 2U);
+  EXPECT_EQ(pass.shards_missing, 1U);
+  EXPECT_EQ(status_.sweep.removed, 20U);
+  EXPECT_EQ(cluster_.shard_count(node), 1U);
+  EXPECT_EQ(read(kept).value(), bytes_of(kSize, 1));
 }
 
-TEST_F(UpkeepTest, while_a_drive_is_out_of_order_nothing_counts_as_missing) {
-  (void)put("k", 1);
-  StoreShards shards{*cluster_.node(1).store};
-  shards.is_every_drive_there = false;
-  Reconciler one = reconciler(1, shards);
-  EXPECT_EQ(run(one.reconcile_once()).error().code, ErrorCode::Unavailable);
-  EXPECT_EQ(one.status().passes, 0U);
-  shards.is_every_drive_there = true;
-  EXPECT_EQ(run(one.reconcile_once()).value(), 0U);
-  EXPECT_EQ(one.status().passes, 1U);
-}
-
-// A repair that was under way when the drive was lost names its shard only then.
-TEST_F(UpkeepTest, a_pass_that_was_asked_for_is_made_again_a_little_later) {
+TEST_F(UpkeepTest, a_shard_of_a_deleted_object_is_not_missing) {
   const ChunkLayout layout = put("k", 1);
-  StoreShards shards{*cluster_.node(1).store};
-  ReconcileOptions options;
-  options.self = NodeId{1};
-  options.again_after = {10s, 60s};
-  Reconciler one{cluster_.env(), options, meta(), shards};
-  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
-  tasks.spawn(one.run());
-  one.request("a drive was replaced");
-  cluster_.advance(1s);
-  EXPECT_EQ(one.status().passes, 1U);
-  std::uint8_t role = 0;
-  while (layout.places[role].node != NodeId{1}) ++role;
-  const ShardKey key{layout.object_id, layout.chunk_index, ShardRole{role}};
-  std::vector<shard::ShardRemoval> removals{{key, layout.generation, {}}};
-  ASSERT_TRUE(run(cluster_.node(1).store->remove(std::move(removals), soon())));
-  for (int i = 0; i < 15; ++i) cluster_.advance(1s);
-  EXPECT_EQ(one.status().passes, 2U);
-  EXPECT_EQ(pending(), 1U);
-  for (int i = 0; i < 100; ++i) cluster_.advance(2s);
-  EXPECT_EQ(one.status().passes, 3U);  // and then in its usual time
-  one.stop();
-  (void)run(tasks.join());
-}
-
-TEST_F(UpkeepTest, only_scheduled_passes_keep_to_the_rate) {
-  put("k", 1);
-  StoreShards shards{*cluster_.node(1).store};
-  ReconcileOptions options;
-  options.self = NodeId{1};
-  options.chunks_per_second = options.page_size / 100;  // a page takes 100 s
-  options.again_after = {10s};
-  Reconciler one{cluster_.env(), options, meta(), shards};
-  TaskGroup tasks{cluster_.env().executor, cluster_.clock()};
-  tasks.spawn(one.run());
-  one.request("a drive was replaced");
-  for (int i = 0; i < 50; ++i) cluster_.advance(1s);
-  EXPECT_EQ(one.status().passes, 1U);
-  EXPECT_TRUE(one.status().is_running);
-  one.stop();
-  (void)run(tasks.join());
+  const std::vector<std::string> keys{"k"};
+  ASSERT_TRUE(run(meta().delete_objects("b", keys, {}, soon())));
+  lose(layout, 0);
+  StoreShards shards{*cluster_.node(layout.places[0].node).store};
+  EXPECT_EQ(reconcile(layout.places[0].node, shards).value().shards_missing, 0U);
 }
 
 // ---- drives of a removed node

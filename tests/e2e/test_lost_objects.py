@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""Many small shards are rebuilt in batches, and `heal lost` names every object that cannot be rebuilt."""
+import json
+import shutil
+
+import harness
+from harness import KIB, Ledger, Pattern
+from joined_cluster import JoinedClusterTest
+
+OBJECTS = 120
+
+
+class LostObjects(JoinedClusterTest):
+    cluster_options = {"nodes": 3, "rs": "2+1"}
+
+    def heal(self, *words):
+        return self.cluster.run("heal", *words, "--dir", self.cluster.dir).stdout
+
+    def lost(self):
+        return json.loads(self.heal("lost", "--output", "json"))["objects"]
+
+    def wipe(self, *numbers):
+        for number in numbers:
+            self.cluster.kill(number)
+            for path in (self.cluster.dir / f"n{number}" / "data" / "drives").iterdir():
+                shutil.rmtree(path)
+                path.mkdir()
+        for number in numbers:
+            self.cluster.start(number)
+
+    def test_one_wiped_node_loses_nothing_and_the_losses_of_two_are_named(self):
+        bucket, ledger = self.bucket("reports"), Ledger()
+        keys = [f"año 2026/{i:03}" for i in range(OBJECTS - 1)] + ["tab\tin key"]
+        for i, key in enumerate(keys):
+            ledger.put(self.s3, bucket, key, Pattern(i, 65 * KIB))
+        self.s3.put_object(Bucket=bucket, Key="empty", Body=b"")
+        self.cluster.wait_healthy()
+        self.wipe(3)
+        self.cluster.wait_for_repair(OBJECTS)
+        self.cluster.wait_healthy()
+        self.assertEqual(self.lost(), [])
+        self.assertIn("no lost objects", self.heal("lost"))
+        self.cluster.kill(2)
+        ledger.verify(self.cluster.boto3(3), "from the rebuilt shards")
+        self.cluster.start(2)
+
+        self.heal("pause")
+        self.wipe(2)
+        self.wipe(3)
+        self.heal("resume")
+        self.cluster.wait_for_report("heal status", chunks_unrepairable=OBJECTS)
+        expected = [(bucket, key, "lost") for key in keys]
+        harness.wait_for("all losses are named",
+                         lambda: [(each["bucket"], each["key"], each["state"]) for each in self.lost()] == expected, 120)
+        self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))
+        harness.wait_for("the status names the command", lambda: "heal lost" in self.heal("status"), 120)
+
+
+if __name__ == "__main__":
+    harness.main()
