@@ -107,6 +107,15 @@ class Reconcile(JoinedClusterTest):
         self.cluster.start(3)
         self.cluster.wait_healthy()
 
+    def test_a_restart_compares_no_layout(self):
+        self.cluster.wait_healthy()
+        self.ledger.put(self.s3, BUCKET, "k-02", Pattern("before the kill", 300 * KIB))
+        self.cluster.kill(2)
+        self.cluster.start(2)
+        self.cluster.wait_healthy()
+        upkeep = self.upkeep(2)
+        self.assertEqual((upkeep["reconciles"], upkeep["reconciled_chunks"]), (0, 0))
+
     def test_an_operator_has_all_nodes_compared(self):
         self.cluster.wait_healthy()
         before = {number: self.upkeep(number)["reconciles"] for number in (1, 2, 3)}

@@ -153,6 +153,7 @@ TEST_F(DriveLoading, entries_are_counted_only_after_an_older_release_has_changed
     const TestIndex::Content before = machine_.index.live;
     open();
     write_mixed_load();
+    remove(1);
     compact_all();
     ASSERT_TRUE(machine_.close());
     if (is_older_release) undo_table_changes(before);
