@@ -4706,7 +4706,7 @@ components:
         reconciled_chunks: { type: integer, minimum: 0, description: "In the current or last pass." }
         reconcile_expected_chunks: { type: integer, minimum: 0, description: "From the previous pass; 0 if unknown." }
         missing_shards: { type: integer, minimum: 0, description: "Queued for repair by the current or last pass." }
-        rolled_back_drives: { type: integer, minimum: 0, description: "Stale drives, unreadable until reconciled." }
+        rolled_back_drives: { type: integer, minimum: 0, description: "Stale drives that are not reconciled yet." }
     UserSettings:
       type: object
       description: "A field that is present replaces the stored value."

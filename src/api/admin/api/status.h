@@ -37,7 +37,7 @@ struct Upkeep {
   std::uint64_t reconciled_chunks = 0;          // In the current or last pass.
   std::uint64_t reconcile_expected_chunks = 0;  // From the previous pass; 0 if unknown.
   std::uint64_t missing_shards = 0;             // Queued for repair by the current or last pass.
-  std::uint64_t rolled_back_drives = 0;         // Stale drives, unreadable until reconciled.
+  std::uint64_t rolled_back_drives = 0;         // Stale drives that are not reconciled yet.
 };
 BOOST_DESCRIBE_STRUCT(Upkeep, (),
                       (swept_shards, swept_bytes, sweeps, reconciles, reconciling,
