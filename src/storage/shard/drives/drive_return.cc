@@ -20,7 +20,10 @@ Task<void> DriveSet::retry_if_absent(Drive* drive) {
            changes_.available() > 0;
   };
   const bool has_failed_in_use = drive->store != nullptr && drive->is_taken_out;
-  if (!drive->is_absent && !has_failed_in_use) co_return;
+  // A full drive has its own retries, and a rejected addition is taken out.
+  const bool has_failed_to_open =
+      drive->open_error && drive->open_error->code != ErrorCode::NoSpace && !drive->is_taken_out;
+  if (!drive->is_absent && !has_failed_in_use && !has_failed_to_open) co_return;
   if (!may_retry() || env_.clock.now() < drive->next_attempt) co_return;
   if (std::exchange(drive->is_access_spent, false)) {
     if (!drive->first_access) drive->first_access = drive->access;
@@ -56,7 +59,7 @@ Task<void> DriveSet::retry_if_absent(Drive* drive) {
 Task<Result<void>> DriveSet::open_returned(Drive* drive) {
   (void)co_await changes_.acquire(1, kNever);
   const SemaphoreHold one_at_a_time{changes_, 1};
-  PREDA_ASSERT(!drive->is_former);
+  PREDA_ASSERT(!drive->is_former && !takes_part(*drive));
   if (drive->store != nullptr) {
     std::vector<DriveId> ids{drive->id};
     PREDA_CO_CHECK(co_await set_listed(std::move(ids), true));

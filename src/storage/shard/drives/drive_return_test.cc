@@ -105,5 +105,14 @@ TEST_F(AbsentDrive, returns_after_io_errors_only_if_it_was_mounted_again) {
   expect_return();
 }
 
+TEST_F(AbsentDrive, that_failed_to_open_returns_when_it_is_mounted_again) {
+  machine_.index_fault = "/d1/";
+  ASSERT_TRUE(machine_.open());
+  machine_.index_fault.reset();
+  EXPECT_FALSE(becomes(DriveState::ok));
+  unmount_briefly();
+  expect_return();
+}
+
 }  // namespace
 }  // namespace predastore::shard
