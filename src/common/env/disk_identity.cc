@@ -7,6 +7,7 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -112,8 +113,10 @@ DiskIdentity identify_disk(const std::string& path) {
   const std::pair<std::uint64_t, std::uint64_t> key{status.st_dev, info.f_fsid};
   const auto now = std::chrono::steady_clock::now();
   if (cached.key == key && now < cached.expiry) return cached.identity;
+  errno = 0;
   const std::optional<MountSource> source = load_mount_source(path);
   if (!source && cached.key == key) return cached.identity;  // the process may lack descriptors
+  if (!source && (errno == EMFILE || errno == ENFILE)) return {};
   const DiskIdentity identity =
       identify_source(source.value_or(MountSource{status.st_dev}), "/sys");
   if (source) cached = {key, now + kDiskIdentityLifetime, identity};
