@@ -223,7 +223,7 @@ TEST_F(InterruptedCheckpoint, is_finished_by_its_writer_under_the_next_leader) {
   ASSERT_TRUE(holds_within(1min, [this] { return health().checkpoint_ms == started_ms_; }));
   EXPECT_NE(leader(), writer_);
   lose_metadata();
-  EXPECT_THAT(restore(), ::testing::IsEmpty());
+  EXPECT_EQ(restore(), std::vector<std::string>{});
   EXPECT_EQ(count_unreadable(), 0U);
 }
 

@@ -45,7 +45,13 @@ void CheckpointLease::offer(const Catalog& catalog, HistoryId history, Instant n
 }
 
 void CheckpointLease::recount(const Catalog& catalog) {
-  if (next_) next_->first = std::max(next_->first, count_leading_pieces(catalog, *next_));
+  if (!next_) return;
+  next_->first = std::max(next_->first, count_leading_pieces(catalog, *next_));
+  for (const auto& [name, piece] : catalog.pieces()) {
+    if (name.kind == PieceKind::checkpoint_end && share_checkpoint(name, *next_) &&
+        piece.fragment_count() == name.rs.width())
+      until_ = {};
+  }
 }
 
 Result<void> CheckpointLease::admit(const PieceName& piece, Instant now) {

@@ -17,6 +17,7 @@ class CheckpointLease {
   // For the newest checkpoint of the history, if it is unfinished and long enough to wait for.
   void offer(const Catalog& catalog, HistoryId history, Instant now);
   // Counts the pieces again, because one may have been in flight during the last listing.
+  // The lease of a finished checkpoint expires.
   void recount(const Catalog& catalog);
   // Permits the piece, and extends the lease. Unavailable: earlier pieces were not listed.
   // Conflict: the checkpoint has no lease.

@@ -186,6 +186,7 @@ Result<void> answer_layouts_on(State& state, const pb::LayoutsOn& query, pb::Lay
 }
 
 Result<void> answer_repair_queue(State& state, const pb::RepairQueue& query, pb::RepairItems& out) {
+  if (state.system().repair_pending() == 0) return {};  // a seek would pass all its tombstones
   const std::uint32_t count_max = std::min(query.max_entries(), kPageEntriesMax);
   Cursor cursor{state.view(), kRepair, kEndOfFamily};
   cursor.seek(query.after().empty() ? std::string{} : query.after() + '\0');
