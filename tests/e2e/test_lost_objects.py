@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Many small shards are rebuilt in batches, and `heal lost` names every object that cannot be rebuilt."""
+"""Small shards are rebuilt in batches, and `heal lost` names every object beyond repair."""
 import json
 import shutil
 
@@ -17,7 +17,8 @@ class LostObjects(JoinedClusterTest):
         return self.cluster.run("heal", *words, "--dir", self.cluster.dir).stdout
 
     def lost(self):
-        return json.loads(self.heal("lost", "--output", "json"))["objects"]
+        objects = json.loads(self.heal("lost", "--output", "json"))["objects"]
+        return [(each["bucket"], each["key"], each["state"]) for each in objects]
 
     def wipe(self, *numbers):
         for number in numbers:
@@ -42,6 +43,7 @@ class LostObjects(JoinedClusterTest):
         self.assertIn("no lost objects", self.heal("lost"))
         self.cluster.kill(2)
         ledger.verify(self.cluster.boto3(3), "from the rebuilt shards")
+        harness.wait_for("a warning", lambda: "not final" in self.heal("lost"), 120)
         self.cluster.start(2)
 
         self.heal("pause")
@@ -50,10 +52,9 @@ class LostObjects(JoinedClusterTest):
         self.heal("resume")
         self.cluster.wait_for_report("heal status", chunks_unrepairable=OBJECTS)
         expected = [(bucket, key, "lost") for key in keys]
-        harness.wait_for("all losses are named",
-                         lambda: [(each["bucket"], each["key"], each["state"]) for each in self.lost()] == expected, 120)
+        harness.wait_for("all losses are named", lambda: self.lost() == expected, 120)
         self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))
-        harness.wait_for("the status names the command", lambda: "heal lost" in self.heal("status"), 120)
+        harness.wait_for("a hint", lambda: "heal lost" in self.heal("status"), 120)
 
 
 if __name__ == "__main__":

@@ -94,8 +94,10 @@ struct LostObjects {
   std::optional<std::string> cursor{};  // Absent on the last page.
   std::uint64_t versions_scanned = 0;
   std::vector<ShardScan> scans{};  // These may find further losses.
+  // A node or drive is offline or being removed, so unlisted objects may be unreadable too.
+  bool storage_offline = false;
 };
-BOOST_DESCRIBE_STRUCT(LostObjects, (), (objects, cursor, versions_scanned, scans))
+BOOST_DESCRIBE_STRUCT(LostObjects, (), (objects, cursor, versions_scanned, scans, storage_offline))
 
 inline constexpr Endpoint<Empty, Heal> kGetHeal{"GET", "/v1/heal"};
 inline constexpr Endpoint<ListLostObjects, LostObjects> kListLostObjects{"POST",

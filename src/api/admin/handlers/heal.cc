@@ -174,6 +174,7 @@ Task<Result<api::LostObjects>> list_lost_objects(const Call& call, api::ListLost
   for (const repair::DamagedChunk& chunk : progress.damaged) query.ids.insert(chunk.object_id);
   api::LostObjects lost{.scans = running_scans(report)};
   const std::string state = loss_state(report, progress);
+  lost.storage_offline = state == "unavailable" || !report.state->unsettled_nodes.empty();
   const Instant until = call.deadline(kNameSearchTimeout);
   do {
     auto page = co_await meta::fetch_owners(&call.meta, query, call.deadline());

@@ -27,9 +27,14 @@ class OwnerScan {
   Result<void> run() {
     pb::BucketList list;
     PREDA_CHECK(answer_buckets(state_, pb::ListBuckets{}, list));
-    const std::set<std::string> affected = affected_prefixes(list);
+    std::optional<std::set<std::string>> affected;  // most pages stay within one bucket
     for (const pb::Bucket& message : list.buckets()) {
-      if (!affected.contains(keys::be64(message.incarnation()))) continue;
+      const std::string start = keys::terminated(message.name());
+      if (!query_.cursor().starts_with(start)) {
+        if (start < query_.cursor()) continue;
+        if (!affected) affected = affected_prefixes(list);
+        if (!affected->contains(keys::be64(message.incarnation()))) continue;
+      }
       PREDA_TRY(bucket_, from_message(message));
       PREDA_CHECK(scan(OwnerRange::uploads, bucket_.incarnation));
       PREDA_CHECK(scan(OwnerRange::current, bucket_.incarnation));

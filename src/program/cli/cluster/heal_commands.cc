@@ -95,10 +95,10 @@ void print_lost(const api::LostObjects& lost) {
   }
   if (!lost.objects.empty()) table.print();
   if (lost.objects.empty() && !lost.cursor) fmt::print("no lost objects were found\n");
-  if (std::ranges::count(lost.objects, "unavailable", &api::LostObject::state) > 0)
+  if (lost.storage_offline)
     fmt::print(
-        "a node or drive is offline, and may have intact shards. Keep these objects, and run "
-        "`predastore status`\n");
+        "a node or drive is offline or being removed, so this list is not final. Delete nothing, "
+        "and run `predastore status`\n");
   if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
   print_scans(lost.scans);
@@ -121,6 +121,7 @@ int list_lost(const ClusterChoice& cluster, const std::string& cursor) {
     all.objects.insert(all.objects.end(), page.objects.begin(), page.objects.end());
     all.versions_scanned += page.versions_scanned;
     if (!page.scans.empty()) all.scans = page.scans;
+    all.storage_offline = all.storage_offline || page.storage_offline;
     all.cursor = page.cursor;
     request.cursor = page.cursor.value_or("");
     if (all.cursor && !cluster.is_json())

@@ -51,6 +51,9 @@ Audit::Audit(Environment env, AuditOptions options, meta::MetaService& meta, Own
 
 void Audit::request(std::string reason, std::string token, bool is_repeated) {
   telemetry::log_info("reconcile", {{"reason", reason}});
+  if (!token.empty()) {
+    for (const DriveId& id : shards_.drive_ids()) token += as_text(id.span());
+  }
   requests_.push_back(std::move(token));
   if (is_repeated) next_repeat_ = 0;
   wake();

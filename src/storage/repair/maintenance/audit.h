@@ -41,7 +41,7 @@ class Audit final : public PeriodicTask {
   Audit(Environment env, AuditOptions options, meta::MetaService& meta, OwnShards& shards);
 
   // Starts a reconcile at full speed from the first key. If the unfinished pass was requested with
-  // the same non-empty token, also before a restart, it continues instead.
+  // the same non-empty token and drives, also before a restart, it continues instead.
   void request(std::string reason, std::string token = {}, bool is_repeated = false);
   bool is_requested() const;
   UpkeepStatus status() const;

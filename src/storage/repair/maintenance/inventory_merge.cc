@@ -12,7 +12,11 @@ InventoryMerge::InventoryMerge(OwnShards& shards, std::optional<ShardKey> after,
 
 Task<Result<void>> InventoryMerge::refill(DriveCursor* cursor) {
   auto page = co_await shards_.inventory_of(cursor->drive, cursor->after, page_size_);
-  if (!page && ++failed_count_ == cursors_.size()) co_return page.error();
+  if (!page) {
+    const ErrorCode code = page.error().code;
+    const bool is_damaged = code == ErrorCode::Corruption || code == ErrorCode::Io;
+    if (++failed_count_ == cursors_.size() || !is_damaged) co_return page.error();
+  }
   cursor->page.clear();
   if (page) cursor->page = *std::move(page);
   cursor->next = 0;

@@ -15,7 +15,7 @@ class InventoryMerge {
   InventoryMerge(OwnShards& shards, std::optional<ShardKey> after, std::size_t page_size);
 
   // The next shards up to `last`, if given. Once it has `count_min`, it stops at the end of a
-  // chunk. A drive whose index cannot be read counts as empty, unless no drive can be read.
+  // chunk. A drive whose index is damaged counts as empty, unless no drive can be read.
   Task<Result<std::vector<shard::ShardInfo>>> take(std::optional<ShardKey> last,
                                                    std::size_t count_min);
   // False once a drive has failed, joined or left. The caller then needs a new merge.
