@@ -30,6 +30,9 @@ TEST(DriveBudgets, they_grow_with_the_drives_as_far_as_the_memory_limit_allows) 
   EXPECT_EQ(options.write_budget_bytes, kMebibyte);
   EXPECT_EQ(options.shard_window_bytes, kMebibyte);
   EXPECT_EQ(options.read_budget_bytes, 2 * kFetchBodyMaxBytes);
+  EXPECT_EQ(options.index_cache_bytes, 16 * kMebibyte);
+  divide_budgets(options, 8, 32768 * kMebibyte);
+  EXPECT_EQ(options.index_cache_bytes, 256 * kMebibyte);
 }
 
 }  // namespace
