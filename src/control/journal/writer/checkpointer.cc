@@ -242,7 +242,9 @@ std::string_view Checkpointer::reason_for_checkpoint() const {
   const WallTime made{std::chrono::milliseconds{tenure_->checkpoint_ms}};
   // At midnight UTC, when the scrub wakes the disks anyway (env/disk_rest.h).
   const auto interval = std::chrono::duration_cast<std::chrono::milliseconds>(parts_.interval);
-  if (env_.clock.wall_now().time_since_epoch() / interval != made.time_since_epoch() / interval)
+  const WallTime wall = env_.clock.wall_now();
+  if (wall.time_since_epoch() / interval != made.time_since_epoch() / interval &&
+      std::chrono::abs(wall - made) >= interval / 24)
     return "schedule";
   const std::uint64_t journal_bytes =
       audit_.journal_bytes + tenure_->appended_bytes - audit_.appended_bytes;
