@@ -136,8 +136,10 @@ bool has_full_zone(const ClusterReport& report) {
       candidate.space = ring::Space::none;
     working.push_back(candidate);
   }
-  const std::size_t width = report.rs.width();
-  return with_room >= width && ring::places_within_zones(working, report.rs) < width;
+  const auto is_blocked = [&](RsConfig rs) {
+    return with_room >= rs.width() && ring::places_within_zones(working, rs) < rs.width();
+  };
+  return is_blocked(report.rs) || std::ranges::any_of(report.stored_schemes, is_blocked);
 }
 
 void judge_zones(const ClusterReport& report, Verdict& verdict) {
