@@ -8,6 +8,7 @@
 #include "chunk/shard_drives.h"
 #include "digest/crc.h"
 #include "env/buffer_pool.h"
+#include "env/disk_rest.h"
 #include "segment/geometry.h"
 
 namespace predastore::chunk {
@@ -197,8 +198,9 @@ Task<Result<void>> RebuildRun::write_stripe(StripeIndex stripe, std::vector<Buff
 Task<Result<void>> RebuildRun::commit() {
   for (Output& output : outputs_) {
     if (output.writer == nullptr) continue;
-    const Instant deadline =
-        std::min(deadline_, service_.env_.clock.now() + service_.options_.commit_timeout);
+    Duration timeout = service_.options_.commit_timeout;
+    if (service_.health(layout().pool).may_sleep(output.node)) timeout += kSpinUpAllowance;
+    const Instant deadline = std::min(deadline_, service_.env_.clock.now() + timeout);
     auto committed = co_await commit(output, deadline);
     if (committed) {
       output.write_id = committed->write_id;
