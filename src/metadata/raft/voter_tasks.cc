@@ -18,8 +18,8 @@ constexpr std::size_t kApplyEntriesMax = 1024;
 constexpr std::size_t kUnsavedBytesMax = 128u << 20;
 constexpr std::size_t kStreamsPerPeerMax = 8;
 constexpr Duration kTickMin = 1ms;
-// A start reads the complete log.
-constexpr std::uint64_t kRetainedLogMaxBytes = std::uint64_t{16} << 30;
+// A start reads the complete log, which a hard disk must manage within kLogScanTimeout.
+constexpr std::uint64_t kRetainedLogMaxBytes = std::uint64_t{8} << 30;
 // Appends wait while files are deleted.
 constexpr std::uint64_t kTrimStepBytes = 512U << 20;
 
