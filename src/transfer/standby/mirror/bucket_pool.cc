@@ -27,6 +27,13 @@ Result<void> check_followed_pool(const meta::Topology& topology, const BucketRec
   return {};
 }
 
+// A lasting error must not hold up the bucket's other settings, such as a revoked grant.
+bool is_pool_rejected(const Error& error) {
+  return reason_of(error) != Reason::import_fenced &&
+         (error.code == ErrorCode::Conflict || error.code == ErrorCode::InvalidArgument ||
+          error.code == ErrorCode::NotFound || error.code == ErrorCode::Unsupported);
+}
+
 }  // namespace
 
 Task<Result<void>> follow_pool(const MirrorContext* context, BucketRecord bucket,
@@ -51,9 +58,7 @@ Task<Result<void>> follow_pool(const MirrorContext* context, BucketRecord bucket
     if (!stored) moved = stored.error();
   }
   if (moved) state->pool = wanted;
-  if (moved || moved.error().code != ErrorCode::Conflict ||
-      reason_of(moved) == Reason::import_fenced)
-    co_return moved;
+  if (moved || !is_pool_rejected(moved.error())) co_return moved;
   state->lose("pool", fmt::format("is {} here and {} at the source: {}. Add drives to that pool, "
                                   "and then pause and resume the standby",
                                   current.pool.name(), wanted->name(), moved.error().detail));

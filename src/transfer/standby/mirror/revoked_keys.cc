@@ -28,7 +28,7 @@ NamedValues find_lost_revocations(const access::AccessState& local, NamedValues&
   NamedValues found = find_revoked_keys(local, source, lost, Demotion{.id = "unplanned"});
   std::erase_if(found, [&local](const auto& each) {
     const access::Record* own = local.find(each.first);
-    return own != nullptr && !own->is_mirrored();
+    return own != nullptr && !own->is_mirrored() && own->key().is_enabled();
   });
   return found;
 }
