@@ -130,8 +130,10 @@ Task<Result<bool>> Appender::continue_after(Piece tip, Tenure* fresh) {
   fresh->history = tip.name.history;
   fresh->index = tip.name.last;
   fresh->complete_ms = static_cast<std::int64_t>(tip.name.time_ms);
-  // The previous leader may have stopped while it wrote this segment.
-  if (tip.name.kind == PieceKind::segment && tip.fragment_count() < tip.name.rs.width()) {
+  // The previous leader may have stopped while it wrote this segment, in any pool.
+  const bool has_pools = holders_by_pool(parts_.survey.view().holders).size() > 1;
+  if (tip.name.kind == PieceKind::segment &&
+      (has_pools || tip.fragment_count() < tip.name.rs.width())) {
     const auto first = co_await load_link(tip.name.first);
     if (first) fresh->index = tip.name.first - 1;
   }

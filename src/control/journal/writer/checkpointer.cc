@@ -28,6 +28,19 @@ constexpr std::string_view kDriveLeaves = "a drive is leaving";
 // The interval at which repeated work takes at most 1 % of the time.
 Duration spacing_for(Duration work) { return std::max(kAuditInterval, 100 * work); }
 
+std::set<PieceName> pieces_on(const Catalog& catalog, const std::vector<Holder>& holders,
+                              std::uint32_t key_version) {
+  std::set<DriveAddress> drives;
+  for (const Holder& holder : holders) drives.insert(holder.address);
+  std::set<PieceName> found;
+  for (const auto& [name, piece] : catalog.pieces()) {
+    for (const auto& [role, drive] : piece.fragments) {
+      if (name.key_version == key_version && drives.contains(drive)) found.insert(name);
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 Checkpointer::Checkpointer(Environment env, Parts parts)
@@ -196,6 +209,10 @@ bool Checkpointer::judge_pools(const Catalog& catalog, const DriveSurvey::View& 
     if (chain && chain->checkpoint.name.key_version != newest.key_version) chain.reset();
     const bool is_newest = chain && chain->checkpoint.name.run == newest.run;
     if (chain && !is_newest) spare(catalog, *chain);
+    // The rest of a chain may be on absent drives. Only a checkpoint's need for space comes first.
+    const auto error = tenure_->pool_errors.find(pool);
+    if (!chain && (error == tenure_->pool_errors.end() || error->second.code != ErrorCode::NoSpace))
+      audit_.spared.merge(pieces_on(catalog, holders, newest.key_version));
     Duration retry_after = kPoolRetryMax;
     if (!chain || chain->end().history != tenure_->history || chain->end().last < index) {
       const Instant since = before.contains(pool) ? before.at(pool) : now;
