@@ -36,6 +36,17 @@ TEST_F(ReplicaSender, needs_the_permission_in_a_new_cluster) {
   EXPECT_EQ(put_replica(also("Allow", "s3:ReplicateObject")), 200U);
 }
 
+TEST_F(ReplicaSender, only_a_writer_gets_the_position_of_the_cluster) {
+  const auto gets_position = [this](const std::string& more) {
+    const auto user = add_user(testing::statement("Allow", "s3:ListBucket", "*") + more);
+    const auto answer = send_as(user, "HEAD", "/bucket", {{kLineageHeader, "true"}});
+    EXPECT_EQ(answer.status, 200U);
+    return answer.headers.find(kTimelineHeader) != nullptr;
+  };
+  EXPECT_FALSE(gets_position(""));
+  EXPECT_TRUE(gets_position(also("Allow", "s3:PutObject")));
+}
+
 TEST_F(ReplicaSender, keeps_working_in_a_cluster_that_was_created_without_the_setting) {
   ASSERT_TRUE(wait(meta::settings::kStrictSenders.clear(meta_->service(), deadline())));
   EXPECT_EQ(put_replica(reads_), 200U);

@@ -17,7 +17,9 @@ Task<S3Result<void>> add_timeline_headers(Call& call, http::Headers& headers) {
   auto fetched = co_await call.buckets().fetch(std::move(query), call.deadline());
   if (!fetched && fetched.error().code == ErrorCode::Unsupported) co_return S3Result<void>{};
   PREDA_CO_TRY(const meta::pb::OriginPage page, as_s3(std::move(fetched)));
-  if (!page.position().empty()) headers.add(kTimelineHeader, page.position());
+  // The position counts the writes of all tenants, so only a caller that can send replicas gets it.
+  const bool may_send = call.permit.may_read_listed("s3:PutObject", "*", ObjectRecord{}, "");
+  if (may_send && !page.position().empty()) headers.add(kTimelineHeader, page.position());
   if (page.contains_known()) headers.add(kTimelineContinuesHeader, "true");
   co_return S3Result<void>{};
 }

@@ -94,6 +94,18 @@ Result<void> date_inherited_version(Transaction& txn, const BucketRecord& bucket
   return {};
 }
 
+Result<void> mark_as_diverged(Transaction& txn, const BucketRecord& bucket, const std::string& key,
+                              StoredVersion version) {
+  ObjectRecord& record = version.record;
+  if (!record.is_retained() || record.is_delete_marker || record.is_diverged) return {};
+  record.is_diverged = true;
+  VersionRows{txn.state, bucket}.put(key, version);
+  pb::RetainedState retained = load_retained_state(txn.state, bucket);
+  retained.set_diverged(retained.diverged() + 1);
+  put_retained_state(txn.state, bucket, std::move(retained));
+  return {};
+}
+
 // In a standby bucket, a version returns with its id and times.
 Result<void> revive_version(Transaction& txn, BucketRecord& bucket, const std::string& key,
                             const ObjectRecord& retained) {
@@ -214,6 +226,7 @@ Result<pb::DeleteResults> apply_move_retained(Transaction& txn, pb::MoveRetained
   PREDA_TRY(BucketRecord bucket, find_writable_bucket(txn, command.bucket(), txn.incarnation));
   return change_named_versions(
       txn, bucket, command, [&](const std::string& key, StoredVersion version) {
+        if (command.marks_diverged()) return mark_as_diverged(txn, bucket, key, std::move(version));
         if (!bucket.is_standby)
           return restore_as_object(txn, bucket, key, version.record, command.key_prefix() + key);
         if (version.record.is_retained()) return revive_version(txn, bucket, key, version.record);

@@ -166,6 +166,11 @@ Result<ObjectRecord> Versions::replace(const std::string& key, ObjectRecord reco
     if (is_same_version(existing->record, record))
       return make_error(ErrorCode::AlreadyExists, "version");
     if (bucket_.is_standby) {
+      // The standby had read ahead of its position, and a rollback has undone only that change.
+      if (txn_.has_reached(feature::kTimeline) && !existing->record.is_delete_marker &&
+          record.appeared_ms < existing->record.appeared_ms &&
+          record.last_modified_ms < existing->record.last_modified_ms)
+        existing->record.is_diverged = true;
       record.appeared_ms = std::max(record.appeared_ms, existing->record.appeared_ms);
       existing->record.removed_ms = record.appeared_ms;
     }

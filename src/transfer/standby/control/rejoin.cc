@@ -87,7 +87,9 @@ Task<Result<std::string>> describe_identity_changes(MirrorContext context,
   std::vector<std::string> revoked;
   for (const auto& [name, unused] : revoked_keys) revoked.push_back(name);
   const std::string text = name_identities(
-      "These keys are revoked only here, and stay disabled here. Revoke them at the source too",
+      "These keys are revoked or missing only here, and stay disabled here. Revoke them at the "
+      "source too, or, if a restore of this cluster has lost them, run `predastore key enable` "
+      "here after the next promotion",
       revoked);
   if (succession->demotion == demotion->id) co_return text;
   const IdentityPlan plan = plan_demotion(*local, declared.value_or(""), kLatestMs);

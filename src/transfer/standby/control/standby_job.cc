@@ -25,6 +25,7 @@
 #include "standby/mirror/mirror.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/mirror/revoked_keys.h"
+#include "standby/retain/retained_bucket.h"
 #include "standby/retain/rewind.h"
 #include "telemetry/log.h"
 
@@ -283,6 +284,12 @@ class OperationRun {
 
   Task<Result<void>> promote(BucketRecord* bucket) {
     PREDA_CO_CHECK(co_await planner_.execute(bucket));
+    PREDA_CO_TRY(const auto diverged,
+                 co_await meta::kDivergedBeforeMs.get(context_.meta, context_.deadline()));
+    if (diverged) {
+      RetainedBucket retained{context_.env.clock, context_.meta, *bucket};
+      PREDA_CO_CHECK(co_await retained.mark_diverged(snapshot_.state.complete_until_ms));
+    }
     if (!snapshot_.stays_deleted(bucket->name)) {
       const auto followed = snapshot_.buckets.find(bucket->name);
       const bool has_skipped =

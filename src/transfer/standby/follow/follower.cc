@@ -8,6 +8,7 @@
 #include "meta/settings.h"
 #include "standby/follow/rollback.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/retain/retained_bucket.h"
 #include "telemetry/log.h"
 
 namespace predastore::standby {
@@ -265,6 +266,13 @@ Task<Result<void>> Follower::begin_divergence() {
   const std::int64_t before_ms = divergence_time_ms(context_.state, context_.now_ms());
   const std::int64_t complete_ms =
       std::max(context_.state.complete_until_ms, context_.spec.started_ms);
+  // Tasks may have acted on the restored source before an overview revealed it.
+  PREDA_CO_TRY(const auto local, co_await mirror.meta.list_buckets(mirror.deadline()));
+  for (const BucketRecord& bucket : local) {
+    if (!bucket.is_standby) continue;
+    RetainedBucket retained{mirror.env.clock, mirror.meta, bucket};
+    PREDA_CO_CHECK(co_await retained.mark_diverged(complete_ms));
+  }
   meta::StandbyDocuments documents{.job = mirror.job, .claim = mirror.claim};
   documents.values.emplace_back(meta::kDivergedBeforeMs.key(), std::to_string(before_ms));
   documents.values.emplace_back(kFollowedRollbackMs.key(), std::to_string(complete_ms));

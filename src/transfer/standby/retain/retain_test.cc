@@ -329,6 +329,20 @@ TEST_F(Retained, versions_and_holds_that_a_rollback_of_the_source_has_lost_stay)
   EXPECT_EQ(attributes("held"), " held");
 }
 
+TEST_F(Retained, versions_that_were_replaced_before_a_rollback_was_detected_stay) {
+  for (const char* key : {"early", "late", "read ahead"}) write(key, 20);
+  remove("early", 30);
+  remove("late", 31);
+  write("read ahead", 10);
+  EXPECT_EQ(summary().diverged, 1U);
+  RetainedBucket retained{rewind_.clock, meta_, bucket()};
+  for (int attempt = 0; attempt < 2; ++attempt) run(retained.mark_diverged(30)).value();
+  EXPECT_EQ(summary().diverged, 2U);
+  meta_.pass(kKeepMs);
+  set_complete(kLatestMs);
+  EXPECT_EQ(expire(), 1U);
+}
+
 TEST_F(Retained, a_rewind_weakens_no_lock) {
   enable_versioning();
   run(meta_.set_bucket_lock("b", {}, as_follower())).value();

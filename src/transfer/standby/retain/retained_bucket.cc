@@ -68,6 +68,20 @@ Task<Result<RetainedBucket::Outcomes>> RetainedBucket::rewind_attributes(Version
   return submit_all(meta::pb::RewindAttributes{}, std::move(versions));
 }
 
+Task<Result<void>> RetainedBucket::mark_diverged(std::int64_t after_ms) {
+  PREDA_CO_TRY(const bool can_mark, co_await meta_.has_reached(feature::kTimeline, deadline()));
+  if (!can_mark) co_return Result<void>{};
+  meta::pb::MoveRetained command;
+  command.set_marks_diverged(true);
+  meta::pb::ListRetained query;
+  query.set_removed_after_ms(after_ms);
+  do {
+    PREDA_CO_TRY(Versions versions, co_await next_page(&query));
+    PREDA_CO_CHECK(co_await submit_all(command, std::move(versions)));
+  } while (!query.cursor().empty());
+  co_return Result<void>{};
+}
+
 Task<Result<void>> RetainedBucket::set_rewind(std::int64_t to_ms, bool is_finished) {
   meta::pb::SetRewind command;
   command.set_bucket(bucket_.name);

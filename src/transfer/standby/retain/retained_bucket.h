@@ -29,6 +29,8 @@ class RetainedBucket {
   Task<Result<Outcomes>> move(Versions versions, std::string key_prefix);
   Task<Result<Outcomes>> expire(Versions versions, meta::pb::ExpiryTerms terms);
   Task<Result<Outcomes>> rewind_attributes(Versions versions);
+  // Keeps the versions that were removed after this time from expiring, if the cluster can.
+  Task<Result<void>> mark_diverged(std::int64_t after_ms);
   Task<Result<void>> set_rewind(std::int64_t to_ms, bool is_finished);
 
   Instant deadline() const { return clock_.now() + 10s; }
