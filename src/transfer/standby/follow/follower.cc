@@ -213,13 +213,15 @@ Task<Result<bool>> Follower::accept_source(const Store::Buckets* stored) {
   State& state = context_.state;
   const Spec& spec = context_.spec;
   const bool accepts_any = state.generation < spec.accepting_generation;
-  if (accepts_any) {
-    const bool was_rolled_back =
-        state.generation != 0 && state.generation <= spec.rollback_generation;
-    if (was_rolled_back || is_rolled_back(state, overview_)) {
-      PREDA_CO_CHECK(co_await begin_divergence());
-    }
-  } else if (std::string reason = find_objection(*stored); !reason.empty()) {
+  std::string reason;
+  if (!accepts_any) {
+    reason = find_objection(*stored);
+  } else if (state.generation != 0 && state.generation <= spec.rollback_generation) {
+    PREDA_CO_CHECK(co_await begin_divergence());
+  } else if (is_rolled_back(state, overview_)) {
+    reason = kRollbackPause;  // the operator has ended a pause that had another reason
+  }
+  if (!reason.empty()) {
     PREDA_CO_CHECK(co_await pause(std::move(reason)));
     co_return false;
   }
