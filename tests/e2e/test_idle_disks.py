@@ -38,7 +38,8 @@ class IdleDisks(OneServerTest):
         eager = "lazy_itable_init=0,lazy_journal_init=0"
         subprocess.run(["truncate", "-s", "1G", image], check=True)
         subprocess.run(["mkfs.ext4", "-q", "-E", eager, image], check=True)
-        disks.mount("-o", "loop,noatime", image, point)
+        # Shows within minutes what the default, relatime, would write once a day.
+        disks.mount("-o", "loop,strictatime", image, point)
         self.addCleanup(disks.unmount, point)
         return point
 

@@ -22,6 +22,7 @@
 #include "env/huge_pages.h"
 #include "env/kernel.h"
 #include "env/large_folios.h"
+#include "env/no_atime.h"
 #include "env/open_path.h"
 #include "env/ring_transfer.h"
 
@@ -100,7 +101,7 @@ bool is_interrupted(IoMonitor& monitor, int number) {
 Result<Descriptor> open_descriptor(const std::string& path, int flags, IoMonitor& monitor) {
   int fd = -1;
   do {
-    fd = with_room(monitor, [&] { return ::open(path.c_str(), flags | O_CLOEXEC, 0600); });
+    fd = with_room(monitor, [&] { return open_without_atime(path, flags | O_CLOEXEC); });
   } while (fd < 0 && errno == EINTR);
   if (fd < 0) return error_of(errno, "open " + path);
   return Descriptor{fd};
@@ -266,11 +267,7 @@ Result<std::vector<std::string>> list_now(const std::string& path, IoMonitor& mo
   std::error_code error;
   std::vector<std::string> names;
   do {
-    names.clear();
-    for (std::filesystem::directory_iterator i(path, error), end; !error && i != end;
-         i.increment(error)) {
-      names.push_back(i->path().filename().string());
-    }
+    names = list_without_atime(path, error);
   } while (is_want_of_means(error.value()) && monitor.wait_for_means());
   if (error) return error_of(error.value(), "list " + path);
   std::ranges::sort(names);

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <system_error>
 
+#include "env/no_atime.h"
 #include "env/open_path.h"
 
 namespace predastore {
@@ -18,7 +19,7 @@ Result<std::string> load_text(const std::string& path) {
     const std::string reason = std::generic_category().message(errno);
     return make_error(code, fmt::format("cannot read {}: {}", path, reason));
   };
-  const Descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  const Descriptor file{open_without_atime(path, O_RDONLY | O_CLOEXEC)};
   if (file.get() < 0) return failure(ErrorCode::NotFound);
   std::string text;
   std::array<char, 16'384> block{};

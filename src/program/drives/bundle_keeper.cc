@@ -10,6 +10,7 @@
 #include "crypto/key_wrap.h"
 #include "drives/saved_files.h"
 #include "env/disk_identity.h"
+#include "env/no_atime.h"
 #include "env/text_file.h"
 #include "telemetry/log.h"
 
@@ -36,9 +37,8 @@ Result<StoredShares> load_shares(const DriveId& id, const std::string& root) {
 std::vector<std::string> list_key_files(const std::string& directory) {
   std::vector<std::string> paths;
   std::error_code error;
-  for (std::filesystem::directory_iterator entry{directory, error}, end; !error && entry != end;
-       entry.increment(error)) {
-    if (is_key_file(entry->path().filename())) paths.push_back(entry->path());
+  for (const std::string& name : list_without_atime(directory, error)) {
+    if (is_key_file(name)) paths.push_back(std::filesystem::path{directory} / name);
   }
   return paths;
 }

@@ -18,6 +18,7 @@
 #include "digest/crc.h"
 #include "drives/mount_points.h"
 #include "env/config_files.h"
+#include "env/no_atime.h"
 #include "env/open_path.h"
 
 namespace predastore::drives {
@@ -37,7 +38,7 @@ Error errno_failure(const char* action, const std::string& path) {
 }
 
 Descriptor open_privately(const std::string& path, int flags) {
-  return Descriptor{::open(path.c_str(), flags | O_CLOEXEC, 0600)};
+  return Descriptor{open_without_atime(path, flags | O_CLOEXEC)};
 }
 
 // Unlike a stream, this never mistakes an I/O error for a missing or short file.

@@ -21,7 +21,13 @@ bool is_idle_setting(std::string_view name) {
 bool is_idle_proposal(const pb::Proposal& proposal) {
   const pb::Command& command = proposal.command();
   if (command.has_put_setting()) return is_idle_setting(command.put_setting().name());
-  if (command.has_change_setting()) return is_idle_setting(command.change_setting().name());
+  if (command.has_change_setting()) {
+    const pb::ChangeSetting& change = command.change_setting();
+    // A known standby repeats its report every minute.
+    const bool renews_contact = change.name().starts_with(settings::kStandbyContactName) &&
+                                change.has_expected() && change.has_value();
+    return renews_contact || is_idle_setting(change.name());
+  }
   return command.has_tick() || command.has_keep_alive() || command.has_open_session() ||
          command.has_report_drives() || command.has_open_drives();
 }
