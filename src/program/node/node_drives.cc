@@ -120,6 +120,7 @@ Task<Result<void>> Node::open_drives() {
   };
   connect_scrub(options.store);
   options.store.gives_receipts = [this] {
+    if (parts_->care && parts_->care->has_exact_marks()) return true;
     return parts_->state_machine && parts_->state_machine->feature_level() >= feature::kExactMarks;
   };
   PREDA_CO_TRY(parts_->drives, co_await shard::DriveSet::open(env_, std::move(options)));
@@ -159,6 +160,7 @@ Task<Result<void>> Node::queue_repairs(std::vector<ShardKey> damaged) {
 
 void Node::open_drive_tasks() {
   repair::DriveCareOptions care = options_.care;
+  care.exact_note_path = config().data_dir + "/drives.marked";
   care.report_interval = options_.write_epoch_interval;
   parts_->care = std::make_unique<repair::DriveCare>(env_, config().node_id, care, *parts_->meta,
                                                      *parts_->drives, *parts_->gate);

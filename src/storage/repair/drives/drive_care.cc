@@ -12,6 +12,8 @@ namespace predastore::repair {
 namespace {
 
 constexpr Duration kRetryAfter = 500ms;
+constexpr std::int64_t kSuspiciousClockStepMs = 30'000;
+constexpr std::size_t kExactNoteMaxBytes = 4096;
 constexpr Duration kMarksPollInterval = 10s;  // apply may request a check at any time
 constexpr Duration kCallTimeout = 10s;
 
@@ -102,9 +104,9 @@ UpkeepStatus DriveCare::status() const {
 }
 
 Task<Result<void>> DriveCare::run_once() {
-  PREDA_CO_TRY(is_exact_,
-               co_await meta_.has_reached(feature::kExactMarks, env_.clock.now() + kCallTimeout));
+  PREDA_CO_CHECK(co_await update_feature_level());
   if (!is_exact_) co_return co_await update_reported_marks();
+  check_clock();
   PREDA_CO_CHECK(co_await exact_.update());
   // The feature level may have risen during a check.
   if (!audit_.is_requested()) {
@@ -112,6 +114,38 @@ Task<Result<void>> DriveCare::run_once() {
     gate_.open();
   }
   co_return Result<void>{};
+}
+
+// Without the note, a shard that arrives before the first response would cost a full check.
+Task<Result<void>> DriveCare::update_feature_level() {
+  const std::string& path = options_.exact_note_path;
+  if (!has_exact_note_) {
+    const auto note = co_await read_file(env_.files, path, kExactNoteMaxBytes);
+    is_exact_ = note.has_value();
+    has_exact_note_ = is_exact_;
+  }
+  PREDA_CO_TRY(is_exact_,
+               co_await meta_.has_reached(feature::kExactMarks, env_.clock.now() + kCallTimeout));
+  if (has_exact_note_ == is_exact_) co_return Result<void>{};
+  Result<void> stored;
+  if (is_exact_) {
+    Buffer text = Buffer::copy_of("the cluster has exact drive marks\n");
+    stored = co_await write_file_durably(env_.files, path, std::move(text));
+  } else {
+    stored = co_await env_.files.remove(path);  // a restore has lowered the level
+  }
+  if (stored) has_exact_note_ = is_exact_;  // a full disk must not stop the verification
+  co_return Result<void>{};
+}
+
+// A virtual machine that is reverted with its memory continues its runs, and may pass their marks
+// before it reads them. Its clock then steps forward by the snapshot's age.
+void DriveCare::check_clock() {
+  const std::int64_t offset_ms = (env_.clock.wall_now().time_since_epoch() / 1ms) -
+                                 (env_.clock.now().time_since_epoch() / 1ms);
+  if (offset_ms - clock_offset_ms_.value_or(offset_ms) >= kSuspiciousClockStepMs)
+    audit_.request("the clock jumped, so the machine may have returned to a snapshot", {}, true);
+  clock_offset_ms_ = offset_ms;
 }
 
 Task<Result<void>> DriveCare::update_reported_marks() {

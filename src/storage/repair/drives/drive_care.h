@@ -2,6 +2,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "env/environment.h"
@@ -17,6 +19,8 @@ namespace predastore::repair {
 struct DriveCareOptions {
   Duration report_interval = 60s;  // of how far the drives are: about a write epoch
   AuditOptions audit;
+  // Exists once the cluster has exact marks, which a starting node without a replica cannot know.
+  std::string exact_note_path{};
 };
 
 // Runs the audit of a node's drives, and requests a full check when they may have lost shards.
@@ -34,6 +38,7 @@ class DriveCare final : public PeriodicTask {
 
   Task<void> run();  // also runs the audit
   UpkeepStatus status() const;
+  bool has_exact_marks() const { return is_exact_; }
 
   Audit& audit() { return audit_; }
   OwnShards& own_shards() { return *shards_; }
@@ -45,6 +50,8 @@ class DriveCare final : public PeriodicTask {
   Task<Result<void>> run_once() override;
   Instant next_run(Instant now) override;
   Task<Result<void>> update_reported_marks();
+  Task<Result<void>> update_feature_level();
+  void check_clock();
   bool has_news() const;
   Task<Result<void>> compare_with_marks();
   void request_reconcile(bool is_behind, bool was_rebuilt);
@@ -61,6 +68,8 @@ class DriveCare final : public PeriodicTask {
   Audit audit_;
   ExactMarks exact_;
   bool is_exact_ = false;
+  std::optional<bool> has_exact_note_;
+  std::optional<std::int64_t> clock_offset_ms_;  // of the wall clock from the monotonic one
   Instant next_report_{};
   bool is_reconciled_ = false;        // a pass has ended that is not yet made use of
   std::vector<DriveId> compared_;     // with what was told of them
