@@ -110,16 +110,20 @@ std::size_t lose_repairs(MarksCluster& cluster) {
   return cluster.count_unnoticed(1);
 }
 
-std::size_t lose_moved_shards(MarksCluster& cluster) {
-  cluster.tunables.drive_count = 2;
-  cluster.create(3);
-  const auto saved = cluster.snapshot(kRolledDrive);
+void drain_second_drive(MarksCluster& cluster) {
   shard::DriveSet& drives = cluster.node(1).drives();
   std::vector<shard::DrivePart> parts;
   for (const shard::DriveInfo& drive : drives.drives())
     parts.push_back({{drive.directory, drive.place}, 0, !parts.empty()});
   EXPECT_TRUE(cluster.run(1, drives.change_to(parts, {})));
   cluster.wait_for("the drain", [&] { return drives.drives().back().status.live_bytes == 0; });
+}
+
+std::size_t lose_moved_shards(MarksCluster& cluster) {
+  cluster.tunables.drive_count = 2;
+  cluster.create(3);
+  const auto saved = cluster.snapshot(kRolledDrive);
+  drain_second_drive(cluster);
   cluster.roll_back(kRolledDrive, saved);
   return cluster.count_unnoticed(1);
 }
@@ -235,6 +239,77 @@ TEST(DriveMarkSteps, run_ids_reveal_another_branch) {
 TEST(DriveMarkSteps, random_rollbacks_reveal_a_removed_step) {
   MarksCluster cluster{1, without_upload_marks};
   EXPECT_GT(roll_back_every_drive(cluster, 3), 0U);
+}
+
+// ---- Late shards that apply cannot judge. The node's next read of its marks starts a check.
+
+void expect_check_after_commit(MarksCluster& cluster) {
+  EXPECT_EQ(cluster.count_unnoticed(1), 0U);
+  const auto found = [&] { return cluster.node(1).care().status().reconcile.shards_missing_total; };
+  const std::uint64_t found_before = found();
+  cluster.wait_for_uploads();
+  cluster.pass(8s);
+  EXPECT_EQ(cluster.count_unnoticed(1), 0U);
+  EXPECT_GT(found(), found_before);
+}
+
+TEST(LateShards, one_without_a_receipt_is_found) {
+  MarksCluster cluster{1, [](meta::pb::Command& command) {
+                         if (command.put_object().layouts_size() != 2) return;
+                         auto& first = *command.mutable_put_object()->mutable_layouts(0);
+                         for (meta::pb::Place& place : *first.mutable_places()) place.clear_run();
+                       }};
+  cluster.create(3);
+  const auto saved = cluster.snapshot(kRolledDrive);
+  cluster.begin_put(0, 8s);
+  cluster.pass(500ms);
+  cluster.roll_back(kRolledDrive, saved);
+  expect_check_after_commit(cluster);
+}
+
+TEST(LateShards, one_of_a_run_that_was_never_recorded_is_found) {
+  bool rejects_openings = false;
+  MarksCluster cluster{1, [&rejects_openings](meta::pb::Command& command) {
+                         if (rejects_openings && command.has_open_drives())
+                           command.mutable_open_drives()->clear_revision();
+                       }};
+  cluster.create(3);
+  const auto saved = cluster.snapshot(kRolledDrive);
+  rejects_openings = true;
+  cluster.roll_back(kRolledDrive, saved);
+  cluster.pass(8s);
+  cluster.begin_put(0, 8s);
+  cluster.pass(500ms);
+  cluster.roll_back(kRolledDrive, saved);
+  rejects_openings = false;
+  expect_check_after_commit(cluster);
+}
+
+TEST(LateShards, one_that_moved_to_a_rolled_back_drive_is_found) {
+  MarksCluster cluster{1, {}};
+  cluster.tunables.drive_count = 2;
+  cluster.create(3);
+  const auto saved = cluster.snapshot(kRolledDrive);
+  for (int i = 0; i < 12; ++i) cluster.begin_put(0, 25s);
+  cluster.pass(500ms);
+  drain_second_drive(cluster);
+  cluster.roll_back(kRolledDrive, saved);
+  expect_check_after_commit(cluster);
+}
+
+TEST(FullChecks, a_node_without_a_replica_needs_none_until_its_clock_jumps) {
+  MarksCluster cluster{1, {}};
+  cluster.create(4);
+  cluster.kill(3);
+  cluster.start(3);
+  for (int i = 0; i < 8; ++i) {
+    cluster.begin_put(0);
+    cluster.pass(1s);
+  }
+  EXPECT_EQ(cluster.count_unnoticed(3), 0U);
+  EXPECT_EQ(cluster.full_checks(3), 0U);
+  cluster.step_clock(3);
+  cluster.wait_for("a check", [&] { return cluster.full_checks(3) > 0; });
 }
 
 class DriveRollbacks : public ::testing::TestWithParam<std::uint64_t> {};

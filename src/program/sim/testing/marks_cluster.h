@@ -41,10 +41,11 @@ class MarksCluster {
   MarksCluster(const MarksCluster&) = delete;
   MarksCluster& operator=(const MarksCluster&) = delete;
 
-  // Creates a cluster with shards on every drive.
+  // Creates a cluster with shards on every drive, and at most three voters.
   void create(std::size_t count) {
     const auto make = [this, count](std::size_t machine, Life& life) {
-      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, count, tunables);
+      return std::make_unique<NodeProgram>(cluster_->disk(machine), life, machine, count, tunables,
+                                           std::size_t{3});
     };
     cluster_ = std::make_unique<Cluster>(scheduler_, random.next(), count, NetworkOptions{},
                                          DiskOptions{}, make);
@@ -64,6 +65,7 @@ class MarksCluster {
   void kill(std::size_t machine) {
     cluster_->kill(machine, random.chance(0.5) ? Cluster::Death::power : Cluster::Death::process);
   }
+  void step_clock(std::size_t machine) { cluster_->life(machine)->host.clock.wall_offset += 1min; }
   Snapshot snapshot(Drive drive) {
     return cluster_->disk(drive.machine)
         .copy_entries(NodeProgram::drive_directory(drive.index), "drive.id");
