@@ -50,7 +50,9 @@ Result<void> check_encrypted(const std::string& directory, std::vector<std::stri
   for (const char* const name : {node::kKeyringFile, node::kSealingFile})
     paths.push_back(directory + "/" + name);
   for (const std::string& path : paths) {
-    if (std::ranges::count(devices, identify_disk(path).disk) == 0) continue;
+    if (::access(path.c_str(), F_OK) != 0) continue;
+    const std::uint64_t disk = identify_disk(path).disk;
+    if (disk != 0 && std::ranges::count(devices, disk) == 0) continue;
     if (const auto stored = load_text(path); !stored || crypto::key_id_of_file(*stored).empty())
       return make_error(ErrorCode::Conflict, path + " is not encrypted");
   }
@@ -170,8 +172,13 @@ Result<ShareGoal> BundleKeeper::choose_goal(const Layout& layout) {
   if (const auto derived = crypto::process_bundle_keys().find(startup.bundle_key_id))
     return ShareGoal{crypto::Sharing::peers, *derived, startup.share_index};
   if (!layout.is_complete) return ShareGoal{};
+  // Existing shares stay on drives that prove to share disks: `status` then reports the exposure,
+  // and promises no disk failure.
+  const auto active = active_share(layout.holders, crypto::process_bundle_keys());
+  const bool keeps_shares = active && active->sharing == crypto::Sharing::drives &&
+                            layout.drive_devices.size() >= kSharingDevicesMin;
   const bool can_share =
-      layout.device_count >= kSharingDevicesMin && layout.holders.size() <= crypto::kShareIndexMax;
+      (keeps_shares || layout.device_count >= kSharingDevicesMin) && layout.holders.size() <= crypto::kShareIndexMax;
   return ShareGoal{can_share ? crypto::Sharing::drives : crypto::Sharing::none, fresh_key_};
 }
 
@@ -243,14 +250,14 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
   if (!key_id_.empty()) {
     const std::set<std::uint64_t> devices(layout.drive_devices.begin(), layout.drive_devices.end());
     const bool is_safe = has_secret || devices.size() == layout.drive_devices.size();
-    return is_safe ? "" : "one file system has the key shares of two drives";
+    return is_safe ? "" : "one disk has the key shares of two drives";
   }
   if (policy == BundlePolicy::unknown) return {};
   if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
     return "a scheme with one data shard, which writes during an outage can also use, must be "
            "recoverable from one drive";
-  return layout.is_complete ? "key shares need three file systems or a peer list"
+  return layout.is_complete ? "key shares need three disks or a peer list"
                             : "key shares are created only while all drives work";
 }
 
