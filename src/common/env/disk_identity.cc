@@ -11,6 +11,7 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -100,27 +101,25 @@ std::optional<MountSource> load_mount_source(const std::string& path) {
 }  // namespace
 
 DiskIdentity identify_disk(const std::string& path) {
-  // Free space is polled up to ten times a second, mostly by threads that serve one drive.
+  // Free space is polled up to ten times a second.
   struct Cached {
-    std::pair<std::uint64_t, std::uint64_t> key;
     std::chrono::steady_clock::time_point expiry;
     DiskIdentity identity;
   };
-  thread_local Cached cached;
+  thread_local std::map<std::pair<std::uint64_t, std::uint64_t>, Cached> cache;
   struct stat status{};
   struct statvfs info{};
   if (::stat(path.c_str(), &status) != 0 || ::statvfs(path.c_str(), &info) != 0) return {};
-  const std::pair<std::uint64_t, std::uint64_t> key{status.st_dev, info.f_fsid};
+  Cached& cached = cache[{status.st_dev, info.f_fsid}];
   const auto now = std::chrono::steady_clock::now();
-  if (cached.key == key && now < cached.expiry) return cached.identity;
+  if (now < cached.expiry) return cached.identity;
+  const auto lacks_descriptors = [] { return errno == EMFILE || errno == ENFILE; };
   errno = 0;
-  const std::optional<MountSource> source = load_mount_source(path);
-  if (!source && cached.key == key) return cached.identity;  // the process may lack descriptors
-  if (!source && (errno == EMFILE || errno == ENFILE)) return {};
-  const DiskIdentity identity =
-      identify_source(source.value_or(MountSource{status.st_dev}), "/sys");
-  if (source) cached = {key, now + kDiskIdentityLifetime, identity};
-  return identity;
+  const MountSource source = load_mount_source(path).value_or(MountSource{status.st_dev});
+  if (lacks_descriptors()) return cached.identity;
+  const DiskIdentity identity = identify_source(source, "/sys");
+  if (!lacks_descriptors()) cached = {now + kDiskIdentityLifetime, identity};
+  return cached.identity;
 }
 
 // ID PARENT MAJOR:MINOR ROOT POINT OPTIONS [TAG...] - TYPE SOURCE OPTIONS; blanks are escaped.

@@ -34,6 +34,8 @@ Task<void> DriveSet::retry_if_absent(Drive* drive) {
   const std::string path = drive->part.at.directory + "/drive.id";
   const auto bytes = co_await read_file(files, path, kReturningIdMaxBytes);
   if (!bytes && bytes.error().code == ErrorCode::NotFound) drive->is_absent = true;
+  // Each read of a dying disk can reset its bus.
+  if (!bytes && !drive->is_absent) drive->next_attempt = env_.clock.now() + kFailedReturnDelay;
   if (!bytes || !drive->is_absent || !may_retry()) co_return;
   const auto found = decode_drive_identity(bytes->text());
   if (!found) co_return;
