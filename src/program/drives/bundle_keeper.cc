@@ -177,8 +177,8 @@ Result<ShareGoal> BundleKeeper::choose_goal(const Layout& layout) {
   const auto active = active_share(layout.holders, crypto::process_bundle_keys());
   const bool keeps_shares = active && active->sharing == crypto::Sharing::drives &&
                             layout.drive_devices.size() >= kSharingDevicesMin;
-  const bool can_share =
-      (keeps_shares || layout.device_count >= kSharingDevicesMin) && layout.holders.size() <= crypto::kShareIndexMax;
+  const bool can_share = (keeps_shares || layout.device_count >= kSharingDevicesMin) &&
+                         layout.holders.size() <= crypto::kShareIndexMax;
   return ShareGoal{can_share ? crypto::Sharing::drives : crypto::Sharing::none, fresh_key_};
 }
 

@@ -7,6 +7,7 @@
 #include "model/rs_scheme.h"
 #include "repair/jobs/ring_change.h"
 #include "ring/ring.h"
+#include "shard/drives/drive_size.h"
 
 namespace predastore::cluster {
 
@@ -82,7 +83,12 @@ std::optional<bool> is_mirroring_larger(const RingRecord& ring,
     if (slot.weight == 0) continue;
     const auto found = nodes.find(slot.node);
     if (found == nodes.end()) return std::nullopt;
-    holders.insert(*found);
+    // The files of other programs must not start a migration.
+    for (shard::DriveInfo& drive : (holders[slot.node] = found->second).drives) {
+      if (drive.status.size_bytes == 0) continue;
+      drive.status.capacity_bytes = shard::nominal_bytes(drive.status, found->second.drives);
+      drive.status.file_system = 0;  // already divided
+    }
   }
   const std::vector<double> sizes = capacities(ring, holders);
   const RsConfig striped = automatic_rs(kAutomaticNodes);
