@@ -17,8 +17,7 @@ class FallbackProbe(JoinedClusterTest):
             cluster.kill(number)
         for path in harness.find_files(cluster.dir / "n1", "*.shard"):
             path.unlink()
-        for number in (1, 2, 3):
-            cluster.start(number)
+        cluster.start_all()
 
         # The other nodes count as catching up until they are probed.
         cluster.wait_for_probe(1, "ready?fallback")

@@ -6,6 +6,7 @@
 #include "cluster/health/peers.h"
 #include "cluster/members/registry.h"
 #include "env/clock.h"
+#include "meta/client/client.h"
 #include "meta/state/state_machine.h"
 #include "rpc/rpc.h"
 
@@ -23,6 +24,7 @@ class DriveRouter {
     cluster::Peers& peers;
     DriveManager& local;
     rpc::Client& client;
+    meta::Client& metadata;
   };
   DriveRouter(Clock& clock, Parts parts) : clock_(clock), parts_(std::move(parts)) {}
 

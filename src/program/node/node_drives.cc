@@ -1,4 +1,5 @@
 // The drives of a node, and who is told of what they meet.
+#include <algorithm>
 #include <map>
 #include <optional>
 
@@ -134,10 +135,15 @@ Task<Result<void>> Node::open_drives() {
       env_, config().node_id, parts_->local_shards.get(), parts_->client,
       config().tunables.peer_streams_max);
   parts_->shards->relay().attach(parts_->server, [this] {
-    const bool can_relay = parts_->state_machine->feature_level() >= feature::kShardRelay;
+    const bool can_relay = cluster_level() >= feature::kShardRelay;
     return can_relay ? others() : std::vector<NodeId>{};
   });
   co_return Result<void>{};
+}
+
+// DriveCare keeps asking for the level until the cluster has exact marks.
+FeatureLevel Node::cluster_level() const {
+  return std::max(parts_->state_machine->feature_level(), parts_->meta->known_level());
 }
 
 // The drives open before the metadata and the journal, and close after them.
@@ -210,8 +216,8 @@ void Node::open_drive_tasks() {
                                           scrub_metadata};
   parts_->drive_manager = std::make_unique<drives::DriveManager>(env_, parts);
   const drives::DriveRouter::Parts router{
-      config().node_name,     state(),       registry(), parts_->peers,
-      *parts_->drive_manager, parts_->client};
+      config().node_name,     state(),        registry(), parts_->peers,
+      *parts_->drive_manager, parts_->client, meta()};
   parts_->drive_router = std::make_unique<drives::DriveRouter>(env_.clock, router);
 }
 

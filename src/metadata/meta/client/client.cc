@@ -30,11 +30,11 @@ Task<Result<void>> Client::query_filtered(pb::Query&& request, Instant deadline,
 }
 
 Task<Result<bool>> Client::has_reached(FeatureLevel level, Instant deadline) {
-  if (known_level_ >= level) co_return true;
+  if (known_level() >= level) co_return true;
   pb::GetClusterState request;
   PREDA_CO_TRY(const auto state, co_await fetch(std::move(request), deadline));
-  known_level_ = std::max(known_level_, feature_level_from(state.feature_level()));
-  co_return known_level_ >= level;
+  known_level_ = std::max(known_level(), feature_level_from(state.feature_level()));
+  co_return known_level() >= level;
 }
 
 Task<Result<void>> Client::require_level(FeatureLevel level, const char* operation,

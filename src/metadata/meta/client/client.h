@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -38,6 +39,8 @@ class Client {
 
   // Needs no query once the cluster has reached the level.
   Task<Result<bool>> has_reached(FeatureLevel level, Instant deadline);
+  // The highest level that has_reached() has seen. Any thread.
+  FeatureLevel known_level() const { return known_level_; }
   // Unsupported below the level. `operation` is a literal for the error message.
   Task<Result<void>> require_level(FeatureLevel level, const char* operation, Instant deadline);
 
@@ -67,7 +70,7 @@ class Client {
 
  private:
   SecretFilter* secret_filter_ = nullptr;
-  FeatureLevel known_level_ = feature::kBase;  // the cluster's level never falls
+  std::atomic<FeatureLevel> known_level_ = feature::kBase;  // the cluster's level never falls
 };
 
 }  // namespace predastore::meta

@@ -51,7 +51,7 @@ Task<Result<LoopStore*>> Node::open_store(Environment env, Connect connect) {
                                   ? feature::kLoopConnections
                                   : feature::kShardLane;
   const auto may_call = [this, needed] {
-    return parts_->groups.is_undivided() && parts_->state_machine->feature_level() >= needed;
+    return parts_->groups.is_undivided() && cluster_level() >= needed;
   };
   LoopStore::Node node{*parts_->meta,
                        *parts_->identities,
