@@ -55,6 +55,9 @@ constexpr const char* kStandbyBucketMessage =
 constexpr const char* kRetainedMessage =
     "The bucket has versions that a standby retained. It can be deleted when they have expired, "
     "or after `predastore standby purge`.";
+constexpr const char* kFeedFullMessage =
+    "The bucket's notification backlog is full. Writes resume when its target accepts events "
+    "again.";
 
 S3Error pool_is_full(const Error& error) {
   const std::string_view argument = argument_of(error);
@@ -93,10 +96,7 @@ S3Error translate_reason(const Error& error, ErrorContext context) {
       return S3Error{PreconditionFailed}.with("Condition", error.detail);
     case Reason::version_changed:
       return {ServiceUnavailable, "Other requests kept changing the object. Please retry."};
-    case Reason::feed_full:
-      return {ServiceUnavailable,
-              "The bucket's notification backlog is full. Writes resume when its target accepts "
-              "events again."};
+    case Reason::feed_full: return {ServiceUnavailable, kFeedFullMessage};
     case Reason::overloaded: return SlowDown;
     case Reason::pool_full: return pool_is_full(error);
     case Reason::compaction_pending:
