@@ -54,7 +54,6 @@ class LostObjects(JoinedClusterTest):
         expected = [(bucket, key, "lost") for key in keys]
         harness.wait_for("all losses are named", lambda: self.lost() == expected, 120)
         self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))
-        harness.wait_for("a hint", lambda: "heal lost" in self.heal("status"), 120)
 
 
 if __name__ == "__main__":

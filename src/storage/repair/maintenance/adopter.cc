@@ -66,13 +66,15 @@ Task<void> Adopter::run() {
     const auto wanted = co_await is_wanted();
     is_done_ = wanted && !*wanted;
     if (is_done_) co_return;
+    const std::vector<DriveId> drives = own_.drive_ids();
     Result<void> loaded;
     if (wanted) loaded = co_await load_position();
     if (wanted && loaded) {
       if (!has_returned_) co_await relink();
+      if (drives != own_.drive_ids()) continue;
       AdoptResult result;
       const auto looked = co_await look_through(&result);
-      if (looked && *looked && (has_returned_ || is_relinked_)) {
+      if (looked && *looked && drives == own_.drive_ids() && (has_returned_ || is_relinked_)) {
         const bool was_returned = has_returned_;
         Result<void> reported = co_await position_.clear();
         if (reported && was_returned) reported = co_await finish(result);
@@ -94,6 +96,7 @@ Task<Result<void>> Adopter::load_position() {
   std::string token =
       fmt::format("{} {} {} ", has_returned_, restored.value_or(0), recovered.value_or(0));
   for (const DriveId& id : own_.drive_ids()) token += as_text(id.span());
+  if (token != scanned_.token) is_relinked_ = false;
   PREDA_CO_TRY(scanned_, co_await position_.load(std::move(token)));
   if (!has_returned_ && !scanned_.cursor.empty()) is_relinked_ = true;
   co_return Result<void>{};

@@ -15,6 +15,7 @@ constexpr Duration kAuditQueryTimeout = 10s;
 constexpr Duration kAuditSaveInterval = 10s;
 // Scheduled passes leave a node that has just started to its clients and to repair.
 constexpr Duration kAuditStartDelay = 10min;
+constexpr Duration kDriveWaitMax = 5min;  // since progress was last stored
 constexpr Duration kAuditBurstLength = 25min;
 constexpr Duration kRestingIntervalMin = 1h;
 constexpr std::uint32_t kRepeatLayoutsPerSecond = 20'000;
@@ -174,6 +175,7 @@ Task<Result<void>> Audit::poll_requests() {
   };
   if (is_new(kReconcileRequests.key(), state_.reconcile_requests))
     request("requested by an operator");
+  if (state_.scheduled.is_urgent) co_return Result<void>{};  // a further request waits for its end
   if (is_new(kSweepRequests.key(meta::settings::id_of(options_.self)), state_.sweep_requests)) {
     state_.scheduled = {.deletes_orphans = true, .is_urgent = true};
     prepared_ = nullptr;
@@ -245,8 +247,9 @@ Task<Result<void>> Audit::advance(AuditPass* pass) {
     state_.swept_ms = wall_ms();
     sweep_at_ = started + options_.sweep_interval;
   }
-  // The reconcile stays due, and starts again when all drives are available.
-  if (pass == &state_.scheduled && !shards_.is_whole()) pass->finds_missing = false;
+  // A long outage must not hold up the sweep. The reconcile stays due, and starts again later.
+  if (pass == &state_.scheduled && !shards_.is_whole() && started >= save_at_ + kDriveWaitMax)
+    pass->finds_missing = false;
   if (pass->is_active()) {
     PREDA_CO_TRY(*pass, co_await scan_.advance(*pass));
     is_dirty_ = true;
