@@ -81,7 +81,8 @@ class SourceRollback(SiteTest):
         self.expect_pause()
         for site in self.first, self.second:
             site.wait_for_status(lambda status: "restored to an earlier" in str(status["reasons"]))
-            done = Standby(site, self.source).run("status", code=10)
+            standby = Standby(site, self.source)
+            done = standby.run("status", code=10)
             self.assertRegex(done.stdout + done.stderr, "(?s)promote --diverged.*standby resume")
         added = self.first.create_key("--read", "data")
         manual.Reader.of_cluster(self.second).follow(GUIDE, "Follow the source")

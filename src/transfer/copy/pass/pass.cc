@@ -232,6 +232,9 @@ bool Pass::is_batch_full() const {
 }
 
 Task<Result<void>> Pass::dispatch() {
+  if (options_.delegate != nullptr) {
+    PREDA_CO_CHECK(co_await options_.delegate->pace());
+  }
   Batch batch = std::exchange(batch_, {});
   const bool ends_key = batch.tally.through_key.has_value();
   if (batch.order.tasks.empty()) {
@@ -243,7 +246,6 @@ Task<Result<void>> Pass::dispatch() {
   }
   while (ends_key && ledger_.difference_count() > kPendingDifferencesMax && !caller_.is_cancelled)
     co_await may_continue_.wait();
-  if (options_.delegate != nullptr) co_return co_await options_.delegate->pace();
   co_return Result<void>{};
 }
 

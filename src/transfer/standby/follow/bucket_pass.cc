@@ -12,7 +12,9 @@ namespace predastore::standby {
 namespace {
 
 constexpr Duration kPassCollectInterval = 1s;
-constexpr int kCountAfterCollections = 5;  // a shorter pass is not worth a second listing
+constexpr Duration kOverviewPollInterval = 20ms;
+constexpr std::int64_t kListedAheadMaxMs = 60'000;  // a later time is imported, not recent
+constexpr int kCountAfterCollections = 5;           // a shorter pass is not worth a second listing
 
 std::uint64_t suspect_digest(const std::string& key, const std::string& version_id) {
   return copy::fingerprint_of(version_id + "/" + key);
@@ -138,7 +140,21 @@ bool BucketPass::begin(copy::VersionTask& task) {
   task.sync = copy::SyncRequest{.expected = std::exchange(task.action, copy::Action::sync),
                                 .after_ms = bucket_.floor_ms(),
                                 .removed_ms = 0};
+  const Observation& seen = bucket_.seen;
+  const std::int64_t modified_ms = task.version.last_modified_ms;
+  if (bucket_.source.is_origin && modified_ms >= seen.time_ms &&
+      modified_ms < seen.time_ms + seen.ahead_ms + kListedAheadMaxMs)
+    listed_ahead_at_ = env_.clock.now();
   return window_.claim(task.version);
+}
+
+// A stored position must cover a version before its copy, or its loss would pass for a deletion.
+Task<Result<void>> BucketPass::pace() {
+  while (listed_ahead_at_ && bucket_.seen.requested_at <= *listed_ahead_at_) {
+    if (is_cancelled_) co_return make_error(ErrorCode::Cancelled);
+    co_await sleep_for(env_.clock, kOverviewPollInterval);
+  }
+  co_return Result<void>{};
 }
 
 void BucketPass::end(const copy::VersionTask& task, const copy::TaskResult& result) {

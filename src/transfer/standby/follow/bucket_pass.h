@@ -24,6 +24,7 @@ class BucketPass final : private copy::PassDelegate {
  private:
   bool begin(copy::VersionTask& task) override;
   void end(const copy::VersionTask& task, const copy::TaskResult& result) override;
+  Task<Result<void>> pace() override;
 
   Task<Result<SemaphoreHold>> wait_for_turn();
   Task<Result<void>> load_suspects();
@@ -44,6 +45,7 @@ class BucketPass final : private copy::PassDelegate {
   std::optional<Result<void>> walked_;
   Signal walk_ended_;
   bool is_cancelled_ = false;
+  std::optional<Instant> listed_ahead_at_;  // a version that is newer than the last overview
 };
 
 }  // namespace predastore::standby
