@@ -1,9 +1,9 @@
 """Measure restarts, audits, returning voters and rebuilds with many sharded objects.
 
-Three nodes with 2+1 store generated objects of 16 bytes. Deletes and overwrites age them first.
-Each part then prints its rows, and the benchmark fails if one misses its goal. The goal for the CPU
-time of a start compares each size with the first one. Needs root, 2 KB of disk space for each
-object, and memory for one copy of the metadata.
+Three nodes with 2+1 store generated objects of 16 bytes, which have two shards each. Deletes and
+overwrites age them first. Each part then prints its rows, and the benchmark fails if one misses its
+goal. The goal for the CPU time of a start compares each size with the first one. Needs root, 2 KB
+of disk space for each object, and memory for one copy of the metadata.
 
   restart    Stop and kill one node, and then all nodes.
   audit      Compare all drives with the metadata.
@@ -23,6 +23,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from common import machine, report
 from common.options import Parser
@@ -88,13 +89,16 @@ class Run:
 
     def time_start(self, name: str, nodes: tuple[int, ...]) -> None:
         cluster, started = self.cluster, time.monotonic()
-        if nodes == NODES:
-            cluster.start_all()
-        else:
-            cluster.start(*nodes)
-        harness.wait_for("the nodes are ready",
-                         lambda: all(cluster.probe(n, "ready") == 200 for n in nodes), WAIT_SECONDS)
-        seconds = time.monotonic() - started
+        with ThreadPoolExecutor() as threads:  # the command waits for more than readiness
+            start = cluster.start_all if nodes == NODES else lambda: cluster.start(*nodes)
+            command = threads.submit(start)
+            while not all(cluster.probe(number, "ready") == 200 for number in nodes):
+                if command.done():
+                    command.result()
+                if time.monotonic() - started > WAIT_SECONDS:
+                    raise TimeoutError("the nodes have not become ready")
+                time.sleep(0.2)
+            seconds = time.monotonic() - started
         cluster.settle()
         cpu = max(machine.cpu_seconds(cluster.pid(number)) for number in nodes)
         rows = max(cluster.metric(number, "rows_read_total") or 0 for number in nodes)
@@ -120,7 +124,8 @@ class Run:
         self.time_start("Kill of all nodes", NODES)
 
     def audit(self) -> None:
-        micros = self.cpu_of(self.cluster.reconcile) / (len(NODES) * self.objects) * 1e6
+        cpu = self.cpu_of(self.cluster.reconcile)
+        micros = cpu / sum(map(self.compared_chunks, NODES)) * 1e6
         self.row("Audit", f"{micros:.1f} µs per shard", "5 µs", micros <= 5)
         memory = machine.memory_mib("VmHWM", *self.cluster.pids().values())
         data = self.cluster.data_dir(1)
@@ -135,7 +140,7 @@ class Run:
         cluster, node = self.cluster, self.cluster.follower()
         passes, started = cluster.metric(node, "reconcile_passes_total"), time.monotonic()
         cluster.admin("cluster", "reconcile")
-        while not 0.5 < (before := self.compared_chunks(node)) / self.objects < 0.9:
+        while not 0.3 < (before := self.compared_chunks(node)) / self.objects < 0.55:
             if cluster.metric(node, "reconcile_passes_total") > passes:
                 self.row("Interrupted audit", "too short to interrupt")
                 return
