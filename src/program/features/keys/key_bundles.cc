@@ -16,9 +16,9 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme or "
-    "pool. Otherwise encrypt the disks, or erase each disk before it "
-    "leaves. See \"Keys on data drives\" in the guide \"Certificates and secrets\"."};
+    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme. "
+    "Otherwise encrypt the disks, or erase each disk before it leaves. See \"Keys on data drives\" "
+    "in the guide \"Certificates and secrets\"."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{
     "ca_rotation", "Complete the replacement of the CA or of the cluster secret on every node."};
 
