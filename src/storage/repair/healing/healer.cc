@@ -12,6 +12,7 @@ constexpr std::size_t kReceivingMin = 6;
 
 // A sync and a metadata command cost more than the transfer of such a shard.
 constexpr std::uint64_t kBatchShardMaxBytes = 128 * 1024;
+constexpr std::uint64_t kBatchShardsPerSecondMin = 1500;   // at the configured speed of a drive
 constexpr std::uint64_t kBatchMaxBytes = 8 * 1024 * 1024;  // of shards, which wait in memory
 constexpr std::size_t kBatchChunksMin = 8;
 constexpr std::size_t kBatchChunksPerDrive = 64;
@@ -46,6 +47,12 @@ bool may_be_on_offline_drive(const RepairPlanner& planner, const ChunkLayout& la
   });
 }
 
+// On a slow drive, the single write of a batch would hold up the clients.
+bool is_written_quickly(const PendingChunk& chunk, const Result<RepairSettings>& settings) {
+  return settings && rebuilt_shard_bytes(chunk) * kBatchShardsPerSecondMin <=
+                         settings->drive_speed(chunk.item.layout.pool);
+}
+
 }  // namespace
 
 struct Healer::Round {
@@ -61,6 +68,7 @@ struct Healer::Round {
   std::map<Destinations, Batch> open_batches;
   int open_redundancy = 0;  // of all their chunks
   Instant opened_at{};
+  std::set<NodeId> batch_workers;
 };
 
 Healer::Healer(Environment env, HealOptions options, meta::MetaService& meta, HealNodes& nodes,
@@ -304,6 +312,7 @@ Task<void> Healer::pace(const PendingChunk& chunk, RepairOrder* order) {
 Task<std::size_t> Healer::work_off() {
   const Instant began = env_.clock.now();
   Round work_round{env_};
+  Result<RepairSettings> settings = ErrorCode::Unavailable;  // read for the first small chunk
   for (;;) {
     const bool is_over = co_await is_round_over(began);
     if (is_over) break;
@@ -320,7 +329,9 @@ Task<std::size_t> Healer::work_off() {
     Destinations to{destinations_of(work.chunk, work.order), work.chunk.item.layout.pool};
     std::ranges::sort(to.first);
     co_await pace(work.chunk, &work.order);
-    if (is_batchable(work.chunk, to)) {
+    const bool is_small = is_batchable(work.chunk, to);
+    if (is_small && !settings) settings = co_await fetch_repair_settings(&meta_, call_deadline());
+    if (is_small && is_written_quickly(work.chunk, settings)) {
       co_await add_to_batch(std::move(work), std::move(to), &work_round);
     } else {
       const bool is_started = co_await start_one(std::move(work), std::move(to), &work_round);
@@ -344,6 +355,7 @@ bool Healer::is_batchable(const PendingChunk& chunk, const Destinations& to) con
 // `round` is the caller's, which waits for all its tasks; likewise below.
 Task<void> Healer::add_to_batch(Work work, Destinations to, Round* round) {
   if (round->open_batches.empty()) round->opened_at = env_.clock.now();
+  round->batch_workers.insert(to.first.front());
   round->open_redundancy = work.chunk.redundancy;
   const NodeCapacities& capacities = planners_.of(work.chunk.item).capacities;
   const auto node = capacities.find(to.first.front());
@@ -412,7 +424,11 @@ void Healer::release(NodeId worker, const Destinations& to, std::size_t streams)
 Task<void> Healer::run_batch(std::vector<Work> works, Destinations to, std::uint8_t streams,
                              Round* round) {
   const NodeId worker = to.first.front();
-  RepairBatch batch{.reads_at_once = streams};
+  // Two batches of each worker together seek about as much as single repairs on all nodes.
+  const std::size_t reads = up_.size() * budget_.rebuilds_max(worker, options_.at_once) /
+                            (2 * round->batch_workers.size());
+  RepairBatch batch{.reads_at_once =
+                        static_cast<std::uint8_t>(std::clamp<std::size_t>(reads, 1, streams))};
   // The chunks have already waited for the rate limit.
   for (const Work& work : works) batch.orders.emplace_back(work.order).bytes_per_second = 0;
   const auto answers = co_await nodes_.repair_batch(worker, std::move(batch),
