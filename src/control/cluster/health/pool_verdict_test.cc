@@ -55,6 +55,19 @@ TEST_F(PoolHealth, misplaced_chunks_count_only_for_their_pool) {
   EXPECT_EQ(pool_report(report_, Pool{}).state->misplaced_count, 1U);
 }
 
+TEST(PoolsOfTwoVoters, no_drive_may_fail_in_a_pool_whose_drives_all_have_metadata) {
+  ClusterReport report = three_nodes();
+  report.nodes.pop_back();
+  report.rs = {1, 1};
+  add_drives(report, Pool{}, {100, 100});
+  add_drives(report, Pool::parse("hdd").value(), {400, 400});
+  const Verdict verdict = judge(report);
+  EXPECT_THAT(verdict.pools.at(0).may_fail, HasSubstr("nothing: each drive in pool default"));
+  EXPECT_EQ(verdict.pools.at(0).drive_failures_left, 0U);
+  EXPECT_EQ(verdict.pools.at(1).drive_failures_left, 1U);
+  EXPECT_EQ(verdict.drive_failures_left, 0U);
+}
+
 TEST_F(PoolHealth, failures_in_different_pools_do_not_add_up) {
   add_used_hdds();
   EXPECT_EQ(judge(report_).may_fail, "any 1 node");

@@ -303,6 +303,34 @@ ClusterReport with_weakest_layout(ClusterReport report, const std::vector<Cluste
   return report;
 }
 
+// A node does not report which drive has its data directory, so its first drive stands in.
+bool does_metadata_need_pool(const ClusterReport& report, const ClusterReport& part) {
+  ClusterReport members = part;
+  for (std::size_t i = 0; i < report.nodes.size(); ++i) {
+    NodeReport& node = members.nodes[i];
+    if (!node.drives.empty() && report.nodes[i].drives.front().pool != part.pool) return false;
+    if (node.drives.empty()) node.is_up = false;  // it has no drive that could fail
+  }
+  return does_metadata_need_every_drive(members);
+}
+
+// An exception for the drives with metadata must not cover a whole pool.
+void exclude_metadata_pools(const ClusterReport& report, const std::vector<ClusterReport>& parts,
+                            Verdict& verdict) {
+  if (!has_pools(report) || voters_to_spare(report) > 0 || copied_drives_to_spare(report) > 0)
+    return;
+  for (std::size_t i = 0; i < verdict.pools.size(); ++i) {
+    Verdict& pool = verdict.pools[i];
+    if (pool.drive_failures_left == 0 || !does_metadata_need_pool(report, parts[i])) continue;
+    pool.drive_failures_left = 0;
+    pool.may_fail = fmt::format("nothing: each drive{} has metadata, which cannot lose a voter",
+                                in_pool(parts[i]));
+    if (!parts[i].is_used || verdict.drive_failures_left == 0) continue;
+    verdict.drive_failures_left = 0;
+    verdict.may_fail = pool.may_fail;
+  }
+}
+
 }  // namespace
 
 void remove_error_codes(std::string& text) {
@@ -382,6 +410,7 @@ Verdict judge(const ClusterReport& report) {
     verdict.zone_failures_left = verdict.failures_left;
   if (does_metadata_need_every_drive(report)) verdict.drive_failures_left = 0;
   verdict.may_fail = may_fail(with_weakest_layout(report, parts), verdict);
+  exclude_metadata_pools(report, parts, verdict);
   verdict.is_impaired = verdict.state != State::healthy || !verdict.reasons.empty();
   verdict.warnings.insert(verdict.warnings.end(), report.notes.begin(), report.notes.end());
   for (const std::string& note : report.notes) {
