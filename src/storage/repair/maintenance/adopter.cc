@@ -29,6 +29,26 @@ bool is_needed(const ChunkLayout& layout, ShardRole role, NodeId self,
   });
 }
 
+// Under `adopted/NODE`: the ids of the drives that the node has scanned since the restore.
+constexpr meta::Setting<std::string> kScannedDrives{meta::settings::kPassPositionName};
+
+// Empty once the operator has confirmed the restore by turning the sweep on.
+Task<Result<std::string>> fetch_scanned_drives(meta::MetaService* service, std::string node,
+                                               Instant deadline) {
+  const std::string id = "adopted/" + node;
+  PREDA_CO_TRY(const auto scanned, co_await kScannedDrives.get(*service, deadline, id));
+  if (!scanned) co_return std::string{};
+  PREDA_CO_TRY(const meta::ClusterState cluster, co_await service->cluster_state(deadline));
+  if (!cluster.is_sweep_off) co_return std::string{};
+  co_return *scanned;
+}
+
+bool has_unscanned_drive(const OwnShards& own, const std::string& scanned) {
+  return !scanned.empty() && std::ranges::any_of(own.drive_ids(), [&scanned](const DriveId& id) {
+    return scanned.find(as_text(id.span())) == std::string::npos;
+  });
+}
+
 }  // namespace
 
 std::string AdoptResult::encode() const {
@@ -64,8 +84,18 @@ Adopter::Adopter(Environment env, AdoptOptions options, meta::MetaService& meta,
 Task<void> Adopter::run() {
   while (!is_stopping()) {
     const auto wanted = co_await is_wanted();
-    is_done_ = wanted && !*wanted;
-    if (is_done_) co_return;
+    if (wanted) is_done_ = !*wanted;
+    if (is_done_) {
+      // A disk that is mounted late may have shards that the sweep would delete.
+      const auto scanned = co_await fetch_scanned_drives(&meta_, setting_id_,
+                                                         env_.clock.now() + options_.call_timeout);
+      if (scanned && scanned->empty()) co_return;
+      do {
+        (void)co_await sleep_for(options_.retry_interval);
+      } while (!is_stopping() && scanned && !has_unscanned_drive(own_, *scanned));
+      late_at_ = env_.clock.now() + options_.wait_for_nodes;
+      continue;
+    }
     const std::vector<DriveId> drives = own_.drive_ids();
     Result<void> loaded;
     if (wanted) loaded = co_await load_position();
@@ -81,7 +111,7 @@ Task<void> Adopter::run() {
         if (reported && !was_returned) reported = co_await report(result);
         if (reported && was_returned) continue;
         is_done_ = reported.has_value();
-        if (is_done_) co_return;
+        if (is_done_) continue;
       }
     }
     (void)co_await sleep_for(options_.retry_interval);
@@ -145,7 +175,11 @@ Task<Result<bool>> Adopter::is_wanted() {
   PREDA_CO_TRY(const auto restored, co_await meta::settings::kRestoredFromMs.get(meta_, deadline));
   if (!restored) co_return false;
   PREDA_CO_TRY(const auto done, co_await kAdoptionResult.get(meta_, deadline, setting_id_));
-  if (done) co_return false;
+  if (done) {
+    PREDA_CO_TRY(const std::string scanned,
+                 co_await fetch_scanned_drives(&meta_, setting_id_, deadline));
+    co_return has_unscanned_drive(own_, scanned);
+  }
   PREDA_CO_CHECK(co_await register_self());
   co_return true;
 }
@@ -284,6 +318,9 @@ Task<Result<void>> Adopter::finish(AdoptResult result) {
 
 Task<Result<void>> Adopter::report(AdoptResult result) {
   const Instant deadline = env_.clock.now() + options_.call_timeout;
+  const std::string id = "adopted/" + setting_id_;
+  // The token lists the drives.
+  PREDA_CO_CHECK(co_await kScannedDrives.put(meta_, scanned_.token, deadline, id));
   PREDA_CO_CHECK(co_await kAdoptionResult.put(meta_, result, deadline, setting_id_));
   telemetry::log_info("scanned the drives after a metadata restore",
                       {{"adopted_shards", result.adopted},

@@ -17,7 +17,7 @@ class DividedStore final : public OwnShards {
   DividedStore(shard::ShardStore& store, Clock& clock) : store_(store), clock_(clock) {}
 
   std::vector<DriveId> drive_ids() const override {
-    std::vector<DriveId> ids(3);
+    std::vector<DriveId> ids(drive_count);
     for (std::size_t i = 0; i < ids.size(); ++i) ids[i].bytes[0] = static_cast<std::byte>(i);
     return ids;
   }
@@ -46,6 +46,7 @@ class DividedStore final : public OwnShards {
   bool is_whole() const override { return has_all_drives; }
   bool has_resting_drive() const override { return is_resting; }
 
+  std::size_t drive_count = 3;
   Duration delay{};
   bool fails = false;
   bool has_all_drives = true;
@@ -306,6 +307,34 @@ TEST_F(ShardAudit, the_scans_after_a_restore_continue_unless_it_was_repeated) {
   EXPECT_GT(interrupted, kAudited);
   EXPECT_EQ(interrupted + rows_read_in(500s), 2 * kAudited);
   EXPECT_EQ(run(kAdoptionResult.list(meta(), soon())).value().size(), 1U);
+}
+
+TEST_F(ShardAudit, a_late_disk_repeats_both_scans_until_the_restore_is_confirmed) {
+  const auto set_sweep_off = [this](bool is_off) {
+    meta::ClusterOptions options;
+    options.is_sweep_off = is_off;
+    EXPECT_TRUE(run(meta().set_cluster_options(options, soon())));
+  };
+  const auto rows_read_after_mount = [this] {
+    ++drives_.drive_count;
+    drives_.rows_read = 0;
+    pass(200s);
+    return drives_.rows_read;
+  };
+  set_sweep_off(true);
+  ASSERT_TRUE(run(meta::settings::kRestoredFromMs.put(meta(), 1, soon())));
+  drives_.delay = 11s;
+  Adopter adopter{cluster_.env(), {.self = NodeId{1}}, meta(), drives_, cluster_};
+  tasks_.spawn(adopter.run());
+  pass(15s);
+  EXPECT_EQ(drives_.rows_read, kAudited);  // relinking has ended, and adoption has started
+  EXPECT_EQ(rows_read_after_mount(), 3 * kAudited);
+  EXPECT_TRUE(adopter.is_done());
+  EXPECT_EQ(rows_read_after_mount(), 2 * kAudited);
+  set_sweep_off(false);
+  EXPECT_EQ(rows_read_after_mount(), 0U);
+  adopter.stop();
+  (void)run(tasks_.join());
 }
 
 }  // namespace
