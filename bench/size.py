@@ -92,7 +92,8 @@ class Run:
         with ThreadPoolExecutor() as threads:  # the command waits for more than readiness
             start = cluster.start_all if nodes == NODES else lambda: cluster.start(*nodes)
             command = threads.submit(start)
-            while not all(cluster.probe(number, "ready") == 200 for number in nodes):
+            # Probe every node in each round, because its first probe starts a delay.
+            while {cluster.probe(number, "ready") for number in nodes} != {200}:
                 if command.done():
                     command.result()
                 if time.monotonic() - started > WAIT_SECONDS:
