@@ -117,8 +117,8 @@ Task<Result<std::size_t>> Healer::heal_once() {
 
 Task<Result<std::size_t>> Healer::round() {
   PREDA_CO_CHECK(co_await refresh());
-  PREDA_CO_CHECK(co_await resume_progress());
   if (progress_.is_paused) {
+    PREDA_CO_CHECK(co_await resume_progress());
     backlog_.invalidate();
     co_return std::size_t{0};
   }
@@ -135,6 +135,13 @@ Task<Result<std::size_t>> Healer::round() {
   }
   // This is the least urgent work, and its failure must not hold up the rest.
   (void)co_await misplacements_.update(cluster_);
+  // A new leader watches a node for some seconds before it continues the node's rebuild.
+  const bool are_all_up = std::ranges::all_of(cluster_.nodes, [this](const NodeRecord& node) {
+    return node.is_departed || up_.contains(node.node);
+  });
+  if (progress_.chunks_left > 0 || is_evacuating || are_all_up) {
+    PREDA_CO_CHECK(co_await resume_progress());
+  }
   if (progress_.chunks_left == 0 && !is_evacuating) {
     began_.reset();
   } else if (!began_) {
@@ -160,7 +167,7 @@ Task<Result<void>> Healer::resume_progress() {
 }
 
 Task<void> Healer::store_progress() {
-  if (is_stopping()) co_return;
+  if (is_stopping() || !stored_chunks_done_) co_return;
   if (!began_) {
     (void)co_await stored_progress_.clear();
   } else if (stored_chunks_done_ != progress_.chunks_done) {

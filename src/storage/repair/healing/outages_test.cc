@@ -82,15 +82,16 @@ TEST_F(OutageTest, a_new_leader_continues_the_scan_and_misses_no_chunk) {
       EXPECT_TRUE(run(leader.heal_once()));
       cluster_.advance(pause);
     }
+    return leader.progress().chunks_done;
   };
   const auto position = [this] {
     const auto text = run(meta().get_setting("pass/evacuate/default/0000000000000002", soon()));
     return PassRecord::decode(text.value().value_or("")).value_or(PassRecord{});
   };
-  rounds(4, 1h);
+  EXPECT_EQ(rounds(4, 1h), 3U);  // the first round of a leader only observes
   const PassRecord first = position();
   ASSERT_FALSE(first.cursor.empty());
-  rounds(2, 11s);
+  EXPECT_EQ(rounds(3, 11s), 5U);
   EXPECT_GT(position().cursor, first.cursor);
   EXPECT_EQ(position().counts[3], first.counts[3] + 1);  // repaired chunks
   rounds(20, 11s);
