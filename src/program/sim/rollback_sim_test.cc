@@ -130,9 +130,12 @@ class SimulatedRollback : public ObjectCluster {
       EXPECT_THAT(plan.error().detail, HasSubstr("cannot restore them"));
       EXPECT_TRUE(recover_on(machine, true));
     }
+    // Stopping an outdated leader can elect the intact replica, which then updates the others.
+    const bool has_healed = plan && plan->step == RecoveryStep::start;
     for (std::size_t i = 0; i < cluster_->size(); ++i) {
       if (i == machine) continue;
-      EXPECT_EQ(recover_on(i).value().step, RecoveryStep::rejoin);
+      EXPECT_EQ(recover_on(i).value().step,
+                has_healed ? RecoveryStep::start : RecoveryStep::rejoin);
     }
     return !plan;
   }
