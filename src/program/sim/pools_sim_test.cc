@@ -318,7 +318,7 @@ TEST_F(TwoPools, a_standby_follows_a_transition_without_a_second_transfer) {
   ASSERT_TRUE(try_run(door->host.process, rules.set_day_length(5000, soon())).value());
   source.create_versioned_bucket("old");
   for (const char byte : {'a', 'b'})
-    ASSERT_EQ(source.request("PUT", "/old/k", std::string(100'000, byte)).status, 200U);
+    ASSERT_EQ(source.request("PUT", "/old/k", std::string(200'000, byte)).status, 200U);
   const Door standby{cluster_->life(0)};
   ASSERT_TRUE(call_admin(standby, admin::api::kStartStandby, source.standby_request()));
   const auto status = [&] { return call_admin(standby, admin::api::kGetStandby).value(); };
