@@ -1511,6 +1511,20 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: "#/components/schemas/Lifecycle" } } }
         default: { $ref: "#/components/responses/Error" }
+  /v1/lost-objects:
+    post:
+      operationId: getHeal2
+      summary: "List the objects that have too few intact shards"
+      description: "A page may be empty and have a cursor."
+      x-audience: nodes
+      x-action: predastore:GetHeal
+      requestBody:
+        content: { application/json: { schema: { $ref: "#/components/schemas/ListLostObjects" } } }
+      responses:
+        "200":
+          description: Success
+          content: { application/json: { schema: { $ref: "#/components/schemas/LostObjects" } } }
+        default: { $ref: "#/components/responses/Error" }
   /v1/meta:
     get:
       operationId: listMembers
@@ -2925,10 +2939,10 @@ components:
         policies: { type: array, items: { type: string }, description: "Names of managed policies." }
     Heal:
       type: object
-      required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes, chunks_acknowledged]
+      required: [state, percent, chunks_done, chunks_left, chunks_waiting, chunks_unrepairable, bytes_done, bytes_left, bytes_per_second, limit_bytes_per_second, elapsed_seconds, by_redundancy, damaged, nodes, chunks_acknowledged, scans]
       properties:
         state: { type: string, enum: ["idle", "healing", "waiting", "paused", "unknown"], description: "`waiting`: the remaining chunks wait for nodes or are unrepairable. `unknown`: a leader has just been elected." }
-        percent: { type: number, description: "Of the bytes queued under this leader." }
+        percent: { type: number, description: "Of the bytes, including those that running scans are expected to find." }
         chunks_done: { type: integer, minimum: 0 }
         chunks_left: { type: integer, minimum: 0 }
         chunks_waiting: { type: integer, minimum: 0, description: "Remaining chunks that wait for a node or a retry." }
@@ -2943,6 +2957,7 @@ components:
         damaged: { type: array, items: { $ref: "#/components/schemas/DamagedChunk" }, description: "The first 100 unrepairable chunks." }
         nodes: { type: array, items: { $ref: "#/components/schemas/HealingNode" } }
         chunks_acknowledged: { type: integer, minimum: 0, description: "Unrepairable, and not counted in `chunks_left`." }
+        scans: { type: array, items: { $ref: "#/components/schemas/ShardScan" } }
     HealingNode:
       type: object
       required: [name, chunks_repaired, bytes_repaired, client_requests, client_requests_late]
@@ -3420,6 +3435,31 @@ components:
         bytes_transitioned: { type: integer, minimum: 0 }
         actions_skipped: { type: integer, minimum: 0, description: "The key changed after it was examined." }
         transitions_failed: { type: integer, minimum: 0 }
+    ListLostObjects:
+      type: object
+      additionalProperties: false
+      properties:
+        cursor: { type: string, description: "From the previous page. Valid on every node, and after restarts." }
+    LostObject:
+      type: object
+      required: [bucket, key, current, size_bytes, state]
+      properties:
+        bucket: { type: string }
+        key: { type: string }
+        version_id: { type: string, description: "Absent if the bucket was never versioned." }
+        upload_id: { type: string, description: "Of an incomplete multipart upload." }
+        current: { type: boolean }
+        size_bytes: { type: integer, minimum: 0 }
+        state: { type: string, enum: ["lost", "suspected", "unavailable"], description: "`suspected`: repair has not examined all damaged chunks yet. `unavailable`: a node or drive is offline, and may have intact shards." }
+    LostObjects:
+      type: object
+      required: [objects, versions_scanned, scans, storage_offline]
+      properties:
+        objects: { type: array, items: { $ref: "#/components/schemas/LostObject" } }
+        cursor: { type: string, description: "Absent on the last page." }
+        versions_scanned: { type: integer, minimum: 0 }
+        scans: { type: array, items: { $ref: "#/components/schemas/ShardScan" }, description: "These may find further losses." }
+        storage_offline: { type: boolean, description: "A node or drive is offline or being removed, so unlisted objects may be unreadable too." }
     Maintenance:
       type: object
       additionalProperties: false
@@ -3759,6 +3799,7 @@ components:
         force: { type: boolean, description: "Accept an incomplete copy, or grants newer than its objects." }
         dry_run: { type: boolean, description: "Only check the request." }
         no_undelete: { type: boolean, description: "Keep the changes after the complete time, as `--latest` does." }
+        diverged: { type: boolean, description: "Take over from a source that has gone back in time." }
     PurgeRetained:
       type: object
       additionalProperties: false
@@ -4216,6 +4257,14 @@ components:
         zone: { type: string }
         drive: { type: string, description: "The path in the node's configuration, if known." }
         state: { type: string, enum: ["ok", "empty", "missing", "damaged", "node_down", "unknown"], description: "`empty`: the chunk is too short to have bytes in this shard. `unknown`: the node is up, but did not report the shard." }
+    ShardScan:
+      type: object
+      description: "A node that is comparing its drives with the metadata."
+      required: [node, percent, missing_shards]
+      properties:
+        node: { type: string }
+        percent: { type: number }
+        missing_shards: { type: integer, minimum: 0, description: "Found so far." }
     ShareLink:
       type: object
       required: [url, expires_ms]
@@ -4291,17 +4340,18 @@ components:
         verification: { $ref: "#/components/schemas/StandbyVerification" }
         inexact: { type: integer, minimum: 0, description: "After a promotion, and in its dry run: the number of problems of the kind `inexact`." }
         promotion: { $ref: "#/components/schemas/StandbyPromotion", description: "Only in the dry run of a promotion." }
-        diverged: { type: integer, minimum: 0, description: "Retained versions that the promoted site may never have had." }
+        diverged: { type: integer, minimum: 0, description: "Retained versions that the other site may lack." }
     StandbyContact:
       type: object
       description: "A cluster that follows this one, by its last report."
-      required: [id, state, contact_ms, degraded]
+      required: [id, state, contact_ms, degraded, source_rolled_back]
       properties:
         id: { type: string, description: "Its `cluster_id`." }
         state: { type: string, enum: ["copying", "following", "lagging", "failing", "paused", "silent", "unknown"] }
         contact_ms: { type: integer, description: "Since 1970. A standby reports once a minute." }
         complete_until_ms: { type: integer }
         degraded: { type: boolean, description: "It makes this cluster degraded." }
+        source_rolled_back: { type: boolean, description: "It is paused because this cluster has gone back in time." }
     StandbyLimits:
       type: object
       description: "A request changes only the fields that it contains."
@@ -4352,7 +4402,7 @@ components:
         complete_until_ms: { type: integer }
     StandbyStatus:
       type: object
-      required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems, degraded, standbys]
+      required: [state, time_ms, endpoint, all_buckets, feed, identities, keep_deleted_seconds, limits, started_ms, pause_reason, error, bytes_per_second, failed, skipped, retained_versions, retained_bytes, verify_id, buckets, problems, degraded, standbys, source_rolled_back]
       properties:
         state: { type: string, enum: ["none", "copying", "following", "failing", "paused", "rewinding", "resuming", "promoting", "stopping", "promoted", "stopped", "demoted"] }
         time_ms: { type: integer, description: "The clock of the responding node." }
@@ -4382,7 +4432,8 @@ components:
         standbys: { type: array, items: { $ref: "#/components/schemas/StandbyContact" }, description: "The clusters that follow this one." }
         demoted_ms: { type: integer, description: "Only in the state `demoted`." }
         successor: { type: string, description: "The standby that has announced its promotion since." }
-        source_role: { type: string, description: "Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted." }
+        source_role: { type: string, description: "Only in the response to a promotion. One of: unknown, open, writing, idle, draining, demoted, diverged." }
+        source_rolled_back: { type: boolean, description: "It is paused because the source has gone back in time." }
     StandbyVerification:
       type: object
       description: "The last comparison of a bucket with its source."
