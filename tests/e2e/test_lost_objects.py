@@ -51,6 +51,7 @@ class LostObjects(JoinedClusterTest):
         self.wipe(3)
         self.heal("resume")
         self.cluster.wait_for_report("heal status", chunks_unrepairable=OBJECTS)
+        self.cluster.wait_for_problem("drives/0 of node n2", code="data_damaged")
         expected = [(bucket, key, "lost") for key in keys]
         harness.wait_for("all losses are named", lambda: self.lost() == expected, 120)
         self.assertIn(f"{bucket}/{keys[110]}", self.heal("lost"))

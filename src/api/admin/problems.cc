@@ -79,7 +79,7 @@ constexpr auto kAdvice = std::to_array<KindAdvice>({
     {ProblemKind::data_damaged, "data_damaged",
      "List the affected objects, and upload them again or delete them. In a versioned bucket, "
      "delete the damaged versions by their ids.",
-     "heal status", true},
+     "heal lost", true},
     {ProblemKind::repair_pending, "repair_pending",
      "Repair needs a running node with free space for each shard. Check that it makes progress.",
      "heal status"},

@@ -15,6 +15,7 @@
 #include "cluster/health/self_report_checks.h"
 #include "model/bulk_transport.h"
 #include "model/rs_scheme.h"
+#include "shard/drives/replaced_drive.h"
 
 namespace predastore::admin {
 namespace {
@@ -37,7 +38,7 @@ api::DriveStatus drive_status(const shard::DriveInfo& drive, bool has_pools) {
       .error_count = drive.status.read_error_count + drive.status.write_error_count,
       .given_up = drive.is_given_up,
       .leaving = drive.is_leaving,
-      .problem = unless_empty(drive.problem)};
+      .problem = unless_empty(shard::fault_of(drive))};
   if (drive.state == shard::DriveState::rebuilding)
     body.rebuilt_per_cent = shard::per_cent(drive.rebuild);
   if (has_pools || !drive.pool.is_default()) body.pool = drive.pool.name();

@@ -49,17 +49,16 @@ std::vector<std::string> notes_of(const meta::SettingPage& page) {
       "cluster set --sweep on` ends this warning";
   if (made_ms == 0) return {std::move(reverted)};
   const std::string made = utc_text(WallTime{std::chrono::milliseconds{made_ms}});
-  return {
-      fmt::format(
-          "the metadata was restored from {} {} UTC; {} drives: "
-          "{} had moved since, {} ({} bytes with parity) {} "
-          "orphaned; `heal status` lists objects without data (delete none until all nodes have "
-          "finished). The sweep is off until `predastore cluster set --sweep on`",
-          source, made, count_text(looked, "node has scanned its", "nodes have scanned their"),
-          count_text(sum.adopted, "shard", "shards"),
-          count_text(sum.unnamed_chunks, "chunk", "chunks"), sum.unnamed_bytes,
-          sum.unnamed_chunks == 1 ? "was written since and is" : "were written since and are"),
-      std::move(reverted)};
+  return {fmt::format(
+              "the metadata was restored from {} {} UTC; {} drives: "
+              "{} had moved since, {} ({} bytes with parity) {} "
+              "orphaned; `heal lost` lists objects without data (delete none until all nodes have "
+              "finished). The sweep is off until `predastore cluster set --sweep on`",
+              source, made, count_text(looked, "node has scanned its", "nodes have scanned their"),
+              count_text(sum.adopted, "shard", "shards"),
+              count_text(sum.unnamed_chunks, "chunk", "chunks"), sum.unnamed_bytes,
+              sum.unnamed_chunks == 1 ? "was written since and is" : "were written since and are"),
+          std::move(reverted)};
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "meta/drive_removal.h"
 #include "model/rs_scheme.h"
 #include "ring/ring.h"
+#include "shard/drives/replaced_drive.h"
 #include "telemetry/log.h"
 
 namespace predastore::drives {
@@ -146,7 +147,7 @@ admin::api::DriveList DriveManager::list() const {
     if (has_pools) one.pool = drive.pool.name();
     one.id = to_hex(drive.id.span());
     one.state = shard::name_of(drive.state);
-    one.problem = drive.problem;
+    one.problem = shard::fault_of(drive);
     one.scrub = admin::scrub_body(drive.scrub);
     one.given_up = drive.is_given_up;
     one.leaving = drive.is_leaving;

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kLossDigestDigits = 32;
 
 constexpr Advice kDataLostAdvice{
-    "data_lost", "Delete the affected versions when their retention has ended.", "heal status"};
+    "data_lost", "Delete the affected versions when their retention has ended.", "heal lost"};
 
 std::string loss_digest(const ChunkLayout& layout) {
   const std::string name =

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/size_text.h"
+#include "shard/drives/replaced_drive.h"
 #include "shard/space/space_rules.h"
 
 namespace predastore::cluster {
@@ -24,7 +25,8 @@ std::uint64_t unused_bytes(const shard::DriveStatus& status) {
 
 // Shards and the journal stop well before this. A full drive with a problem is read-only.
 bool is_exhausted(const shard::DriveInfo& drive) {
-  return unused_bytes(drive.status) < shard::kDriveReserveBytes / 4 || !drive.problem.empty();
+  return unused_bytes(drive.status) < shard::kDriveReserveBytes / 4 ||
+         !shard::fault_of(drive).empty();
 }
 
 bool is_too_small(const shard::DriveInfo& drive) {

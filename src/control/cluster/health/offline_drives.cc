@@ -12,7 +12,7 @@ namespace {
 constexpr Advice kOfflineDataAdvice{
     "data_unavailable",
     "Mount or reconnect the failed drives, and keep the affected objects. If a disk is destroyed, "
-    "replace or remove its drive; `heal status` then lists the losses.",
+    "replace or remove its drive; `heal lost` then lists the losses.",
     nullptr, true};
 
 bool lacks_intact_shards(const meta::RepairItem& item) {

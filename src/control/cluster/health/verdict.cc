@@ -19,6 +19,7 @@
 #include "cluster/health/replica_checks.h"
 #include "cluster/health/self_report_checks.h"
 #include "lifecycle/warnings.h"
+#include "shard/drives/replaced_drive.h"
 
 namespace predastore::cluster {
 
@@ -243,6 +244,23 @@ void explain(const ClusterReport& report, const std::vector<ClusterReport>& part
     verdict.add_warning({ProblemKind::conversion_pending}, conversion_text(*report.state));
 }
 
+constexpr Advice kEarlierDriveAdvice{
+    "data_damaged",
+    "If an earlier drive still exists, stop its node, put the drive back, and start the node. Keep "
+    "the affected objects until you know that these drives are destroyed.",
+    "heal lost", true};
+
+std::string describe_replaced_drives(const ClusterReport& report) {
+  std::string text;
+  for (const NodeReport& node : report.nodes) {
+    for (const shard::DriveInfo& drive : node.drives) {
+      if (shard::replaces_earlier_drive(drive))
+        text += fmt::format("{}{} of node {}", text.empty() ? "" : ", ", drive.place, node.name);
+    }
+  }
+  return text;
+}
+
 // Names no node: the one that reports a shard has often only read it from another node.
 void explain_repair_queue(const ClusterReport& report, Verdict& verdict) {
   if (!report.state) return;
@@ -254,7 +272,13 @@ void explain_repair_queue(const ClusterReport& report, Verdict& verdict) {
     verdict.add_reason({ProblemKind::repair_pending},
                        count_text(reported, "damaged shard is", "damaged shards are") +
                            " being queued for repair");
-  if (verdict.repair_pending > 0)
+  // explain_lost_chunks() reports a queue that has nothing else.
+  const bool are_all_lost = std::ranges::any_of(report.nodes, [&](const NodeReport& node) {
+    return report.leader == node.id &&
+           node.heal.progress.chunks_unrepairable >=
+               verdict.repair_pending + report.acknowledged_chunks.size();
+  });
+  if (verdict.repair_pending > 0 && !are_all_lost)
     verdict.add_reason(
         {ProblemKind::repair_pending},
         count_text(verdict.repair_pending, "chunk is", "chunks are") + " waiting for repair");
@@ -288,10 +312,15 @@ void explain_lost_chunks(const ClusterReport& report, Verdict& verdict) {
   verdict.is_readable = false;
   verdict.failures_left = verdict.drive_failures_left = 0;
   if (verdict.zone_failures_left) verdict.zone_failures_left = 0;
-  verdict.add_reason(
-      {ProblemKind::data_damaged},
-      fmt::format("{} damaged beyond repair; `predastore heal status` lists the objects",
-                  count_text(lost, "chunk is", "chunks are")));
+  const std::string text = count_text(lost, "chunk is", "chunks are") +
+                           " damaged beyond repair; `predastore heal lost` lists the objects";
+  const std::string replaced = describe_replaced_drives(report);
+  if (replaced.empty()) {
+    verdict.add_reason({ProblemKind::data_damaged}, text);
+  } else {
+    verdict.add_reason({.advice = &kEarlierDriveAdvice},
+                       text + ". Their shards may be on the earlier drives at " + replaced);
+  }
 }
 
 ClusterReport with_weakest_layout(ClusterReport report, const std::vector<ClusterReport>& parts) {

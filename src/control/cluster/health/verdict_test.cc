@@ -525,6 +525,8 @@ TEST(Status, lost_data_is_named_before_the_repair_queue) {
   report.nodes[0].heal.progress.chunks_unrepairable = 1;
   EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("1 chunk is damaged beyond repair"),
                                                  "2 chunks are waiting for repair"));
+  report.state->repair_pending = 1;
+  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("heal lost")));
 }
 
 TEST(MayFail, an_exception_never_covers_every_drive) {

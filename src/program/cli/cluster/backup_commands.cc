@@ -171,7 +171,7 @@ int run_restore(const RestoreArguments& parsed) {
       "restored: {}\n"
       "next: start all nodes. The other nodes need empty metadata directories. The leader assigns "
       "votes automatically; check with `predastore meta ls`.\n"
-      "`status` reports data written after the backup; `heal status` lists objects deleted after "
+      "`status` reports data written after the backup; `heal lost` lists objects deleted after "
       "it.\n"
       "Users and policies are those of the backup, and all temporary credentials are invalid.\n"
       "{}{}{}",

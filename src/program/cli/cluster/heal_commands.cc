@@ -101,6 +101,8 @@ void print_lost(const api::LostObjects& lost) {
         "and run `predastore status`\n");
   if (std::ranges::count(lost.objects, "suspected", &api::LostObject::state) > 0)
     fmt::print("repair may still recover some of these objects; see `predastore heal status`\n");
+  if (std::ranges::count(lost.objects, "lost", &api::LostObject::state) > 0)
+    fmt::print("before you delete any, check whether `predastore status` names a replaced drive\n");
   print_scans(lost.scans);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "shard/drives/drive_set_parts.h"
+#include "shard/drives/replaced_drive.h"
 #include "telemetry/log.h"
 
 namespace predastore::shard {
@@ -108,6 +109,9 @@ std::vector<DriveInfo> DriveSet::drives() const {
       info.status.is_available = false;
     }
     if (takes_part(*drive)) {
+      if (info.problem.empty() &&
+          std::ranges::count(list_.lost, info.place, &KnownDrive::place) > 0)
+        info.problem = kReplacesDrive;
       info.scrub = drive->store->scrub_status();
       info.is_slow = drive->slowness.is_slow() || drive->probe.is_persistently_slow();
       info.has_slow_syncs = drive->probe.is_slow();

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+
+#include "shard/drives/drive_set.h"
+
+namespace predastore::shard {
+
+// The DriveInfo::problem of a working drive whose path had another drive before. It matters only
+// when data is lost, because that drive may still exist. Nodes compare this text.
+inline constexpr const char* kReplacesDrive = "replaces an earlier drive";
+
+inline bool replaces_earlier_drive(const DriveInfo& drive) {
+  return drive.problem == kReplacesDrive;
+}
+
+inline std::string fault_of(const DriveInfo& drive) {
+  return replaces_earlier_drive(drive) ? std::string{} : drive.problem;
+}
+
+}  // namespace predastore::shard
