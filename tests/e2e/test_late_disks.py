@@ -50,6 +50,21 @@ class LateDisks(test_server_directory.DirectoryTest):
         self.end(self.process)
         return ledger
 
+    def test_a_node_with_one_ssd_waits_for_most_of_its_disks(self):
+        self.directories = [self.directory]
+        ledger = self.store_objects()
+        for point in self.hard_disks:
+            disks.unmount(point)
+        self.process = self.serve(*self.labels)
+        for count in (1, 2):
+            self.expect_log("delayed the start", count=count)
+            self.mount(self.hard_disks[count - 1:count])
+        self.first_answer()
+        self.mount(self.hard_disks[2:])
+        self.wait_for_failed_drives(0)
+        self.wait_for_status(only_a_drive_may_fail, state="healthy")
+        ledger.verify(self.boto3(), "after the delayed start")
+
     def test_absent_disks_lose_nothing_and_return_without_a_restart(self):
         ledger = self.store_objects()
         for point in self.hard_disks:

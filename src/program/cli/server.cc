@@ -2,13 +2,17 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <grp.h>
+#include <poll.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <sstream>
@@ -22,6 +26,9 @@
 #include "config/config.h"
 #include "config/console_config.h"
 #include "config/surroundings.h"
+#include "crypto/key_files.h"
+#include "drives/mount_points.h"
+#include "drives/unmounted_drive.h"
 #include "env/config_files.h"
 #include "procedures/start/first_node.h"
 #include "procedures/start/newer_files.h"
@@ -76,6 +83,47 @@ Result<node::Config> survey_drives(node::Config config, const std::string& text)
   config.absent_mounts = survey.absent_mounts(config);
   config.read_only_reason = procedures::find_read_only_reason(survey, config);
   return config;
+}
+
+// Whether the mounted disks lack a second key share, or the quorum of the metadata copies.
+bool needs_absent_disks(const node::Config& config) {
+  if (config.absent_mounts.empty() || !drives::check_mounted(config, config.data_dir)) return false;
+  if (const auto key = node::load_text(config.key_file)) {
+    const std::string id{crypto::key_id_of_file(*key)};
+    if (!id.empty() && !crypto::process_bundle_keys().find(id)) return true;
+  }
+  procedures::DriveSurvey survey;
+  const Result<void> found = procedures::check_has_metadata(survey, config);
+  return !found && found.error().code == ErrorCode::Unavailable;
+}
+
+// systemd and container engines restart the server instead; a container sees no later mount.
+Result<void> wait_for_absent_disks(node::Config& config) {
+  constexpr int kMountPollMs = 500;
+  if (std::getenv("NOTIFY_SOCKET") != nullptr || ::getpid() == 1) return {};
+  const auto is_mounted = [](const std::string& point) {
+    return drives::MountTable::load().mounted.contains(point);
+  };
+  while (needs_absent_disks(config)) {
+    const std::string points = fmt::to_string(fmt::join(config.absent_mounts, ", "));
+    telemetry::log_warn(
+        "delayed the start until more disks are mounted. If they are lost, mount replacements and run `predastore recover`",
+        {{"mount_points", points}});
+    while (std::ranges::none_of(config.absent_mounts, is_mounted)) ::poll(nullptr, 0, kMountPollMs);
+    procedures::DriveSurvey survey;  // also loads the key shares
+    PREDA_CHECK(survey.check(config));
+    config.absent_mounts = survey.absent_mounts(config);
+    config.read_only_reason = procedures::find_read_only_reason(survey, config);
+  }
+  return {};
+}
+
+// The scheme of a pool follows the number of its directories.
+void warn_of_shared_disks(const node::Config& config) {
+  const auto has_pool = [](const node::DriveEntry& drive) { return drive.pool.has_value(); };
+  if (!config.absent_mounts.empty() || std::ranges::none_of(config.drives, has_pool)) return;
+  for (const std::string& shared : node::shared_file_systems(config))
+    telemetry::log_warn("found drives that would fail together. Use one directory on each disk", {{"detail", shared}});
 }
 
 int print_check_as_json(const std::vector<std::string>& errors,
@@ -185,6 +233,8 @@ int serve(node::Config config, const std::string& log_file) {
   print_urls(config);
   if (!log_file.empty() && !telemetry::log_to_file(log_file, kLogFileMaxBytes))
     return fail(kExitFailed, fmt::format("cannot write {}: {}", log_file, std::strerror(errno)));
+  PREDA_CHECK_EXIT(kExitFailed, wait_for_absent_disks(config));
+  warn_of_shared_disks(config);
   // The directory may be read-only.
   (void)procedures::finish_first_node(host_files(),
                                       std::filesystem::path{config.path}.replace_filename("."));
