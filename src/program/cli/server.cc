@@ -107,7 +107,8 @@ Result<void> wait_for_absent_disks(node::Config& config) {
   while (needs_absent_disks(config)) {
     const std::string points = fmt::to_string(fmt::join(config.absent_mounts, ", "));
     telemetry::log_warn(
-        "delayed the start until more disks are mounted. If they are lost, mount replacements and run `predastore recover`",
+        "delayed the start until more disks are mounted. If they are lost, mount replacements and "
+        "run `predastore recover`",
         {{"mount_points", points}});
     while (std::ranges::none_of(config.absent_mounts, is_mounted)) ::poll(nullptr, 0, kMountPollMs);
     procedures::DriveSurvey survey;  // also loads the key shares
@@ -123,7 +124,8 @@ void warn_of_shared_disks(const node::Config& config) {
   const auto has_pool = [](const node::DriveEntry& drive) { return drive.pool.has_value(); };
   if (!config.absent_mounts.empty() || std::ranges::none_of(config.drives, has_pool)) return;
   for (const std::string& shared : node::shared_file_systems(config))
-    telemetry::log_warn("found drives that would fail together. Use one directory on each disk", {{"detail", shared}});
+    telemetry::log_warn("found drives that would fail together. Use one directory on each disk",
+                        {{"detail", shared}});
 }
 
 int print_check_as_json(const std::vector<std::string>& errors,

@@ -37,6 +37,8 @@ api::PoolInfo pool_info(const meta::Topology& topology, const std::vector<Bucket
   if (pools.chunks.contains(ring.pool)) {
     for (const auto& [rs, count] : pools.chunks.at(ring.pool)) schemes.insert(rs);
   }
+  if (schemes.empty() && pools.defaults.is_automatic)
+    schemes.insert(pools.defaults.scheme_of(ring));
   for (const RsConfig rs : schemes) body.schemes.push_back(to_text(rs));
   return body;
 }

@@ -62,7 +62,9 @@ Task<Result<void>> AutomaticGrowth::run_once() {
   if (is_stopping()) co_return Result<void>{};
   if (is_automatic_) co_await choose_schemes(*topology);
   chosen_epoch_ = topology->last_epoch();
-  if (!std::exchange(is_said_, true) && is_automatic_ && target_rs().parity_shards == 0)
+  // With pools, new buckets may be about to start in another one.
+  if (!std::exchange(is_said_, true) && is_automatic_ && target_rs().parity_shards == 0 &&
+      !has_labels(peers_.self().status()))
     say_nothing_may_fail();
   is_by_node_ = !is_automatic_ && holder_count(topology->ring) != 1 &&
                 topology->ring.algorithm_version != ring::kByDriveVersion;

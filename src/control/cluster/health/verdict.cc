@@ -117,6 +117,7 @@ void warn_of_few_voters(const ClusterReport& report, Verdict& verdict) {
   const auto up = std::ranges::count_if(report.nodes, &NodeReport::is_up);
   const auto voters = std::ranges::count_if(report.nodes, &NodeReport::is_voter);
   if (!report.state || up < 3 || voters >= 3) return;
+  if (!report.unverified.empty()) return;  // joining nodes may still get their votes
   verdict.add_warning(
       {ProblemKind::few_voters},
       fmt::format("only {} of {} nodes {} for the metadata, and the cluster stops without a quorum "

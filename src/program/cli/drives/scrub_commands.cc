@@ -64,8 +64,9 @@ std::vector<api::DriveScrub> scrub_rows(const api::ScrubList& list) {
 }
 
 void print_scrubs(const api::ScrubList& list) {
-  Table table{"NODE",      "SCRUB",          numeric("DONE"), numeric("FOUND"),
-              "LAST PASS", numeric("FOUND"), "DRIVE"};
+  Table table{"NODE",           "SCRUB",     numeric("DONE"),
+              numeric("FOUND"), "LAST PASS", numeric("LAST FOUND"),
+              "DRIVE"};
   for (const api::DriveScrub& drive : scrub_rows(list)) {
     if (!drive.scrub) {
       table.add(drive.node, "unknown", "-", "-", "-", "-",

@@ -16,7 +16,7 @@ namespace {
 
 constexpr cluster::Advice kDriveRevealsKeysAdvice{
     "drive_reveals_keys",
-    "Move a file that the warning names, or migrate data from 1+0 and 1+1 to a wider scheme. "
+    "If the warning names a file, move it. If data uses 1+0 or 1+1, use a wider scheme. "
     "Otherwise encrypt the disks, or erase each disk before it leaves. See \"Keys on data drives\" "
     "in the guide \"Certificates and secrets\"."};
 constexpr cluster::Advice kTwoAuthoritiesAdvice{

@@ -249,7 +249,8 @@ class StartPlanner {
     return make_error(
         ErrorCode::Conflict,
         fmt::format("cannot start: {} has no configuration, and only {} of {} drives were found. "
-                    "Mount the missing disks. If they are lost, run `predastore recover {}`",
+                    "Mount the missing disks. If they are lost, run `predastore recover {}` with "
+                    "--allow-missing-drives",
                     home, present, total, fmt::join(named_, " ")));
   }
 
