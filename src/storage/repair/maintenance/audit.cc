@@ -176,11 +176,19 @@ Task<Result<void>> Audit::poll_requests() {
   if (is_new(kReconcileRequests.key(), state_.reconcile_requests))
     request("requested by an operator");
   if (state_.scheduled.is_urgent) co_return Result<void>{};  // a further request waits for its end
-  if (is_new(kSweepRequests.key(meta::settings::id_of(options_.self)), state_.sweep_requests)) {
-    state_.scheduled = {.deletes_orphans = true, .is_urgent = true};
+  std::uint64_t sweeps = state_.sweep_requests;
+  if (is_new(kSweepRequests.key(meta::settings::id_of(options_.self)), sweeps)) {
+    // A scheduled reconcile keeps its cursor, and ends at full speed before the sweep starts.
+    if (!state_.scheduled.finds_missing) {
+      state_.scheduled = {.deletes_orphans = true};
+      state_.sweep_requests = sweeps;
+    }
+    state_.scheduled.is_urgent = true;
     prepared_ = nullptr;
     resume_at_ = page_at_ = env_.clock.now();
     is_dirty_ = true;
+  } else {
+    state_.sweep_requests = sweeps;
   }
   co_return Result<void>{};
 }

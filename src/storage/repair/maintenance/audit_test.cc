@@ -260,6 +260,17 @@ TEST_F(ShardAudit, only_scheduled_passes_are_spread) {
   EXPECT_EQ(reconcile().passes, 2U);
 }
 
+TEST_F(ShardAudit, a_sweep_request_lets_a_scheduled_reconcile_finish) {
+  options_.reconcile_interval = 100s;
+  options_.layouts_per_second_min = 1;
+  restart();
+  pass(120s);
+  ASSERT_TRUE(run(request_sweep(meta(), NodeId{1}, soon())));
+  pass(10s);
+  EXPECT_EQ(reconcile().passes, 1U);
+  EXPECT_EQ(audit_->status().sweep.passes, 1U);
+}
+
 // Without exact marks, a repair that was in flight can reference a lost shard later.
 TEST_F(ShardAudit, a_request_can_be_repeated) {
   options_.again_after = {10s, 60s};
