@@ -171,10 +171,7 @@ Task<Result<void>> DriveCare::update_reported_marks() {
 
 Instant DriveCare::next_run(Instant now) {
   if (last_error()) return now + kRetryAfter;
-  if (is_exact_)
-    return next_beat(now, drives_.is_whole()
-                              ? std::min(options_.report_interval, kMarksPollInterval)
-                              : kRetryAfter);
+  if (is_exact_) return next_beat(now, std::min(options_.report_interval, kMarksPollInterval));
   return has_news() ? now : next_report_;
 }
 

@@ -35,9 +35,9 @@ bool ExactMarks::needs_full_check(const meta::pb::DriveCheck& check) const {
 }
 
 Task<Result<void>> ExactMarks::update() {
-  if (!drives_.is_whole()) co_return Result<void>{};
   PREDA_CO_TRY(meta::pb::DriveMarks marks, co_await fetch_marks());
   if (note_rollbacks(marks)) running_.reset();
+  if (!drives_.is_whole()) co_return Result<void>{};
   if (!are_runs_recorded(marks, drives_.runs())) {
     const std::uint64_t lost = marks.check().lost();
     PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), std::nullopt));
