@@ -25,6 +25,13 @@ std::string pool_problem(const Tenure& tenure, Instant now) {
         error == tenure.pool_errors.end() ? "they need the checkpoint that is in progress"
                                           : error->second.detail);
   }
+  for (const auto& [pool, error] : tenure.pool_errors) {
+    if (error.code == ErrorCode::NoSpace)
+      return fmt::format(
+          "the last metadata checkpoint failed in pool {}, so its journal keeps growing until an "
+          "hourly retry succeeds: {}",
+          pool.name(), error.detail);
+  }
   return {};
 }
 

@@ -41,6 +41,19 @@ std::set<PieceName> pieces_on(const Catalog& catalog, const std::vector<Holder>&
   return found;
 }
 
+// The overrun marks on these drives that would make a restore of `chain` warn.
+std::set<PieceName> marks_beyond(const Catalog& catalog, const std::vector<Holder>& holders,
+                                 const Chain& chain) {
+  std::set<PieceName> marks = pieces_on(catalog, holders, 0);
+  std::erase_if(marks, [&end = chain.end()](const PieceName& name) {
+    return name.kind != PieceKind::overrun ||
+           std::pair{name.history, name.last} <= std::pair{end.history, end.last};
+  });
+  return marks;
+}
+
+bool accepts_fragments(const Holder& holder) { return holder.space != ring::Space::none; }
+
 }  // namespace
 
 Checkpointer::Checkpointer(Environment env, Parts parts)
@@ -190,6 +203,9 @@ void Checkpointer::judge(const Catalog& catalog, const DriveSurvey::View& view,
   }
   const bool has_pools = holders_by_pool(view.holders).size() > 1;
   if (!has_pools) tenure_->incomplete_pools.clear();
+  std::erase_if(tenure_->pool_errors, [&](const auto& each) {
+    return !has_pools || std::ranges::count(view.holders, each.first, &Holder::pool) == 0;
+  });
   const bool is_weak = has_pools ? judge_pools(catalog, view, chain.checkpoint.name, index)
                                  : is_weakened(chain, view.holders, view.objects);
   if (!is_weak)
@@ -205,9 +221,10 @@ bool Checkpointer::judge_pools(const Catalog& catalog, const DriveSurvey::View& 
   bool is_any_weakened = false;
   for (const auto& [pool, holders] : holders_by_pool(view.holders)) {
     std::optional<Chain> chain = chain_in_pool(catalog, holders, index);
-    // Retention deletes a chain in plaintext or with an old key.
-    if (chain && chain->checkpoint.name.key_version != newest.key_version) chain.reset();
+    // Plaintext must not outlive default encryption.
+    if (chain && chain->checkpoint.name.key_version == 0 && newest.key_version != 0) chain.reset();
     const bool is_newest = chain && chain->checkpoint.name.run == newest.run;
+    if (is_newest) tenure_->pool_errors.erase(pool);
     if (chain && !is_newest) spare(catalog, *chain);
     // The rest of a chain may be on absent drives. Only a checkpoint's need for space comes first.
     const auto error = tenure_->pool_errors.find(pool);
@@ -217,12 +234,14 @@ bool Checkpointer::judge_pools(const Catalog& catalog, const DriveSurvey::View& 
     if (!chain || chain->end().history != tenure_->history || chain->end().last < index) {
       const Instant since = before.contains(pool) ? before.at(pool) : now;
       tenure_->incomplete_pools[pool] = since;
-      audit_.needs_mark |= chain && tenure_->is_restorable && !before.contains(pool);
+      if (chain && tenure_->is_restorable) {
+        std::set<PieceName> marks = marks_beyond(catalog, holders, *chain);
+        audit_.needs_mark |= marks.empty() && std::ranges::any_of(holders, accepts_fragments);
+        audit_.spared.merge(marks);
+      }
       retry_after = std::min<Duration>(retry_after, (now - since) / 2);
-    } else if (!is_weakened(*chain, holders, view.objects)) {
-      continue;
     } else if (is_newest) {
-      is_any_weakened = true;
+      is_any_weakened |= is_weakened(*chain, holders, view.objects);
       continue;
     }
     // Each attempt also writes to all other pools.
@@ -240,9 +259,6 @@ void Checkpointer::spare(const Catalog& catalog, const Chain& chain) {
       for (const auto& [role, drive] : catalog.pieces().at(piece.name).fragments)
         audit_.uses_leaving_drive |= audit_.released.erase(drive) > 0;
     }
-  }
-  for (const auto& [name, piece] : catalog.pieces()) {
-    if (name.kind == PieceKind::overrun) audit_.spared.insert(name);
   }
 }
 
