@@ -57,7 +57,7 @@ class IdleDisks(OneServerTest):
         ledger = harness.Ledger()
         for index in range(8):
             ledger.put(self.s3, "cold", f"k{index}", harness.Pattern(index, 300_000))
-        unused_key = self.cli_key("key", "create")  # its first use is stored in the metadata
+        unused_key = self.cli_key("key", "create", "--root")  # the metadata records its first use
         self.wait_healthy()
         time.sleep(SETTLE_SECONDS)
         subprocess.run(["sync", "--file-system", *hard_disks], check=True)
