@@ -66,7 +66,10 @@ TEST_F(Fsck, an_index_that_differs_from_the_files_is_named_and_repaired) {
   const std::string lost = encode_shard_key(key_of(5));
   const std::string moved = encode_shard_key(key_of(6));
   const std::string extra = encode_shard_key(key_of(77));
-  const auto good = machine_.index.live;
+  auto good = machine_.index.live;
+  // A repair must erase the runs, so that the node checks its shards. Opening recounts the rest.
+  ASSERT_EQ(good.erase({kStateFamily, "runs"}), 1U);
+  std::erase_if(good, [](const auto& row) { return row.first.second.starts_with("live"); });
   IndexEntry entry = decode_entry(machine_.index.live.at({kShardFamily, moved})).value();
   entry.extents.front().offset_bytes += 4096;
   machine_.index.live.at({kShardFamily, moved}) = encode_entry(entry);
