@@ -216,7 +216,12 @@ void explain(const ClusterReport& report, const std::vector<ClusterReport>& part
   judge_pools(parts, verdict);
   check_metadata_integrity(report, verdict);
   warn_of_few_voters(report, verdict);
-  if (auto shortage = shortage_of(report.copies)) {
+  std::optional<std::string> shortage = shortage_of(report.copies);
+  // A drive that has just returned serves shards before it counts for the copies' majority.
+  const bool lacks_witness = report.copies.wanted > 1 && report.copies.drives_to_spare == 0;
+  if (!shortage && lacks_witness && verdict.reasons.empty())
+    shortage = "too few drives have recorded which metadata copy is the newest";
+  if (shortage) {
     const auto self = std::ranges::find(report.nodes, report.self, &NodeReport::id);
     verdict.add_reason({ProblemKind::metadata_copies, self == report.nodes.end() ? "" : self->name},
                        *std::move(shortage));

@@ -277,6 +277,7 @@ TEST(MayFail, the_drive_with_the_metadata_is_as_any_other_when_there_are_copies)
   EXPECT_THAT(judge(report).reasons,
               ::testing::Contains(HasSubstr("1 of 2 copies of the metadata is in")));
   report.copies.whole = 2;
+  EXPECT_THAT(judge(report).reasons, ElementsAre(HasSubstr("too few drives have recorded")));
   report.copies.drives_to_spare = 1;
   EXPECT_EQ(judge(report).may_fail, "any 1 drive; no node");
   EXPECT_THAT(judge(report).reasons,
