@@ -17,7 +17,6 @@ namespace {
 class Balancing : public ObjectCluster {
  protected:
   static constexpr double kUnitBytes = 8 << 20;
-  static constexpr std::size_t kObjectBytes = 128 * 1024;
 
   // Starts the first `founders` machines. Sizes are in units, up to the high watermark.
   void found(std::vector<double> sizes, std::size_t founders, RsConfig rs = {2, 1}) {
@@ -114,10 +113,11 @@ class Balancing : public ObjectCluster {
     EXPECT_EQ(count_unreadable(), 0U);
   }
 
+  std::size_t object_bytes() const { return tunables_.chunk_size_bytes; }
   // Stops at the first rejection.
   void write(std::size_t count = 10'000) {
     for (; count > 0; --count) {
-      Stored version{{"bucket", std::to_string(stored_.size())}, std::string(kObjectBytes, '\0')};
+      Stored version{{"bucket", std::to_string(stored_.size())}, std::string(object_bytes(), '\0')};
       SimRandom{stored_.size() + 1}.fill(std::as_writable_bytes(std::span{version.bytes}));
       object::testing::TextBody body{version.bytes};
       object::PutRequest request;
@@ -133,7 +133,7 @@ class Balancing : public ObjectCluster {
     }
   }
   double stored_units() const {
-    return static_cast<double>(stored_.size() * kObjectBytes) / kUnitBytes;
+    return static_cast<double>(stored_.size() * object_bytes()) / kUnitBytes;
   }
   // Also compares the result with the forecast.
   void expect_to_fill(double possible_units) {
@@ -181,6 +181,7 @@ TEST_F(Balancing, three_zones_fill_with_one_shard_each) {
 }
 
 TEST_F(Balancing, three_zones_fill_with_two_shards_each) {
+  tunables_.chunk_size_bytes *= 2;  // shards as large as with 2+1, since each is padded by 4 KiB
   found({1.5, 1.5, 6, 3, 3, 3, 1.5, 3, 4.5}, 9, {4, 2});
   assign_zones("aaabbbccc");
   // Every chunk needs one of the two small nodes of zone a, so these fill first.
