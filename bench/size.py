@@ -212,12 +212,13 @@ class Run:
         cluster.multiply("vanished/", LOST_OBJECTS, with_shards=False)
         cluster.start_all()
         cluster.reconcile()
-        started = time.monotonic()
+        pids = cluster.pids().values()
+        started, cpu = time.monotonic(), machine.cpu_seconds(*pids)
         done = cluster.run("heal", "lost", "--json", "--dir", cluster.dir, check=False,
                            timeout=WAIT_SECONDS)
-        seconds = time.monotonic() - started
+        seconds, cpu = time.monotonic() - started, machine.cpu_seconds(*pids) - cpu
         count = len({each["key"] for each in json.loads(done.stdout)["objects"]})
-        self.row(name, f"{count:,} in {seconds:.1f} s", "all in 120 s",
+        self.row(name, f"{count:,} in {seconds:.1f} s and {cpu:.1f} CPU s", "all in 120 s",
                  count == LOST_OBJECTS and seconds <= 120)
         cluster.delete("vanished/", range(LOST_OBJECTS))
         cluster.admin("heal", "resume")
