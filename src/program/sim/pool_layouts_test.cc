@@ -221,6 +221,67 @@ TEST_F(DefaultPools, a_pool_that_missed_segments_is_reported_until_one_of_its_dr
   start_and_read(true);
 }
 
+// The hard disks have an object, and space for segments but not for a checkpoint.
+class FullPoolJournal : public DefaultPools {
+ protected:
+  void install_and_fill() {
+    ASSERT_NO_FATAL_FAILURE(install(1, home_server_));
+    create_bucket("data", node(0).rs());
+    ASSERT_TRUE(put("data", "key"));
+    pass(15s);
+    fill_pool(0, hdd_pool());
+  }
+  std::set<std::string> files_on_hard_disks(const std::string& kind) {
+    std::set<std::string> found;
+    for (const std::string& path : cluster_->disk(0).file_paths()) {
+      if (!path.starts_with("/data/drives/0/") && path.find("/psj1-" + kind) != std::string::npos)
+        found.insert(path);
+    }
+    return found;
+  }
+  void restore_from_hard_disks() {
+    cut_power();
+    make_room(0);
+    destroy(drives_in(Pool{}));
+    for (const std::string& drive : directories_of(0, hdd_pool()))
+      cluster_->disk(0).wipe(drive + "/metadata/copy");
+    start_and_read(true);
+  }
+};
+
+TEST_F(FullPoolJournal, keeps_its_chain_and_is_marked_when_the_chain_ends) {
+  tunables_.checkpoint_interval = 6s;
+  ASSERT_NO_FATAL_FAILURE(install_and_fill());
+  pass(20s);
+  EXPECT_THAT(problem("metadata_journal").text,
+              ::testing::HasSubstr("checkpoint failed in pool hdd"));
+  EXPECT_TRUE(files_on_hard_disks("o").empty());
+  for (const std::string& drive : directories_of(0, hdd_pool()))
+    cluster_->disk(0).separate_spaces[drive].free_bytes = 30U << 20;
+  create_bucket("later", node(0).rs());
+  EXPECT_TRUE(holds_within(2min, [this] { return !files_on_hard_disks("o").empty(); }));
+  pass(20s);
+  EXPECT_FALSE(files_on_hard_disks("o").empty());
+  EXPECT_FALSE(files_on_hard_disks("e").empty());
+}
+
+TEST_F(FullPoolJournal, gets_the_segment_that_only_another_pool_stored_before_a_crash) {
+  ASSERT_NO_FATAL_FAILURE(install_and_fill());
+  const std::set<std::string> before = files_on_hard_disks("s");
+  create_bucket("later", node(0).rs());
+  ASSERT_TRUE(holds_within(10s, [&] { return files_on_hard_disks("s") != before; }));
+  pass(100ms);
+  cut_power();
+  for (const std::string& path : files_on_hard_disks("s")) {
+    if (!before.contains(path)) cluster_->disk(0).wipe(path);
+  }
+  start_and_read(false);
+  pass(15s);
+  restore_from_hard_disks();
+  ASSERT_FALSE(HasFailure());
+  EXPECT_TRUE(run(meta().get_bucket("later", soon())));
+}
+
 TEST_F(DefaultPools, an_upgrade_warns_about_missing_parity_and_one_command_adds_it) {
   tunables_.first_level = feature::kPools;
   tunables_.known_levels = {feature::kPools};
