@@ -280,7 +280,7 @@ admin::FeatureHealth judge_standby(const standby::Snapshot& snapshot,
                          &standby::MirrorNote::detail) > 0)
     health.findings.push_back({{.advice = &kStandbyIdentityAdvice},
                                "the standby does not follow root keys that also exist locally, so "
-                               "their revocation at the source has no effect here"});
+                               "they can stay valid here after a change at the source"});
   const auto is_long_withheld = [&status](const auto& bucket) {
     return !status.rewound_to_ms && status.time_ms - bucket.second > kWithheldWarningMs;
   };

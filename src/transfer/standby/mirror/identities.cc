@@ -91,7 +91,7 @@ Task<Result<std::uint64_t>> replace_local_identities(const MirrorContext* contex
   };
   PREDA_CO_TRY(const auto replaced, co_await install_identities(context, &planner, false));
   for (const MirrorNote& note : replaced.notes)
-    telemetry::log_info("handed a local identity over to the standby's source",
+    telemetry::log_info("changed a local identity to follow the standby's source",
                         {{"identity", note.subject}, {"action", note.detail}});
   co_return replaced.generation;
 }

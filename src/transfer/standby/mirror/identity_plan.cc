@@ -151,7 +151,6 @@ class MirroringPlanner {
     for (AccessRecord& record : records) {
       const std::string name = access_records::name_of(record);
       const access::Record* existing = local_.find(name);
-      if (record.has_revoked()) note_surviving_key(record.revoked(), source);
       if (existing != nullptr && !existing->is_mirrored())
         keep_local(*existing, record);
       else if (record.has_account() ? accept_account(name, record) : accept(name, record))
@@ -172,15 +171,6 @@ class MirroringPlanner {
         encode_access_record(record, false) == existing.stored.SerializeAsString())
       entities_[record.entity().id()] = &existing.entity();
     note(existing.name, kNotFollowedNote);
-  }
-
-  // Both sites can declare one key. Its removal at the source must not end the warning here.
-  void note_surviving_key(const meta::pb::RevokedSecret& revoked, const NamedValues& source) {
-    const access::Record* own = local_.find(std::string{access_records::kKeys} + revoked.key());
-    if (own != nullptr && !own->is_mirrored() && own->key().is_enabled() &&
-        !source.contains(own->name) &&
-        access::has_hash_of(revoked, {revoked.key(), own->key().secret()}))
-      note(own->name, kNotFollowedNote);
   }
 
   bool accept_account(const std::string& name, AccessRecord& record) {
@@ -334,6 +324,7 @@ void note_shared_key(const access::AccessState& local, const NamedValues& source
   if (own == nullptr || own->is_mirrored()) return;
   std::erase_if(notes, [own](const MirrorNote& note) { return note.subject == own->name; });
   const AccessRecord theirs = source_record(source, own->name);
+  if (!own->key().is_enabled() && !theirs.key().is_enabled()) return;
   if (!describe_revocation(own->key(), theirs).empty() ||
       theirs.key().policy() != own->key().policy())
     notes.push_back({"", own->name, kNotFollowedNote});

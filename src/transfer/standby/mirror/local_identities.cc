@@ -26,7 +26,10 @@ class ReplacementPlanner {
     std::vector<const access::Record*> records = local_.list("");
     std::erase_if(records, [](const access::Record* record) { return record->is_mirrored(); });
     for (const access::Record* record : records) {
-      if (record->stored.has_key() && is_replaced_key(*record)) hand_over(*record);
+      if (record->stored.has_key() && is_replaced_key(*record))
+        hand_over(*record);
+      else if (record->key().is_enabled() && is_invalid_at_source(*record))
+        disable(*record);
       if (!record->stored.has_entity() || is_replaced_entity(record)) continue;
       meta::pb::AccessRecord kept = record->stored;
       if (relink(*kept.mutable_entity()))
@@ -68,6 +71,25 @@ class ReplacementPlanner {
         return true;
     }
     return false;
+  }
+
+  // The secret must match, so that a source cannot lock out the operator by guessing a key's id.
+  bool is_invalid_at_source(const access::Record& record) const {
+    const auto found = source_.find(record.name);
+    meta::pb::AccessRecord theirs;
+    if (found != source_.end() && theirs.ParseFromString(found->second) &&
+        theirs.key().secret() == record.key().secret())
+      return !theirs.key().is_enabled();
+    // A stopping standby passes only the revoked secrets, also those that were enabled again.
+    return source_.contains(std::string{access::records::kAccounts} + record.key().account()) &&
+           is_revoked_at_source(record.key());
+  }
+
+  void disable(const access::Record& record) {
+    meta::pb::AccessRecord disabled = record.stored;
+    disabled.mutable_key()->set_is_enabled(false);
+    plan_.rows.emplace_back(record.name, disabled.SerializeAsString());
+    plan_.notes.push_back({"", record.name, "disable"});
   }
 
   void hand_over(const access::Record& record) {

@@ -101,6 +101,26 @@ TEST_F(SharedIdentities, the_source_cannot_replace_a_root_key) {
   follow();
   EXPECT_TRUE(may(key_, "iam:CreateUser"));
   EXPECT_THAT(noted(), ::testing::ElementsAre("key/" + key_.id));
+  change_source(set_enabled(key_.id, false));
+  follow();
+  EXPECT_TRUE(may(key_, "iam:CreateUser"));
+}
+
+TEST_F(SharedIdentities, a_root_key_is_disabled_when_the_source_revokes_its_secret) {
+  for (const bool is_removed : {false, true}) {
+    key_.id += 'x';
+    run(here_.keys().put({key_.id, crypto::Secret{key_.secret}}, soon())).value();
+    change_source(declare(key_));
+    follow();
+    EXPECT_TRUE(may(key_, "iam:CreateUser"));
+    if (is_removed)
+      run(source_.keys().remove(key_.id, soon())).value();
+    else
+      change_source(set_enabled(key_.id, false, true));
+    follow();
+    EXPECT_FALSE(may(key_, "s3:GetObject"));
+    EXPECT_TRUE(access::is_root_secret_revoked(*local(), {key_.id, key_.secret}));
+  }
 }
 
 TEST_F(SharedIdentities, a_local_member_of_a_replaced_group_keeps_exactly_its_permissions) {
