@@ -119,7 +119,7 @@ class SimulatedRollback : public ObjectCluster {
     return plan;
   }
   // Returns whether the command has reported a loss, which the operator has then accepted.
-  bool follow_runbook() {
+  bool follow_runbook(bool has_intact_replica) {
     std::size_t machine = 0;
     Result<RecoveryPlan> plan = recover_on(machine);
     if (plan && plan->step == RecoveryStep::elsewhere) {
@@ -131,7 +131,7 @@ class SimulatedRollback : public ObjectCluster {
       EXPECT_TRUE(recover_on(machine, true));
     }
     // Stopping an outdated leader can elect the intact replica, which then updates the others.
-    const bool has_healed = plan && plan->step == RecoveryStep::start;
+    const bool has_healed = has_intact_replica && plan && plan->step == RecoveryStep::start;
     for (std::size_t i = 0; i < cluster_->size(); ++i) {
       if (i == machine) continue;
       EXPECT_EQ(recover_on(i).value().step,
@@ -159,7 +159,7 @@ TEST_P(SimulatedRollbacks, a_proven_write_returns_or_is_reported_and_keeps_its_s
   bool is_loss_reported = false;
   if (!start_all()) {
     pass(10s);  // the sweep would be due
-    is_loss_reported = follow_runbook();
+    is_loss_reported = follow_runbook(has_replica);
     ASSERT_TRUE(serves());
   }
   pass(25s);
