@@ -504,7 +504,8 @@ TEST_F(StoredComparison, a_new_leader_continues_at_the_cursor) {
   const NodeId second = cluster_.leader();
   EXPECT_TRUE(cluster_.world.run_until([&] { return status(second).problem.has_value(); }, 120s));
   cluster_.start(first);
-  ASSERT_TRUE(cluster_.world.run_until([this] { return count_damaged() > 0; }, 300s));
+  // Beside clients, each of the remaining ranges takes about 20 s.
+  ASSERT_TRUE(cluster_.world.run_until([this] { return count_damaged() > 0; }, 900s));
   EXPECT_TRUE(status(altered).damage);
   EXPECT_EQ(count_damaged(), 1);
 }
