@@ -56,15 +56,15 @@ pb::StoredLayout compact(const ChunkLayout& layout, const ring::Ring& ring) {
 
 Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chunk_key,
                            const ring::Ring& ring) {
-  const Error broken = make_error(ErrorCode::Corruption, "a stored layout makes no sense");
+  const auto broken = [] { return make_error(ErrorCode::Corruption, "a stored layout makes no sense"); };
   Decoder key{as_bytes(chunk_key)};
   ChunkLayout layout;
   const ByteSpan object_id = key.raw(sizeof(ObjectId));
   layout.chunk_index = ChunkIndex{key.be<ChunkIndex::raw_type>()};
-  if (!key.finished()) return broken;
+  if (!key.finished()) return broken();
   layout.object_id = ObjectId::from(object_id);
   if (stored.data_shards() > kDataShardsMax || stored.parity_shards() > kParityShardsMax)
-    return broken;
+    return broken();
   layout.rs = {static_cast<std::uint8_t>(stored.data_shards()),
                static_cast<std::uint8_t>(stored.parity_shards())};
   const std::size_t width = layout.rs.width();
@@ -76,7 +76,7 @@ Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chun
   layout.write_epoch = WriteEpoch{stored.write_epoch()};
   layout.crc64nvme = stored.crc64nvme();
   const auto id_count = static_cast<std::size_t>(stored.write_ids_size());
-  if (id_count != 1 && id_count != width) return broken;
+  if (id_count != 1 && id_count != width) return broken();
   const auto by_ring = ring.candidates(layout.placement_hash, width);
   layout.places.resize(width);
   for (std::size_t role = 0; role < width; ++role) {
@@ -85,7 +85,7 @@ Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chun
         WriteId{stored.write_ids(id_count == 1 ? 0 : static_cast<int>(role))};
   }
   for (const pb::LayoutException& exception : stored.exceptions()) {
-    if (exception.role() >= width) return broken;
+    if (exception.role() >= width) return broken();
     ShardPlace& place = layout.places[exception.role()];
     if (exception.node() != 0) place.node = NodeId{exception.node()};
     place.is_missing = exception.missing();
