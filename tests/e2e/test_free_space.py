@@ -110,6 +110,7 @@ class FullVoter(SpaceTest):
         wait_for("uploads stop", lambda: not self.stores(2 * KIB))
         self.leave_free(3, 30 * MIB)
         self.wait_for_problem("metadata_full", "n3")
+        self.cluster.expect_status(failures_left=0)
         self.delete_every(2)
         (self.cluster.data_dir(3) / "other").unlink()
         wait_for("uploads resume", lambda: self.stores(2 * KIB))

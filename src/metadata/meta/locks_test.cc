@@ -198,7 +198,7 @@ TEST_F(MetaLocks, no_kind_of_command_destroys_a_locked_version) {
                                            "AbortUpload",
                                            "ReportDamage",
                                            "SwapLayout",
-"SwapLayouts",
+                                           "SwapLayouts",
                                            "ReportDrives",
                                            "OpenDrives",
                                            "RaiseDriveMark",

@@ -265,7 +265,7 @@ int voters_to_spare(const ClusterReport& report) {
   for (const NodeReport& node : report.nodes) {
     if (!node.is_voter) continue;
     ++voters;
-    if (node.is_up && node.voter_failure.empty()) ++up;
+    if (node.is_up && node.voter_failure.empty() && !node.is_metadata_full) ++up;
   }
   return up - (voters / 2 + 1);
 }

@@ -143,9 +143,31 @@ void check_copy_speed(const std::string& node, const SelfReport& own, Verdict& v
                     copy->directory, node, copy->delay_ms));
 }
 
+constexpr Advice kNoQuorumWithSpace{
+    "no_quorum",
+    "Start the voters that are down, or free space in the data directories of the full ones.",
+    nullptr, true};
+
+// A full voter still confirms reads, so the cluster keeps its leader.
+void check_write_quorum(const ClusterReport& report, Verdict& verdict) {
+  int voters = 0;
+  int down = 0;
+  int full = 0;
+  for (const NodeReport& node : report.nodes) {
+    if (!node.is_voter) continue;
+    ++voters;
+    if (!node.is_up) ++down;
+    if (node.is_up && node.is_metadata_full && !node.voter_failure.empty()) ++full;
+  }
+  if (report.state && voters > 1 && full > 0 && voters - down - full <= voters / 2)
+    verdict.add_reason({.advice = &kNoQuorumWithSpace},
+                       "too few voters can store metadata changes, so all writes and deletes fail");
+}
+
 }  // namespace
 
 void check_replicas(const ClusterReport& report, Verdict& verdict) {
+  check_write_quorum(report, verdict);
   for (const NodeReport& node : report.nodes) {
     if (!node.is_up) continue;
     if (!node.voter_failure.empty())

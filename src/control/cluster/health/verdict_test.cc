@@ -191,6 +191,15 @@ TEST(Status, a_voter_that_has_stopped_is_degraded_and_one_failure_less) {
   EXPECT_EQ(verdict.failures_left, 0U);
 }
 
+TEST(Status, a_voter_without_space_does_not_count_towards_the_majority) {
+  ClusterReport report = three_nodes();
+  report.nodes[2].is_metadata_full = true;
+  EXPECT_EQ(judge(report).failures_left, 0U);
+  report.nodes[2].voter_failure = "NoSpace";
+  report.nodes[1].is_up = false;
+  EXPECT_THAT(judge(report).reasons, ::testing::Contains(HasSubstr("too few voters")));
+}
+
 TEST(Status, without_room_for_new_data_it_is_degraded) {
   ClusterReport report = three_nodes();
   report.write_quorum = 2;

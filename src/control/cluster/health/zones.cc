@@ -39,7 +39,7 @@ std::map<std::string, ZoneVoters> voters_by_zone(const ClusterReport& report) {
     const std::string& zone = slot != slots.end() ? slot->zone : node.zone;
     ZoneVoters& voters = zones[zone.empty() ? "node " + node.name : "zone " + zone];
     ++voters.all;
-    if (node.is_up && node.voter_failure.empty()) ++voters.working;
+    if (node.is_up && node.voter_failure.empty() && !node.is_metadata_full) ++voters.working;
   }
   return zones;
 }

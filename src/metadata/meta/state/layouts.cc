@@ -56,7 +56,9 @@ pb::StoredLayout compact(const ChunkLayout& layout, const ring::Ring& ring) {
 
 Result<ChunkLayout> expand(const pb::StoredLayout& stored, std::string_view chunk_key,
                            const ring::Ring& ring) {
-  const auto broken = [] { return make_error(ErrorCode::Corruption, "a stored layout makes no sense"); };
+  const auto broken = [] {
+    return make_error(ErrorCode::Corruption, "a stored layout makes no sense");
+  };
   Decoder key{as_bytes(chunk_key)};
   ChunkLayout layout;
   const ByteSpan object_id = key.raw(sizeof(ObjectId));
