@@ -48,6 +48,7 @@ class SourceRollback(SiteTest):
         for key, body in self.NEWER.items():
             self.source.put("data", key, body)
         self.undone = changes(self.source, "data", token=self.common_token)
+        self.newer = self.first.create_key("--read", "data")
         self.first.query("key", "disable", self.leaked.access_key)
         self.standby.catch_up()
         self.standby.run("pause")
@@ -60,6 +61,7 @@ class SourceRollback(SiteTest):
         status = self.standby.wait("it pauses", lambda status: status["source_rolled_back"])
         self.assertEqual(status["state"], "paused")
         self.assertEqual(contents(self.copy), self.NEWER)
+        self.assertIn(f"{self.leaked.access_key}: is revoked", self.standby.run("problems").stdout)
 
     def diverged(self, standby):
         """Restores them to another bucket, and returns its contents."""
@@ -94,7 +96,10 @@ class SourceRollback(SiteTest):
             lambda: [each.request("GET", "data", "changed").status for each in readers],
             until=lambda found: found == [200, 403],
         )
+        for site in self.first, self.second:
+            site.wait_for_status(lambda status: "standby_revoked_keys" in str(status))
         Standby(self.first, self.source).run("demote", "--yes")
+        self.assertIn("rewind", self.standby.run("promote", "--diverged", "--yes", code=1).stderr)
         self.assertEqual(self.standby.query("promote", "--yes")["source_role"], "demoted")
 
     def test_bringing_the_newer_data_back_keeps_the_later_writes_of_the_source(self):
@@ -109,6 +114,7 @@ class SourceRollback(SiteTest):
         back = Standby(self.first, self.second.create_key("--standby"))
         back.run("start", "--yes", "--wait")
         self.assertEqual(contents(self.source), self.NEWER)
+        self.assertRegex(back.run("problems").stdout, f"{self.newer.access_key}: .* lacked it")
         self.standby.run("demote", "--yes")
         back.run("promote", "--yes")
         self.assertEqual(self.diverged(back), self.RESTORED)

@@ -118,8 +118,9 @@ CommandResult<void> standby_status(ImportClient& client, bool waits) {
     return CommandError{
         kExitDegraded,
         "this cluster was restored to an earlier state, and a standby may have the only copy of "
-        "newer data. At the standby, run `predastore standby promote --diverged` to bring that "
-        "data back, or `predastore standby resume` to follow this cluster"};
+        "newer data. To bring that data back, demote this cluster and run `predastore standby "
+        "promote --diverged` at the standby. To follow this cluster, run `predastore standby "
+        "resume` there"};
   if (std::ranges::none_of(status.standbys, &api::StandbyContact::degraded)) return {};
   return CommandError{kExitDegraded,
                       "a standby of this cluster has stopped. Check it, or run `predastore standby "
@@ -210,6 +211,8 @@ CommandResult<void> standby_promote(ImportClient& client, const api::PromoteStan
   PREDA_TRY(const auto before, send_promotion(client, request));
   if (before.state != "promoting" && !before.source_role)
     return print_standby(client, before, "The cluster is not demoted, and accepts writes.");
+  if (before.state == "promoted" && before.source_role == "unknown")
+    return print_standby(client, before, "The cluster is already promoted, and accepts writes.");
   PREDA_TRY(api::StandbyStatus after, wait_for_operation(client, before, "promoting"));
   after.source_role = before.source_role;
   return report_operation(client, after, after.state == "promoted", promotion_advice(after));

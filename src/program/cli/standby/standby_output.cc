@@ -206,10 +206,13 @@ std::string standby_contacts_text(const api::StandbyStatus& status) {
 }
 
 std::string demotion_text(const api::StandbyStatus& status) {
-  const std::string next =
+  std::string next =
       status.successor
           ? fmt::format("Standby {} has announced its promotion.", printable(*status.successor))
           : "Run `predastore standby promote` at the standby, or here to undo the demotion.";
+  if (!status.successor &&
+      std::ranges::any_of(status.standbys, &api::StandbyContact::source_rolled_back))
+    next += "\nThis cluster was restored to an earlier state, so pass --diverged at the standby.";
   return fmt::format(
       "This cluster was demoted at {}. It serves reads, and rejects writes.\n{}\n"
       "To follow the promoted site, run `predastore key create --standby` there, and\n"

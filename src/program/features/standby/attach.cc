@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <functional>
 
 #include "admin/access/apply.h"
@@ -8,11 +9,17 @@
 #include "replication/rules/store.h"
 #include "standby/control/reporter.h"
 #include "standby/control/standby_job.h"
+#include "standby/mirror/revoked_keys.h"
 #include "standby/sync/sync_version.h"
 #include "telemetry/log.h"
 
 namespace predastore::features {
 namespace {
+
+constexpr cluster::Advice kRevokedKeysAdvice{
+    "standby_revoked_keys",
+    "List the keys at the standby, and run `predastore key disable` for each at the source.",
+    "standby problems"};
 
 Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const auto snapshot,
@@ -23,13 +30,25 @@ Task<Result<FeatureHealth>> check_standby(const Host* host, Instant deadline) {
   FeatureHealth health = notes ? judge_standby(snapshot, *notes) : judge_standby(snapshot);
   if (!notes)
     health.unknown.push_back("cannot read which identities differ: " + notes.error().detail);
+  else if (std::ranges::count(*notes, std::string{standby::kRevokedHereNote},
+                              &standby::MirrorNote::detail) > 0)
+    health.findings.push_back({{.advice = &kRevokedKeysAdvice},
+                               "keys that are revoked here were found valid at the source"});
   if (uses) judge_emptied_source(snapshot, *uses, health);
   co_return health;
 }
 
 Task<Result<FeatureHealth>> check_remote_standbys(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const Standbys standbys, co_await fetch_standbys(&host->meta, deadline));
-  co_return judge_standbys(standbys);
+  FeatureHealth health = judge_standbys(standbys);
+  if (standbys.empty()) co_return health;
+  PREDA_CO_TRY(const auto contacts, co_await standby::kContacts.list(host->meta, deadline));
+  for (const auto& [id, contact] : contacts) {
+    if (contact.has_revoked_keys && contact.condition != standby::Condition::ended)
+      health.findings.push_back({{.advice = &kRevokedKeysAdvice, .resource = id},
+                                 "standby " + id + " has found revoked keys that are valid here"});
+  }
+  co_return health;
 }
 
 // A standby skips the declared identities that depend on its source's, so a promotion adds them.

@@ -29,8 +29,8 @@ constexpr cluster::Advice kRemoteStandbyAdvice{
     "standby status"};
 constexpr cluster::Advice kSourceRollbackAdvice{
     "standby_rollback",
-    "At the standby, run `predastore standby promote --diverged` to bring the newer data back, or "
-    "`predastore standby resume` to follow the source.",
+    "To bring the newer data back, demote the source and run `predastore standby promote "
+    "--diverged` at the standby. To follow the source, run `predastore standby resume` there.",
     "standby status"};
 constexpr cluster::Advice kDemotedAdvice{
     "standby_demoted",

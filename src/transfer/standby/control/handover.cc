@@ -220,6 +220,11 @@ class Handover {
       return handover_conflict(
           "the source still accepts writes. Run `predastore standby demote` there, and repeat this "
           "command");
+    if (wanted_.is_diverged && role_ != SourceRole::diverged && role_ != SourceRole::unknown)
+      return handover_conflict(
+          "this standby follows the source's present history, so omit --diverged. If it was "
+          "resumed "
+          "after a rollback, first bring the newer data back with `predastore standby rewind`");
     if (role_ == SourceRole::writing)
       return handover_conflict(
           "the source has uncopied or continuing writes. Run `predastore standby demote` there, "

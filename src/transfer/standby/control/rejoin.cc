@@ -14,6 +14,7 @@
 #include "s3wire/settings/settings.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/mirror/revoked_keys.h"
 #include "standby/retain/retained_bucket.h"
 
 namespace predastore::standby {
@@ -85,12 +86,17 @@ Task<Result<std::string>> describe_identity_changes(MirrorContext context,
   NamedValues revoked_keys = find_revoked_keys(*local, *source, *succession, *demotion);
   revoked_keys.erase(std::string{meta::access_records::kKeys} + declared.value_or(""));
   std::vector<std::string> revoked;
-  for (const auto& [name, unused] : revoked_keys) revoked.push_back(name);
-  const std::string text = name_identities(
-      "These keys are revoked or missing only here, and stay disabled here. Revoke them at the "
-      "source too, or, if a restore of this cluster has lost them, run `predastore key enable` "
-      "here after the next promotion",
-      revoked);
+  std::vector<std::string> missing;
+  for (const auto& [name, unused] : revoked_keys)
+    (is_missing_key(*local, name) ? missing : revoked).push_back(name);
+  const std::string text =
+      name_identities("These keys are revoked only here. Revoke them at the source too", revoked) +
+      name_identities(
+          "These keys are missing here, and stay disabled. If they were removed, revoke them at "
+          "the "
+          "source too. If a restore lost them, run `predastore key enable` here after the next "
+          "promotion",
+          missing);
   if (succession->demotion == demotion->id) co_return text;
   const IdentityPlan plan = plan_demotion(*local, declared.value_or(""), kLatestMs);
   std::vector<std::string> removed;
@@ -122,16 +128,15 @@ Result<void> plan_rejoin(const Demotion& demotion, const Succession& succession,
   if (may_diverge && !is_confirmed)
     return make_error(
         ErrorCode::InvalidArgument,
-        fmt::format(
-            "the source may lack data of this cluster: its copy was {} when it was "
-            "promoted. Versions that it lacks leave their buckets here, and are kept as "
-            "diverged until you purge them. Its settings and identities replace those "
-            "here. {}Legal holds and retentions that it lacks stay, and `predastore standby "
-            "verify` lists them. Incomplete uploads are aborted. Confirm with --yes",
-            succession.complete_until_ms == 0
-                ? "incomplete"
-                : "complete until " + s3::iso8601(succession.complete_until_ms),
-            identity_changes));
+        fmt::format("the source may lack data of this cluster: its copy was {} when it was "
+                    "promoted. Versions that it lacks leave their buckets here, and are kept as "
+                    "diverged until you purge them. Its settings and identities replace those "
+                    "here. Legal holds and retentions that it lacks stay, and `predastore standby "
+                    "verify` lists them. Incomplete uploads are aborted. {}Confirm with --yes",
+                    succession.complete_until_ms == 0
+                        ? "incomplete"
+                        : "complete until " + s3::iso8601(succession.complete_until_ms),
+                    identity_changes));
   if (!identity_changes.empty() && !is_confirmed)
     return make_error(ErrorCode::InvalidArgument,
                       fmt::format("the source lacks changes of this cluster. {}Confirm with --yes",

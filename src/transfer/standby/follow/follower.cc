@@ -8,6 +8,7 @@
 #include "meta/settings.h"
 #include "standby/follow/rollback.h"
 #include "standby/mirror/mirror_store.h"
+#include "standby/mirror/revoked_keys.h"
 #include "standby/retain/retained_bucket.h"
 #include "telemetry/log.h"
 
@@ -294,6 +295,16 @@ Task<Result<void>> Follower::conclude_divergence() {
 Task<Result<void>> Follower::pause(std::string reason) {
   context_.sender.hold_from(context_.now());
   for (const auto& [name, bucket] : buckets_) bucket->stop();
+  // The stored pause ends this follower, so the keys are compared first.
+  if (reason == kRollbackPause && context_.spec.follows_identities) {
+    const std::int64_t complete_ms =
+        std::max(context_.state.complete_until_ms, context_.spec.started_ms);
+    const Result<void> noted =
+        co_await note_lost_revocations(context_.mirror, origin_.get(), complete_ms);
+    if (!noted)
+      telemetry::log_warn("failed to list the revoked keys that are valid at the source",
+                          {{"error", noted.error().detail}});
+  }
   const Store::SpecChange change = [this, &reason](std::optional<Spec>& spec) -> Result<void> {
     if (!spec || !can_continue(*spec)) return {};
     spec->pause_reason = reason;

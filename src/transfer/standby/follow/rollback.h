@@ -11,7 +11,8 @@ namespace predastore::standby {
 
 inline constexpr const char* kRollbackPause =
     "the source was restored to an earlier state, so this cluster may have the only copy of newer "
-    "data. To bring that data back, run `predastore standby promote --diverged`. To follow the "
+    "data. To bring that data back, demote the source and run `predastore standby promote "
+    "--diverged`. To follow the "
     "source, run `predastore standby resume`";
 
 // `overview` was requested with the position of `state`. False for another cluster.

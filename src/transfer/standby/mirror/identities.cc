@@ -222,9 +222,11 @@ Task<Result<void>> check_origin(MirrorContext context, const Overview* overview)
                          "the source is this cluster itself, which would form a cycle, or was "
                          "created with the same cluster secret. Use the URL of another cluster");
   if (std::ranges::count(source.chain, id) > 0)
-    co_return make_error(ErrorCode::Conflict,
-                         "the source is a standby of this cluster, which would form a cycle. "
-                         "Promote or stop that standby first");
+    co_return make_error(
+        ErrorCode::Conflict,
+        "the source is a standby of this cluster, which would form a cycle. "
+        "Promote the site with the newer data first. If the source was restored to "
+        "an earlier state, run `predastore standby promote --diverged` here");
   PREDA_CO_TRY(const auto state, co_await context.identities.latest(context.deadline()));
   if (source.first_account == state->first_account().id) co_return Result<void>{};
   co_return make_error(

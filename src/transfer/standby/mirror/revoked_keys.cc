@@ -5,6 +5,7 @@
 #include <string>
 
 #include "access/identity/record.h"
+#include "access/rules/revoked_secrets.h"
 #include "standby/mirror/identity_plan.h"
 #include "standby/mirror/mirror_store.h"
 #include "standby/store.h"
@@ -15,6 +16,11 @@ namespace {
 constexpr const char* kRevokedKeysHistory = "revoked_keys";
 // An empty history would be erased. The value is kFollowedRollbackMs, or 1 without a rollback.
 constexpr const char* kComparedMark = "compared";
+constexpr const char* kMissingKeyMark = "missing";  // the value of other keys is 1
+constexpr const char* kMissingKeyNote =
+    "stays disabled, because this cluster lacked it. If it was removed here, revoke it at the "
+    "other "
+    "site too. If a restore lost it, run `predastore key enable` here, after a pause or promotion";
 constexpr std::size_t kSuccessionMaxBytes = std::size_t{56} << 10;  // a document has 64 KiB
 
 // The copy has the lost history, so it relates to the source as after an unplanned promotion. Also
@@ -33,7 +39,43 @@ NamedValues find_lost_revocations(const access::AccessState& local, NamedValues&
   return found;
 }
 
+NamedValues mark_missing_keys(const access::AccessState& local, const NamedValues& known,
+                              NamedValues& revoked) {
+  NamedValues missing;
+  for (auto& [name, mark] : revoked) {
+    if (known.contains(name))
+      mark = known.at(name);
+    else if (is_missing_key(local, name))
+      mark = kMissingKeyMark;
+    if (mark == kMissingKeyMark) missing.emplace(name, mark);
+  }
+  return missing;
+}
+
 }  // namespace
+
+bool is_missing_key(const access::AccessState& local, const std::string& record_name) {
+  return local.find(record_name) == nullptr &&
+         !access::was_key_revoked(local, record_name.substr(record_name.find('/') + 1));
+}
+
+Task<Result<void>> note_lost_revocations(MirrorContext context, Origin* origin,
+                                         std::int64_t complete_until_ms) {
+  OriginIdentities source;
+  PREDA_CO_TRY(source, co_await origin->fetch_identities(source, true));
+  PREDA_CO_TRY(const auto local, co_await context.identities.latest(context.deadline()));
+  PREDA_CO_TRY(MirrorNotes notes,
+               co_await fetch_mirror_notes(&context.meta, context.deadline(), "access/identities"));
+  const auto compare = [&] {
+    const NamedValues found = find_lost_revocations(*local, source.records, complete_until_ms);
+    std::erase_if(notes, [&found](const MirrorNote& note) { return found.contains(note.subject); });
+    disable_keys(found, source.records, notes, kRevokedHereNote);
+    return std::move(notes);
+  };
+  MirrorNotes all_notes = co_await run_blocking(context.env.blocking, compare);
+  MirrorStore store{context};
+  co_return co_await store.put_notes("access/identities", std::move(all_notes));
+}
 
 Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_ms,
                                 Succession* succession) {
@@ -93,10 +135,9 @@ Task<Result<void>> keep_keys_revoked(MirrorContext context, const Rejoin* rejoin
       found = find_revoked_keys(*local, *source, Succession{}, Demotion{});
     if (rejoin != nullptr) found.erase(std::string{meta::access_records::kKeys} + rejoin->root_key);
     if (!is_first) std::erase_if(found, is_settled);
-    disable_keys(
-        found, *source, *notes,
-        "stays disabled, because only this cluster has its revocation. Revoke it at the other "
-        "site too. To use it, run `predastore key enable` here, after a pause or promotion");
+    if (!rollback_ms)
+      disable_keys(mark_missing_keys(*local, known, found), *source, *notes, kMissingKeyNote);
+    disable_keys(found, *source, *notes, kRevokedHereNote);
     return found;
   };
   NamedValues revoked = co_await run_blocking(context.env.blocking, disable);

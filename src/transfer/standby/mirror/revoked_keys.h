@@ -9,6 +9,17 @@
 // docs/internals/switchover.md.
 namespace predastore::standby {
 
+inline constexpr const char* kRevokedHereNote =
+    "is revoked here, but was valid at the other site. Run `predastore key disable` there. To use "
+    "it instead, run `predastore key enable` here, after a pause or promotion";
+
+// Whether the key has left no trace here. It was either removed, or lost in a restore.
+bool is_missing_key(const access::AccessState& local, const std::string& record_name);
+
+// Adds a note for each key that a rollback has made valid at the source. Changes no identity.
+Task<Result<void>> note_lost_revocations(MirrorContext context, Origin* origin,
+                                         std::int64_t complete_until_ms);
+
 // At the end of a promotion, while the histories exist: sets `own_keys` and `promoted_ms`.
 Task<Result<void>> add_own_keys(MirrorContext context, std::int64_t rewound_to_ms,
                                 Succession* succession);

@@ -29,6 +29,7 @@ bool is_news(const Contact& last, const Contact& next) {
   };
   const bool is_same = last.condition == next.condition || (is_behind(last) && is_behind(next));
   return last.is_silent || !is_same || last.has_found_rollback != next.has_found_rollback ||
+         last.has_revoked_keys != next.has_revoked_keys ||
          std::abs(next.contact_ms - last.contact_ms) * 1ms >= kReportInterval / 2;
 }
 

@@ -40,9 +40,11 @@ struct Report {
   Condition condition{};
   std::int64_t complete_until_ms = 0;
   bool has_found_rollback = false;  // of the source, and is paused for that
+  bool has_revoked_keys = false;    // that are valid at the source
 };
 BOOST_DESCRIBE_STRUCT(Report, (),
-                      (id, started_ms, condition, complete_until_ms, has_found_rollback))
+                      (id, started_ms, condition, complete_until_ms, has_found_rollback,
+                       has_revoked_keys))
 
 // The last report, as the source stores it.
 struct Contact : Report {
