@@ -1,3 +1,5 @@
+#include "features/features.h"
+#include "features/settings/settings_sync.h"
 #include "meta/client/requests.h"
 #include "meta/settings.h"
 #include "sim/testing/object_cluster.h"
@@ -13,6 +15,7 @@ TEST_F(SimulatedSharedSettings, followers_wait_for_the_leader_to_create_the_reco
   const auto record = [&] { return run(meta().get_setting(name, soon())).value(); };
   const auto exists = [&] { return record().has_value(); };
   start(3);
+  for (std::size_t i = 0; i < 3; ++i) node(i).tasks().start(*node(i).features().settings);
   ASSERT_TRUE(holds_within(30s, exists));
   meta::MetaService& leader = node(node(0).replica().status().leader.value().value() - 1).meta();
   leader.rewrite_command = [name](meta::pb::Command& command) {
