@@ -297,6 +297,19 @@ TEST(LateShards, one_that_moved_to_a_rolled_back_drive_is_found) {
   expect_check_after_commit(cluster);
 }
 
+TEST(FullChecks, a_rollback_is_reported_while_another_drive_is_offline) {
+  MarksCluster cluster{1, {}};
+  cluster.tunables.drive_count = 2;
+  cluster.create(3);
+  cluster.roll_back(kRolledDrive, nullptr);
+  shard::DriveSet& drives = cluster.node(1).drives();
+  drives.store(1)->take_out(make_error(ErrorCode::Io, "injected"));
+  cluster.pass(shard::kSpaceInterval - 500ms);  // then the drive is opened again
+  EXPECT_FALSE(drives.is_whole());
+  EXPECT_EQ(cluster.node(1).care().status().drives_rolled_back, 1U);
+  EXPECT_EQ(cluster.count_unnoticed(1), 0U);
+}
+
 TEST(FullChecks, a_node_without_a_replica_needs_none_until_its_clock_jumps) {
   MarksCluster cluster{1, {}};
   cluster.create(4);

@@ -19,7 +19,9 @@ const std::string kGoldenPath =
 // Shards of many sizes and codecs, one replaced, one removed. The same machine writes the same
 // bytes.
 void fill(TestMachine& machine) {
+  const TestRandom unused = machine.random;
   ASSERT_TRUE(machine.open());
+  machine.random = unused;  // the id of the golden file is the first random number
   for (std::uint32_t number = 0; number < 5; ++number) {
     auto segments = segments_of(number + 1, 1 + number * 700);
     if (number == 4) {  // a compressed one
