@@ -58,12 +58,13 @@ class IdleDisks(OneServerTest):
         for index in range(8):
             ledger.put(self.s3, "cold", f"k{index}", harness.Pattern(index, 300_000))
         unused_key = self.cli_key("key", "create", "--root")  # the metadata records its first use
+        browsers = [self.console(ROOT)]  # the first sign-in stores a token key
         self.wait_healthy()
         time.sleep(SETTLE_SECONDS)
         subprocess.run(["sync", "--file-system", *hard_disks], check=True)
 
         before = [count_requests(disk) for disk in hard_disks]
-        browsers = [self.console(ROOT), self.console(unused_key)]
+        browsers.append(self.console(unused_key))
         started = time.monotonic()
         while (elapsed := time.monotonic() - started) < IDLE_SECONDS:
             self.assertEqual(fetch(metrics, "/metrics")[0], 200)
