@@ -30,6 +30,7 @@ class IdleDisks : public ObjectCluster, public ::testing::WithParamInterface<std
     tunables_.heartbeat_interval = 500ms;
     tunables_.repair_interval = 5s;
     tunables_.sweep_interval = 6h;
+    tunables_.scrub_period_hours = 14 * 24;
     tunables_.drive_pools = {{Pool{}, hdd}};
     if (GetParam() == 1) {
       tunables_.rs = {1, 1};

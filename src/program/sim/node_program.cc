@@ -182,6 +182,7 @@ NodeProgram::NodeProgram(SimDisk& disk, Life& life, std::size_t machine, std::si
   config.tunables.shard_file_bytes = tunables.shard_file_size_bytes;
   config.tunables.is_shard_file_size_set = true;
   config.metadata.log_bytes = tunables.raft_log_bytes;
+  config.upkeep.scrub_period_hours = tunables.scrub_period_hours;
   if (!tunables.is_installed) return;
   config.path = std::string{kHomeDirectory} + "/predastore.toml";
   config.configured_data_dir = config.data_dir;

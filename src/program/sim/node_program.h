@@ -51,6 +51,7 @@ struct Tunables {
   std::set<std::size_t> leaving_drives;    // of this machine, at this start
   Duration upgrade_wait = 24h;
   Duration checkpoint_interval = 24h;
+  std::uint32_t scrub_period_hours = 0;    // 0: no periodic scrub
   std::byte site{};                        // distinguishes the ids of two clusters
   std::uint64_t drive_capacity_bytes = 0;  // 0: that of the disk
   // The pool of each drive, by machine; the list repeats. If not empty, it replaces `drive_count`.
