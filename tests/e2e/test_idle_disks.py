@@ -15,6 +15,9 @@ from pool_fixtures import wait_for_pools
 IDLE_SECONDS = 600
 SETTLE_SECONDS = 240  # for the second checkpoint, and for the kernel's writeback
 DAY_SECONDS = 86_400
+# A node polls a few cached files. If the kernel reclaims memory, as some VMs always do, this test
+# allows a few reads per disk instead of none. An uncached poll each minute would cause ten.
+REREADS_MAX = 5
 
 
 def count_requests(disk):
@@ -23,6 +26,11 @@ def count_requests(disk):
     stat = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
     fields = stat.read_text().split()
     return [int(fields[index]) for index in (0, 4, 11, 15) if index < len(fields)]
+
+
+def count_reclaimed_pages():
+    lines = pathlib.Path("/proc/vmstat").read_text().splitlines()
+    return sum(int(line.split()[1]) for line in lines if line.startswith("pgsteal_"))
 
 
 def avoid_the_daily_burst():
@@ -60,6 +68,7 @@ class IdleDisks(OneServerTest):
         unused_key = self.cli_key("key", "create", "--root")  # the metadata records its first use
         browsers = [self.console(ROOT)]  # the first sign-in stores a token key
         self.wait_healthy()
+        reclaimed = count_reclaimed_pages()
         time.sleep(SETTLE_SECONDS)
         subprocess.run(["sync", "--file-system", *hard_disks], check=True)
 
@@ -73,14 +82,18 @@ class IdleDisks(OneServerTest):
                     self.assertEqual(browser.request("GET", f"v1/{page}").status, 200, page)
             self.report("drive ls")
             time.sleep(10)
-            after = [count_requests(disk) for disk in hard_disks]
-            self.assertEqual(after, before, f"after {elapsed:.0f} idle seconds")
+            for disk, earlier in zip(hard_disks, before, strict=True):
+                reads, *changes = count_requests(disk)
+                rereads = REREADS_MAX if count_reclaimed_pages() > reclaimed else 0
+                where = f"{disk.name} after {elapsed:.0f} idle seconds"
+                self.assertEqual(changes, earlier[1:], where)
+                self.assertLessEqual(reads - earlier[0], rereads, where)
 
         self.wait_healthy()
         ledger.put(self.s3, "cold", "later", harness.Pattern(9, 300_000))
         ledger.verify(self.s3, "after the rest")
         for disk, earlier in zip(hard_disks, before, strict=True):
-            self.assertNotEqual(count_requests(disk), earlier)
+            self.assertNotEqual(count_requests(disk)[1:], earlier[1:])
 
 
 if __name__ == "__main__":
