@@ -158,7 +158,7 @@ class Run:
 
     def voter(self) -> None:
         cluster, node, event = self.cluster, self.cluster.follower(), "installed a metadata snap"
-        cluster.admin("cluster", "set", "--inline-max=4KiB")
+        cluster.admin("cluster", "set", "--inline-max=4096")
         before = cluster.read_log(node).count(event)
         cluster.stop_node(node)
         self.overwrite(self.objects // 100, "4KiB")
