@@ -65,6 +65,31 @@ class LateDisks(test_server_directory.DirectoryTest):
         self.wait_for_status(only_a_drive_may_fail, state="healthy")
         ledger.verify(self.boto3(), "after the delayed start")
 
+    def test_a_late_disk_reveals_a_rolled_back_configuration(self):
+        self.directories = [self.directory]
+        ledger = self.store_objects()
+        snapshot = disks.Disk(self.base, copy_of=self.directory)
+        self.addCleanup(snapshot.discard)
+        self.process = self.serve(*self.labels, f"--pool=hdd={self.base / 'ssd2'}")
+        saved = [point / "metadata/node/predastore.toml" for point in self.hard_disks]
+        harness.wait_for("the new drive is saved",
+                         lambda: all("ssd2" in path.read_text() for path in saved), 120)
+        self.wait_for_status(only_a_drive_may_fail, state="healthy")
+        self.end(self.process)
+        for point in [self.directory, *self.hard_disks]:
+            disks.unmount(point)
+        snapshot.mount_at(self.directory)
+
+        self.process = self.serve(*self.labels)
+        self.expect_log("delayed the start")
+        self.mount(self.hard_disks)
+        self.assertNotEqual(self.process.wait(60), 0)
+        self.expect_log("has a newer configuration")
+        self.process = self.serve(*self.labels)
+        self.first_answer()
+        self.wait_for_report("drive ls", lambda listed: len(listed["drives"]) == 5)
+        ledger.verify(self.boto3(), "after the rollback")
+
     def test_absent_disks_lose_nothing_and_return_without_a_restart(self):
         ledger = self.store_objects()
         for point in self.hard_disks:

@@ -97,6 +97,17 @@ bool needs_absent_disks(const node::Config& config) {
   return !found && found.error().code == ErrorCode::Unavailable;
 }
 
+// A start with a rolled-back configuration would save it over the newer one.
+Result<void> check_no_newer_files(procedures::DriveSurvey& survey, const node::Config& config) {
+  PREDA_TRY(const std::string text, node::load_text(config.path));
+  PREDA_TRY(const procedures::NewerFiles newer, procedures::find_newer_files(survey, text, config));
+  if (newer.config_text == text && newer.others.empty()) return {};
+  return make_error(ErrorCode::Unavailable,
+                    fmt::format("a disk that was mounted late has a newer configuration than {}. "
+                                "Mount all disks, and start the server again to update that file",
+                                config.path));
+}
+
 // systemd and container engines restart the server instead; a container sees no later mount.
 Result<void> wait_for_absent_disks(node::Config& config) {
   constexpr int kMountPollMs = 500;
@@ -113,6 +124,7 @@ Result<void> wait_for_absent_disks(node::Config& config) {
     while (std::ranges::none_of(config.absent_mounts, is_mounted)) ::poll(nullptr, 0, kMountPollMs);
     procedures::DriveSurvey survey;  // also loads the key shares
     PREDA_CHECK(survey.check(config));
+    PREDA_CHECK(check_no_newer_files(survey, config));
     config.absent_mounts = survey.absent_mounts(config);
     config.read_only_reason = procedures::find_read_only_reason(survey, config);
   }
