@@ -39,7 +39,7 @@ TEST(StandbyHealth, an_extended_selection_has_no_time_until_it_is_copied) {
 TEST(StandbyHealth, an_identity_that_is_not_followed_is_reported) {
   const standby::MirrorNotes notes{{"", "key/A", standby::kNotFollowedNote}};
   EXPECT_THAT(judge_standby(standby_with_lag(0), notes).findings.at(0).text,
-              testing::HasSubstr("revocation"));
+              testing::HasSubstr("can stay valid here"));
 }
 
 TEST(StandbyHealth, reads_that_are_withheld_for_a_minute_are_reported) {

@@ -218,13 +218,13 @@ TEST_F(Mirror, revoked_secrets_and_disabled_accounts_survive_a_rewind_and_the_pr
 
 TEST_F(Mirror, a_local_root_key_is_disabled_only_with_the_secret_that_the_source_removed) {
   const TestKey leaked = run(source_.add_user("alice", ""));
-  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret + "2"}}, soon())).value();
+  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret}}, soon())).value();
   run(source_.keys().remove(leaked.id, soon())).value();
   follow();
-  EXPECT_TRUE(local()->find("key/" + leaked.id)->key().is_enabled());
-  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret}}, soon())).value();
-  follow();
   EXPECT_FALSE(may(leaked, "s3:GetObject"));
+  run(here_.keys().put({leaked.id, crypto::Secret{leaked.secret + "2"}}, soon())).value();
+  follow();
+  EXPECT_TRUE(local()->find("key/" + leaked.id)->key().is_enabled());
   EXPECT_TRUE(noted().empty());
 }
 
