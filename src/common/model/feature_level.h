@@ -121,6 +121,8 @@ inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kTimeline = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kLostMasterKeys = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kRevokedNames = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
 }  // namespace feature
 

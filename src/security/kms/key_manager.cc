@@ -48,7 +48,7 @@ bool is_needed_in_keyring(const KeyVersion& version) {
 // The record of a retired version tells nodes to erase it, so it stays for as long as it fits.
 Result<void> make_room_for_version(MasterKey& key) {
   if (key.versions.size() < kKeyVersionsMax) return {};
-  const auto retired = std::ranges::find(key.versions, true, &KeyVersion::is_retired);
+  const auto retired = std::ranges::find_if(key.versions, [](const KeyVersion& each) { return each.is_retired && !each.is_lost; });
   if (retired == key.versions.end())
     return make_error(ErrorCode::NoSpace,
                       fmt::format("the master key {} has {} versions. Retire old ones with "
@@ -171,14 +171,34 @@ Task<Result<void>> KeyManager::retire(VersionName version, Instant deadline, boo
                          fmt::format("{} still wraps {} bucket keys. Wait for the rotation job; "
                                      "see `predastore job ls`",
                                      what, count));
-  KeyCatalog::Change mark = [number = version.version](MasterKey& stored) -> Result<void> {
-    for (KeyVersion& each : stored.versions) each.is_retired |= each.number == number;
+  KeyCatalog::Change mark = [number = version.version, is_lost](MasterKey& stored) -> Result<void> {
+    for (KeyVersion& each : stored.versions) {
+      if (each.number != number) continue;
+      each.is_retired = true;
+      each.is_lost = is_lost ? std::optional{true} : std::nullopt;
+    }
     return {};
   };
   PREDA_CO_CHECK(co_await catalog_.change_key(key.name, std::move(mark), deadline));
   telemetry::log_info("retired a master key version",
                       {{"key", key.name}, {"version", version.version}});
   co_await parts_.keyring.notify_nodes(deadline);
+  co_return Result<void>{};
+}
+
+// Ends the write-off of the versions that this node has again.
+Task<Result<void>> KeyManager::reinstate_found(std::vector<MasterKey> keys, Instant deadline) {
+  const KeyCatalog::Change reinstate = [this](MasterKey& stored) -> Result<void> {
+    for (KeyVersion& each : stored.versions) {
+      if (!each.is_lost || parts_.keyring.local().keys().find(each.reference) == nullptr) continue;
+      each.is_retired = false;
+      each.is_lost.reset();
+    }
+    return {};
+  };
+  for (const MasterKey& key : keys) {
+    PREDA_CO_CHECK(co_await catalog_.change_key(key.name, reinstate, deadline));
+  }
   co_return Result<void>{};
 }
 
@@ -246,16 +266,21 @@ Instant KeyManager::next_run(Instant now) {
 
 Task<Result<BucketKey>> KeyManager::ensure_bucket_key(KeyScope scope, Instant deadline) {
   if (scope.master_key.empty()) scope.master_key = kDefaultKeyName;
-  const std::string slot = bucket_key_slot(scope.incarnation, scope.master_key);
-  for (int attempt = 0; attempt < kBucketKeyAttempts; ++attempt) {
+  std::uint32_t generation = 0;
+  for (int attempt = 0; attempt < kBucketKeyAttempts;) {
+    const std::string slot = bucket_key_slot(scope.incarnation, scope.master_key, generation);
+    PREDA_CO_TRY(MasterKey master, co_await require_key(scope.master_key, deadline));
     PREDA_CO_TRY(auto found, co_await catalog_.find_bucket_key(slot, deadline));
     if (found) {
       if (found->incarnation != scope.incarnation.value() || found->master_key != scope.master_key)
         co_return make_error(ErrorCode::Corruption,
                              "the bucket key " + slot + " has another owner");
-      co_return *std::move(found);
+      const bool is_newer = found->master_version > master.current().number;
+      if (is_newer || !master.has_retired(found->master_version)) co_return *std::move(found);
+      ++generation;  // the written-off key stays, for the objects that name it
+      continue;
     }
-    PREDA_CO_TRY(MasterKey master, co_await require_key(scope.master_key, deadline));
+    ++attempt;
     if (!master.is_used) {
       KeyCatalog::Change mark = [](MasterKey& stored) -> Result<void> {
         stored.is_used = true;
@@ -284,9 +309,7 @@ Task<Result<OpenBucketKey>> KeyManager::open_bucket_key(std::string id, Instant 
     if (!master)
       co_return make_error(ErrorCode::Corruption,
                            "the metadata has no master key " + key->master_key);
-    const KeyVersion* const version = master->find(key->master_version);
-    const bool was_rewrapped = version == nullptr || version->is_retired;
-    if (!was_rewrapped || is_retry)
+    if (!master->has_retired(key->master_version) || is_retry)
       co_return co_await unwrap_with(*std::move(master), *std::move(key), deadline);
   }
 }
@@ -299,8 +322,10 @@ Task<Result<bool>> KeyManager::rewrap(BucketKey key, Instant deadline) {
     if (stored->master_version == master.current().number) co_return false;
     std::optional<crypto::Secret> plaintext = find_cached_key(*stored);
     if (!plaintext) {
-      PREDA_CO_TRY(OpenBucketKey opened, co_await unwrap_with(master, *stored, deadline));
-      plaintext = std::move(opened.key);
+      Result<OpenBucketKey> opened = co_await unwrap_with(master, *stored, deadline);
+      if (!opened && master.has_retired(stored->master_version)) co_return false;  // written off
+      if (!opened) co_return opened.error();
+      plaintext = std::move(opened->key);
     }
     const Result<void> replaced =
         co_await store_wrapped(master, *stored, *std::move(plaintext), stored, deadline);
@@ -448,6 +473,7 @@ Task<Result<KeyringImport>> KeyManager::import_keyring(crypto::Secret text, Inst
     PREDA_CO_CHECK(co_await parts_.sealing.files().distribute(std::move(sealing_keys), deadline));
   }
   if (!stored) co_return stored.error();
+  PREDA_CO_CHECK(co_await reinstate_found(known, deadline));
   co_return counts;
 }
 

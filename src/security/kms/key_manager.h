@@ -77,7 +77,7 @@ class KeyManager final : public PeriodicTask {
   Task<Result<MasterKey>> add_version(NewKeyVersion request, Instant deadline);
   // All nodes then erase the version from their keyrings. Conflict while it is current or wraps a
   // bucket key. Can be repeated.
-  // `is_lost`: the external provider has lost the version, which may then still wrap bucket keys.
+  // `is_lost`: writes off a version that still wraps bucket keys. Their buckets get new keys.
   Task<Result<void>> retire(VersionName version, Instant deadline, bool is_lost = false);
 
   // Lists master keys and bucket keys.
@@ -122,6 +122,7 @@ class KeyManager final : public PeriodicTask {
   Instant next_run(Instant now) override;
   Task<Result<void>> create_first_key(Instant deadline);
   Task<Result<MasterKey>> append_version(MasterKey key, NewKeyVersion request, Instant deadline);
+  Task<Result<void>> reinstate_found(std::vector<MasterKey> keys, Instant deadline);
   Result<KeyProvider*> provider_named(std::string_view name) const;
   Task<Result<OpenBucketKey>> unwrap_with(MasterKey master, BucketKey key, Instant deadline);
   Task<Result<void>> store_wrapped(MasterKey master, BucketKey key, crypto::Secret plaintext,

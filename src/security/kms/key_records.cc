@@ -11,6 +11,11 @@ const KeyVersion* MasterKey::find(std::uint32_t number) const {
   return found == versions.end() ? nullptr : &*found;
 }
 
+bool MasterKey::has_retired(std::uint32_t number) const {
+  const KeyVersion* const version = find(number);
+  return version == nullptr || version->is_retired;
+}
+
 std::string MasterKey::encode() const { return encode_json(*this); }
 
 std::optional<MasterKey> MasterKey::decode(std::string_view text) {

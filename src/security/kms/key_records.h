@@ -23,9 +23,11 @@ struct KeyVersion {
   std::int64_t created_ms = 0;
   bool is_exported = false;
   bool is_retired = false;
+  // Retired while it wrapped bucket keys. No node erases such a key, in case it is found again.
+  std::optional<bool> is_lost{};
 };
 BOOST_DESCRIBE_STRUCT(KeyVersion, (),
-                      (number, provider, reference, created_ms, is_exported, is_retired))
+                      (number, provider, reference, created_ms, is_exported, is_retired, is_lost))
 
 struct MasterKey {
   std::string name{};
@@ -34,6 +36,7 @@ struct MasterKey {
 
   const KeyVersion& current() const { return versions.back(); }
   const KeyVersion* find(std::uint32_t number) const;  // null if there is none
+  bool has_retired(std::uint32_t number) const;        // also if its record was dropped
 
   std::string encode() const;
   static std::optional<MasterKey> decode(std::string_view text);

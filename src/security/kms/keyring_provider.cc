@@ -138,7 +138,7 @@ Task<Result<void>> KeyringProvider::reconcile(Instant deadline) {
   std::set<std::string> retired;
   for (const MasterKey& key : keys) {
     for (const KeyVersion& version : key.versions) {
-      if (version.provider == kKeyringProvider)
+      if (version.provider == kKeyringProvider && !version.is_lost)
         (version.is_retired ? retired : needed).insert(version.reference);
     }
   }

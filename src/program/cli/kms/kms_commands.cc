@@ -97,6 +97,14 @@ int retire_master_key(const ClusterChoice& cluster, api::RetireMasterKey request
   request.dry_run = !is_confirmed;
   const auto reply = call_cluster(cluster, api::kRetireMasterKey, {}, request);
   if (reply.exit_code != kExitOk || is_confirmed) return reply.print(cluster, print_master_key);
+  for (const api::MasterKeyVersion& version : reply.body.versions) {
+    if (version.version != request.version || version.bucket_keys == 0) continue;
+    return fail(kExitUsage,
+                fmt::format("this writes off master key {}:{}. Its buckets then accept uploads, "
+                            "but its objects stay unreadable unless the key is found. Nothing is "
+                            "deleted. Repeat the command with --yes",
+                            request.name, request.version));
+  }
   return fail(kExitUsage,
               fmt::format("no bucket needs master key {}:{}, but metadata backups from before the "
                           "rotation do. To restore one, you will need an export that contains this "
@@ -160,7 +168,7 @@ void add_rotation_commands(Command& group) {
   retire.flag(
       "--force", request.force,
       "Proceed even if the version was never exported, if the last scheduled backup needs it, or "
-      "if Vault has lost it");
+      "if it is lost");
 }
 
 void print_resealed(const api::ResealedSecrets& result) {

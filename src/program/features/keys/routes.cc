@@ -259,6 +259,23 @@ Task<Result<bool>> is_lost_in_vault(const KeyCall& call, kms::VersionName name) 
   co_return is_lost;
 }
 
+// A node that is down may have the last copy.
+Task<Result<bool>> is_lost_in_keyrings(const KeyCall& call, kms::VersionName name) {
+  PREDA_CO_TRY(const auto report, co_await call.feature.keys->fetch_report(call.deadline()));
+  std::string down;
+  for (const kms::NodeKeys& node : report.nodes) {
+    if (!node.is_up) down = node.name;
+    if (node.is_up && std::ranges::count(node.missing, name) == 0) co_return false;
+  }
+  if (!down.empty())
+    co_return kms_conflict(
+        fmt::format("node {} may have master key {}:{}, but did not respond. Start or remove it",
+                    down, name.key, name.version));
+  PREDA_CO_CHECK(co_await call.meta.require_level(feature::kLostMasterKeys,
+                                                  "writing off a master key", call.deadline()));
+  co_return true;
+}
+
 // After a rotation, the leader writes a checkpoint under the new version.
 Task<Result<void>> wait_for_journal_key(const KeyCall& call, kms::VersionName name,
                                         bool is_forced) {
@@ -297,13 +314,16 @@ Task<Result<api::MasterKey>> retire_master_key(const KeyCall& call, api::RetireM
                co_await call.feature.keys->catalog().count_bucket_keys(call.deadline()));
   bool is_lost = false;
   if (const auto count = counts.find(name); count != counts.end() && count->second > 0) {
-    PREDA_CO_TRY(is_lost, co_await is_lost_in_vault(call, name));
+    if (version->is_retired) co_return master_key_body(key, counts);
+    const auto check =
+        version->provider == kms::kKeyringProvider ? is_lost_in_keyrings : is_lost_in_vault;
+    PREDA_CO_TRY(is_lost, co_await check(call, name));
     if (!is_lost || !request.force)
       co_return kms_conflict(fmt::format(
           "master key {} still wraps {} bucket keys. Wait for the rotation job, or restart it with "
           "`predastore kms rotate {} --resume`{}",
           text, count->second, key.name,
-          is_lost ? ". If Vault has permanently lost the version, pass --force" : ""));
+          is_lost ? ". If the version is permanently lost, pass --force" : ""));
   }
   if (!request.force && !version->is_retired) {
     PREDA_CO_CHECK(co_await check_backups_survive(call, key, *version));
