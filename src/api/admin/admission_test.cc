@@ -137,6 +137,17 @@ TEST_F(AdmissionTest, revocation_stops_self_renewal_of_all_certificates_for_the_
   EXPECT_TRUE(admission_.admit(new_key));
 }
 
+TEST_F(AdmissionTest, a_revoked_name_applies_to_renewals_and_to_no_other_holder) {
+  const auto ca = crypto::CertificateAuthority::create(ClusterId{});
+  const auto lost = ca->issue(Role::operating, "ann");
+  admission_.set_rules({true, {"ann", "prometheus"}});
+  EXPECT_FALSE(admission_.admit(*crypto::holder_of(lost->cert_pem)));
+  EXPECT_FALSE(admission_.admit(*crypto::holder_of(*ca->renew(lost->cert_pem))));
+  EXPECT_FALSE(admission_.admit(certificates_.holders["monitor"]));
+  EXPECT_TRUE(admission_.admit(certificates_.holders["operator"]));
+  EXPECT_TRUE(admission_.admit(certificates_.holders["node"]));
+}
+
 TEST(Routes, a_path_finds_the_row_that_says_most) {
   const std::vector<Route> table = core_routes();
   const RouteMatch join = find_route(table, "POST", "/v1/nodes/000000000000000a/join");

@@ -775,7 +775,7 @@ paths:
     post:
       operationId: revokeCertificate
       summary: "Revoke a certificate permanently"
-      description: "All nodes reject it within a second. Revoking the caller's own certificate returns 409."
+      description: "All nodes reject it within a second. Revoking the caller's own certificate returns 409. The name of an operator or monitor in place of the serial number revokes all its certificates."
       x-audience: operators
       x-action: predastore:RevokeCertificate
       x-sessions: never

@@ -25,7 +25,8 @@ bool is_same_record(const std::optional<BucketKey>& a, const std::optional<Bucke
 
 }  // namespace
 
-std::string bucket_key_slot(Incarnation incarnation, std::string_view master_key, std::uint32_t generation) {
+std::string bucket_key_slot(Incarnation incarnation, std::string_view master_key,
+                            std::uint32_t generation) {
   std::string scope = fmt::format("{:016x}/{}", incarnation.value(), master_key);
   if (generation > 0) scope += fmt::format(":{}", generation);  // no key name has a colon
   return slot_in(to_hex(as_bytes(digest::sha256(scope))));

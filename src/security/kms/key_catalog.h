@@ -50,6 +50,7 @@ class KeyCatalog {
 // The id of a bucket key is its slot, which this computes, followed by random digits. A bucket
 // whose key was written off continues with the next generation.
 inline constexpr std::size_t kBucketKeySlotDigits = 16;
-std::string bucket_key_slot(Incarnation incarnation, std::string_view master_key, std::uint32_t generation = 0);
+std::string bucket_key_slot(Incarnation incarnation, std::string_view master_key,
+                            std::uint32_t generation = 0);
 
 }  // namespace predastore::kms

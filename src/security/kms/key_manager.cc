@@ -48,7 +48,8 @@ bool is_needed_in_keyring(const KeyVersion& version) {
 // The record of a retired version tells nodes to erase it, so it stays for as long as it fits.
 Result<void> make_room_for_version(MasterKey& key) {
   if (key.versions.size() < kKeyVersionsMax) return {};
-  const auto retired = std::ranges::find_if(key.versions, [](const KeyVersion& each) { return each.is_retired && !each.is_lost; });
+  const auto retired = std::ranges::find_if(
+      key.versions, [](const KeyVersion& each) { return each.is_retired && !each.is_lost; });
   if (retired == key.versions.end())
     return make_error(ErrorCode::NoSpace,
                       fmt::format("the master key {} has {} versions. Retire old ones with "

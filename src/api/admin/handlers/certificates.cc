@@ -1,5 +1,8 @@
 #include "admin/api/certificates.h"
 
+#include <algorithm>
+#include <cctype>
+
 #include "admin/route.h"
 #include "meta/settings.h"
 
@@ -32,13 +35,27 @@ Task<Result<api::CertificateList>> list_certificates(const Call& call) {
   co_return list;
 }
 
+// A file name or a mistyped serial number must not pass as a name, which would revoke nothing.
+bool is_revocable_name(std::string_view text) {
+  constexpr std::ptrdiff_t kSerialDigitsMin = 28;
+  const auto digits =
+      std::ranges::count_if(text, [](unsigned char c) { return std::isxdigit(c) != 0; });
+  const bool resembles_serial = digits >= kSerialDigitsMin && digits + 2 >= std::ssize(text);
+  return crypto::is_holder_name(text) && !resembles_serial && !text.ends_with(".pem");
+}
+
+// A name can consist of hexadecimal digits, so each entry applies to serial numbers and names.
 Task<Result<api::RevokedCertificates>> revoke_certificate(const Call& call) {
   const std::string& serial = call.parameters[0];
-  if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos)
-    co_return make_error(
-        ErrorCode::InvalidArgument,
-        "the serial number must have at most 40 hexadecimal digits, as shown by `cert show`");
-  if (call.caller.holder.serial == serial)
+  if (serial.size() > 40 || serial.find_first_not_of("0123456789abcdef") != std::string::npos) {
+    if (!is_revocable_name(serial))
+      co_return make_error(ErrorCode::InvalidArgument,
+                           "specify the name of an operator or monitor, or a serial number of at "
+                           "most 40 lowercase hexadecimal digits, as shown by `cert show`");
+    PREDA_CO_CHECK(co_await call.meta.require_level(feature::kRevokedNames, "revocation by name",
+                                                    call.deadline()));
+  }
+  if (call.caller.holder.serial == serial || call.caller.holder.name == serial)
     co_return make_error(
         ErrorCode::Conflict,
         "cannot revoke the certificate used for this request; use another operator certificate");
@@ -56,10 +73,12 @@ std::span<const Route> certificate_routes() {
       route<list_certificates>(api::kListCertificates, Audience::nodes,
                                "predastore:ListRevokedCertificates",
                                "List the certificates that the nodes use, and the revoked ones."),
-      route<revoke_certificate>(api::kRevoke, Audience::operators, "predastore:RevokeCertificate",
-                                "Revoke a certificate permanently. All nodes reject it within a "
-                                "second. Revoking the caller's own certificate returns 409.",
-                                {.feature = feature::kOperators, .sessions = Sessions::never}),
+      route<revoke_certificate>(
+          api::kRevoke, Audience::operators, "predastore:RevokeCertificate",
+          "Revoke a certificate permanently. All nodes reject it within a "
+          "second. Revoking the caller's own certificate returns 409. The name of an operator or "
+          "monitor in place of the serial number revokes all its certificates.",
+          {.feature = feature::kOperators, .sessions = Sessions::never}),
   };
   return kRoutes;
 }

@@ -33,7 +33,7 @@ class Admission {
 
   struct Rules {
     bool is_by_operators = false;   // nodes may not administer
-    std::set<std::string> revoked;  // serial numbers of certificates
+    std::set<std::string> revoked;  // serial numbers, and names of operators and monitors
   };
   void set_rules(Rules rules);
   void set_departed(std::set<NodeId> nodes);

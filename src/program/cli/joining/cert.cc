@@ -163,6 +163,13 @@ void print_revoked(const api::RevokedCertificates& list) {
 int revoke_certificate(const ClusterChoice& cluster, const std::string& serial) {
   const auto reply = serial.empty() ? call_cluster(cluster, api::kListRevoked)
                                     : call_cluster(cluster, api::kRevoke, {serial});
+  if (reply.exit_code == kExitOk && !serial.empty() &&
+      (serial.size() <= crypto::kSerialFamilyDigits || !from_hex(serial)))
+    fmt::print(stderr,
+               "note: all operator and monitor certificates named \"{}\" are rejected, including "
+               "future ones. Check the spelling: the cluster has no list of names. For a node, "
+               "use its serial number\n",
+               serial);
   return reply.print(cluster, print_revoked);
 }
 
@@ -237,8 +244,11 @@ void add_cert_commands(Command& root) {
       .required();
 
   ClusterCommand revoke{cert, "revoke", "Revoke a certificate on all nodes"};
-  revoke.runs(revoke_certificate,
-              revoke.text("SERIAL", "Serial number from `cert ls` or `cert show`"));
+  revoke.runs(
+      revoke_certificate,
+      revoke.text(
+          "SERIAL",
+          "Serial number from `cert ls` or `cert show`, or the name of an operator or monitor"));
 
   add_cert_list_command(cert);
   Command details = add_file_command(

@@ -66,7 +66,8 @@ void add_cert_list_command(Command& cert) {
   ls.runs(cert_list);
   ls.footer(
       "Lists those of the CA, the caller and all nodes. The cluster has no record of other\n"
-      "operators and monitors: use `predastore cert show` on their files.\n\n"
+      "operators and monitors: use `predastore cert show` on their files, or revoke them by "
+      "name.\n\n"
       "EXAMPLES\n    predastore cert ls");
 }
 

@@ -285,7 +285,9 @@ Result<DiscoveredRole> discover_role(const ServerSettings& settings,
   http::TlsClientOptions client;
   PREDA_TRY(client.ca_pem, derive_trusted_cas(settings));
   client.verify_name = false;  // only holders of the secret have a certificate of this CA
-  PREDA_TRY(client.identity, authority.issue(crypto::Role::operating, "bootstrap"));
+  // The name is unique, so that no revocation applies to it.
+  const std::string name = fmt::format("bootstrap-{:016x}", candidate.id.value());
+  PREDA_TRY(client.identity, authority.issue(crypto::Role::operating, name));
   http::TlsServerOptions server;
   server.client_ca_pem = client.ca_pem;
   PREDA_TRY(server.certificate, authority.issue(candidate.id, {"localhost"}));
