@@ -22,6 +22,7 @@ struct QueryRequest {
   access::IdentityPtr identity{};  // null if unsigned
   access::RequestContext context{};
   std::string request_id{};
+  std::string user_info{};  // JSON that the console has fetched from the token's provider
 };
 
 struct QueryResponse {

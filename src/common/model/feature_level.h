@@ -118,6 +118,7 @@ inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStrictZones = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kSingleSignOn = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kTimeline = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;

@@ -379,6 +379,11 @@ struct Authenticator::Impl {
     if (found->status == Status::valid) co_return *std::move(found);
     if (found->status == Status::expired_token)
       co_return refuse(AuthErrorKind::ExpiredToken, "The provided token has expired.");
+    if (found->status == Status::sign_in_required)
+      co_return refuse(
+          AuthErrorKind::AccessDenied,
+          "Personal keys and links work only for a limited time after their owner's last "
+          "sign-in. The owner must sign in to the console again with single sign-on.");
     if (found->status == Status::invalid_token)
       co_return refuse(AuthErrorKind::InvalidToken,
                        "The provided token is malformed or otherwise invalid.");

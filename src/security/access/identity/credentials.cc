@@ -9,6 +9,7 @@
 #include "access/bucket/standby_access.h"
 #include "access/identity/session_token.h"
 #include "access/rules/policies.h"
+#include "access/rules/sign_on.h"
 #include "digest/hash.h"
 
 namespace predastore::access {
@@ -36,13 +37,44 @@ void add_principal_keys(Identity& identity, const char* type, std::string user_i
   context.add("aws:userid", std::move(user_id));
 }
 
-const Record* find_usable_key(const AccessState& state, const std::string& id,
-                              std::int64_t now_ms) {
+const Record* find_enabled_key(const AccessState& state, const std::string& id,
+                               std::int64_t now_ms) {
   const Record* record = state.find(std::string{records::kKeys} + id);
   if (record == nullptr || !record->key().is_enabled()) return nullptr;
   if (state.is_account_disabled(record->key().account())) return nullptr;
   if (user_of(state, record->key()).is_disabled()) return nullptr;
   return has_expired(record->key().expires_ms(), now_ms) ? nullptr : record;
+}
+
+const Record* find_usable_key(const AccessState& state, const std::string& id,
+                              std::int64_t now_ms) {
+  const Record* record = find_enabled_key(state, id, now_ms);
+  if (record == nullptr || must_sign_in(state, user_of(state, record->key()), now_ms))
+    return nullptr;
+  return record;
+}
+
+// The user at the start of a chain. Empty for root, for a workload, and if the key is not enabled.
+const Entity& first_user_of(const AccessState& state, const pb::SessionToken& chain,
+                            std::int64_t now_ms) {
+  if (const Record* person = state.find_by_id(chain.user())) return person->entity();
+  const Record* key = find_enabled_key(state, chain.key(), now_ms);
+  return key != nullptr ? user_of(state, key->key()) : Entity::default_instance();
+}
+
+// A person's keys lack this policy, so that a leaked key cannot create its successor.
+Identity signed_in_identity(const AccessState& state, const Record& user) {
+  static const policy::PolicyPtr kOwnKeys =
+      compile_policy(
+          R"({"Version": "2012-10-17", "Statement": {"Effect": "Allow", "Action": )"
+          R"(["iam:CreateAccessKey", "iam:DeleteAccessKey", "iam:ListAccessKeys"], "Resource": )"
+          R"(["arn:aws:iam::*:user/${aws:username}", "arn:aws:iam::*:user/*/${aws:username}"]}})",
+          {.name = "personal keys"})
+          .value();
+  Identity identity = principal_identity(state, user);
+  identity.identity_policies.push_back(kOwnKeys);
+  identity.is_signed_in = true;
+  return identity;
 }
 
 std::optional<Identity> key_identity(const AccessState& state, const Record& record) {
@@ -102,7 +134,7 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
   const pb::SessionToken& session = opened.session;
   const Record* key = find_usable_key(state, session.key(), now_ms);
   if (!is_chain_valid(state, session, now_ms)) return std::nullopt;
-  if (key != nullptr && session.issued_ms() < user_of(state, key->key()).reenabled_ms())
+  if (session.issued_ms() < first_user_of(state, session, now_ms).reenabled_ms())
     return std::nullopt;
 
   std::optional<Identity> identity;
@@ -110,6 +142,9 @@ std::optional<Identity> session_identity(const AccessState& state, OpenedToken o
     identity = principal_identity(state, *role, session);
   else if (session.role().empty() && key != nullptr)
     identity = key_identity(state, *key);
+  else if (const Record* user = state.find_by_id(session.user());
+           user != nullptr && session.role().empty())
+    identity = signed_in_identity(state, *user);
   if (!identity || identity->account.is_disabled) return std::nullopt;
 
   if (!add_session_policies(state, session, *identity)) return std::nullopt;
@@ -130,16 +165,26 @@ Credential resolve_credential(const AccessStatePtr& state, const std::string& ke
                               std::string_view token, std::int64_t now_ms) {
   using Status = Credential::Status;
   std::optional<Identity> identity;
+  const Entity* user = &Entity::default_instance();
   if (token.empty()) {
-    const Record* key = find_usable_key(*state, key_id, now_ms);
-    if (key != nullptr) identity = key_identity(*state, *key);
+    const Record* key = find_enabled_key(*state, key_id, now_ms);
+    if (key != nullptr) {
+      user = &user_of(*state, key->key());
+      identity = key_identity(*state, *key);
+    }
   } else if (auto opened = open_token(*state, key_id, token)) {
     if (opened->session.expires_ms() <= now_ms) return {Status::expired_token, nullptr, state};
+    user = &first_user_of(*state, opened->session, now_ms);
     identity = session_identity(*state, *std::move(opened), now_ms);
   }
+  if (must_sign_in(*state, *user, now_ms)) return {Status::sign_in_required, nullptr, state};
   if (!identity)
     return {token.empty() ? Status::unknown_key : Status::invalid_token, nullptr, state};
   identity->access_key_id = key_id;
+  if (user->has_person()) {
+    const std::int64_t end_ms = access_end_ms(*state, user->person());
+    if (!has_expired(identity->expires_ms, end_ms)) identity->expires_ms = end_ms;
+  }
   return {Status::valid, std::make_shared<const Identity>(*std::move(identity)), state};
 }
 
@@ -211,6 +256,7 @@ pb::SessionToken chain_of(const Identity& caller) {
   chain.set_key(parent.key());
   chain.set_key_fingerprint(parent.key_fingerprint());
   chain.set_provider(parent.provider());
+  chain.set_user(parent.user());
   *chain.mutable_earlier_roles() = parent.earlier_roles();
   if (!parent.role().empty() &&
       std::ranges::count(parent.earlier_roles(), parent.role(), &pb::RoleSession::role) == 0) {
@@ -232,6 +278,12 @@ bool is_chain_valid(const AccessState& state, const pb::SessionToken& session,
   }
   if (const Record* key = find_usable_key(state, session.key(), now_ms))
     return key_fingerprint(key->key().secret()) == session.key_fingerprint();
+  if (!session.user().empty()) {
+    const Record* user = state.find_by_id(session.user());
+    if (user == nullptr || user->entity().is_disabled() ||
+        must_sign_in(state, user->entity(), now_ms))
+      return false;
+  }
   return is_usable(state.find_by_id(session.provider()));
 }
 

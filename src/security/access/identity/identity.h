@@ -50,6 +50,7 @@ struct Identity {
   std::string source_key_id{};
   std::vector<std::uint32_t> omitted_claims{};
   bool is_standby_key = false;  // a root key of the first account whose policy names kStandbyAction
+  bool is_signed_in = false;    // a person's own session, not that of a key or role
   bool is_mirrored = false;     // derives from a record that the standby's source controls
 
   // The results refer to this object.
@@ -69,6 +70,7 @@ struct Credential {
     unknown_key,    // also disabled or expired
     invalid_token,  // altered, issued for another key, or revoked
     expired_token,
+    sign_in_required,  // of a person who has not signed in recently
   };
 
   Status status = Status::unknown_key;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/rules/keys.h"
+#include "access/rules/sign_on.h"
 #include "base/codec.h"
 #include "base/text.h"
 #include "crypto/sealed.h"
@@ -85,8 +86,12 @@ bool needs_token_key(const AccessState& state, std::int64_t now_ms) {
 Result<void> rotate_token_keys(Transaction& transaction) {
   const std::int64_t now_ms = transaction.now_ms();
   if (!needs_token_key(transaction.state(), now_ms)) return {};
+  // A person can create a link for a week at the end of a console session.
+  const std::chrono::seconds longest = find_sign_on(transaction.state()) != nullptr
+                                           ? kConsoleSessionMax + 7 * 24h
+                                           : longest_session(transaction.state());
   // With an hour for clock differences.
-  const std::chrono::milliseconds life = kTokenKeyUse + longest_session(transaction.state()) + 1h;
+  const std::chrono::milliseconds life = kTokenKeyUse + longest + 1h;
   for (const Record* record : transaction.state().list(records::kTokenKeys)) {
     if (now_ms - record->stored.token_key().created_ms() > life.count()) transaction.erase(*record);
   }

@@ -14,6 +14,7 @@ namespace predastore::access {
 
 inline constexpr std::size_t kTokenMaxBytes = 4096;
 inline constexpr std::chrono::seconds kSessionMax = 36h;
+inline constexpr std::chrono::seconds kConsoleSessionMax = 12h;
 // kSessionMax, or 7 days under the MinIO profile.
 std::chrono::seconds longest_session(const AccessState& state);
 

@@ -56,6 +56,7 @@ pb::KeyOrigin origin_of(const AccessState& state, const Identity& caller) {
     add(source_name(**own));
   }
   add(chain.provider());
+  add(chain.user());
   for (const pb::RoleSession& each : chain.earlier_roles()) add(each.role());
   return origin;
 }

@@ -28,7 +28,7 @@ struct LinkLimits {
   int policies = 20;
   int groups = 10;
 };
-constexpr LinkLimits kImportedLinkLimits{100, 100};
+constexpr LinkLimits kImportedLinkLimits{kExternalLinksMax, kExternalLinksMax};
 constexpr NameRule kInlinePolicyName{1, 128};
 constexpr NameRule kPath{1, 512, "/+=,.@_-"};
 constexpr std::uint32_t kRoleSessionMinS = 3600;
@@ -199,7 +199,8 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
   const KindRules& rules = rules_of(entity.kind());
   const std::string_view kind = records::kind_name(entity.kind());
   const Record* previous = state.find_by_id(entity.id());
-  PREDA_CHECK(check_entity(state, entity, link_limits_of(previous)));
+  PREDA_CHECK(check_entity(state, entity,
+                           entity.has_person() ? kImportedLinkLimits : link_limits_of(previous)));
   const auto same_name = get_entity(state, entity.kind(), entity.account(), entity.name());
   if (same_name && (*same_name)->entity().id() != entity.id())
     return already_exists(kind, entity.name());

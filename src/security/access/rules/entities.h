@@ -12,6 +12,9 @@
 // edit the copy, and pass it to save_entity(), which checks all rules.
 namespace predastore::access {
 
+// The groups, and the policies, of a person or an imported entity.
+inline constexpr int kExternalLinksMax = 100;
+
 Result<const Record*> get_entity(const AccessState& state, Entity::Kind kind,
                                  std::string_view account, std::string_view name);
 // Finds the account's entities and AWS's managed policies.

@@ -50,7 +50,8 @@ struct QuotaUse {
         entity.url().size() + size_of_all(entity.tags()) + size_of_all(entity.attached_policies()) +
         size_of_all(entity.groups()) + size_of_all(entity.trusted_ids()) +
         size_of_all(entity.versions()) + size_of_all(entity.client_ids()) +
-        size_of_all(entity.thumbprints());
+        size_of_all(entity.thumbprints()) + entity.sso_group().size() +
+        entity.person().subject().size();
     bytes += sign * static_cast<std::int64_t>(fixed);
     // A rotation changes the origin, and may use the reserve.
     const auto origin_bytes = static_cast<std::int64_t>(key.origin().ByteSizeLong());

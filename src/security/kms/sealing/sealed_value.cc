@@ -88,6 +88,8 @@ std::string* secret_in(meta::pb::AccessRecord& record) {
   if (record.has_key()) return record.mutable_key()->mutable_secret();
   if (record.has_token_key()) return record.mutable_token_key()->mutable_secret();
   if (record.has_revoked()) return record.mutable_revoked()->mutable_secret();
+  if (record.entity().has_sign_on())
+    return record.mutable_entity()->mutable_sign_on()->mutable_secret();
   return nullptr;
 }
 

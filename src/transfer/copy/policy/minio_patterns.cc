@@ -13,7 +13,8 @@ constexpr char kUserNamePlaceholder = '\xfd';  // not valid in UTF-8
 
 // MinIO ignores the prefix of a key, so ldap:username is also the name of a built-in user.
 bool is_user_name_variable(std::string_view name) {
-  return name == "aws:username" || name == "aws:userid" || name == "ldap:username";
+  return name == "aws:username" || name == "aws:userid" || name == "ldap:username" ||
+         name == "jwt:preferred_username";
 }
 
 bool is_minio_variable(std::string_view name) {

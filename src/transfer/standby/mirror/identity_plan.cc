@@ -89,6 +89,12 @@ bool is_well_formed(AccessRecord record) {
            access::NameRule{}.accepts(record.account().canonical_id());
   if (record.has_key()) return is_name(record.key().id()) && is_utf8(record.key().description());
   const Entity& entity = record.entity();
+  const meta::pb::SignOn& sign_on = entity.sign_on();
+  for (const std::string& text :
+       {entity.sso_group(), entity.person().subject(), sign_on.client_id(), sign_on.display_name(),
+        sign_on.scopes(), sign_on.claim()}) {
+    if (!is_utf8(text)) return false;
+  }
   return Entity::Kind_IsValid(entity.kind()) && is_name(entity.id()) && is_name(entity.name()) &&
          is_utf8(entity.path()) && is_utf8(entity.description());
 }
@@ -110,6 +116,23 @@ std::string describe_revocation(const meta::pb::AccessKey& key, const AccessReco
   if (expires_ms != 0 && (key.expires_ms() == 0 || expires_ms < key.expires_ms()))
     return "shortened its lifetime";
   return {};
+}
+
+// Older nodes would let a person's keys work forever, and could not unseal a client secret.
+void remove_single_sign_on(AccessRecord& record) {
+  if (record.entity().has_person() || !record.key().origin().session().user().empty())
+    record.Clear();
+  if (!record.has_entity()) return;
+  record.mutable_entity()->clear_sso_group();
+  record.mutable_entity()->clear_sign_on();
+}
+
+bool differs_only_in_sign_in_time(AccessRecord record, const AccessRecord& other) {
+  if (!record.entity().has_person()) return false;
+  meta::pb::Person& person = *record.mutable_entity()->mutable_person();
+  person.set_verified_ms(other.entity().person().verified_ms());
+  person.set_token_issued_ms(other.entity().person().token_issued_ms());
+  return record.SerializeAsString() == other.SerializeAsString();
 }
 
 class MirroringPlanner {
@@ -140,6 +163,7 @@ class MirroringPlanner {
         access_records::remove_level_22_fields(record);
         if (record.entity().is_disabled()) record.Clear();
       }
+      if (local_.feature_level() < feature::kSingleSignOn) remove_single_sign_on(record);
       if (is_well_formed(record))
         records.push_back(std::move(record));
       else
@@ -422,6 +446,7 @@ void note_restored_identities(const NamedValues& latest, const NamedValues& rewo
     if (!is_removed && later->second == value) continue;
     const AccessRecord record = source_record(rewound, name);
     if (is_removed && record.entity().is_implicit()) continue;  // its key has a note
+    if (differs_only_in_sign_in_time(record, source_record(latest, name))) continue;
     const bool is_reenabled = record.has_account() && !record.account().is_disabled() &&
                               source_record(latest, name).account().is_disabled();
     if (record.has_entity() || record.key().is_enabled() || is_reenabled)

@@ -1,0 +1,312 @@
+#include "access/rules/sign_on.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
+#include "access/rules/entities.h"
+#include "access/rules/keys.h"
+
+namespace predastore::access {
+namespace {
+
+constexpr std::int64_t kSignOnDayMs = 86'400'000;
+constexpr std::uint32_t kKeyDaysDefault = 30;
+constexpr std::uint32_t kKeyDaysMax = 3650;
+constexpr std::size_t kShownClaimValuesMax = 20;
+
+Result<void> check_sign_on_level(const AccessState& state) {
+  if (state.feature_level() >= feature::kSingleSignOn) return {};
+  return make_error(ErrorCode::Unsupported,
+                    "single sign-on requires feature level 23. Upgrade all nodes; see `predastore "
+                    "cluster set --upgrade`");
+}
+
+// Each request to the provider checks its URL exactly.
+Result<void> check_sign_on(const std::string& url, const pb::SignOn& settings) {
+  if (!is_from_minio(settings) && !url.starts_with("https://") && !url.starts_with("http://127.") &&
+      !url.starts_with("http://localhost"))
+    return make_error(ErrorCode::InvalidArgument,
+                      "invalid provider URL: use the issuer, such as https://login.example.com");
+  if (settings.client_id().empty() || settings.claim().empty() || settings.display_name().empty())
+    return make_error(ErrorCode::InvalidArgument,
+                      "single sign-on needs a client id, and its claim and display name must not "
+                      "be empty");
+  if (settings.key_days() == 0 || settings.key_days() > kKeyDaysMax)
+    return make_error(ErrorCode::InvalidArgument,
+                      fmt::format("invalid key period: use 1 to {} days", kKeyDaysMax));
+  PREDA_CHECK(check_text("client id", settings.client_id(), 255));
+  PREDA_CHECK(check_text("client secret", settings.secret(), 4096));
+  PREDA_CHECK(check_text("display name", settings.display_name(), 128));
+  PREDA_CHECK(check_text("scopes", settings.scopes(), 1024));
+  return check_text("claim", settings.claim(), 255);
+}
+
+bool grants_alike(const pb::SignOn& before, const pb::SignOn& after) {
+  return before.claim() == after.claim() && is_from_minio(before) == is_from_minio(after) &&
+         std::equal(before.role_policies().begin(), before.role_policies().end(),
+                    after.role_policies().begin(), after.role_policies().end());
+}
+
+Error denied_sign_in(std::string reason) {
+  return make_error(ErrorCode::Unauthorized, std::move(reason));
+}
+
+class PersonSignIn {
+ public:
+  PersonSignIn(Transaction& transaction, const Entity& provider, const PersonClaims& claims)
+      : transaction_(transaction),
+        state_(transaction.state()),
+        provider_(provider),
+        settings_(provider.sign_on()),
+        claims_(claims) {}
+
+  Result<SignInOutcome> run() {
+    find_grants();
+    const Entity* stored = find_user();
+    if (stored != nullptr && stored->is_disabled())
+      return denied_sign_in("the user " + stored->name() + " is disabled. Ask an administrator");
+    if (provider_.is_mirrored())
+      return confirm(stored,
+                     "this cluster is a standby, and has no current copy of your user and its "
+                     "groups. Sign in at its source first");
+    // An earlier token must not bring back what a later one has removed.
+    if (stored != nullptr && claims_.may_be_replayed &&
+        claims_.issued_ms < stored->person().token_issued_ms())
+      return confirm(stored, "a later sign-in has superseded this token. Get a new one");
+    return stored != nullptr ? update(*stored) : create();
+  }
+
+ private:
+  void find_grants() {
+    const std::set<std::string> values{claims_.values.begin(), claims_.values.end()};
+    const auto is_usable = [this](const Record* record) {
+      return record->is_mirrored() == provider_.is_mirrored();
+    };
+    for (const Record* group : list_entities(state_, Entity::GROUP, provider_.account())) {
+      const std::string& value = group->entity().sso_group();
+      if (!value.empty() && values.contains(value) && is_usable(group))
+        groups_.insert(group->entity().id());
+    }
+    if (!is_from_minio(settings_)) return;
+    const Strings& fixed = settings_.role_policies();
+    for (const Record* managed : list_entities(state_, Entity::POLICY, provider_.account())) {
+      const std::string& name = managed->entity().name();
+      if ((fixed.empty() ? values.contains(name) : contains(fixed, name)) && is_usable(managed))
+        policies_.insert(managed->entity().id());
+    }
+  }
+
+  const Entity* find_user() const {
+    for (const Record* user : list_entities(state_, Entity::USER, provider_.account())) {
+      const pb::Person& person = user->entity().person();
+      if (person.provider() == provider_.id() && person.subject() == claims_.subject)
+        return &user->entity();
+    }
+    return nullptr;
+  }
+
+  // Keeps the groups and policies that an administrator has assigned.
+  Entity without_lost_grants(const Entity& stored) const {
+    Entity user = stored;
+    for (const std::string& id : stored.groups()) {
+      const Record* group = state_.find_by_id(id);
+      if (group != nullptr && !group->entity().sso_group().empty() && !groups_.contains(id))
+        erase_value(*user.mutable_groups(), id);
+    }
+    for (const std::string& id : stored.person().policies()) {
+      if (policies_.contains(id)) continue;
+      erase_value(*user.mutable_attached_policies(), id);
+      erase_value(*user.mutable_person()->mutable_policies(), id);
+    }
+    return user;
+  }
+
+  // Returns why the sign-in fails, or an empty string. `user` changes only on success.
+  std::string add_grants(Entity& user) const {
+    if (groups_.empty() && policies_.empty()) return explain_no_grant();
+    Entity next = user;
+    for (const std::string& id : groups_) add_unique(*next.mutable_groups(), id);
+    for (const std::string& id : policies_) {
+      if (contains(next.attached_policies(), id)) continue;
+      next.add_attached_policies(id);
+      add_unique(*next.mutable_person()->mutable_policies(), id);
+    }
+    if (std::max(next.groups_size(), next.attached_policies_size()) > kExternalLinksMax)
+      return fmt::format(
+          "a user can have at most {} groups and as many policies, but the provider "
+          "grants you more. Ask an administrator",
+          kExternalLinksMax);
+    user = std::move(next);
+    return {};
+  }
+
+  std::string explain_no_grant() const {
+    if (!settings_.role_policies().empty())
+      return "no policy of MINIO_IDENTITY_OPENID_ROLE_POLICY exists. Ask an administrator";
+    if (claims_.values.empty())
+      return fmt::format(
+          "the provider sent no value of the claim \"{}\" for {}. Ask an "
+          "administrator to check your groups and the requested scopes",
+          settings_.claim(), claims_.name);
+    std::vector<std::string> shown;
+    for (const std::string& value : claims_.values) {
+      if (shown.size() < kShownClaimValuesMax) shown.push_back(fmt::format("{:.100}", value));
+    }
+    if (shown.size() < claims_.values.size())
+      shown.push_back(fmt::format("and {} more", claims_.values.size() - shown.size()));
+    return fmt::format("no {} grants access to {}. Ask an administrator. The provider sent: {}",
+                       is_from_minio(settings_) ? "policy" : "group", claims_.name,
+                       fmt::join(shown, ", "));
+  }
+
+  // A sign-in that writes nothing.
+  Result<SignInOutcome> confirm(const Entity* stored, const char* rejection) const {
+    if (groups_.empty() && policies_.empty()) return denied_sign_in(explain_no_grant());
+    if (stored == nullptr || must_sign_in(state_, *stored, transaction_.now_ms()) ||
+        without_lost_grants(*stored).SerializeAsString() != stored->SerializeAsString())
+      return denied_sign_in(rejection);
+    return SignInOutcome{stored->id()};
+  }
+
+  Result<SignInOutcome> create() {
+    Entity user = new_entity(Entity::USER, provider_.account(), claims_.name);
+    if (std::string reason = add_grants(user); !reason.empty())
+      return denied_sign_in(std::move(reason));
+    // MinIO's admin API also addresses users by the ids of their keys.
+    if (get_entity(state_, Entity::USER, user.account(), user.name()) ||
+        get_key(state_, user.name()) || policy::fold_case(user.name()) == "root")
+      return denied_sign_in("the name " + user.name() +
+                            " belongs to another user. Change your name at the provider, or ask an "
+                            "administrator to rename or remove that user");
+    user.mutable_person()->set_provider(provider_.id());
+    user.mutable_person()->set_subject(claims_.subject);
+    user.mutable_person()->set_epoch(settings_.epoch());
+    return save(std::move(user), {});
+  }
+
+  // A standby keeps only a few states of an account, so the time alone is rarely written.
+  Result<SignInOutcome> update(const Entity& stored) {
+    Entity user = without_lost_grants(stored);
+    std::string rejection = add_grants(user);
+    user.mutable_person()->set_epoch(rejection.empty() ? settings_.epoch() : 0);
+    const std::int64_t age_ms = std::abs(transaction_.now_ms() - stored.person().verified_ms());
+    const bool is_due = rejection.empty() &&
+                        age_ms >= std::min(kSignOnDayMs, kSignOnDayMs * settings_.key_days() / 2);
+    if (!is_due && user.SerializeAsString() == stored.SerializeAsString())
+      return SignInOutcome{stored.id(), std::move(rejection)};
+    return save(std::move(user), std::move(rejection));
+  }
+
+  Result<SignInOutcome> save(Entity user, std::string rejection) {
+    if (rejection.empty()) user.mutable_person()->set_verified_ms(transaction_.now_ms());
+    user.mutable_person()->set_token_issued_ms(std::min(claims_.issued_ms, transaction_.now_ms()));
+    PREDA_TRY(const Record* saved, save_entity(transaction_, std::move(user)));
+    return SignInOutcome{saved->entity().id(), std::move(rejection)};
+  }
+
+  Transaction& transaction_;
+  const AccessState& state_;
+  const Entity& provider_;
+  const pb::SignOn& settings_;
+  const PersonClaims& claims_;
+  std::set<std::string> groups_;  // the ids that the claims grant
+  std::set<std::string> policies_;
+};
+
+}  // namespace
+
+// A standby can have its own provider beside that of its source, which takes precedence.
+const Record* find_sign_on(const AccessState& state) {
+  const Record* found = nullptr;
+  for (const Record* each : list_entities(state, Entity::PROVIDER, state.first_account().id)) {
+    if (each->entity().has_sign_on() && (found == nullptr || each->is_mirrored())) found = each;
+  }
+  return found;
+}
+
+pb::SignOn default_sign_on() {
+  pb::SignOn settings;
+  settings.set_display_name("single sign-on");
+  settings.set_claim("groups");
+  settings.set_key_days(kKeyDaysDefault);
+  return settings;
+}
+
+Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::SignOn settings) {
+  const AccessState& state = transaction.state();
+  PREDA_CHECK(check_sign_on_level(state));
+  PREDA_CHECK(check_sign_on(url, settings));
+  Entity provider = new_entity(Entity::PROVIDER, state.first_account().id, url);
+  const auto stored = get_entity(state, Entity::PROVIDER, provider.account(), provider.name());
+  if (stored) provider = (*stored)->entity();
+  // The scheme or the case differs. Roles can use a provider only if it has client ids.
+  if (provider.url() != url && !provider.client_ids().empty())
+    return make_error(ErrorCode::Conflict,
+                      "the provider is registered as " + provider.url() + ". Use that URL");
+  provider.set_url(url);
+  const bool keeps_people = provider.has_sign_on() && grants_alike(provider.sign_on(), settings);
+  settings.set_epoch(keeps_people ? provider.sign_on().epoch()
+                                  : transaction.generator().next_u64() | 1U);
+  *provider.mutable_sign_on() = std::move(settings);
+  PREDA_CHECK(remove_sign_on(transaction));
+  PREDA_CHECK(save_entity(transaction, std::move(provider)));
+  return {};
+}
+
+Result<void> remove_sign_on(Transaction& transaction) {
+  while (const Record* record = find_sign_on(transaction.state())) {
+    Entity provider = record->entity();
+    provider.clear_sign_on();
+    PREDA_CHECK(save_entity(transaction, std::move(provider)));
+  }
+  return {};
+}
+
+Result<void> set_sso_group(Transaction& transaction, Entity& group, const std::string& value) {
+  const AccessState& state = transaction.state();
+  if (group.sso_group() == value) return {};
+  PREDA_CHECK(check_sign_on_level(state));
+  PREDA_CHECK(check_text("provider's group", value, 512));
+  if (group.kind() != Entity::GROUP || group.account() != state.first_account().id)
+    return make_error(ErrorCode::InvalidArgument,
+                      "only a group of the first account can follow a group of the provider");
+  const bool was_mapped = !group.sso_group().empty();
+  group.set_sso_group(value);
+  if (!was_mapped) return {};
+  for (const Record* member : referrers_of(state, group.account(), group.id())) {
+    if (!member->entity().has_person()) continue;
+    Entity user = member->entity();
+    erase_value(*user.mutable_groups(), group.id());
+    PREDA_CHECK(save_entity(transaction, std::move(user)));
+  }
+  return {};
+}
+
+std::int64_t access_end_ms(const AccessState& state, const pb::Person& person) {
+  constexpr std::int64_t kTimeMaxMs = std::int64_t{1} << 60;  // a standby's source can send any
+  const Record* provider = state.find_by_id(person.provider());
+  if (provider == nullptr || person.epoch() == 0) return 0;
+  const pb::SignOn& settings = provider->entity().sign_on();
+  if (settings.epoch() != person.epoch()) return 0;
+  return std::min(person.verified_ms(), kTimeMaxMs) + kSignOnDayMs * settings.key_days();
+}
+
+bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now_ms) {
+  return user.has_person() && access_end_ms(state, user.person()) <= now_ms;
+}
+
+Result<SignInOutcome> sign_in_person(Transaction& transaction, const PersonClaims& claims) {
+  const Record* provider = find_sign_on(transaction.state());
+  if (provider == nullptr || provider->entity().id() != claims.provider_id)
+    return denied_sign_in("the identity provider has changed. Sign in again");
+  if (claims.subject.empty() || !check_text("subject", claims.subject, 255))
+    return denied_sign_in("the sub claim must have 1 to 255 bytes and no control characters");
+  return PersonSignIn{transaction, provider->entity(), claims}.run();
+}
+
+}  // namespace predastore::access

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "access/identity/transaction.h"
+
+// Single sign-on. A person is a user of the first account that is bound to a provider's subject.
+namespace predastore::access {
+
+// The provider through which people sign in, or null.
+const Record* find_sign_on(const AccessState& state);
+pb::SignOn default_sign_on();
+inline bool is_from_minio(const pb::SignOn& settings) {
+  return !settings.minio_config_url().empty();
+}
+
+// Creates the provider if necessary, and ends single sign-on through any other.
+Result<void> set_sign_on(Transaction& transaction, const std::string& url, pb::SignOn settings);
+// Suspends all people. The provider's record stays, because roles may trust it, and so that its
+// people keep their users if it returns.
+Result<void> remove_sign_on(Transaction& transaction);
+// Edits an unsaved group; an empty value ends the mapping. People who are members through the
+// previous value leave the group, because no later sign-in would remove them.
+Result<void> set_sso_group(Transaction& transaction, Entity& group, const std::string& value);
+
+// When the person's keys and sessions stop working. 0 if they are suspended.
+std::int64_t access_end_ms(const AccessState& state, const pb::Person& person);
+// False for a user that is not a person.
+bool must_sign_in(const AccessState& state, const Entity& user, std::int64_t now_ms);
+
+// What a provider has asserted.
+struct PersonClaims {
+  std::string provider_id{};
+  std::string subject{};
+  std::string name{};                 // for a new user
+  std::vector<std::string> values{};  // of the configured claim
+  std::int64_t issued_ms = 0;
+  bool may_be_replayed = false;  // the token has no nonce of this cluster
+};
+
+struct SignInOutcome {
+  std::string user_id{};
+  std::string rejection{};  // unless empty, the sign-in has failed, but must still be committed
+};
+
+// Creates or updates the person's user. Unauthorized for a rejection that changes nothing.
+Result<SignInOutcome> sign_in_person(Transaction& transaction, const PersonClaims& claims);
+
+}  // namespace predastore::access
