@@ -17,6 +17,7 @@
 #include "env/host.h"
 #include "env/run_task.h"
 #include "http/client.h"
+#include "procedures/keys/derived_identity.h"
 #include "procedures/keys/rotation_steps.h"
 
 namespace predastore::cli {
@@ -102,16 +103,23 @@ Result<void> check_members(const node::Config& config, const std::vector<std::st
 Result<void> run_rotation_step(const CaRotationOptions& options) {
   Variables variables = Variables::of_process();
   PREDA_TRY(const auto peers, load_peer_hosts(variables));
-  if (!peers.empty())
+  if (peers.empty() && options.ca_directory.empty())
+    return make_error(ErrorCode::InvalidArgument, "--ca is required without PREDASTORE_PEERS");
+  if (!peers.empty() && !options.ca_directory.empty())
     return make_error(ErrorCode::Conflict,
                       "with PREDASTORE_PEERS, the CA is derived from the cluster secret. Replace "
-                      "that secret instead, starting with PREDASTORE_CLUSTER_SECRET_NEXT");
+                      "that secret instead, starting with `predastore secret confirm --replace`");
   std::string path = options.config_file;
   if (path.empty()) path = config_from_environment().value_or(procedures::kInstalledConfig);
   PREDA_TRY(const auto file, drives::ConfigFile::load(path));
   const node::Config& config = file.config;
   procedures::CaRotation rotation{host_files(), config, options.ca_directory,
                                   std::bind_front(check_members, config, options.skipped)};
+  if (!peers.empty()) {
+    PREDA_TRY(const NamedValue secret, variables.load({"PREDASTORE_CLUSTER_SECRET"}));
+    PREDA_TRY(auto authority, procedures::derive_authority(crypto::Secret{secret.text}));
+    rotation.set_authority(std::move(authority));
+  }
   if (options.step == "trust") {
     PREDA_CHECK(rotation.trust());
     fmt::print(
@@ -142,10 +150,9 @@ void add_ca_rotation_command(Command& cert) {
   rotate.option("STEP", options.step, "Step to run; complete it on all nodes before the next one")
       .one_of({"trust", "switch", "finish"})
       .required();
-  rotate
-      .option("--ca", options.ca_directory,
-              "Read the new ca.pem, and any ca.key, from this directory")
-      .required();
+  rotate.option("--ca", options.ca_directory,
+                "Read the new ca.pem, and any ca.key, from this directory; peers use their cluster "
+                "secret instead");
   rotate.option("--certificate", options.certificate_file,
                 "Switch to this node certificate and its .key file, instead of using ca.key");
   rotate.option("--config", options.config_file, "Use the node with this configuration file");

@@ -30,10 +30,11 @@ CaRotation::CaRotation(ConfigFiles& disk, const node::Config& config, std::strin
 
 Result<void> CaRotation::load() {
   PREDA_TRY(trusted_, disk_.load(config_.ca_file));
-  const auto supplied = disk_.load(ca_directory_ + "/ca.pem");
+  const auto supplied =
+      derived_ ? Result<std::string>{derived_->cert_pem()} : disk_.load(ca_directory_ + "/ca.pem");
   const auto all = crypto::split_certificates(supplied ? *supplied : "");
   if (all.size() != 1 || !crypto::is_signed_by(all[0], all[0]) ||
-      !crypto::names_cluster(all[0], config_.cluster_id))
+      (!derived_ && !crypto::names_cluster(all[0], config_.cluster_id)))
     return make_error(ErrorCode::InvalidArgument,
                       fmt::format("{}/ca.pem is not a single CA of this cluster. Create one for "
                                   "all nodes with `predastore cert init --ca DIR --cluster-id {}`",
@@ -41,8 +42,17 @@ Result<void> CaRotation::load() {
   new_ca_ = all[0];
   old_cas_.clear();
   for (const std::string& ca : crypto::split_certificates(trusted_)) {
-    if (!crypto::is_signed_by(ca, new_ca_)) old_cas_ += ca;
+    if (!crypto::is_signed_by(ca, new_ca_)) {
+      old_cas_ += ca;
+    } else if (derived_) {
+      new_ca_ = ca;  // each derivation has another signature
+    }
   }
+  // Only the server can verify that the cluster has confirmed a secret.
+  if (derived_ && !crypto::is_signed_by(new_ca_, trusted_))
+    return make_error(ErrorCode::Conflict,
+                      "the node does not trust this PREDASTORE_CLUSTER_SECRET. Run `predastore "
+                      "secret confirm --replace`, and restart every peer with the new secret");
   return {};
 }
 
@@ -59,7 +69,8 @@ Result<void> CaRotation::trust() {
 Result<void> CaRotation::switch_keys(const std::string& certificate_file, std::int64_t now_ms) {
   PREDA_CHECK(load());
   if (!crypto::is_signed_by(new_ca_, trusted_)) return step_missing("trust");
-  const auto authority = load_authority(ca_directory_, disk_);
+  const auto authority = derived_ ? Result<crypto::CertificateAuthority>{*derived_}
+                                  : load_authority(ca_directory_, disk_);
   for (const char* const name : {"ca.key", "operator.key"}) {
     if (!authority && disk_.exists(beside_ca(config_, name)))
       return make_error(ErrorCode::Conflict,

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "config/config.h"
 #include "crypto/certificates.h"
@@ -26,6 +28,9 @@ class CaRotation {
   CaRotation(ConfigFiles& disk, const node::Config& config, std::string ca_directory,
              CheckMembers check_members);
 
+  // In place of the directory, for a CA that is derived from the cluster secret.
+  void set_authority(crypto::CertificateAuthority authority) { derived_ = std::move(authority); }
+
   Result<void> trust();
   // Without a `certificate_file`, the new CA's key issues the certificate.
   Result<void> switch_keys(const std::string& certificate_file, std::int64_t now_ms);
@@ -40,6 +45,7 @@ class CaRotation {
   ConfigFiles& disk_;
   const node::Config& config_;
   std::string ca_directory_;
+  std::optional<crypto::CertificateAuthority> derived_;
   CheckMembers check_members_;
   std::string trusted_;  // the node's ca.pem
   std::string new_ca_;
