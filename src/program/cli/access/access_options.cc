@@ -33,7 +33,7 @@ Result<std::optional<std::string>> AccessArguments::load_policy() const {
     return make_error(ErrorCode::InvalidArgument,
                       "a policy file cannot be combined with --read, --write or --read-write");
   if (file.empty() && grants.empty() && !clears_permissions) return std::optional<std::string>{};
-  PREDA_TRY(std::string document, file.empty() ? policy_from_grants(grants) : load_input(file));
+  PREDA_TRY(std::string document, file.empty() ? admin::policy_from_grants(grants) : load_input(file));
   if (!file.empty()) {
     const auto parsed = access::policy::parse_policy(document, {});
     if (!parsed)
@@ -46,7 +46,7 @@ Result<std::optional<std::string>> AccessArguments::load_policy() const {
 }
 
 void AccessArguments::note_missing_buckets() const {
-  std::set<std::string> missing = buckets_of(grants);
+  std::set<std::string> missing = admin::buckets_of(grants);
   if (missing.empty()) return;
   const auto list = call_cluster(cluster, api::kListBuckets);
   if (list.exit_code != kExitOk) return;

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "admin/api/access.h"
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 #include "cli/cluster/cluster_command.h"
 
 namespace predastore::cli {
@@ -15,7 +15,7 @@ struct AccessArguments {
   std::string account = api::kFirstAccount;
   std::string name{};
   std::string file{};  // a policy
-  Grants grants{};
+  admin::Grants grants{};
   bool clears_permissions = false;
 
   // The policy document from `file` or `grants`; nullopt if no option specifies one.

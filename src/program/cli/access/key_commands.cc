@@ -29,7 +29,7 @@ std::string key_owner_text(const api::Key& key) {
 
 std::string key_limit_text(const api::Key& key) {
   if (key.standby == true) return "all buckets and secrets";
-  if (key.policy) return describe_policy(*key.policy);
+  if (key.policy) return admin::describe_policy(*key.policy);
   return key.has_policy == true ? "a key policy" : "-";  // older servers omit the document
 }
 

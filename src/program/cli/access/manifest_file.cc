@@ -16,7 +16,7 @@
 #include "admin/targets/declared_notifications.h"
 #include "base/parse.h"
 #include "base/text.h"
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 #include "cli/access/inputs.h"
 #include "config/config.h"
 #include "config/toml.h"
@@ -204,10 +204,10 @@ std::optional<std::string> read_permissions(ManifestTable& table) {
   const auto scopes = [&](const char* key) {
     return table.list(key).value_or(std::vector<std::string>{});
   };
-  const Grants grants{scopes("read"), scopes("write"), scopes("read_write")};
+  const admin::Grants grants{scopes("read"), scopes("write"), scopes("read_write")};
   if (!table.has("read") && !table.has("write") && !table.has("read_write")) return document;
   if (document) table.report("", "a policy document excludes read, write and read_write");
-  const auto generated = policy_from_grants(grants);
+  const auto generated = admin::policy_from_grants(grants);
   return table.accept("", generated) ? std::optional{*generated} : std::nullopt;
 }
 

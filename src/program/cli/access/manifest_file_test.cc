@@ -4,7 +4,7 @@
 
 #include "access/policy/evaluate.h"
 #include "access/policy/parse.h"
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 #include "cli/access/inputs.h"
 
 namespace predastore::cli {
@@ -15,10 +15,10 @@ Result<admin::api::Manifest> parse_test_manifest(const std::string& text) {
   return parse_manifest(text, "a.toml", {echo, echo});
 }
 
-bool grants_allow(const Grants& grants, const char* action, const std::string& path,
+bool grants_allow(const admin::Grants& grants, const char* action, const std::string& path,
                   const char* prefix = "") {
   namespace policy = access::policy;
-  const std::array policies{*policy::parse_policy(*policy_from_grants(grants), {})};
+  const std::array policies{*policy::parse_policy(*admin::policy_from_grants(grants), {})};
   policy::MapContext keys;
   keys.add("aws:username", "alice");
   keys.add("s3:prefix", prefix);
@@ -86,7 +86,7 @@ TEST(ManifestFile, errors_name_the_problem_and_never_the_secret) {
 }
 
 TEST(GrantPolicy, a_prefix_is_a_folder_unless_it_ends_with_a_star) {
-  const Grants folder{.read = {"home/al"}};
+  const admin::Grants folder{.read = {"home/al"}};
   EXPECT_TRUE(grants_allow(folder, "s3:GetObject", "home/al"));
   EXPECT_TRUE(grants_allow(folder, "s3:GetObject", "home/al/x"));
   EXPECT_FALSE(grants_allow(folder, "s3:GetObject", "home/alice/x"));
@@ -96,12 +96,12 @@ TEST(GrantPolicy, a_prefix_is_a_folder_unless_it_ends_with_a_star) {
 }
 
 TEST(GrantPolicy, special_characters_are_literal_except_for_the_user_name) {
-  const Grants grants{.read = {"home/*/?\"${x}/", "home/${aws:username}"}};
+  const admin::Grants grants{.read = {"home/*/?\"${x}/", "home/${aws:username}"}};
   EXPECT_TRUE(grants_allow(grants, "s3:GetObject", "home/*/?\"${x}/a"));
   EXPECT_FALSE(grants_allow(grants, "s3:GetObject", "home/a/b\"${x}/a"));
   EXPECT_TRUE(grants_allow(grants, "s3:GetObject", "home/alice/a"));
   for (const char* scope : {"", "/a", "*/a", "ho*", "Home"})
-    EXPECT_FALSE(policy_from_grants({.read = {scope}})) << scope;
+    EXPECT_FALSE(admin::policy_from_grants({.read = {scope}})) << scope;
 }
 
 TEST(GrantPolicy, no_grant_allows_changing_access) {

@@ -1,5 +1,5 @@
 #include "access/policy/parse.h"
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 #include "cli/access/inputs.h"
 #include "cli/access/manifest_file.h"
 
@@ -7,8 +7,8 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace predastore;
   const std::string text{reinterpret_cast<const char*>(data), size};
-  (void)cli::policy_from_grants({.read_write = {"bucket/" + text.substr(0, 64)}});
-  (void)cli::describe_policy(text);
+  (void)cli::admin::policy_from_grants({.read_write = {"bucket/" + text.substr(0, 64)}});
+  (void)cli::admin::describe_policy(text);
   const auto expiry = cli::parse_expiry(text, 1000);
   PREDA_ASSERT(!expiry || *expiry > 1000 || text == "never");
 

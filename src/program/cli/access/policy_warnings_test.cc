@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "access/policy/parse.h"
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 
 namespace predastore::cli {
 namespace {
@@ -39,7 +39,7 @@ TEST(PolicyWarnings, are_absent_if_an_action_can_match) {
         deny_document("s3:GetObject", "${aws:username}/*"), deny_document("s3:Get*", "b"),
         deny_document("s3:GetObject", "b", "NotResource"), deny_document("s3:ListBucket", "b"),
         deny_document("s3:ListBucket", "*"), deny_document("s3:*", "b/*"),
-        policy_from_grants({{"*"}, {"abc/x"}, {"def"}}).value()})
+        admin::policy_from_grants({{"*"}, {"abc/x"}, {"def"}}).value()})
     EXPECT_THAT(warnings_of(document), ElementsAre()) << document;
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace predastore::cli {
+namespace predastore::admin {
 
 // The short form of an identity policy. Each scope is `*`, BUCKET or BUCKET/PREFIX; see
 // docs/guides/access.md.
@@ -25,4 +25,4 @@ std::string describe_policy(const std::string& document);
 // The buckets that valid scopes name explicitly.
 std::set<std::string> buckets_of(const Grants& grants);
 
-}  // namespace predastore::cli
+}  // namespace predastore::admin

@@ -1,4 +1,4 @@
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,7 +13,7 @@
 #include "base/json/codec.h"
 #include "model/bucket_name.h"
 
-namespace predastore::cli {
+namespace predastore::admin {
 namespace {
 
 constexpr std::string_view kBucketArnPrefix = "arn:aws:s3:::";
@@ -218,4 +218,4 @@ std::set<std::string> buckets_of(const Grants& grants) {
   return buckets;
 }
 
-}  // namespace predastore::cli
+}  // namespace predastore::admin

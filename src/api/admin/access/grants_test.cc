@@ -1,8 +1,8 @@
-#include "cli/access/grants.h"
+#include "admin/access/grants.h"
 
 #include <gtest/gtest.h>
 
-namespace predastore::cli {
+namespace predastore::admin {
 namespace {
 
 TEST(PolicyDescription, names_the_grants_of_a_document) {
@@ -20,4 +20,4 @@ TEST(PolicyDescription, never_understates_another_document) {
 }
 
 }  // namespace
-}  // namespace predastore::cli
+}  // namespace predastore::admin
