@@ -15,6 +15,7 @@ namespace predastore {
 
 // A std::ifstream would report a failed read as the end of the file, or throw.
 Result<std::string> load_text(const std::string& path) {
+  constexpr std::size_t kTextMaxBytes = std::size_t{64} << 20;  // a device may never end
   const auto failure = [&path](ErrorCode code) {
     const std::string reason = std::generic_category().message(errno);
     return make_error(code, fmt::format("cannot read {}: {}", path, reason));
@@ -28,6 +29,9 @@ Result<std::string> load_text(const std::string& path) {
     if (count == 0) return text;
     if (count < 0 && errno != EINTR) return failure(ErrorCode::InvalidArgument);
     if (count > 0) text.append(block.data(), static_cast<std::size_t>(count));
+    if (text.size() > kTextMaxBytes)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("cannot read {}: the file is larger than 64 MiB", path));
   }
 }
 

@@ -28,16 +28,12 @@ class Checker : private ConfigReader {
   explicit Checker(std::string path) : ConfigReader(path) { config_.path = std::move(path); }
 
   ConfigCheck run(std::string_view text) {
-    toml::table root;
-    try {
-      root = toml::parse(text, std::string_view{config_.path});
-    } catch (const toml::parse_error& error) {
-      problem(error.source(), std::string(error.description()));
-      return finish();
-    } catch (const std::logic_error&) {
-      problem({}, "the file is not valid TOML");
+    const TomlDocument document = parse_toml(text);
+    if (!document.error.empty()) {
+      problem({document.at, document.at, {}}, document.error);
       return finish();
     }
+    const toml::table& root = document.root;
     known_keys(root, "", {"cluster",    "node",   "server",  "listen",   "storage", "drive",
                           "io",         "kms",    "log",     "upkeep",   "rs",      "s3",
                           "limits",     "epochs", "repair",  "metadata", "ring",    "nodes",
@@ -561,8 +557,6 @@ ConfigSchema config_schema() {
 }
 
 ConfigCheck check_config(std::string_view text, const std::string& path) {
-  if (const std::string_view problem = encoding_problem(text); !problem.empty())
-    return ConfigCheck{{}, {{1, 1, std::string{problem}}}};
   // Reading a directory yields an empty text.
   if (std::error_code ignored; text.empty() && std::filesystem::is_directory(path, ignored)) {
     const std::string file = std::filesystem::path{path} / "predastore.toml";

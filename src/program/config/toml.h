@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <stdexcept>
+#include <string>
+#include <string_view>
 
 // toml++ 3.3 trips its own assertions over some broken files; those must not stop the process.
 #define TOML_EXCEPTIONS 1
@@ -29,3 +31,16 @@
 #pragma GCC diagnostic ignored "-Wterminate"
 #include <toml++/toml.h>
 #pragma GCC diagnostic pop
+
+namespace predastore::node {
+
+struct TomlDocument {
+  toml::table root = toml::table();
+  std::string error{};  // empty if the text is valid; it can quote a value
+  toml::source_position at{1, 1};
+};
+
+// The only caller of toml::parse(). It limits the size and the depth of the text.
+TomlDocument parse_toml(std::string_view text);
+
+}  // namespace predastore::node

@@ -68,12 +68,9 @@ Result<void> fill(const toml::table& table, const Setters& setters, const std::s
 }  // namespace
 
 Result<Scenario> parse_scenario(std::string_view text, const std::string& name) {
-  toml::table table;
-  try {
-    table = toml::parse(text);
-  } catch (const toml::parse_error& error) {
-    return make_error(ErrorCode::InvalidArgument, std::string(error.description()));
-  }
+  node::TomlDocument document = node::parse_toml(text);
+  if (!document.error.empty()) return make_error(ErrorCode::InvalidArgument, document.error);
+  toml::table& table = document.root;
   Scenario scenario;
   scenario.name = name;
   ClientOptions& clients = scenario.clients;

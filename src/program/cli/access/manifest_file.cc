@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <set>
-#include <sstream>
 
 #include "access/access_keys.h"
 #include "access/policy/parse.h"
@@ -29,7 +28,6 @@ namespace wire = admin::api;
 
 constexpr std::size_t kEntriesMax = 1000;  // of a section or list
 constexpr std::size_t kProblemsMax = 20;
-constexpr std::ptrdiff_t kDotsPerLineMax = 1000;  // toml++ recurses for each part of a dotted key
 
 // Typed access to one table. It reports wrong types, and keys that were never requested.
 class ManifestTable {
@@ -417,30 +415,16 @@ wire::PoolRequest read_pool(ManifestTable& table, const std::string& name) {
 }
 
 toml::table parse_manifest_syntax(std::string_view text, node::ConfigCheck& check) {
-  std::set<std::size_t> secret_lines;
-  std::istringstream lines{std::string{text}};
-  std::size_t number = 1;
-  for (std::string line; std::getline(lines, line); ++number) {
-    for (const char* word : {"secret", "password", "token", "url"}) {
-      if (line.find(word) != std::string::npos) secret_lines.insert(number);
-    }
-    if (std::ranges::count(line, '.') <= kDotsPerLineMax) continue;
-    check.problems.push_back({number, 1, "the line is too long. Split it"});
-    return {};
+  node::TomlDocument document = node::parse_toml(text);
+  if (document.error.empty()) return std::move(document.root);
+  std::string_view line;
+  for (std::size_t number = 0; number < document.at.line; ++number) line = take_until(text, '\n');
+  // The parser's message can quote the value.
+  for (const char* word : {"secret", "password", "token", "url"}) {
+    if (line.find(word) != std::string_view::npos)
+      document.error = "invalid TOML. Check the quotes, and that the key is not repeated";
   }
-  try {
-    return toml::parse(text);
-  } catch (const toml::parse_error& error) {
-    const toml::source_position at = error.source().begin;
-    // The parser's message can quote the value.
-    const std::string_view message =
-        secret_lines.contains(at.line)
-            ? "invalid TOML. Check the quotes, and that the key is not repeated"
-            : error.description();
-    check.problems.push_back({at.line, at.column, std::string{message}});
-  } catch (const std::logic_error&) {
-    check.problems.push_back({1, 1, "the file is not valid TOML"});
-  }
+  check.problems.push_back({document.at.line, document.at.column, document.error});
   return {};
 }
 

@@ -61,7 +61,7 @@ int config_show(const ClusterChoice& cluster) {
   PREDA_TRY_EXIT(kExitNotFound, const std::string text, node::load_text(file));
   if (const node::ConfigCheck check = node::check_config(text, file); !check.config)
     return fail(kExitConfig, check.report(file));
-  const toml::table root = toml::parse(text);
+  const toml::table root = node::parse_toml(text).root;
   boost::json::object settings;
   collect_settings("", root, settings);
   const boost::json::object defaults = defaults_besides(settings);
