@@ -6,6 +6,7 @@
 
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
+#include "access/rules/key_users.h"
 
 namespace predastore::admin {
 namespace {
@@ -13,7 +14,6 @@ namespace {
 using access::Entity;
 using access::Record;
 
-constexpr const char* kInlinePolicyName = "permissions";
 constexpr int kPolicyVersionsKept = 5;
 
 }  // namespace
@@ -43,9 +43,9 @@ Result<void> AccountEditor::put_principal(Kind kind, const std::string& name,
                                           const api::UserSettings& settings) {
   Entity entity = stored_or_new(kind, name);
   if (settings.policy == "")
-    access::erase_named(*entity.mutable_inline_policies(), kInlinePolicyName);
+    access::erase_named(*entity.mutable_inline_policies(), access::kPermissionsPolicy);
   else if (settings.policy)
-    access::set_named(*entity.mutable_inline_policies(), kInlinePolicyName, *settings.policy);
+    access::set_named(*entity.mutable_inline_policies(), access::kPermissionsPolicy, *settings.policy);
   if (settings.policies) {
     PREDA_TRY(*entity.mutable_attached_policies(), ids_of(Entity::POLICY, *settings.policies));
   }
@@ -90,6 +90,9 @@ Result<const Record*> AccountEditor::put_key(const std::string& id,
   } else if (const Record* user = state().find_by_id(key.user());
              user == nullptr || !user->entity().is_implicit()) {
     return make_error(ErrorCode::Conflict, "access key " + id + " belongs to another user");
+  } else if (!key.policy().empty()) {
+    if (key.policy() != (*stored)->key().policy()) key.clear_minio_policy();
+    PREDA_CHECK(access::set_key_permissions(transaction_, id, key.policy()));
   }
   if (stored) return access::update_key(transaction_, std::move(key));
   return access::create_key(transaction_, std::move(key));

@@ -42,7 +42,8 @@ struct KeyList {
 };
 BOOST_DESCRIBE_STRUCT(KeyList, (), (keys))
 
-// Without `user` and `root`, the owner is a new user `key-ID` that may use all of S3.
+// Without `user` and `root`, the owner is a new user `key-ID` with the S3 permissions of `policy`,
+// or else with all of them.
 struct CreateKey {
   std::optional<std::string> description{};  // At most 256 bytes.
   std::optional<std::string> account{};      // A name or id; the first account by default.
@@ -59,6 +60,11 @@ struct ImportKey : CreateKey {
 };
 BOOST_DESCRIBE_STRUCT(ImportKey, (CreateKey), (secret_access_key, enabled))
 
+struct KeyPermissions {
+  std::string policy{};  // Required. The JSON document.
+};
+BOOST_DESCRIBE_STRUCT(KeyPermissions, (), (policy))
+
 // Specify exactly one of `key`, `user` and `role`.
 struct Revocation {
   std::optional<std::string> key{};      // The id of a key to disable.
@@ -74,6 +80,7 @@ inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};
 inline constexpr Endpoint<CreateKey, KeyWithSecret> kCreateKey{"POST", "/v1/keys"};
 inline constexpr Endpoint<ImportKey, Key> kImportKey{"PUT", "/v1/keys/{id}"};
 inline constexpr Endpoint<Empty, Empty> kRemoveKey{"DELETE", "/v1/keys/{id}"};
+inline constexpr Endpoint<KeyPermissions, Key> kSetKeyPermissions{"POST", "/v1/keys/{id}/permissions"};
 inline constexpr Endpoint<Empty, Key> kEnableKey{"POST", "/v1/keys/{id}/enable"};
 inline constexpr Endpoint<Empty, Key> kDisableKey{"POST", "/v1/keys/{id}/disable"};
 inline constexpr Endpoint<Empty, KeyWithSecret> kRotateKey{"POST", "/v1/keys/{id}/rotate"};

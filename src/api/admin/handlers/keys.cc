@@ -10,6 +10,7 @@
 #include "access/rules/keys.h"
 #include "admin/access/requests.h"
 #include "telemetry/log.h"
+#include "access/rules/key_users.h"
 
 namespace predastore::admin {
 namespace {
@@ -92,6 +93,23 @@ Task<Result<api::KeyWithSecret>> create_key(const Call& call, api::CreateKey req
 
 Task<Result<api::Key>> import_key(const Call& call, api::ImportKey request) {
   return store_new_key(call, call.parameters[0], std::move(request));
+}
+
+Task<Result<api::Key>> change_key_permissions(const Call& call, api::KeyPermissions request) {
+  if (request.policy.empty())
+    co_return make_error(ErrorCode::InvalidArgument,
+                         "the permissions are empty. To block the key, disable it");
+  const std::string& id = call.parameters[0];
+  api::Key changed;
+  access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
+    PREDA_CHECK(access::set_key_permissions(transaction, id, request.policy));
+    PREDA_TRY(const access::Record* record, access::get_key(transaction.state(), id));
+    changed = with_owner(transaction.state(), record->key());
+    return {};
+  };
+  PREDA_CO_CHECK(co_await edit_identities(call, std::move(edit)));
+  log_key_change("changed the permissions of an access key", call, id);
+  co_return changed;
 }
 
 Task<Result<void>> remove_key(const Call& call) {
@@ -234,6 +252,10 @@ std::span<const Route> key_routes() {
           {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<import_key>(api::kImportKey, Audience::operators, "predastore:ImportKey",
                         "Add an access key with an existing id and secret.", kNewKey),
+      route<change_key_permissions>(api::kSetKeyPermissions, Audience::operators,
+          "predastore:SetKeyPermissions",
+          "Replace a key's policy. A generated user and its keys change too, if they share it.",
+          {.feature = feature::kAccessControl, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
                         "Remove an access key. All nodes reject it within 5 s.",
                         {.status = 204, .sessions = Sessions::root}),

@@ -9,6 +9,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
+#include <algorithm>
 
 // user, group, role and policy.
 namespace predastore::cli {
@@ -91,10 +92,13 @@ int user_set(const AccessArguments& given, const api::UserSettings& request) {
                name);
   for (const std::string& name : user.body.groups)
     fmt::print(stderr, "note: the permissions of group {} still apply\n", name);
-  for (const auto& entry : user.body.key_policies)
-    fmt::print(stderr,
-               "note: key {} is still limited by its own policy. See `predastore user show`\n",
-               printable(entry.first));
+  for (const auto& entry : user.body.key_policies) {
+    const auto is_same = [&entry](const auto& own) { return own.second == entry.second; };
+    if (std::ranges::none_of(user.body.inline_policies, is_same))
+      fmt::print(stderr,
+                 "note: key {} is still limited by its own policy. See `predastore key set`\n",
+                 printable(entry.first));
+  }
   return kExitOk;
 }
 

@@ -174,6 +174,25 @@ int key_import(const AccessArguments& given, const NewKey& wanted) {
       });
 }
 
+int key_set(const AccessArguments& given) {
+  PREDA_TRY_EXIT(kExitUsage, const auto document, given.load_policy());
+  if (!document) return fail(kExitUsage, "specify the permissions, such as --read BUCKET");
+  const auto before = fetch_access_keys(given.cluster);
+  if (before.exit_code != kExitOk) return before.exit_code;
+  return call_cluster(given.cluster, api::kSetKeyPermissions, {given.name}, {*document})
+      .print(given.cluster, [&](const api::Key&) {
+        given.note_missing_buckets();
+        const auto after = fetch_access_keys(given.cluster);
+        const std::vector<api::Key>& old_keys = before.body.keys;
+        for (const api::Key& key : after.body.keys) {
+          const auto old = std::ranges::find(old_keys, key.access_key_id, &api::Key::access_key_id);
+          if (old == old_keys.end() || (old->policy == key.policy && key.access_key_id != given.name)) continue;
+          fmt::print("key {} is limited to {} (was: {})\n", printable(key.access_key_id),
+                     printable(key_limit_text(key)), old->policy ? printable(key_limit_text(*old)) : "no limit");
+        }
+      });
+}
+
 // The account that would be left without a usable, unrestricted root key.
 std::optional<std::string> account_locked_out(std::vector<api::Key> keys, const std::string& id) {
   std::erase_if(keys, [now_ms = wall_now_ms()](const api::Key& key) {
@@ -237,6 +256,12 @@ void add_key_commands(Command& root) {
             "Read the secret from this environment variable");
   add_new_key_options(add, wanted);
 
+  AccessCommand set{keys, "set", "Replace a key's permissions"};
+  set.with_key_id().with_permissions().runs(key_set);
+  set.footer(
+      "The keys of a generated user, key-ID, share their permissions and change together.\n"
+      "A key of any other user never gets more rights than that user has.");
+
   AccessCommand ls{keys, "ls", "List the keys, without secrets"};
   ls.runs(key_list, ls.text("--account", "Select the account with this name or id (default: all)"));
   ls["--account"].non_empty();
@@ -261,6 +286,7 @@ void add_key_commands(Command& root) {
       "    predastore key create --read '*' --expires 30d\n"
       "    predastore key create --user alice\n"
       "    predastore key import old-key --secret-file secret.txt --read photos\n"
+      "    predastore key set PSEXAMPLEEXAMPLE1234 --read photos --read-write backups\n"
       "    predastore key ls\n"
       "    predastore key show PSEXAMPLEEXAMPLE1234\n"
       "    predastore key disable PSEXAMPLEEXAMPLE1234\n"

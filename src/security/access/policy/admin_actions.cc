@@ -8,7 +8,8 @@ namespace {
 // clang-format off
 constexpr auto kAdminActionsOnBuckets = std::to_array<std::string_view>({
     "CancelImport", "ChangeBucketRule", "FinishImport", "GetBucket", "GetImport",
-    "GetObjectPlacement", "PlanRestore", "RemoveBucket", "RestoreBucket", "SetBucket",
+    "GetObjectPlacement", "PlanRestore", "PreviewRule", "RemoveBucket", "RestoreBucket",
+    "SetBucket",
 });
 constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "Apply", "ApplyRing", "Browse", "ChangeDrives", "ChangeGroupMembers", "ChangeHeal",
@@ -27,7 +28,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "PromoteStandby", "PutNode", "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy",
     "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResetStorageClass", "RetireMasterKey",
     "RevertRing", "RevokeCertificate", "RevokeDerived", "RevokeSessions", "RotateKey",
-    "ResealSecrets", "RotateMasterKey", "SetAccount",
+    "ResealSecrets", "RotateMasterKey", "SetAccount", "SetKeyPermissions",
     "SetBackupSchedule", "SetCluster", "SetGroup", "SetHealRate", "SetImportLimits", "SetJobRate",
     "SetLifecycleDay", "SetMaintenance", "SetPolicy", "SetReplicationRate", "SetStandbyLimits",
     "SetStorageClass", "SetTarget", "SetUser", "ShowRing", "StageRing", "StartImport", "StartJob",

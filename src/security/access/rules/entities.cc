@@ -8,6 +8,7 @@
 
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
+#include "access/rules/key_users.h"
 
 namespace predastore::access {
 namespace {
@@ -206,6 +207,7 @@ Result<const Record*> save_entity(Transaction& transaction, Entity entity) {
     return already_exists(kind, entity.name());
 
   if (previous != nullptr) {
+    PREDA_CHECK(pass_permissions_to_keys(transaction, previous->entity(), entity));
     transaction.erase(*previous);
   } else {
     const auto count = std::ranges::count(list_entities(state, entity.kind(), entity.account()),

@@ -28,7 +28,7 @@ Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key);
 // Creates a user's key of another system. Its id may have any printable character except a comma,
 // and kKeysPerUser does not apply.
 Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key);
-// The owner is a new user "key-ID" in key.account() that may use all of S3.
+// The owner is a new user "key-ID" in key.account(), with the key's permissions or else all of S3.
 Result<const Record*> create_standalone_key(Transaction& transaction, pb::AccessKey key);
 // The owner cannot change.
 Result<const Record*> update_key(Transaction& transaction, pb::AccessKey key);

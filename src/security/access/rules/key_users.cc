@@ -1,0 +1,113 @@
+#include "access/rules/key_users.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "access/rules/entities.h"
+#include "access/rules/keys.h"
+#include "access/rules/lists.h"
+
+namespace predastore::access {
+namespace {
+
+std::string full_access_id() { return records::aws_policy_id("AmazonS3FullAccess"); }
+
+bool has_full_access(const Entity& user) {
+  return contains(user.attached_policies(), full_access_id());
+}
+
+std::string own_permissions(const Entity& user) {
+  const pb::NamedText* found = find_named(user.inline_policies(), kPermissionsPolicy);
+  return found == nullptr ? std::string{} : found->text();
+}
+
+const std::string& key_policy_text(const Record* record) { return record->key().policy(); }
+
+bool allows_only_s3(const std::string& document) {
+  const auto is_s3 = [](const policy::Pattern& action) {
+    return action.literal_prefix().starts_with("s3:");
+  };
+  const auto stays_in_s3 = [&is_s3](const policy::Statement& each) {
+    return each.is_deny ||
+           (!each.actions.is_negated && std::ranges::all_of(each.actions.values, is_s3));
+  };
+  const auto compiled = compile_policy(document);
+  return compiled && std::ranges::all_of((*compiled)->statements, stays_in_s3);
+}
+
+Result<void> store_key_policy(Transaction& transaction, const Record& record,
+                              const std::string& document) {
+  if (record.key().policy() == document) return {};
+  pb::AccessRecord stored = record.stored;
+  stored.mutable_key()->set_policy(document);
+  stored.mutable_key()->clear_minio_policy();
+  PREDA_CHECK(transaction.put(std::move(stored)));
+  return {};
+}
+
+Result<void> store_user_permissions(Transaction& transaction, Entity user,
+                                    const std::string& document) {
+  set_named(*user.mutable_inline_policies(), kPermissionsPolicy, document);
+  // A key policy such as "Action": "*" must not make the key an administrator.
+  if (user.boundary().empty() && !allows_only_s3(document)) user.set_boundary(full_access_id());
+  PREDA_CHECK(save_entity(transaction, std::move(user)));
+  return {};
+}
+
+}  // namespace
+
+std::string shared_key_policy(const AccessState& state, const Entity& user) {
+  if (!user.is_implicit()) return {};
+  const std::vector<const Record*> keys = keys_of(state, user.account(), user.id());
+  if (keys.empty()) return {};
+  if (const std::string own = own_permissions(user); !own.empty() && !has_full_access(user))
+    return std::ranges::count(keys, own, key_policy_text) > 0 ? own : std::string{};
+  const auto created_ms = [](const Record* record) { return record->key().created_ms(); };
+  return key_policy_text(std::ranges::min(keys, {}, created_ms));
+}
+
+Result<void> adopt_key_policy(Transaction& transaction, const std::string& user_id) {
+  const Record* record = transaction.state().find_by_id(user_id);
+  if (record == nullptr || record->is_mirrored()) return {};
+  const Entity& user = record->entity();
+  if (!has_full_access(user) || !own_permissions(user).empty()) return {};
+  const std::string shared = shared_key_policy(transaction.state(), user);
+  if (shared.empty() || !allows_only_s3(shared)) return {};
+  const std::vector<const Record*> keys = keys_of(transaction.state(), user.account(), user_id);
+  if (std::ranges::count(keys, shared, key_policy_text) < std::ssize(keys)) return {};
+  return store_user_permissions(transaction, user, shared);
+}
+
+Result<void> pass_permissions_to_keys(Transaction& transaction, const Entity& previous,
+                                      Entity& user) {
+  const std::string document = own_permissions(user);
+  if (document.empty() || document == own_permissions(previous)) return {};
+  const std::string shared = shared_key_policy(transaction.state(), previous);
+  if (shared.empty()) return {};
+  bool has_other_keys = false;
+  for (const Record* key : keys_of(transaction.state(), user.account(), user.id())) {
+    if (key->key().policy() != shared) {
+      has_other_keys = true;
+      continue;
+    }
+    PREDA_CHECK(store_key_policy(transaction, *key, document));
+  }
+  if (!has_other_keys) erase_value(*user.mutable_attached_policies(), full_access_id());
+  return {};
+}
+
+Result<void> set_key_permissions(Transaction& transaction, const std::string& key_id,
+                                 const std::string& document) {
+  PREDA_TRY(const Record* key, get_key(transaction.state(), key_id));
+  const std::string& previous = key->key().policy();
+  if (previous == document) return {};
+  const Record* user = transaction.state().find_by_id(key->key().user());
+  if (user != nullptr && user->entity().is_implicit() && !previous.empty() &&
+      own_permissions(user->entity()) == previous) {
+    PREDA_CHECK(store_user_permissions(transaction, user->entity(), document));
+  }
+  PREDA_CHECK(store_key_policy(transaction, *key, document));
+  return adopt_key_policy(transaction, key->key().user());
+}
+
+}  // namespace predastore::access

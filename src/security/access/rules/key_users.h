@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+
+#include "access/identity/transaction.h"
+
+// The permissions of the user that is generated for a limited key. They are the user's inline
+// policy. Its keys have the same document as their key policy, because only that also limits what
+// bucket policies and roles grant. Users of earlier releases have AmazonS3FullAccess instead.
+namespace predastore::access {
+
+// The inline policy that commands and apply files set.
+inline constexpr const char* kPermissionsPolicy = "permissions";
+
+// The key policy for a further key of the user. Empty unless it was generated for a limited key.
+std::string shared_key_policy(const AccessState& state, const Entity& user);
+// Replaces AmazonS3FullAccess by the keys' policy, if that changes the rights of no key.
+Result<void> adopt_key_policy(Transaction& transaction, const std::string& user_id);
+// Before `user` is saved: passes changed permissions on to the keys that had the previous ones.
+Result<void> pass_permissions_to_keys(Transaction& transaction, const Entity& previous,
+                                      Entity& user);
+// Replaces a key's policy. If the key shares it with its user, the user's permissions change too.
+Result<void> set_key_permissions(Transaction& transaction, const std::string& key_id,
+                                 const std::string& document);
+
+}  // namespace predastore::access
