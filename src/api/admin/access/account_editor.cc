@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include "access/rules/key_users.h"
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
-#include "access/rules/key_users.h"
 
 namespace predastore::admin {
 namespace {
@@ -45,7 +45,8 @@ Result<void> AccountEditor::put_principal(Kind kind, const std::string& name,
   if (settings.policy == "")
     access::erase_named(*entity.mutable_inline_policies(), access::kPermissionsPolicy);
   else if (settings.policy)
-    access::set_named(*entity.mutable_inline_policies(), access::kPermissionsPolicy, *settings.policy);
+    access::set_named(*entity.mutable_inline_policies(), access::kPermissionsPolicy,
+                      *settings.policy);
   if (settings.policies) {
     PREDA_TRY(*entity.mutable_attached_policies(), ids_of(Entity::POLICY, *settings.policies));
   }

@@ -124,11 +124,16 @@ struct BucketSettings {
   std::optional<std::string> pool{};                      // Of new objects.
   std::optional<std::string> rs{};                        // Of new objects, such as 4+2.
   std::optional<bool> force{};  // Accepts a pool that tolerates fewer node failures.
+  // The folders that everyone may read, such as images/. `*` is the whole bucket.
+  std::optional<std::vector<std::string>> public_folders{};
+  std::optional<std::vector<CorsRule>> cors{};  // All rules.
+  std::optional<std::string> quota{};           // Such as 10GiB, or `none`.
+  std::optional<std::string> compression{};     // One of: default, none, lz4, snappy, zstd.
 };
 BOOST_DESCRIBE_STRUCT(BucketSettings, (),
                       (is_public, policy, notifications, keep_changes, backlog_limit, when_full,
                        versioning, object_lock, default_retention, lifecycle, replication, pool, rs,
-                       force))
+                       force, public_folders, cors, quota, compression))
 
 // Resources to create or update, by name.
 struct Manifest {
@@ -147,12 +152,13 @@ BOOST_DESCRIBE_STRUCT(Manifest, (),
                       (policies, groups, users, keys, buckets, dry_run, targets, classes, pools))
 
 struct AppliedChange {
-  std::string action{};  // One of: create, update.
-  std::string kind{};    // One of: bucket, class, group, key, policy, pool, target, user.
+  std::string action{};  // One of: create, update, keep.
+  std::string kind{};    // One of: bucket, class, group, key, policy, pool, sso, target, user.
   std::string name{};
   std::optional<std::vector<std::string>> details{};  // Such as `remove lifecycle rule old`.
+  std::optional<JsonMap<RulePreview>> previews{};     // Of the changed lifecycle rules, by id.
 };
-BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name, details))
+BOOST_DESCRIBE_STRUCT(AppliedChange, (), (action, kind, name, details, previews))
 
 struct AppliedChanges {
   std::vector<AppliedChange> changes{};
@@ -161,8 +167,10 @@ struct AppliedChanges {
   std::optional<bool> account_disabled{};  // Set if the account is disabled.
   // The entries that a standby takes from its source instead, such as `user app`.
   std::optional<std::vector<std::string>> followed{};
+  // How the declared resources still differ from the manifest afterwards.
+  std::optional<std::vector<AppliedChange>> kept{};
 };
-BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes, revoked_keys, account_disabled, followed))
+BOOST_DESCRIBE_STRUCT(AppliedChanges, (), (changes, revoked_keys, account_disabled, followed, kept))
 
 // Exactly one of `user`, `role`, `key` and `anonymous` selects the caller. With `draft_policy` and
 // none of them, the caller is a user that has no other policy.

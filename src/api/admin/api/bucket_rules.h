@@ -39,6 +39,42 @@ inline bool has_expiry(const LifecycleRule& rule) {
   return rule.expire_days || rule.expire_date || rule.noncurrent_expire_days;
 }
 
+struct PreviewRule {
+  LifecycleRule rule{};  // Required. It is evaluated alone, and as if it were enabled.
+  std::string id{};      // If the bucket has this rule, `rule` changes only the present fields.
+};
+BOOST_DESCRIBE_STRUCT(PreviewRule, (), (rule, id))
+
+// What a lifecycle rule would do to the existing objects.
+struct RulePreview {
+  std::uint64_t matching_objects = 0;
+  std::uint64_t matching_bytes = 0;     // Of those objects.
+  std::uint64_t matching_versions = 0;  // Noncurrent versions, without delete markers.
+  std::uint64_t due_objects = 0;        // Would expire now.
+  std::uint64_t due_versions = 0;       // Noncurrent versions that would be deleted now.
+  std::uint64_t due_bytes = 0;          // Of both.
+  std::uint64_t due_transitions = 0;
+  std::uint64_t due_uploads = 0;
+  std::uint64_t keys_examined = 0;
+  bool is_estimate = false;     // Only the first keys were examined.
+  bool is_lower_bound = false;  // The estimate is not extrapolated to the other keys.
+  bool keeps_versions = false;  // Expired objects become noncurrent versions.
+  LifecycleRule rule{};         // The complete rule.
+};
+BOOST_DESCRIBE_STRUCT(RulePreview, (),
+                      (matching_objects, matching_bytes, matching_versions, due_objects,
+                       due_versions, due_bytes, due_transitions, due_uploads, keys_examined,
+                       is_estimate, is_lower_bound, keeps_versions, rule))
+
+struct CorsRule {
+  std::vector<std::string> origins{};  // Required. Such as https://app.example.com, or `*`.
+  std::vector<std::string> methods{};  // Required.
+  std::vector<std::string> headers{};  // That requests may have.
+  std::vector<std::string> expose_headers{};
+  std::optional<std::uint32_t> max_age_seconds{};
+};
+BOOST_DESCRIBE_STRUCT(CorsRule, (), (origins, methods, headers, expose_headers, max_age_seconds))
+
 struct ReplicationRule {
   std::optional<bool> enabled{};             // True for a new rule.
   std::optional<std::string> target{};       // The name of an s3 target. A new rule needs it.
@@ -61,8 +97,9 @@ struct BucketRules {
   JsonMap<LifecycleRule> lifecycle{};
   JsonMap<NotificationRule> notifications{};
   JsonMap<ReplicationRule> replication{};
+  std::optional<std::vector<CorsRule>> cors{};
 };
-BOOST_DESCRIBE_STRUCT(BucketRules, (), (lifecycle, notifications, replication))
+BOOST_DESCRIBE_STRUCT(BucketRules, (), (lifecycle, notifications, replication, cors))
 
 // Has either `lifecycle` or `replication`. The verb `set` changes only the fields that are present.
 struct ChangeBucketRule {
@@ -74,6 +111,8 @@ BOOST_DESCRIBE_STRUCT(ChangeBucketRule, (), (id, lifecycle, replication))
 
 inline constexpr Endpoint<ChangeBucketRule, BucketRules> kChangeBucketRule{
     "POST", "/v1/buckets/{name}/rules/{verb}", "create/set/remove"};
+inline constexpr Endpoint<PreviewRule, RulePreview> kPreviewRule{"POST",
+                                                                 "/v1/buckets/{name}/rule-preview"};
 inline constexpr Endpoint<Empty, Empty> kRemoveBucket{"DELETE", "/v1/buckets/{name}"};
 
 }  // namespace predastore::admin::api

@@ -80,7 +80,8 @@ inline constexpr Endpoint<Empty, KeyList> kListKeys{"GET", "/v1/keys"};
 inline constexpr Endpoint<CreateKey, KeyWithSecret> kCreateKey{"POST", "/v1/keys"};
 inline constexpr Endpoint<ImportKey, Key> kImportKey{"PUT", "/v1/keys/{id}"};
 inline constexpr Endpoint<Empty, Empty> kRemoveKey{"DELETE", "/v1/keys/{id}"};
-inline constexpr Endpoint<KeyPermissions, Key> kSetKeyPermissions{"POST", "/v1/keys/{id}/permissions"};
+inline constexpr Endpoint<KeyPermissions, Key> kSetKeyPermissions{"POST",
+                                                                  "/v1/keys/{id}/permissions"};
 inline constexpr Endpoint<Empty, Key> kEnableKey{"POST", "/v1/keys/{id}/enable"};
 inline constexpr Endpoint<Empty, Key> kDisableKey{"POST", "/v1/keys/{id}/disable"};
 inline constexpr Endpoint<Empty, KeyWithSecret> kRotateKey{"POST", "/v1/keys/{id}/rotate"};

@@ -44,13 +44,16 @@ struct Bucket {
   std::optional<std::string> when_full{};  // One of: drop, refuse. Absent in lists.
   std::optional<BucketRules> rules{};      // Absent in lists, and for console sessions.
   std::optional<std::string> pool{};       // Of new objects. Absent in a cluster with one pool.
+  // Present if only these folders are public. Absent in lists.
+  std::optional<std::vector<std::string>> public_folders{};
 };
 BOOST_DESCRIBE_STRUCT(Bucket, (),
                       (name, created_ms, region, rs, compression, quota_bytes, objects,
                        object_bytes, part_bytes, is_public, versioning, object_lock,
                        default_retention, noncurrent_versions, noncurrent_bytes, delete_markers,
                        encryption, kms_key, account, account_id, leading_slashes,
-                       keep_changes_seconds, backlog_limit_bytes, when_full, rules, pool))
+                       keep_changes_seconds, backlog_limit_bytes, when_full, rules, pool,
+                       public_folders))
 
 struct BucketList {
   std::vector<Bucket> buckets{};  // Sorted by name.
@@ -75,11 +78,14 @@ struct SetBucket {
   std::optional<std::string> default_retention{};  // Such as governance:30d, or `none`.
   std::optional<std::string> pool{};  // Of new objects. A migration moves the existing ones.
   std::optional<bool> force{};        // Accepts a pool that tolerates fewer node failures.
+  // The folders that everyone may read, such as images/. `*` is the whole bucket.
+  std::optional<std::vector<std::string>> public_folders{};
+  std::optional<std::vector<CorsRule>> cors{};  // All rules.
 };
 BOOST_DESCRIBE_STRUCT(SetBucket, (),
                       (compression, rs, quota, is_public, leading_slashes, keep_changes,
                        backlog_limit, when_full, versioning, object_lock, default_retention, pool,
-                       force))
+                       force, public_folders, cors))
 
 struct Cluster {
   std::optional<std::string> name{};  // Shown in the console.

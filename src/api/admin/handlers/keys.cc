@@ -7,10 +7,10 @@
 #include "access/key_usage.h"
 #include "access/rules/accounts.h"
 #include "access/rules/derived_keys.h"
+#include "access/rules/key_users.h"
 #include "access/rules/keys.h"
 #include "admin/access/requests.h"
 #include "telemetry/log.h"
-#include "access/rules/key_users.h"
 
 namespace predastore::admin {
 namespace {
@@ -252,10 +252,12 @@ std::span<const Route> key_routes() {
           {.status = 201, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
       route<import_key>(api::kImportKey, Audience::operators, "predastore:ImportKey",
                         "Add an access key with an existing id and secret.", kNewKey),
-      route<change_key_permissions>(api::kSetKeyPermissions, Audience::operators,
-          "predastore:SetKeyPermissions",
+      route<change_key_permissions>(
+          api::kSetKeyPermissions, Audience::operators, "predastore:SetKeyPermissions",
           "Replace a key's policy. A generated user and its keys change too, if they share it.",
-          {.feature = feature::kAccessControl, .body_bytes_max = kPolicyRequestMaxBytes, .sessions = Sessions::root}),
+          {.feature = feature::kAccessControl,
+           .body_bytes_max = kPolicyRequestMaxBytes,
+           .sessions = Sessions::root}),
       route<remove_key>(api::kRemoveKey, Audience::operators, "predastore:RemoveKey",
                         "Remove an access key. All nodes reject it within 5 s.",
                         {.status = 204, .sessions = Sessions::root}),

@@ -33,7 +33,8 @@ Result<std::optional<std::string>> AccessArguments::load_policy() const {
     return make_error(ErrorCode::InvalidArgument,
                       "a policy file cannot be combined with --read, --write or --read-write");
   if (file.empty() && grants.empty() && !clears_permissions) return std::optional<std::string>{};
-  PREDA_TRY(std::string document, file.empty() ? admin::policy_from_grants(grants) : load_input(file));
+  PREDA_TRY(std::string document,
+            file.empty() ? admin::policy_from_grants(grants) : load_input(file));
   if (!file.empty()) {
     const auto parsed = access::policy::parse_policy(document, {});
     if (!parsed)

@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
-#include "admin/api/access.h"
 #include "admin/access/grants.h"
+#include "admin/api/access.h"
 #include "cli/cluster/cluster_command.h"
 
 namespace predastore::cli {

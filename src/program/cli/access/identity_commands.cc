@@ -1,6 +1,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "access/policy/context.h"
 #include "admin/api/options.h"
 #include "base/text.h"
@@ -9,7 +11,6 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
-#include <algorithm>
 
 // user, group, role and policy.
 namespace predastore::cli {

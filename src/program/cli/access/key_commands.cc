@@ -186,9 +186,12 @@ int key_set(const AccessArguments& given) {
         const std::vector<api::Key>& old_keys = before.body.keys;
         for (const api::Key& key : after.body.keys) {
           const auto old = std::ranges::find(old_keys, key.access_key_id, &api::Key::access_key_id);
-          if (old == old_keys.end() || (old->policy == key.policy && key.access_key_id != given.name)) continue;
+          if (old == old_keys.end() ||
+              (old->policy == key.policy && key.access_key_id != given.name))
+            continue;
           fmt::print("key {} is limited to {} (was: {})\n", printable(key.access_key_id),
-                     printable(key_limit_text(key)), old->policy ? printable(key_limit_text(*old)) : "no limit");
+                     printable(key_limit_text(key)),
+                     old->policy ? printable(key_limit_text(*old)) : "no limit");
         }
       });
 }

@@ -6,9 +6,9 @@
 #include <array>
 #include <utility>
 
+#include "access/rules/key_users.h"
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
-#include "access/rules/key_users.h"
 
 namespace predastore::access {
 namespace {
