@@ -9,6 +9,7 @@
 
 #include "access/identity/record.h"
 #include "base/reason.h"
+#include "copy/policy/administration.h"
 #include "copy/policy/minio_actions.h"
 #include "copy/policy/minio_statement.h"
 #include "copy/policy/policy_translation.h"
@@ -38,6 +39,7 @@ Result<void> check_actions(const copy::MinioStatement& statement) {
   for (const std::string& action : statement.actions) {
     const bool is_dropped = action.starts_with("kms:") || action.starts_with("sts:");
     if (action == "*" || (is_dropped && !statement.is_deny)) continue;
+    if (action.starts_with("admin:") && copy::allows_all_administration(statement)) continue;
     if (!action.starts_with("s3:"))
       return malformed_policy(fmt::format(
           "cannot translate the action {}. For administrators, attach consoleAdmin, or create an "
@@ -57,14 +59,6 @@ bool denies_administration(const copy::MinioStatement& statement) {
          }) != statement.is_not_action;
 }
 
-void add_administration(std::string& translated, std::string_view effect) {
-  PREDA_ASSERT(translated.ends_with("\n]}"));
-  translated.insert(
-      translated.rfind("\n]"),
-      ",\n" + fmt::format(R"({{"Effect":"{}","Action":["iam:*","predastore:*"],"Resource":"*"}})",
-                          effect));
-}
-
 PolicyDocument allow_on_all_buckets(std::string_view actions) {
   return translate_policy(fmt::format(R"({{"Version":"2012-10-17","Statement":[{{"Effect":"Allow",)"
                                       R"("Action":[{}],"Resource":["arn:aws:s3:::*"]}}]}})",
@@ -76,7 +70,7 @@ PolicyDocument allow_administration() {
   PolicyDocument document = allow_on_all_buckets(R"("s3:*")");
   document.original.insert(document.original.rfind(']'),
                            R"(,{"Effect":"Allow","Action":["admin:*"]})");
-  add_administration(document.translated, "Allow");
+  copy::add_administration(document.translated, "Allow");
   return document;
 }
 
@@ -94,12 +88,14 @@ Result<PolicyDocument> translate_policy(std::string_view text) {
     return malformed_policy(
         translation->first_untranslated +
         ". Remove that part, or create an IAM policy with `predastore policy set`");
+  if (std::ranges::any_of(*statements, copy::allows_all_administration))
+    copy::add_administration(translation->document, "Allow");
   if (translation->document.empty())
     return malformed_policy(
         "no statement applies to an S3 request. Check the actions and resources");
   // The translation covers only S3, but such a Deny also overrides consoleAdmin.
   if (std::ranges::any_of(*statements, denies_administration))
-    add_administration(translation->document, "Deny");
+    copy::add_administration(translation->document, "Deny");
   return PolicyDocument{std::string{text}, std::move(translation->document)};
 }
 

@@ -7,6 +7,7 @@
 #include "access/rules/entities.h"
 #include "access/rules/keys.h"
 #include "base/reason.h"
+#include "importer/iam/iam_records.h"
 #include "minio_admin/policy_documents.h"
 #include "minio_admin/requests.h"
 #include "minio_admin/route.h"
@@ -61,9 +62,11 @@ Result<Parent> authorize_on_owner(const Call& call, std::string_view action,
 Result<Parent> authorize_on_parent(const Call& call, std::string_view action,
                                    const std::string& name) {
   if (name.empty() ? is_root_caller(call) : is_root_key(find_key(call, name))) {
-    if (call.find(Entity::USER, name) != nullptr)
+    const Record* user = call.find(Entity::USER, name);
+    if (user == nullptr) return authorize_on_root(call, action);
+    // An import gives the keys of MinIO's root to a user of that name.
+    if (access::find_named(user->entity().tags(), importer::kMinioNameTag) == nullptr)
       return invalid(name + " names both a user and a root key. Rename the user");
-    return authorize_on_root(call, action);
   }
   if (name.empty() && call.caller().type != access::Identity::Type::user)
     return invalid("a role has no access keys. Specify a user");
@@ -269,8 +272,11 @@ Result<void> list_access_keys(const Call& call) {
   auto keys = keys_by_user(call);
   json::object result;
   for (const Parent& parent : parents) {
-    json::object& entry = result[parent.name].emplace_object();
-    if (type != "users-only") entry["serviceAccounts"] = describe_keys(parent, keys[parent.id]);
+    // Root and an imported user can have the same name.
+    json::object& entry = result.emplace(parent.name, json::object{}).first->value().get_object();
+    if (type == "users-only") continue;
+    json::array& listed = entry.emplace("serviceAccounts", json::array{}).first->value().get_array();
+    for (const json::value& key : describe_keys(parent, keys[parent.id])) listed.push_back(key);
   }
   call.respond(result);
   return {};

@@ -9,6 +9,7 @@
 #include "access/rules/keys.h"
 #include "admin/access/apply.h"
 #include "features/features.h"
+#include "features/settings/settings_sync.h"
 #include "meta/settings.h"
 #include "node/node.h"
 #include "telemetry/log.h"
@@ -163,6 +164,15 @@ void MinioSetup::report_profile(bool is_on) const {
   if (wanted_.supplies_root_key || wanted_.has_image_defaults)
     telemetry::log_info("started without the MinIO profile",
                         {{"to_enable", "predastore cluster set --minio-profile on"}});
+}
+
+Task<Result<void>> keep_cors_origins(Node* node, std::vector<std::string> origins, Instant deadline) {
+  features::SettingsSync& shared = *node->features().settings;
+  const std::function<void(features::SettingsRecord&)> change =
+      [&origins](features::SettingsRecord& record) { record.set(kCorsOriginsKey, origins); };
+  PREDA_CO_CHECK(co_await shared.update(change, deadline));
+  PREDA_CO_CHECK(co_await shared.refresh(deadline));
+  co_return Result<void>{};
 }
 
 BucketDirectoryWatch::BucketDirectoryWatch(Environment env, Node& node)

@@ -104,7 +104,9 @@ Result<const Record*> import_key(Transaction& transaction, pb::AccessKey key) {
     return make_error(ErrorCode::InvalidArgument,
                       "invalid access key id: use at least 3 characters and no comma");
   PREDA_CHECK(prepare_new_key(transaction, key));
-  PREDA_CHECK(check_key_user(transaction.state(), key));
+  if (!key.user().empty() || !key.is_service_account()) {
+    PREDA_CHECK(check_key_user(transaction.state(), key));
+  }
   transaction.accept_ineffective_denials();
   return put_key(transaction, std::move(key));
 }

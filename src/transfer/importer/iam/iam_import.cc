@@ -16,6 +16,7 @@
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
 #include "access/rules/validation.h"
+#include "copy/policy/administration.h"
 #include "importer/control/import_start.h"
 #include "importer/iam/iam_export.h"
 #include "importer/iam/iam_records.h"
@@ -37,6 +38,32 @@ constexpr std::size_t kKeyDescriptionMaxBytes = 256;
 constexpr std::string_view kMinioNameConditionKey = "aws:PrincipalTag/minio-name";
 constexpr const char* kMinioRootPolicy =
     R"({"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::*"}]})";
+constexpr const char* kConsoleAdmin = "consoleAdmin";
+constexpr const char* kConsoleAdminPolicy =
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*"],)"
+    R"("Resource":["arn:aws:s3:::*"]},{"Effect":"Allow","Action":["admin:*"]}]})";
+
+// An earlier release has begun the conversion, and other records would conflict with its own.
+bool has_imported_console_admin(const access::AccessState& state) {
+  const auto found =
+      access::get_entity(state, access::Entity::POLICY, state.first_account().id, kConsoleAdmin);
+  return found && (*found)->entity().versions(0).minio_document().empty();
+}
+
+// Adds the administrative part of `text` to its translation. Returns what that loses, if anything.
+std::string_view keep_administration(const std::string& text, std::string& document) {
+  auto statements = copy::parse_minio_policy(text).value();  // it has been translated
+  std::erase_if(statements, [](const auto& each) { return !copy::concerns_administration(each); });
+  if (statements.empty()) return {};
+  if (std::ranges::any_of(statements, &copy::MinioStatement::is_deny)) {
+    copy::add_administration(document, "Deny");
+    return "now denies all administration";
+  }
+  if (std::ranges::none_of(statements, copy::allows_all_administration))
+    return "no longer allows any administration";
+  copy::add_administration(document, "Allow");
+  return {};
+}
 
 std::string imported_key_description(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
@@ -77,6 +104,8 @@ class IamPlanner {
   IamPlanner(const IamExport& source, const IamImportOptions& options, access::Transaction& trial)
       : source_(source),
         root_user_(options.root_user),
+        is_conversion_(options.is_conversion && !has_imported_console_admin(trial.state())),
+        restores_console_admin_(is_conversion_ && options.has_built_in_console_admin),
         now_ms_(trial.now_ms()),
         records_(trial, options.restored) {}
 
@@ -134,11 +163,31 @@ class IamPlanner {
     return report_.items.emplace_back(IamItem{kind, name});
   }
 
-  void plan_policy(const std::string& name, const std::string& text) {
+  bool is_attached(const std::string& policy) const {
+    const auto has_policy = [&](const auto& mapping) { return mapping.second.contains(policy); };
+    return std::ranges::any_of(source_.user_policies, has_policy) ||
+           std::ranges::any_of(source_.sts_user_policies, has_policy) ||
+           std::ranges::any_of(source_.group_policies, has_policy);
+  }
+
+  void plan_administration(const IamItem& item, const std::string& text, std::string& document) {
+    if (!is_conversion_) return;
+    const std::string_view loss = keep_administration(text, document);
+    if (loss.empty() || (item.kind == "policy" && !is_attached(item.name))) return;
+    report_.notes.push_back(
+        fmt::format("the {} {:?} {}, because only an unconditional admin:* has an equivalent. For "
+                    "single permissions, use IAM's actions",
+                    item.kind, item.name, loss));
+  }
+
+  void plan_policy(const std::string& name, const std::string& exported) {
+    const std::string text =
+        restores_console_admin_ && name == kConsoleAdmin ? kConsoleAdminPolicy : exported;
     IamItem& item = add_item("policy", name);
     PlannedPolicy& planned = policies_[name];
-    const auto translation = copy::translate_identity_policy(text);
+    auto translation = copy::translate_identity_policy(text);
     if (!translation) return skip_item(item, translation.error().detail);
+    plan_administration(item, text, translation->document);
     record_translation(item, *translation);
     if (translation->document.empty()) {
       item.outcome = IamOutcome::omitted;
@@ -148,6 +197,8 @@ class IamPlanner {
     access::Entity entity = records_.new_entity(policy_names_, item);
     const auto version = access::add_policy_version(entity, translation->document, now_ms_);
     if (!version) return skip_item(item, version.error().detail);
+    if (is_conversion_ && name == kConsoleAdmin)
+      entity.mutable_versions(0)->set_minio_document(text);
     if (auto id = records_.add_entity(std::move(entity), item))
       planned = {true, *std::move(id), translation->uses_user_name,
                  translation->allows_only_version_listing};
@@ -207,7 +258,8 @@ class IamPlanner {
       policy.copy =
           copy::translate_identity_policy(source_.policies.at(name), {kMinioNameConditionKey});
     if (!policy.copy->has_value()) return policy.copy->error();
-    const std::string& document = policy.copy->value().document;
+    std::string document = policy.copy->value().document;
+    if (is_conversion_) keep_administration(source_.policies.at(name), document);
     text_bytes_ += document.size();
     access::set_named(*user.mutable_inline_policies(), policy_names_.local_name(name), document);
     item.changes.push_back({fmt::format("has a copy of the policy {} that uses {} for its name",
@@ -273,6 +325,10 @@ class IamPlanner {
 
   // The export lacks root's secret, so this user only owns service accounts.
   void plan_root_user() {
+    if (is_conversion_) {
+      users_[root_user_].id.emplace();  // root's keys have no user
+      return;
+    }
     IamItem& item = add_item("user", root_user_);
     access::Entity entity = records_.new_entity(user_names_, item);
     item.document = copy::translate_identity_policy(kMinioRootPolicy).value().document;
@@ -302,7 +358,7 @@ class IamPlanner {
     return &parent->second;
   }
 
-  static Result<std::string> key_policy_of(const ExportedServiceAccount& account,
+  Result<std::string> key_policy_of(const ExportedServiceAccount& account,
                                            const PlannedUser& parent, IamItem& item) {
     if (account.policy.empty()) return std::string{};
     copy::IdentityPolicyOptions options{.needs_both_list_actions =
@@ -315,8 +371,11 @@ class IamPlanner {
       PREDA_TRY(translation, copy::translate_identity_policy(account.policy, options));
     }
     if (translation.uses_user_name) {
+      if (parent.id == "")
+        return make_error(ErrorCode::InvalidArgument, "it uses the user's name, but root has none");
       PREDA_CHECK(check_name_as_variable(account.parent));
     }
+    plan_administration(item, account.policy, translation.document);
     // A key without a policy would have all permissions of its user.
     if (translation.document.empty()) {
       translation.document = kDenyEverythingPolicy;
@@ -345,6 +404,7 @@ class IamPlanner {
     key.set_id(id);
     key.set_secret(std::string{account.secret.reveal()});
     key.set_user(parent.id.value_or(""));
+    key.set_is_service_account(key.user().empty());
     key.set_is_enabled(account.is_enabled && parent.is_enabled);
     key.set_expires_ms(account.expires_ms);
     key.set_description(imported_key_description(account.description));
@@ -371,6 +431,8 @@ class IamPlanner {
 
   const IamExport& source_;
   const std::string& root_user_;
+  bool is_conversion_;
+  bool restores_console_admin_;
   std::int64_t now_ms_;
   IamRecords records_;
   IamReport report_;
@@ -494,10 +556,10 @@ Task<Result<IamReport>> import_iam(copy::ControlContext context, access::AccessC
   co_return co_await import_iam_files(context.env, identities, files, std::move(options));
 }
 
-Result<IamReport> preview_iam_import(const IamExport& source, const std::string& root_user,
+Result<IamReport> preview_iam_import(const IamExport& source, const IamImportOptions& options,
                                      access::AccessStatePtr state, Random& random) {
   access::Transaction trial{std::move(state), WallTime{}, random};
-  PREDA_TRY(IamPlan plan, plan_iam_import(source, {root_user}, trial));
+  PREDA_TRY(IamPlan plan, plan_iam_import(source, options, trial));
   return std::move(plan.report);
 }
 

@@ -19,7 +19,7 @@ Task<Result<IamReport>> import_iam(copy::ControlContext context, access::AccessC
                                    copy::DirectorySpec directories, IamImportOptions options);
 
 // What import_iam() would report in a cluster with these identities.
-Result<IamReport> preview_iam_import(const IamExport& source, const std::string& root_user,
+Result<IamReport> preview_iam_import(const IamExport& source, const IamImportOptions& options,
                                      access::AccessStatePtr state, Random& random);
 
 }  // namespace predastore::importer

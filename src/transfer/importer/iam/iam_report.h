@@ -37,6 +37,9 @@ struct IamImportOptions {
   std::string root_user{};  // MinIO's, if its service accounts must be imported
   bool is_dry_run = false;
   std::vector<std::string> restored{};  // users and keys to import although they were removed
+  // This cluster takes MinIO's place, so root's keys and the administrators keep their permissions.
+  bool is_conversion = false;
+  bool has_built_in_console_admin = false;  // the drives store no policy of that name
 };
 
 }  // namespace predastore::importer
