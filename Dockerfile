@@ -15,7 +15,7 @@ COPY . .
 RUN mkdir -p .git/objects && scripts/build && scripts/package --out / rootfs
 
 FROM build AS build-minio
-RUN apt-get -qq update && apt-get -qq -y --no-install-recommends install curl && scripts/package --out / minio-rootfs
+RUN apt-get -qq update && apt-get -qq -y --no-install-recommends install curl wget && scripts/package --out / minio-rootfs
 
 # `scripts/package minio-image` builds this stage alone. It runs as root in /, as setups for MinIO expect.
 FROM scratch AS minio

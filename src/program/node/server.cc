@@ -142,6 +142,7 @@ class Process final : public Platform {
                                     {"admin", config_.admin_address},
                                     {"console", console_url()}});
       print_banner();
+      announce_minio_api(config_);
       env_.clock.cancel(ready_timer_);
       tell_service_manager(fmt::format("READY=1\nSTATUS=serving S3 at {}", config_.s3_address));
       co_await wait_for_signal();
@@ -230,7 +231,7 @@ class Process final : public Platform {
     co_await node_->wait_until_running();
     node_->tasks().start(settings_sync);
     if (!config_.startup.metrics_address.empty()) {
-      metrics_server_.emplace(env_, answer_metrics(env_.clock, admin_api_->dispatcher()));
+      metrics_server_.emplace(env_, answer_metrics(env_, admin_api_->dispatcher()));
       PREDA_CO_CHECK(
           co_await metrics_server_->start(config_.startup.metrics_address, std::nullopt));
     }

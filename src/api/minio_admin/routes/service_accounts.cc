@@ -275,7 +275,8 @@ Result<void> list_access_keys(const Call& call) {
     // Root and an imported user can have the same name.
     json::object& entry = result.emplace(parent.name, json::object{}).first->value().get_object();
     if (type == "users-only") continue;
-    json::array& listed = entry.emplace("serviceAccounts", json::array{}).first->value().get_array();
+    json::array& listed =
+        entry.emplace("serviceAccounts", json::array{}).first->value().get_array();
     for (const json::value& key : describe_keys(parent, keys[parent.id])) listed.push_back(key);
   }
   call.respond(result);

@@ -22,6 +22,10 @@ namespace {
 using DirectoryList = std::vector<std::string>;
 
 constexpr const char* kBitnamiVolume = "/bitnami/minio/data";
+constexpr const char* kSeveralHostsAdvice =
+    "MinIO's data on several hosts cannot be converted in place. Start a new cluster on empty "
+    "volumes, with local directories in MINIO_VOLUMES and the hosts in PREDASTORE_PEERS, and copy "
+    "any data from the running MinIO with `predastore import`";
 
 bool has_entry(const std::string& directory, const char* name) {
   std::error_code ignored;
@@ -30,6 +34,24 @@ bool has_entry(const std::string& directory, const char* name) {
 
 bool has_node_among(const DirectoryList& directories) {
   return std::ranges::any_of(directories, procedures::holds_node, procedures::node_directory_in);
+}
+
+// MinIO starts only on a host that its URLs name, so a single host is this one. It is not resolved,
+// because Kubernetes may publish the name of a pod only once that is ready.
+Result<DirectoryList> strip_drive_urls(DirectoryList patterns) {
+  std::string own_host;
+  for (std::string& pattern : patterns) {
+    if (!pattern.starts_with("http://") && !pattern.starts_with("https://")) continue;
+    std::string_view path = std::string_view{pattern}.substr(pattern.find("//") + 2);
+    const auto hosts = procedures::expand_ranges(take_until(path, '/'), 1);
+    if (hosts && own_host.empty()) own_host = hosts->front();
+    if (!hosts || hosts->front() != own_host)
+      return make_error(
+          ErrorCode::InvalidArgument,
+          fmt::format("the drives' URLs name several hosts. {}", kSeveralHostsAdvice));
+    if (!strip(path, "/").empty()) pattern = fmt::format("/{}", path);
+  }
+  return patterns;
 }
 
 Result<DirectoryList> expand_directories(const DirectoryList& patterns) {
@@ -63,8 +85,7 @@ Result<void> check_location_variables(Variables& variables) {
   const char* const mode = "MINIO_DISTRIBUTED_MODE_ENABLED";
   if (list_contains("yes true 1", ' ', http::to_lower(variables.get(mode))))
     return NamedValue{mode}.invalid(
-        "this mode is not supported. Unset it, and list the drives in MINIO_VOLUMES and the hosts "
-        "in PREDASTORE_PEERS");
+        fmt::format("this mode is not supported, so unset it. {}", kSeveralHostsAdvice));
   return {};
 }
 
@@ -104,7 +125,8 @@ Result<DirectoryList> image_directories(Variables& variables, const drives::Moun
   PREDA_TRY(const NamedValue named,
             variables.load({"MINIO_ARGS", "MINIO_VOLUMES", "MINIO_ENDPOINTS"}));
   PREDA_CHECK(check_no_shell_syntax(named));
-  if (!named.text.empty()) return expand_directories(named.items());
+  PREDA_TRY(const DirectoryList patterns, strip_drive_urls(named.items()));
+  if (!named.text.empty()) return expand_directories(patterns);
   if (has_arguments) return usual;
   return bitnami_directories(variables, mounts, usual);
 }
@@ -126,6 +148,9 @@ Result<DataLocation> locate_data(std::vector<std::string> arguments, Variables& 
     // The container image sets PREDASTORE_DIR, so the user's MINIO_VOLUMES takes precedence.
     PREDA_TRY(const NamedValue value, variables.load({"MINIO_VOLUMES", "PREDASTORE_DIR"}));
     arguments = value.name.starts_with("MINIO") ? value.items() : std::vector{value.text};
+  }
+  if (is_minio_image(variables)) {
+    PREDA_TRY(arguments, strip_drive_urls(arguments));
   }
   PREDA_TRY(const DirectoryList usual, expand_directories(arguments));
   if (!is_minio_image(variables)) return DataLocation{usual};

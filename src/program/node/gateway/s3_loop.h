@@ -9,6 +9,7 @@
 #include "http/server.h"
 #include "node/gateway/console_redirect.h"
 #include "node/gateway/health.h"
+#include "node/startup/metrics_port.h"
 #include "s3/gateway.h"
 #include "s3/logging/access_log.h"
 
@@ -31,6 +32,7 @@ class S3Loop {
     ProbeCheck problem;
     std::optional<http::ServerOptions> website{};
     ConsoleRedirect redirect{};  // applies after open_console()
+    Scraper public_metrics{};    // may be empty
   };
 
   // With a port: of `server`. Without: behind another one, see http::Server::share().

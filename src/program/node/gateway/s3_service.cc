@@ -149,7 +149,8 @@ S3Loop::Parts S3Service::parts(const Options& options, s3::Services services,
   server.is_probe = is_probe;
   server.error_page = s3::refusal_pages(env_.random, config().node_name, count);
   return {services,          identities, std::move(gateway), std::move(log),
-          std::move(server), {},         website_,           ConsoleRedirect{config(), settings_}};
+          std::move(server), {},         website_,           ConsoleRedirect{config(), settings_},
+          public_metrics_};
 }
 
 Task<Result<void>> S3Service::open(Options options) {
@@ -166,6 +167,8 @@ Task<Result<void>> S3Service::open(Options options) {
       std::clamp<std::size_t>(options.connections_max / 4, 1, kPacedTransfersMax));
   feed_readers_ = std::make_shared<s3::FeedReaders>(
       std::clamp<std::size_t>(options.connections_max / 4, 1, s3::FeedReaders::kReadersMax));
+  if (config().startup.minio.has_public_metrics)
+    public_metrics_ = make_scraper(env_, *options.dispatcher);
   for (const OtherLoop& loop : options.other_loops) {
     PREDA_CO_CHECK(co_await open_other(&options, &loop));
   }

@@ -81,6 +81,7 @@ class S3Service {
   S3Metrics metrics_;
   admin::Dispatcher* dispatcher_ = nullptr;
   Health health_;
+  Scraper public_metrics_;
   // Of all loops.
   std::shared_ptr<s3::DocumentMemory> documents_;
   std::shared_ptr<std::atomic<std::size_t>> waiting_;

@@ -1,6 +1,9 @@
 #include "node/startup/minio_setup.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cstdio>
 #include <string>
 #include <utility>
 
@@ -166,7 +169,17 @@ void MinioSetup::report_profile(bool is_on) const {
                         {{"to_enable", "predastore cluster set --minio-profile on"}});
 }
 
-Task<Result<void>> keep_cors_origins(Node* node, std::vector<std::string> origins, Instant deadline) {
+void announce_minio_api(const Config& config) {
+  if (!config.startup.minio.has_image_defaults) return;
+  const std::string line = fmt::format(
+      "API: {}://{}", config.s3_tls_certificate_file.empty() ? "http" : "https", config.s3_address);
+  telemetry::log_info("opened the S3 port", {{"banner", line}});
+  std::puts(line.c_str());
+  std::fflush(stdout);
+}
+
+Task<Result<void>> keep_cors_origins(Node* node, std::vector<std::string> origins,
+                                     Instant deadline) {
   features::SettingsSync& shared = *node->features().settings;
   const std::function<void(features::SettingsRecord&)> change =
       [&origins](features::SettingsRecord& record) { record.set(kCorsOriginsKey, origins); };

@@ -34,8 +34,12 @@ class MinioSetup {
   std::optional<Instant> retry_until_;
 };
 
+// In the -minio image, Testcontainers waits for "API:" on standard output or standard error.
+void announce_minio_api(const Config& config);
+
 // Stores the origins of MinIO's configuration as `cluster set` does, and applies them on this node.
-Task<Result<void>> keep_cors_origins(Node* node, std::vector<std::string> origins, Instant deadline);
+Task<Result<void>> keep_cors_origins(Node* node, std::vector<std::string> origins,
+                                     Instant deadline);
 
 // Creates a bucket for each directory that appears while the server runs, once: a bucket that a
 // client deletes then stays deleted until the next start.

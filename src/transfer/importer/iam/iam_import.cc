@@ -359,7 +359,7 @@ class IamPlanner {
   }
 
   Result<std::string> key_policy_of(const ExportedServiceAccount& account,
-                                           const PlannedUser& parent, IamItem& item) {
+                                    const PlannedUser& parent, IamItem& item) {
     if (account.policy.empty()) return std::string{};
     copy::IdentityPolicyOptions options{.needs_both_list_actions =
                                             parent.allows_only_version_listing};
