@@ -74,8 +74,8 @@ predastore_group(transfer)
 predastore_folder(events WARM USES access meta outbound s3wire http model telemetry env digest base
                   LINKS Boost::json library::pugixml library::rdkafka library::nats library::rabbitmq
                   library::hiredis)
-predastore_folder(volume COLD USES model env base
-                  LINKS Boost::json PkgConfig::ISAL PkgConfig::XXHASH library::highwayhash library::mpack)
+predastore_folder(volume COLD USES model crypto env digest base
+                  LINKS Boost::json OpenSSL::Crypto PkgConfig::ISAL PkgConfig::XXHASH library::highwayhash library::mpack)
 predastore_folder(copy COLD USES volume events kms access lifecycle repair object jobs meta rpc s3client outbound s3wire http model
                   crypto telemetry env digest base
                   LINKS Boost::json library::pugixml)

@@ -14,6 +14,7 @@
 #include "audit/audit_options.h"
 #include "base/result.h"
 #include "cluster/members/node_entry.h"
+#include "crypto/secret.h"
 #include "env/text_file.h"
 #include "kms/vault_options.h"
 #include "model/ids.h"
@@ -122,6 +123,7 @@ struct MinioStartup {
   std::vector<std::string> directory_buckets{};
   std::function<std::vector<std::string>()> find_directory_buckets{};  // blocks; may be empty
   std::string master_key_name{};
+  crypto::Secret static_key{};                             // only decrypts MinIO's files
   std::optional<std::vector<std::string>> cors_origins{};  // overrides the file
   std::shared_ptr<const admin::api::Manifest> webhooks{};  // only targets; null: none
 };
@@ -147,6 +149,8 @@ struct StartupOptions {
   std::string bulk_transport{};  // of this node, unless the cluster has the setting
   kms::VaultOptions vault{};     // with an address, it replaces the section of the file
   MinioStartup minio{};
+  bool is_temporary = false;       // a node of `predastore run`, which accepts any region
+  bool opens_new_buckets = false;  // its --new-buckets
   std::string
       bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
   std::uint8_t share_index = 0;  // of this peer

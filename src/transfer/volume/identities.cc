@@ -9,6 +9,7 @@
 
 #include "base/parse.h"
 #include "base/text.h"
+#include "volume/encoding/ciphers.h"
 #include "volume/key_walk.h"
 #include "volume/system_files.h"
 
@@ -104,6 +105,31 @@ void add_built_in_policies(JsonObject& policies) {
   }
 }
 
+Result<Documents> load_identity_files(const VolumePtr& volume) {
+  if (!volume->is_minio())
+    return make_error(ErrorCode::NotFound, "the directory has no .minio.sys, and so no identities");
+  Documents files;
+  std::size_t bytes = 0;
+  for (const IdentityKind& kind : kIdentityKinds) {
+    KeyWalk walk{volume, kSystemBucket, {.prefix = std::string{kIamFolder}.append(kind.folder)}};
+    for (;;) {
+      PREDA_TRY(const std::optional<Key> key, walk.next());
+      if (!key) break;
+      if (!key->versions.empty() && !key->versions.front().obstacle.empty())
+        return make_error(ErrorCode::Corruption, fmt::format("cannot read {:?}: {}", key->name,
+                                                             key->versions.front().obstacle));
+      PREDA_TRY(auto text, volume->load_stored_file(key->name));
+      if (!text) continue;
+      bytes += key->name.size() + text->size();
+      if (bytes > kIdentitiesMaxBytes)
+        return make_error(ErrorCode::Unsupported,
+                          fmt::format("the identities exceed 32 MiB. {}", kUseIamExport));
+      files.emplace(key->name.substr(kIamFolder.size()), *std::move(text));
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
 Result<Documents> export_identities(const Documents& files) {
@@ -130,26 +156,24 @@ Result<Documents> export_identities(const Documents& files) {
 }
 
 Result<Documents> load_identities(const VolumePtr& volume) {
-  if (!volume->is_minio())
-    return make_error(ErrorCode::NotFound, "the directory has no .minio.sys, and so no identities");
-  Documents files;
-  std::size_t bytes = 0;
-  for (const IdentityKind& kind : kIdentityKinds) {
-    KeyWalk walk{volume, kSystemBucket, {.prefix = std::string{kIamFolder}.append(kind.folder)}};
-    for (;;) {
-      PREDA_TRY(const std::optional<Key> key, walk.next());
-      if (!key) break;
-      if (!key->versions.empty() && !key->versions.front().obstacle.empty())
-        return make_error(ErrorCode::Corruption, fmt::format("cannot read {:?}: {}", key->name,
-                                                             key->versions.front().obstacle));
-      PREDA_TRY(auto text, volume->load_system_file(key->name));
-      if (!text) continue;
-      bytes += key->name.size() + text->size();
-      if (bytes > kIdentitiesMaxBytes)
-        return make_error(ErrorCode::Unsupported,
-                          fmt::format("the identities exceed 32 MiB. {}", kUseIamExport));
-      files.emplace(key->name.substr(kIamFolder.size()), *std::move(text));
-    }
+  PREDA_TRY(Documents files, load_identity_files(volume));
+  for (auto& [path, text] : files) {
+    const std::string name = std::string{kIamFolder} + path;
+    if (!is_encrypted_system_file(name, text)) continue;
+    Result<std::string> plain = decrypt_system_file(volume->static_key(), name, text);
+    if (!plain)
+      return make_error(ErrorCode::Unsupported,
+                        fmt::format("the identity file {:?} is encrypted, and {}. {}", path,
+                                    plain.error().detail, kUseIamExport));
+    text = *std::move(plain);
+  }
+  return export_identities(files);
+}
+
+Result<Documents> load_stored_identities(const VolumePtr& volume) {
+  PREDA_TRY(Documents files, load_identity_files(volume));
+  for (const auto& [path, text] : files) {
+    if (is_encrypted_system_file(kIamFolder, text)) return files;
   }
   return export_identities(files);
 }

@@ -14,6 +14,9 @@ Result<Documents> parse_bucket_metadata(std::string_view bytes);
 // The files of `mc admin cluster iam export`. One unreadable file fails all, because it could hold
 // a Deny. Errors contain no secret.
 Result<Documents> load_identities(const VolumePtr& volume);
+// For fingerprints, which must not depend on the static key: the same, or the stored files if any
+// is encrypted.
+Result<Documents> load_stored_identities(const VolumePtr& volume);
 // `files` are named relative to config/iam/.
 Result<Documents> export_identities(const Documents& files);
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/json/codec.h"
+#include "volume/encoding/ciphers.h"
 #include "volume/file_volume.h"
 #include "volume/xl/xl_volume.h"
 
@@ -38,7 +39,10 @@ namespace {
 constexpr std::size_t kSystemFileMaxBytes = 4U << 20;
 
 Result<DriveFormat> load_format(const ReadOnlyTree& tree) {
-  PREDA_TRY(const ReadOnlyFile file, tree.open_file(".minio.sys/format.json"));
+  auto opened = tree.open_file(kMovedFormatFile);
+  if (!opened && opened.error().code == ErrorCode::NotFound)
+    opened = tree.open_file(".minio.sys/format.json");
+  PREDA_TRY(const ReadOnlyFile file, std::move(opened));
   PREDA_TRY(const std::string text, file.read(0, std::min(file.size_bytes, kSystemFileMaxBytes)));
   DriveFormat format;
   ErasureFields fields;
@@ -81,7 +85,7 @@ class Deployment {
 
   void note(std::string text) { notes_.push_back(std::move(text)); }
 
-  Result<VolumePtr> open() && {
+  Result<VolumePtr> open(const crypto::Secret& static_key) && {
     std::vector<ErasureSet> sets;
     bool has_enough = !sets_.empty();
     for (auto& [ids, set] : sets_) {
@@ -93,7 +97,8 @@ class Deployment {
       sets.push_back(std::move(set));
     }
     if (has_enough)
-      return open_xl_volume("xl:" + id_, std::move(sets), pools_.size(), std::move(notes_));
+      return open_xl_volume("xl:" + id_, std::move(sets), pools_.size(), std::move(notes_),
+                            static_key);
     return make_error(ErrorCode::NotFound,
                       fmt::format("too few drives: {}. Mount and name the drives of all hosts, or "
                                   "import from a running MinIO with `predastore import start URL`",
@@ -111,7 +116,8 @@ class Deployment {
 }  // namespace
 
 Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
-                              const std::vector<std::string>& excluded) {
+                              const std::vector<std::string>& excluded,
+                              const crypto::Secret& static_key) {
   Deployment deployment;
   bool has_tree = false, has_drive = false;
   for (const std::string& path : paths) {
@@ -139,10 +145,19 @@ Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
     return make_error(ErrorCode::NotFound,
                       "none of the directories has .minio.sys. Mount MinIO's drives, or for plain "
                       "files, specify one parent directory and then bucket names without a slash");
-  return std::move(deployment).open();
+  return std::move(deployment).open(static_key);
 }
 
 Result<std::optional<std::string>> Volume::load_system_file(const std::string& key) const {
+  PREDA_TRY(std::optional<std::string> stored, load_stored_file(key));
+  if (!stored || !is_encrypted_system_file(key, *stored)) return stored;
+  Result<std::string> plain = decrypt_system_file(static_key_, key, *stored);
+  if (plain) return std::optional{*std::move(plain)};
+  return make_error(ErrorCode::Unsupported, fmt::format("{:?} is encrypted, and {}",
+                                                        ".minio.sys/" + key, plain.error().detail));
+}
+
+Result<std::optional<std::string>> Volume::load_stored_file(const std::string& key) const {
   const auto unreadable = [&key](std::string_view reason) {
     return make_error(ErrorCode::Corruption,
                       fmt::format("cannot read {:?}: {}", ".minio.sys/" + key, reason));
@@ -179,7 +194,9 @@ void Version::set_metadata(std::string name, std::string value) {
     return reject("is encrypted");
   if (name == "compression") return reject("is compressed");
   if (name.starts_with("transition")) return reject("is in a remote tier");
-  const bool is_bookkeeping = name == "inline-data" || name == "actual-size" ||
+  if (name == "erasure-upgraded") has_upgraded_parity = true;
+  const bool is_bookkeeping = name == "erasure-upgraded" || name == "data-mov" ||
+                              name == "healing" || name == "inline-data" || name == "actual-size" ||
                               name == "replica-status" || name == "replication-status" ||
                               name.starts_with("replication-reset") || name.ends_with("-timestamp");
   if (!is_bookkeeping && obstacle.empty())

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "crypto/secret.h"
 #include "env/read_only_tree.h"
 
 // Reads MinIO's drives, and plain trees of files. See docs/internals/formats/minio.md. All calls
@@ -14,6 +15,8 @@
 namespace predastore::volume {
 
 inline constexpr const char* kSystemBucket = ".minio.sys";
+// Replaces format.json once a conversion has started to move the data.
+inline constexpr const char* kMovedFormatFile = ".minio.sys/format.moved.json";
 inline constexpr const char* kNullId = "null";
 inline constexpr const char* kUnknownId = "unknown";  // stands for a key's unreadable history
 inline constexpr const char* kUseOnlineImport =
@@ -35,6 +38,15 @@ struct Part {
   friend bool operator==(const Part&, const Part&) = default;
 };
 
+// What decode_version() needs of a stored version.
+struct Encoding {
+  bool is_compressed = false;
+  bool is_encrypted = false;
+  std::map<std::string, std::string> attributes{};  // in lower case, without MinIO's prefix
+  std::vector<std::uint64_t> part_bytes{};          // before compression
+  friend bool operator==(const Encoding&, const Encoding&) = default;
+};
+
 struct Version {
   std::string id = kNullId;
   std::int64_t modified_ns = 0;
@@ -46,6 +58,17 @@ struct Version {
   std::string obstacle{};                        // why it cannot be imported, and the alternative
   std::shared_ptr<const Content> content{};      // null for a delete marker or with an obstacle
 
+  std::string data_directory{};  // of the part files, beside xl.meta; empty for a plain file
+  std::uint32_t data_shards = 1;
+  std::uint32_t parity_shards = 0;
+  bool has_upgraded_parity = false;  // MinIO added parity, because drives were offline
+  bool is_inline = false;            // on any drive
+  std::uint64_t file_bytes = 0;      // after compression and encryption, before erasure coding
+  Encoding encoding{};
+  std::shared_ptr<const Version> stored{};  // set if this is the decoded form
+
+  // Independent of the static key.
+  const Version& as_stored() const { return stored != nullptr ? *stored : *this; }
   void set_metadata(std::string name, std::string value);
   friend bool operator==(const Version&, const Version&) = default;
 };
@@ -80,15 +103,26 @@ class Volume {
   // In no order, and with repetitions. Fails if names could be missing.
   virtual Result<void> list(const std::string& path, const NameVisitor& visit) const = 0;
 
-  // A small object of kSystemBucket, if it exists.
+  // A small object of kSystemBucket, if it exists. Only the first call decrypts it.
   Result<std::optional<std::string>> load_system_file(const std::string& key) const;
+  Result<std::optional<std::string>> load_stored_file(const std::string& key) const;
+  const crypto::Secret& static_key() const { return static_key_; }
+
+ protected:
+  Volume() = default;
+  explicit Volume(crypto::Secret key) : static_key_(std::move(key)) {}
+
+ private:
+  crypto::Secret static_key_;
 };
 using VolumePtr = std::shared_ptr<const Volume>;
 
 // `paths` are the drives of one deployment in any order, or one plain tree. Nothing in `excluded`
-// is read. Unsupported for an unknown format, and NotFound for too few drives.
+// is read. Unsupported for an unknown format, and NotFound for too few drives. `static_key` has
+// the bytes of MINIO_KMS_SECRET_KEY.
 Result<VolumePtr> open_volume(const std::vector<std::string>& paths,
-                              const std::vector<std::string>& excluded = {});
+                              const std::vector<std::string>& excluded = {},
+                              const crypto::Secret& static_key = {});
 
 // False for the entries of a drive that hold no user's data, such as .minio.sys.
 bool may_be_bucket(std::string_view name);

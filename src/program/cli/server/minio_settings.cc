@@ -15,18 +15,20 @@ namespace predastore::cli {
 namespace {
 
 // The value is NAME:BASE64. Errors never quote it.
-Result<std::string> load_master_key_name(Variables& variables) {
+Result<void> load_static_key(Variables& variables, node::MinioStartup& minio) {
   constexpr std::size_t kKeyBytes = 32;
   PREDA_TRY(const NamedValue value, variables.load({"MINIO_KMS_SECRET_KEY"}));
-  if (value.text.empty()) return std::string{};
+  if (value.text.empty()) return {};
   const std::size_t colon = value.text.find(':');
-  if (colon == std::string::npos ||
-      from_base64(value.text.substr(colon + 1)).value_or("").size() != kKeyBytes)
+  crypto::Secret key{from_base64(value.text.substr(colon + 1)).value_or("")};
+  if (colon == std::string::npos || key.reveal().size() != kKeyBytes)
     return value.invalid("must be NAME:KEY, where KEY is 32 bytes in base64");
+  minio.static_key = std::move(key);
   std::string name = value.text.substr(0, colon);
   if (const auto valid = kms::check_key_name(name); !valid)
     return value.invalid(valid.error().detail);
-  return name;
+  minio.master_key_name = std::move(name);
+  return {};
 }
 
 bool has_minio_defaults(const ServerFlags& flags, Variables& variables) {
@@ -60,10 +62,8 @@ Result<void> load_minio_encryption(Variables& variables, node::StartupOptions& s
   }
   if (!startup.root_key) return {};
   // Earlier releases ignored this variable, so it must not prevent a start.
-  if (auto name = load_master_key_name(variables)) {
-    startup.minio.master_key_name = *std::move(name);
-  } else {
-    telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", name.error().detail}});
+  if (const auto loaded = load_static_key(variables, startup.minio); !loaded) {
+    telemetry::log_warn("ignored an invalid MinIO setting", {{"reason", loaded.error().detail}});
   }
   return {};
 }

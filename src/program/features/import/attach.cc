@@ -7,8 +7,9 @@
 namespace predastore::features {
 
 void attach_import(Registry& registry, const Host& host, Shared& shared) {
-  auto& directories = registry.create<copy::DirectoryAccess>(host.options.config.node_id,
-                                                             private_paths(host.options));
+  auto& directories = registry.create<copy::DirectoryAccess>(
+      host.options.config.node_id, private_paths(host.options),
+      host.options.config.startup.minio.static_key);
   const auto store_of = [&host, &shared, &directories](const LoopParts& loop) {
     return copy::LocalStore{
         loop.env,           loop.objects,          loop.meta,

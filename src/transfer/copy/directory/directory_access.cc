@@ -20,7 +20,7 @@ Blocking& DirectoryAccess::threads() {
 }
 
 Result<volume::VolumePtr> DirectoryAccess::open(const DirectorySpec& spec) {
-  Result<volume::VolumePtr> opened = volume::open_volume(spec.paths, excluded_);
+  Result<volume::VolumePtr> opened = volume::open_volume(spec.paths, excluded_, static_key_);
   if (opened && spec.deployment && spec.deployment != (*opened)->deployment())
     opened = make_error(
         ErrorCode::NotFound,

@@ -21,8 +21,8 @@ struct OpenListing {
 class DirectoryAccess {
  public:
   // No import reads the files and directories in `excluded`.
-  DirectoryAccess(NodeId self, std::vector<std::string> excluded)
-      : self_(self), excluded_(std::move(excluded)) {}
+  DirectoryAccess(NodeId self, std::vector<std::string> excluded, crypto::Secret static_key = {})
+      : self_(self), excluded_(std::move(excluded)), static_key_(std::move(static_key)) {}
 
   NodeId self() const { return self_; }
   // Started on first use. A slow source must not occupy the threads that serve clients.
@@ -40,6 +40,7 @@ class DirectoryAccess {
  private:
   const NodeId self_;
   const std::vector<std::string> excluded_;
+  const crypto::Secret static_key_;  // MinIO's
   std::mutex mutex_;
   std::map<std::vector<std::string>, volume::VolumePtr> volumes_;  // by paths
   std::list<OpenListing> listings_;                                // oldest first

@@ -120,6 +120,14 @@ class Election {
           fmt::format("too few drives have the version: {} of {}{}. Add the missing drives",
                       winner.shards.size(), set_.size, problem_);
     }
+    if (layout.data_shards > 0) {
+      version.data_directory = layout.directory;
+      version.data_shards = static_cast<std::uint32_t>(layout.data_shards);
+      version.parity_shards = static_cast<std::uint32_t>(layout.parity_shards);
+      version.is_inline = std::ranges::any_of(
+          shards, [](const Shard& each) { return each.inline_shard.has_value(); });
+      version.file_bytes = version.size_bytes;
+    }
     if (version.obstacle.empty() && !version.is_delete_marker)
       version.content = make_sharded_content(path_, layout, version.parts, std::move(shards));
     return version;

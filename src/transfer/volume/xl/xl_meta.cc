@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "volume/file_volume.h"
 #include "volume/msgpack.h"
 
 namespace predastore::volume {
@@ -35,35 +36,18 @@ std::string uuid_text(std::string_view bytes) {
   return text;
 }
 
-// checksum := flags:varint value [part_count:varint part_value...]
-void set_checksum(Version& version, std::string_view bytes) {
-  struct Algorithm {
-    unsigned flag;
-    std::size_t size_bytes;
-    const char* name;
-  };
-  constexpr unsigned kTrailer = 1, kMultipart = 64, kPartValues = 128, kCrc64 = 256, kFull = 512;
-  constexpr auto kAlgorithms = std::to_array<Algorithm>({{2, 32, "sha256"},
-                                                         {4, 20, "sha1"},
-                                                         {8, 4, "crc32"},
-                                                         {16, 4, "crc32c"},
-                                                         {kCrc64, 8, "crc64nvme"}});
-  if (bytes.size() < 3) return;
-  const auto byte = [&bytes](std::size_t i) -> unsigned {
-    return static_cast<unsigned char>(bytes[i]);
-  };
-  const unsigned flags = byte(0) < 128 ? byte(0) : (byte(0) - 128) | byte(1) << 7;
-  bytes.remove_prefix(byte(0) < 128 ? 1 : 2);
-  const unsigned algorithm = flags & ~(kTrailer | kMultipart | kPartValues | kFull);
-  const auto* known = std::ranges::find(kAlgorithms, algorithm, &Algorithm::flag);
-  if (known == kAlgorithms.end()) {
-    version.headers["x-amz-checksum-unknown"] = "unknown";  // the import reports the loss
-    return;
-  }
-  version.headers[std::string{"x-amz-checksum-"} + known->name] =
-      to_base64(as_bytes(bytes.substr(0, known->size_bytes)));
-  const bool is_composite = (flags & (kMultipart | kFull | kCrc64)) == kMultipart;
-  version.headers["x-amz-checksum-type"] = is_composite ? "COMPOSITE" : "FULL_OBJECT";
+// Returns whether the attribute marks the version as compressed or encrypted.
+bool add_to_encoding(Encoding& encoding, std::string name, std::string_view value) {
+  constexpr std::string_view kPrefix = "x-minio-internal-";
+  if (!name.starts_with(kPrefix)) return false;
+  name.erase(0, kPrefix.size());
+  const bool compresses = name == "compression";
+  const bool encrypts = name.starts_with("server-side-encryption") || name == "encrypted-multipart";
+  encoding.is_compressed = encoding.is_compressed || compresses;
+  encoding.is_encrypted = encoding.is_encrypted || encrypts;
+  if (compresses || encrypts || name == "crc" || name == "actual-size")
+    encoding.attributes[name] = value;
+  return compresses || encrypts;
 }
 
 void read_metadata(PackReader& reader, XlRecord& record) {
@@ -71,6 +55,8 @@ void read_metadata(PackReader& reader, XlRecord& record) {
   std::map<std::string_view, std::string_view> sorted;
   reader.fields([&](std::string_view name) { sorted[name] = reader.bytes(); });
   for (const auto& [name, value] : sorted) {
+    if (add_to_encoding(record.version.encoding, ascii_lowercase(std::string{name}), value))
+      continue;
     if (name == "x-minio-internal-crc")
       set_checksum(record.version, value);
     else if (name == "x-minio-internal-free-version")
@@ -94,6 +80,7 @@ std::vector<std::uint64_t> read_numbers(PackReader& reader) {
 // Returns whether the fields describe an object that this release can read.
 bool read_object(PackReader& reader, XlRecord& record) {
   Layout& layout = record.layout;
+  Encoding& encoding = record.version.encoding;
   std::uint64_t code = 0, hash = 0, size_bytes = 0;
   std::vector<std::uint64_t> numbers, sizes;
   using Field = std::pair<std::string_view, std::uint64_t*>;
@@ -113,11 +100,16 @@ bool read_object(PackReader& reader, XlRecord& record) {
       numbers = read_numbers(reader);
     else if (name == "PartSizes")
       sizes = read_numbers(reader);
+    else if (name == "PartASizes")
+      encoding.part_bytes = read_numbers(reader);
     else if (name == "MetaSys" || name == "MetaUsr")
       read_metadata(reader, record);
     else
       reader.skip();
   });
+  // Drives need not agree on what is not used.
+  if (!encoding.is_compressed) encoding.part_bytes.clear();
+  if (!encoding.is_compressed && !encoding.is_encrypted) encoding = {};
   record.shard -= 1;
   if (numbers.size() != sizes.size()) return false;
   for (std::size_t i = 0; i < numbers.size(); ++i) {
@@ -197,6 +189,37 @@ Result<void> locate_inline_shards(MetaCursor& cursor, std::vector<XlRecord>& rec
 }
 
 }  // namespace
+
+// checksum := flags:varint value [part_count:varint part_value...]
+void set_checksum(Version& version, std::string_view bytes) {
+  struct Algorithm {
+    unsigned flag;
+    std::size_t size_bytes;
+    const char* name;
+  };
+  constexpr unsigned kTrailer = 1, kMultipart = 64, kPartValues = 128, kCrc64 = 256, kFull = 512;
+  constexpr auto kAlgorithms = std::to_array<Algorithm>({{2, 32, "sha256"},
+                                                         {4, 20, "sha1"},
+                                                         {8, 4, "crc32"},
+                                                         {16, 4, "crc32c"},
+                                                         {kCrc64, 8, "crc64nvme"}});
+  if (bytes.size() < 3) return;
+  const auto byte = [&bytes](std::size_t i) -> unsigned {
+    return static_cast<unsigned char>(bytes[i]);
+  };
+  const unsigned flags = byte(0) < 128 ? byte(0) : (byte(0) - 128) | byte(1) << 7;
+  bytes.remove_prefix(byte(0) < 128 ? 1 : 2);
+  const unsigned algorithm = flags & ~(kTrailer | kMultipart | kPartValues | kFull);
+  const auto* known = std::ranges::find(kAlgorithms, algorithm, &Algorithm::flag);
+  if (known == kAlgorithms.end()) {
+    version.headers[kUnknownChecksumHeader] = "unknown";  // the import reports the loss
+    return;
+  }
+  version.headers[std::string{"x-amz-checksum-"} + known->name] =
+      to_base64(as_bytes(bytes.substr(0, known->size_bytes)));
+  const bool is_composite = (flags & (kMultipart | kFull | kCrc64)) == kMultipart;
+  version.headers["x-amz-checksum-type"] = is_composite ? "COMPOSITE" : "FULL_OBJECT";
+}
 
 Result<std::vector<XlRecord>> parse_xl_records(std::string_view bytes, std::string_view id) {
   PackReader reader{bytes};

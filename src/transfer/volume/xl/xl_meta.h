@@ -40,4 +40,8 @@ Result<std::vector<XlRecord>> parse_xl_meta(const ExtentReader& read, std::uint6
 // The part of the file that its checksum covers.
 Result<std::vector<XlRecord>> parse_xl_records(std::string_view bytes, std::string_view id = {});
 
+// Adds the headers of a stored checksum, or kUnknownChecksumHeader.
+inline constexpr const char* kUnknownChecksumHeader = "x-amz-checksum-unknown";
+void set_checksum(Version& version, std::string_view bytes);
+
 }  // namespace predastore::volume

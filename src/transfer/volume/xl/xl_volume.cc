@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "volume/encoding/decoding.h"
 #include "volume/msgpack.h"
 
 namespace predastore::volume {
@@ -14,8 +15,10 @@ constexpr std::string_view kFinalSlash = "__XLDIR__";
 
 class XlVolume final : public Volume {
  public:
-  XlVolume(std::string deployment, std::vector<ErasureSet> sets, std::vector<std::string> notes)
-      : deployment_(std::move(deployment)),
+  XlVolume(std::string deployment, std::vector<ErasureSet> sets, std::vector<std::string> notes,
+           const crypto::Secret& key)
+      : Volume(key),
+        deployment_(std::move(deployment)),
         sets_(std::move(sets)),
         overview_{.notes = std::move(notes)} {}
 
@@ -89,6 +92,8 @@ class XlVolume final : public Volume {
     std::set<std::string> ids;
     std::erase_if(all.versions,
                   [&ids](const Version& each) { return !ids.insert(each.id).second; });
+    for (Version& version : all.versions)
+      version = decode_version(std::move(version), bucket, key, static_key());
     return all;
   }
 
@@ -129,9 +134,10 @@ class XlVolume final : public Volume {
 }  // namespace
 
 Result<VolumePtr> open_xl_volume(std::string deployment, std::vector<ErasureSet> sets,
-                                 std::size_t pool_count, std::vector<std::string> notes) {
-  auto opened =
-      std::make_shared<XlVolume>(std::move(deployment), std::move(sets), std::move(notes));
+                                 std::size_t pool_count, std::vector<std::string> notes,
+                                 const crypto::Secret& static_key) {
+  auto opened = std::make_shared<XlVolume>(std::move(deployment), std::move(sets), std::move(notes),
+                                           static_key);
   PREDA_CHECK(opened->check_pools(pool_count));
   return VolumePtr{std::move(opened)};
 }
