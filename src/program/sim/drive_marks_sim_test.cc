@@ -49,10 +49,14 @@ void without_run_ends(meta::pb::Command& command) {
   }
 }
 
+void without_heartbeats(meta::pb::Command& command) {
+  if (command.open_drives().is_heartbeat()) command.mutable_open_drives()->clear_revision();
+}
+
 // The drives claim to continue every earlier run, so only sequences are compared.
 MarksCluster::Rewrite without_run_ids() {
   return [seen = std::make_shared<std::set<std::uint64_t>>()](meta::pb::Command& command) {
-    if (!command.has_open_drives() || command.open_drives().node() != kRolledDrive.machine + 1)
+    if (command.open_drives().runs().empty() || command.open_drives().node() != kRolledDrive.machine + 1)
       return;
     std::set<std::uint64_t> unlisted = *seen;
     for (const meta::pb::ListedRun& run : command.open_drives().runs()) {
@@ -159,6 +163,32 @@ std::size_t return_to_another_branch(MarksCluster& cluster) {
   return cluster.count_unnoticed(1);
 }
 
+// The node forgets what it has recorded, and loses the newer shards. Its run continues beyond the
+// mark, and its clock does not jump.
+std::size_t revert_with_memory(MarksCluster& cluster) {
+  cluster.create(3);
+  cluster.pass(5s);
+  shard::DriveSet& drives = cluster.node(1).drives();
+  repair::ExactMarks& memory = cluster.node(1).care().exact_marks();
+  const repair::ExactMarks saved = memory;
+  const std::uint64_t checks = cluster.full_checks(1);
+  const auto before = cluster.run(1, drives.inventory(std::nullopt, 1000)).value();
+  cluster.put(3);
+  cluster.pass(5s);
+  EXPECT_EQ(cluster.full_checks(1), checks);
+  const auto after = cluster.run(1, drives.inventory(std::nullopt, 1000)).value();
+  std::vector<shard::ShardRemoval> lost;
+  for (const shard::ShardInfo& info : after) {
+    if (std::ranges::count(before, info.key, &shard::ShardInfo::key) == 0)
+      lost.push_back({info.key, info.stamp.generation, info.stamp.write_id, info.pool});
+  }
+  EXPECT_TRUE(cluster.run(1, drives.remove(lost, cluster.soon())));
+  std::destroy_at(&memory);
+  std::construct_at(&memory, saved);
+  cluster.pass(5s);
+  return cluster.count_unnoticed(1);
+}
+
 // Kills a node amid uploads, and returns one drive to a snapshot from any earlier moment or branch.
 std::size_t roll_back_at_random(MarksCluster& cluster, MarkedDrive drive, std::size_t gateway,
                                 std::vector<MarksCluster::Snapshot>& saved) {
@@ -234,6 +264,10 @@ TEST(DriveMarkSteps, the_end_of_a_run_reveals_a_late_shard) {
 
 TEST(DriveMarkSteps, run_ids_reveal_another_branch) {
   expect_step_needed(return_to_another_branch, without_run_ids());
+}
+
+TEST(DriveMarkSteps, heartbeats_reveal_a_machine_that_was_reverted_with_its_memory) {
+  expect_step_needed(revert_with_memory, without_heartbeats);
 }
 
 TEST(DriveMarkSteps, random_rollbacks_reveal_a_removed_step) {

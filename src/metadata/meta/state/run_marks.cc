@@ -62,7 +62,7 @@ using RunMarkRows = std::map<std::uint64_t, pb::RunMark>;
 
 // False: the drives may lack a referenced shard.
 bool merge_runs(const Transaction& txn, const pb::OpenDrives& command, RunMarkRows& rows) {
-  bool is_complete = true;
+  bool is_complete = !command.is_reverted();
   std::set<std::uint64_t> listed;
   for (const pb::ListedRun& run : command.runs()) {
     listed.insert(run.run());
@@ -75,7 +75,7 @@ bool merge_runs(const Transaction& txn, const pb::OpenDrives& command, RunMarkRo
       continue;
     }
     // The open run's mark also covers the shards of all earlier runs, whose rows expire.
-    row.set_mark(std::max(row.mark(), run.sequence()));
+    row.set_mark(command.is_reverted() ? run.sequence() : std::max(row.mark(), run.sequence()));
     row.clear_ended_epoch();
     row.clear_end();
   }
@@ -144,6 +144,12 @@ Result<void> apply_open_drives(Transaction& txn, pb::OpenDrives& command) {
   if (check.revision() != command.revision())
     return make_error(ErrorCode::Conflict, "the marks of the node's drives have changed");
   const bool is_first = check.revision() == 0;
+  if (command.is_heartbeat()) {
+    if (is_first) return make_error(ErrorCode::Conflict, "the node has not listed its drives");
+    check.set_revision(check.revision() + 1);
+    view.put(kTopology, drive_check_key(node), encode_record(std::move(check)));
+    return {};
+  }
   if (is_first) {
     check.set_requested(command.first_check());
     check.set_completed(command.first_check());

@@ -138,8 +138,8 @@ Task<Result<void>> DriveCare::update_feature_level() {
   co_return Result<void>{};
 }
 
-// A virtual machine that is reverted with its memory continues its runs, and may pass their marks
-// before it reads them. Its clock then steps forward by the snapshot's age.
+// A virtual machine may be reverted with its memory before ExactMarks has sent another heartbeat.
+// Its clock then steps forward by the snapshot's age.
 void DriveCare::check_clock() {
   const std::int64_t offset_ms = (env_.clock.wall_now().time_since_epoch() / 1ms) -
                                  (env_.clock.now().time_since_epoch() / 1ms);

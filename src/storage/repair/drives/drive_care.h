@@ -41,6 +41,7 @@ class DriveCare final : public PeriodicTask {
   bool has_exact_marks() const { return is_exact_; }
 
   Audit& audit() { return audit_; }
+  ExactMarks& exact_marks() { return exact_; }
   OwnShards& own_shards() { return *shards_; }
   // Whether shards that no layout names may go; empty: always. Before run().
   std::function<bool()> may_sweep;

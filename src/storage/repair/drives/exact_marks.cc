@@ -26,6 +26,12 @@ bool are_runs_recorded(const meta::pb::DriveMarks& marks, const std::vector<Driv
   return marks.check().revision() > 0 && recorded == open;
 }
 
+std::uint64_t sum_of_marks(const meta::pb::DriveMarks& marks) {
+  std::uint64_t sum = 0;
+  for (const meta::pb::RunMark& row : marks.runs()) sum += row.mark();
+  return sum;
+}
+
 }  // namespace
 
 // The only place that lets a start skip the full check. Apply has compared the runs with the marks.
@@ -37,15 +43,16 @@ bool ExactMarks::needs_full_check(const meta::pb::DriveCheck& check) const {
 Task<Result<void>> ExactMarks::update() {
   PREDA_CO_TRY(meta::pb::DriveMarks marks, co_await fetch_marks());
   if (note_rollbacks(marks)) running_.reset();
+  co_await send_heartbeat(&marks);
   if (!drives_.is_whole()) co_return Result<void>{};
-  if (!are_runs_recorded(marks, drives_.runs())) {
+  if (is_reverted_ || !are_runs_recorded(marks, drives_.runs())) {
     const std::uint64_t lost = marks.check().lost();
     PREDA_CO_CHECK(co_await record_runs(marks.check().revision(), std::nullopt));
     PREDA_CO_TRY(marks, co_await fetch_marks());
     // The status shows an unreconciled drive anyway, and the first check follows no loss.
     if (lost != 0 && lost != marks.check().lost() && drives_.unreconciled().empty())
       is_verified_ = false;
-    if (!are_runs_recorded(marks, drives_.runs()))
+    if (is_reverted_ || !are_runs_recorded(marks, drives_.runs()))
       co_return make_error(ErrorCode::Unavailable, "the drives are changing");
   }
   // A check that has passed a part of the shards does not cover a later loss.
@@ -80,7 +87,7 @@ Task<Result<void>> ExactMarks::start_check(meta::pb::DriveCheck check) {
   if (!rolled_back_.empty()) reason = "a drive was rolled back";
   std::string token;
   if (check.completed() < check.requested()) token = std::to_string(check.requested());
-  audit_.request(std::move(reason), std::move(token));
+  audit_.request(std::move(reason), std::move(token), std::exchange(repeats_check_, false));
   running_ = std::move(started);
   co_return Result<void>{};
 }
@@ -101,6 +108,7 @@ bool ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
       if (row.mark() <= reached) continue;
       if (!unreached_marks_.emplace(RunId{row.run()}, Sequence{row.mark()}).second) continue;
       rolled_back_.insert(drive->id);
+      if (row.run() == open.run.value()) is_reverted_ = repeats_check_ = true;
       telemetry::log_error(
           "detected a rolled-back drive",
           {{"drive", to_hex(drive->id.span())}, {"sequence", reached}, {"was", row.mark()}});
@@ -112,7 +120,38 @@ bool ExactMarks::note_rollbacks(const meta::pb::DriveMarks& marks) {
 Task<Result<meta::pb::DriveMarks>> ExactMarks::fetch_marks() {
   meta::pb::GetDriveMarks query;
   query.set_node(self_.value());
-  return meta_.fetch(std::move(query), env_.clock.now() + kMarksTimeout);
+  PREDA_CO_TRY(meta::pb::DriveMarks marks,
+               co_await meta_.fetch(std::move(query), env_.clock.now() + kMarksTimeout));
+  const std::uint64_t revision = marks.check().revision();
+  // The last command of the previous process may still commit.
+  if (!revision_max_) revision_max_ = revision + 1;
+  if (revision > *revision_max_) {
+    telemetry::log_warn("detected that this machine was reverted to a snapshot with its memory",
+                        {{"revision", *revision_max_}, {"was", revision}});
+    revision_max_ = revision;
+    is_reverted_ = repeats_check_ = true;
+    is_verified_ = false;
+  }
+  co_return marks;
+}
+
+// A reverted machine reuses its sequences, and may pass the marks before it reads them. So the
+// revision rises whenever the marks have. After a failure, the next update tries again.
+Task<void> ExactMarks::send_heartbeat(meta::pb::DriveMarks* marks) {
+  const std::uint64_t revision = marks->check().revision();
+  const std::uint64_t sum = sum_of_marks(*marks);
+  if (!mark_sum_) mark_sum_ = sum;
+  if (revision == 0 || sum == *mark_sum_) co_return;
+  meta::pb::OpenDrives command;
+  command.set_node(self_.value());
+  command.set_revision(revision);
+  command.set_is_heartbeat(true);
+  revision_max_ = revision + 1;
+  auto submitting = meta_.submit(std::move(command), env_.clock.now() + kMarksTimeout);
+  const Result<void> sent = co_await std::move(submitting);
+  if (!sent) co_return;
+  mark_sum_ = sum;
+  marks->mutable_check()->set_revision(revision + 1);
 }
 
 // Apply treats every run that is not listed as lost.
@@ -124,6 +163,8 @@ Task<Result<void>> ExactMarks::record_runs(std::uint64_t revision,
   command.set_node(self_.value());
   command.set_revision(revision);
   command.set_completed(completed.value_or(0));
+  command.set_is_reverted(is_reverted_);
+  revision_max_ = revision + 1;
   if (revision == 0) command.set_first_check(env_.random.next_u64() / 2);
   for (const DriveRun& run : drives_.runs()) {
     meta::pb::ListedRun& listed = *command.add_runs();
@@ -133,7 +174,9 @@ Task<Result<void>> ExactMarks::record_runs(std::uint64_t revision,
     listed.set_has_ended(run.has_ended);
   }
   auto submitting = meta_.submit(std::move(command), env_.clock.now() + kMarksTimeout);
-  co_return co_await std::move(submitting);
+  PREDA_CO_CHECK(co_await std::move(submitting));
+  is_reverted_ = false;
+  co_return Result<void>{};
 }
 
 }  // namespace predastore::repair

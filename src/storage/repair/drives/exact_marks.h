@@ -29,8 +29,8 @@ class ExactMarks {
              Audit& audit)
       : env_(std::move(env)), self_(self), meta_(meta), drives_(drives), audit_(audit) {}
 
-  // Call it when a drive changes or a pass ends, and periodically. It does nothing while a drive is
-  // being opened or waited for.
+  // Call it when a drive changes or a pass ends, and periodically. While a drive is being opened or
+  // waited for, it reports rollbacks but starts no check.
   Task<Result<void>> update();
   // After a full check below feature::kExactMarks.
   void note_verified() { is_verified_ = true; }
@@ -48,6 +48,7 @@ class ExactMarks {
   bool needs_full_check(const meta::pb::DriveCheck& check) const;
   bool note_rollbacks(const meta::pb::DriveMarks& marks);
   Task<Result<meta::pb::DriveMarks>> fetch_marks();
+  Task<void> send_heartbeat(meta::pb::DriveMarks* marks);
   Task<Result<void>> record_runs(std::uint64_t revision, std::optional<std::uint64_t> completed);
   Task<Result<void>> start_check(meta::pb::DriveCheck check);
 
@@ -59,6 +60,11 @@ class ExactMarks {
   std::optional<Check> running_;
   std::set<DriveId> rolled_back_;                         // until the check has ended
   std::set<std::pair<RunId, Sequence>> unreached_marks_;  // each is reported once
+  // Only this node increments its revision, so a higher one proves that its memory was reverted.
+  std::optional<std::uint64_t> revision_max_;
+  std::optional<std::uint64_t> mark_sum_;  // at the last increment
+  bool is_reverted_ = false;  // until apply has recorded the loss
+  bool repeats_check_ = false;  // apply cannot tell which late shards a revert has lost
   bool is_verified_ = false;
 };
 
