@@ -34,6 +34,10 @@ void PeriodicTask::wake() {
   changed_.notify_all();
 }
 
+std::vector<PeriodicTask::Duty> PeriodicTask::duties() const {
+  return {{schedule_.name, schedule_.interval, last_error_}};
+}
+
 Instant PeriodicTask::next_run(Instant now) { return next_beat(now, schedule_.interval); }
 
 }  // namespace predastore

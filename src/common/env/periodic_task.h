@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "env/clock.h"
 #include "env/sync.h"
@@ -38,6 +39,11 @@ class PeriodicTask : public StopSignal {
     Duration interval;
     bool runs_at_start = false;
   };
+  struct Duty {
+    std::string_view name;
+    Duration interval;
+    std::optional<Error> last_error;
+  };
 
   PeriodicTask(Clock& clock, Schedule schedule) : StopSignal(clock), schedule_(schedule) {}
   virtual ~PeriodicTask() = default;
@@ -49,6 +55,8 @@ class PeriodicTask : public StopSignal {
   const Schedule& task_schedule() const { return schedule_; }
   // Empty if the last run succeeded or was skipped.
   const std::optional<Error>& last_error() const { return last_error_; }
+  // What `status` lists for this task: by default, its schedule and its last error.
+  virtual std::vector<Duty> duties() const;
   // Runs are skipped while this is false, for example on a node that is not the leader.
   virtual bool is_enabled() const { return true; }
 

@@ -47,10 +47,10 @@ NodeReport report_of(const NodeRecord& entry, NodeId self) {
   return report;
 }
 
-TaskReport report_of(const PeriodicTask& task) {
-  const std::optional<Error>& error = task.last_error();
-  return {std::string{task.task_schedule().name}, task.task_schedule().interval, task.is_enabled(),
-          error ? error->to_string() : std::string{}};
+void add_duties(const PeriodicTask& task, std::vector<TaskReport>& reports) {
+  for (const auto& [name, interval, error] : task.duties())
+    reports.push_back({std::string{name}, interval, task.is_enabled(),
+          error ? error->to_string() : std::string{}});
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -226,7 +226,7 @@ Task<ClusterReport> ClusterView::look(Instant deadline) {
   report.largest_buckets = largest_buckets_;
   report.uploads = uploads_;
   report.uploads_counted_ms = uploads_counted_.time_since_epoch().count();
-  for (const PeriodicTask* task : node_.tasks.periodic()) report.tasks.push_back(report_of(*task));
+  for (const PeriodicTask* task : node_.tasks.periodic()) add_duties(*task, report.tasks);
   co_return report;
 }
 

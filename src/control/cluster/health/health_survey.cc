@@ -116,9 +116,10 @@ SelfReport HealthSurvey::describe_self() const {
   if (const auto step = self.agreement.distrusted_step())
     report.distrusted_clock_step_ms = *step / 1ms;
   for (const PeriodicTask* task : self.tasks.periodic()) {
-    if (const std::optional<Error>& error = task->last_error(); error && task->is_enabled())
-      report.failed_tasks.push_back(
-          {std::string{task->task_schedule().name}, failure_text(*error)});
+    for (const PeriodicTask::Duty& duty : task->duties()) {
+      if (duty.last_error && task->is_enabled())
+        report.failed_tasks.push_back({std::string{duty.name}, failure_text(*duty.last_error)});
+    }
   }
   return report;
 }

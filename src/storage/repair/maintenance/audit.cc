@@ -40,7 +40,7 @@ Duration time_until_due(std::int64_t elapsed_ms, Duration interval) {
 }  // namespace
 
 Audit::Audit(Environment env, AuditOptions options, meta::MetaService& meta, OwnShards& shards)
-    : PeriodicTask(env.clock, {"shard-audit", kAuditPollInterval, true}),
+    : PeriodicTask(env.clock, {"reconcile", kAuditPollInterval, true}),
       env_(env),
       options_(std::move(options)),
       meta_(meta),
@@ -79,6 +79,17 @@ UpkeepStatus Audit::status() const {
                  static_cast<std::uint64_t>(static_cast<double>(pass.chunks_compared) * scale));
   }
   return status;
+}
+
+// Between passes, only the poll for requests can fail, which counts for the reconcile.
+std::vector<PeriodicTask::Duty> Audit::duties() const {
+  const bool is_sweeping = state_.scheduled.deletes_orphans;
+  const bool is_reconciling = state_.requested.is_active() || state_.scheduled.finds_missing;
+  Duty sweep{"sweep", options_.sweep_interval, std::nullopt};
+  Duty reconcile{task_schedule().name, task_schedule().interval, std::nullopt};
+  if (is_sweeping) sweep.last_error = last_error();
+  if (is_reconciling || !is_sweeping) reconcile.last_error = last_error();
+  return {sweep, reconcile};
 }
 
 // Each run handles at most one page.

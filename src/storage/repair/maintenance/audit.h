@@ -45,6 +45,7 @@ class Audit final : public PeriodicTask {
   void request(std::string reason, std::string token = {}, bool is_repeated = false);
   bool is_requested() const;
   UpkeepStatus status() const;
+  std::vector<Duty> duties() const override;  // `sweep` and `reconcile`
 
   std::function<void()> on_done;  // after a pass that covers all requests so far
 
