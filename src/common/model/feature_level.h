@@ -118,6 +118,8 @@ inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStrictZones = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;
+// A job stores that its pass has been clean so far, so a new leader need not repeat the pass.
+inline constexpr FeatureLevel kCleanPasses = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kSingleSignOn = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kTimeline = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;

@@ -32,6 +32,8 @@ struct JobProgress {
   std::uint64_t bytes_total = 0;
   std::uint64_t errors = 0;
   std::string detail;  // the last error, or what it waits for; for people
+  // Unless empty, the pass has left nothing to do up to the cursor, under these conditions.
+  std::string clean_under{};
   friend bool operator==(const JobProgress&, const JobProgress&) = default;
 };
 

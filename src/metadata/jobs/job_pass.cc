@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <utility>
+
 #include "telemetry/log.h"
 
 namespace predastore::jobs {
@@ -40,6 +42,7 @@ void JobPass::note(JobProgress& progress, const std::string& name, const Error& 
 
 void JobPass::note(JobProgress& progress, const std::string& name, const Error& error,
                    Setback setback) {
+  progress.clean_under.clear();
   switch (setback) {
     case Setback::cancelled: return;
     case Setback::overtaken: ++overtaken; return;
@@ -62,6 +65,19 @@ void JobPass::note(JobProgress& progress, const std::string& name, const Error& 
   ++progress.errors;
   // What the job waits for is more useful while it runs, and the summary names the damage.
   if (waiting == 0) progress.detail = name + ": " + error.to_string();
+}
+
+void begin_pass(JobProgress& progress, std::string conditions) {
+  if (progress.cursor.empty()) {
+    progress.clean_under = std::move(conditions);
+  } else if (progress.clean_under != conditions) {
+    progress.clean_under.clear();
+  }
+}
+
+void JobPass::advance(JobProgress& progress, std::string cursor) const {
+  progress.cursor = std::move(cursor);
+  if (changed + failed + overtaken + waiting + damaged > 0) progress.clean_under.clear();
 }
 
 Error JobPass::summary(const JobProgress& progress, const char* failure) const {

@@ -32,9 +32,15 @@ struct JobPass {
   // Counts an item that was not completed, and tells the operator about it in `progress`.
   void note(JobProgress& progress, const std::string& name, const Error& error);
   void note(JobProgress& progress, const std::string& name, const Error& error, Setback setback);
+  // Moves the cursor. The outcome of every item before it must have been counted.
+  void advance(JobProgress& progress, std::string cursor) const;
   // The error of a job that gives up. `failure` starts with a regular plural: "7 FAILURE; ...".
   Error summary(const JobProgress& progress, const char* failure) const;
 };
+
+// Call it when a pass starts or resumes, and move the cursor only with JobPass::advance(). A resumed
+// pass then counts as complete if it was clean so far, and `conditions` have not changed.
+void begin_pass(JobProgress& progress, std::string conditions = "any");
 
 // The detail of a job that waits, and whether `progress` has such a detail.
 std::string waiting_text(std::string_view reason);

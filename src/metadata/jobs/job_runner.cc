@@ -61,11 +61,12 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
   std::uint32_t overtaken_passes = 0;
   Backoff waiting{options.delay, std::max(options.delay, options.delay_max)};
   for (;;) {
-    // A pass that goes on from a cursor has not seen what lies before it.
-    const bool is_whole = progress().cursor.empty();
-    if (is_whole) progress().items_seen = 0;
+    const bool is_resumed = !progress().cursor.empty();
+    if (!is_resumed) progress().items_seen = 0;
     PREDA_CO_TRY(const JobPass done, co_await pass());
+    const bool is_whole = !is_resumed || !progress().clean_under.empty();
     progress().cursor.clear();
+    progress().clean_under.clear();
     if (done.waiting == 0 && is_waiting(progress())) progress().detail.clear();
     if (done.changed > 0) futile = overtaken_passes = 0;
     if (done.changed > 0 || done.waiting == 0) waiting.reset();
@@ -92,6 +93,11 @@ Task<Result<void>> JobControl::repeat(JobPassOptions options,
 Task<Result<void>> JobControl::report(JobState state) {
   JobProgress progress = job_.progress;
   if (progress.detail.size() > kDetailMaxBytes) progress.detail.resize(kDetailMaxBytes);
+  if (!progress.clean_under.empty()) {
+    PREDA_CO_TRY(const bool is_supported,
+                 co_await runner_.meta_.has_reached(feature::kCleanPasses, runner_.call_deadline()));
+    if (!is_supported) progress.clean_under.clear();
+  }
   auto answer = co_await runner_.meta_.report_job(job_.id, job_.claim, state, std::move(progress),
                                                   runner_.call_deadline());
   if (answer) {

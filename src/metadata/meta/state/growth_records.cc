@@ -13,6 +13,7 @@ pb::JobProgress to_message(const JobProgress& progress) {
   message.set_bytes_total(progress.bytes_total);
   message.set_errors(progress.errors);
   message.set_detail(progress.detail);
+  message.set_clean_under(progress.clean_under);
   return message;
 }
 JobProgress from_message(const pb::JobProgress& message) {
@@ -25,6 +26,7 @@ JobProgress from_message(const pb::JobProgress& message) {
   progress.bytes_total = message.bytes_total();
   progress.errors = message.errors();
   progress.detail = message.detail();
+  progress.clean_under = message.clean_under();
   return progress;
 }
 

@@ -66,6 +66,7 @@ Result<pb::Job> ensure_job(Transaction& txn, JobKind kind) {
     if (!is_active(job.state) || job.kind != kind || !job.argument.empty()) continue;
     job.state = JobState::running;
     job.claim += 1;
+    job.progress.clean_under.clear();
     return store_job(txn, std::move(job));
   }
   // There is one at most, so that it needs no limit.
@@ -94,11 +95,13 @@ Result<pb::Job> apply_report_job(Transaction& txn, pb::ReportJob& command) {
   if (job->kind == JobKind::bucket_import && state == JobState::done && has_running_imports(txn))
     state = JobState::running;
   if (command.progress().cursor().size() > kCursorMaxBytes ||
+      command.progress().clean_under().size() > kCursorMaxBytes ||
       command.progress().detail().size() > kDetailMaxBytes)
     return refused("a cursor or detail too long");
   // What was done before the worker heard of the pause counts.
   if (job->state != JobState::paused || state != JobState::running) job->state = state;
   job->progress = from_message(command.progress());
+  if (job->state != JobState::running) job->progress.clean_under.clear();
   return store_job(txn, *std::move(job));
 }
 
@@ -118,6 +121,7 @@ Result<pb::Job> apply_set_job_state(Transaction& txn, pb::SetJobState& command) 
     return make_error(ErrorCode::Conflict, "the job has ended");
   }
   job->state = state;
+  job->progress.clean_under.clear();  // anything may change during a pause
   return store_job(txn, *std::move(job));
 }
 

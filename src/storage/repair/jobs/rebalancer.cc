@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "chunk/write_plan.h"
+#include "digest/crc.h"
 #include "repair/healing/repair_settings.h"
 #include "repair/jobs/damage_check.h"
 #include "telemetry/node_names.h"
@@ -97,6 +98,7 @@ Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
   if (pass.is_distributed) {
     (*seen)->ring_epoch = pass.last_epoch;
     (*seen)->empty_nodes = pass.closed;
+    jobs::begin_pass(control->progress(), conditions_of(pass, (*seen)->change_count));
   }
   TaskGroup tasks{env_.executor, env_.clock};
   const Result<void> scanned = co_await scan(&pass, &tasks);
@@ -107,6 +109,17 @@ Task<Result<jobs::JobPass>> Rebalancer::one_pass(jobs::JobControl* control,
     PREDA_CO_CHECK(co_await wait_for_journal(&pass));
   }
   co_return static_cast<const jobs::JobPass&>(pass);
+}
+
+// A digest of everything whose change requires another pass.
+std::string Rebalancer::conditions_of(const Pass& pass, std::uint64_t change_count) {
+  std::string text = std::to_string(pass.last_epoch.value()) + " " + std::to_string(change_count);
+  for (const NodeId node : pass.closed) text += " " + std::to_string(node.value());
+  for (const auto& [pool, view] : pass.pools) {
+    text.append("/").append(pool.stored());
+    for (const NodeId node : view.detour.out) text += " " + std::to_string(node.value());
+  }
+  return std::to_string(digest::crc64nvme(as_bytes(text)));
 }
 
 // Operators switch a drained node off when the job is done. Passes continue during a long wait,
@@ -174,8 +187,7 @@ Task<Result<void>> Rebalancer::refresh(Pass* pass) {
   co_return Result<void>{};
 }
 
-// The cursor may be ahead of the moves in flight: a pass that resumes from it is followed by a
-// complete one.
+// The cursor may be ahead of the moves in flight, so a pass is clean only until it plans one.
 Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
   JobProgress& progress = pass->control->progress();
   for (bool is_last = false; !is_last;) {
@@ -192,12 +204,13 @@ Task<Result<void>> Rebalancer::scan(Pass* pass, TaskGroup* tasks) {
       note_full_nodes(layout, *pass);
       std::optional<Plan> planned = plan(std::move(layout), *pass);
       if (!planned) continue;
+      progress.clean_under.clear();
       if (full_destination(*planned)) planned->uses.clear();  // it will not use the budget
       PREDA_CO_CHECK(co_await wait_for_turn(pass, &*planned));
       for (const NodeId node : planned->nodes) pass->busy.emplace(node, planned->layout.pool);
       tasks->spawn(run_move(pass, *std::move(planned)));
     }
-    progress.cursor = std::move(cursor);
+    pass->advance(progress, std::move(cursor));
     PREDA_CO_CHECK(co_await pass->control->step(0));
     PREDA_CO_CHECK(co_await refresh(pass));
   }

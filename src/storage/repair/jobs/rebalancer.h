@@ -78,6 +78,7 @@ class Rebalancer {
 
   Task<Result<jobs::JobPass>> one_pass(jobs::JobControl* control,
                                        std::optional<meta::RingSettlement>* seen);
+  static std::string conditions_of(const Pass& pass, std::uint64_t change_count);
   Task<Result<void>> scan(Pass* pass, TaskGroup* tasks);
   Task<Result<void>> refresh(Pass* pass);
   Task<Result<void>> wait_for_journal(Pass* pass);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "repair/jobs/copy_workers.h"
+#include "repair/pass_position.h"
 #include "repair/version_scan.h"
 
 namespace predastore::repair {
@@ -40,6 +41,7 @@ Task<Result<void>> RsMigration::run(jobs::JobControl* control) {
 
 Task<Result<jobs::JobPass>> RsMigration::one_pass(jobs::JobControl* control) {
   jobs::JobPass pass;
+  jobs::begin_pass(control->progress());
   PREDA_CO_CHECK(co_await run_pass(control, &pass));
   co_return pass;
 }
@@ -49,21 +51,29 @@ Task<Result<void>> RsMigration::count(jobs::JobControl* control) {
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
                co_await meta_.list_buckets(call_deadline()));
   const std::string only = control->job().argument;
-  std::uint64_t items = 0;
-  std::uint64_t bytes = 0;
+  PassPosition position{env_.clock, meta_, "migrate/" + only};
+  PREDA_CO_TRY(PassRecord counted, co_await position.load(std::to_string(control->job().id.value())));
+  const Place from = place_of(counted.cursor);
+  std::uint64_t& items = counted.counts[0];
+  std::uint64_t& bytes = counted.counts[1];
   for (const BucketRecord& bucket : buckets) {
-    if (!only.empty() && bucket.name != only) continue;
-    for (VersionScan scan{meta_, bucket.name, {}, kCountPage}; !scan.is_done();) {
+    if ((!only.empty() && bucket.name != only) || bucket.name < from.bucket) continue;
+    const std::string after = bucket.name == from.bucket ? from.key : std::string{};
+    for (VersionScan scan{meta_, bucket.name, after, kCountPage}; !scan.is_done();) {
       const auto page = co_await scan.next(call_deadline());
       if (!page && page.error().code == ErrorCode::NotFound) break;
       if (!page) co_return page.error();
       items += page->size();
       for (const meta::ListedVersion& version : *page) bytes += version.record.size_bytes;
       PREDA_CO_CHECK(co_await control->step(0));
+      if (page->empty()) continue;
+      counted.cursor = cursor_of({bucket.name, page->back().key});
+      co_await position.save(counted);
     }
   }
   control->progress().items_total = items;
   control->progress().bytes_total = bytes;
+  (void)co_await position.clear();
   co_return Result<void>{};
 }
 
@@ -110,7 +120,7 @@ Task<Result<void>> RsMigration::run_objects(jobs::JobControl* control, jobs::Job
     }
     (void)co_await tasks.join();
     PREDA_CO_CHECK(std::move(still_ours));
-    control->progress().cursor = cursor_of({bucket, scan.completed_key()});
+    pass->advance(control->progress(), cursor_of({bucket, scan.completed_key()}));
   }
   co_return Result<void>{};
 }

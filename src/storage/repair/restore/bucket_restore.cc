@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/reason.h"
+#include "repair/pass_position.h"
 #include "repair/restore/key_restorer.h"
 
 namespace predastore::repair {
@@ -60,15 +61,20 @@ Task<Result<RestorePage>> BucketRestore::next_page(const RestoreSpec* spec, std:
 }
 
 Task<Result<void>> BucketRestore::count(Pass* pass) {
-  std::uint64_t keys = 0;
-  std::uint64_t bytes = 0;
+  PassPosition position{env_.clock, meta_, "restore/" + pass->spec.bucket};
+  PREDA_CO_TRY(PassRecord counted, co_await position.load(std::to_string(pass->control->job().id.value())));
+  std::uint64_t& keys = counted.counts[0];
+  std::uint64_t& bytes = counted.counts[1];
   RestorePage page;
   do {
-    PREDA_CO_TRY(page, co_await next_page(&pass->spec, page.last_key));
+    PREDA_CO_TRY(page, co_await next_page(&pass->spec, counted.cursor));
     keys += page.key_count;
     for (const KeyRestore& change : page.changes) bytes += change.copied_bytes();
     PREDA_CO_CHECK(co_await pass->control->step(0));
+    counted.cursor = page.last_key;
+    if (page.is_truncated) co_await position.save(counted);
   } while (page.is_truncated);
+  (void)co_await position.clear();
   pass->control->progress().items_total = keys;
   pass->control->progress().bytes_total = bytes;
   co_return Result<void>{};
@@ -77,11 +83,13 @@ Task<Result<void>> BucketRestore::count(Pass* pass) {
 Task<Result<jobs::JobPass>> BucketRestore::run_pass(Pass* pass) {
   *pass = Pass{.control = pass->control, .spec = pass->spec, .staged = std::move(pass->staged)};
   JobProgress& progress = pass->control->progress();
+  jobs::begin_pass(progress);
   for (;;) {
     PREDA_CO_TRY(const RestorePage page, co_await next_page(&pass->spec, progress.cursor));
     progress.items_seen += page.key_count - page.changes.size();
     PREDA_CO_CHECK(co_await restore_page(pass, &page));
-    progress.cursor = page.last_key;
+    pass->result.advance(progress, page.last_key);
+    if (pass->skipped_keys > 0) progress.clean_under.clear();  // their number is not stored
     if (!page.is_truncated) co_return pass->result;
   }
 }
