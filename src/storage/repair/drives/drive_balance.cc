@@ -10,6 +10,7 @@
 #include "env/disk_rest.h"
 #include "meta/pools.h"
 #include "repair/maintenance/own_shards.h"
+#include "repair/pass_position.h"
 #include "telemetry/log.h"
 
 namespace predastore::repair {
@@ -163,8 +164,18 @@ Task<Result<void>> DriveBalance::move_all(Pass* pass) {
     if (do_chunks_span_all_drives(topology, drives_.drives(), pass->from)) co_return Result<void>{};
   }
   PREDA_CO_CHECK(co_await moves_.begin());
-  std::optional<ShardKey> after;
-  while (!is_stopping() && !pass->is_hopeless()) {
+  // Other drives may take the shards that the pass has left behind.
+  std::string shape_text;
+  for (const auto& [id, is_leaving] : shape())
+    shape_text.append(as_text(id.span())).push_back(is_leaving ? '-' : '+');
+  PassPosition position{env_.clock, meta_, "balance/" + to_hex(pass->from.span())};
+  PREDA_CO_TRY(PassRecord done, co_await position.load(std::move(shape_text)));
+  std::optional<ShardKey> after = shard_key_of(done.cursor);
+  pass->moved = done.counts[0];
+  pass->waiting = done.counts[1];
+  pass->homeless = done.counts[2];
+  pass->homeless_bytes = done.counts[3];
+  while (!pass->is_hopeless()) {
     const auto takers = takers_for(drives_.drives(), pass->from, options_.watermarks);
     if (takers.empty() && !pass->is_leaving) break;
     Page page;
@@ -175,9 +186,13 @@ Task<Result<void>> DriveBalance::move_all(Pass* pass) {
     TaskGroup workers{env_.executor, env_.clock};
     for (std::size_t i = 0; i < options_.moves_at_once; ++i) workers.spawn(move_some(&page, pass));
     (void)co_await workers.join();
+    if (is_stopping()) co_return Result<void>{};
     if (page.shards.size() < options_.page_size) break;
+    done.cursor = shard_cursor(*after);
+    done.counts = {pass->moved, pass->waiting + pass->failed, pass->homeless, pass->homeless_bytes};
+    co_await position.save(done);
   }
-  co_return Result<void>{};
+  co_return co_await position.clear();
 }
 
 Task<Result<void>> DriveBalance::read_layouts(Page* page) {
