@@ -398,6 +398,7 @@ cluster::NodeStatus Node::status() const {
   status.is_starting = is_starting_;
   status.is_catching_up = is_catching_up_;
   status.is_adopting = options_.run_repair && !parts_->adopter->is_done();
+  if (status.is_adopting) status.adoption_progress = parts_->adopter->progress();
   const Instant now = env_.clock.now();
   if (is_running_) status.uptime = now - serving_since_;
   status.uploads = parts_->shared_objects->uploads->summary(now);

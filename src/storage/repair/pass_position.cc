@@ -1,5 +1,7 @@
 #include "repair/pass_position.h"
 
+#include <algorithm>
+
 #include "meta/settings.h"
 #include "model/wire.h"
 
@@ -23,6 +25,12 @@ std::optional<PassRecord> PassRecord::decode(std::string_view text) {
   auto record = wire::decode<PassRecord>(kPassRecordFields, as_bytes(text), "malformed position");
   if (!record) return std::nullopt;
   return *std::move(record);
+}
+
+std::string progress_text(std::string_view activity, std::uint64_t done, std::uint64_t total) {
+  if (done == 0 || total == 0) return {};
+  const std::uint64_t percent = std::min<std::uint64_t>(100 * done / total, 99);
+  return std::string{activity} + ", " + std::to_string(percent) + " % done";
 }
 
 Task<Result<PassRecord>> PassPosition::load(std::string token) {

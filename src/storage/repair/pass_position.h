@@ -21,8 +21,11 @@ struct PassRecord {
   static std::optional<PassRecord> decode(std::string_view text);
 };
 
-// The position of a long pass that is not a job, in the setting `pass/ID`. A restarted node or a
-// new leader continues from it. A pass of less than ten seconds stores nothing. Used on one loop.
+// "ACTIVITY, 42 % done". Totals change during a pass, so it stays below 100. Empty if either is 0.
+std::string progress_text(std::string_view activity, std::uint64_t done, std::uint64_t total);
+
+// The position of a long pass, in the setting `pass/ID`. A restarted node or a new
+// leader continues from it. A pass of less than ten seconds stores nothing. Used on one loop.
 class PassPosition {
  public:
   // `clock` and `meta` outlive this.

@@ -80,6 +80,7 @@ struct ShardInfo {
   std::uint32_t segment_count = 0;
   std::uint64_t logical_size_bytes = 0;
   Pool pool{};  // of its drive
+  std::uint64_t live_bytes = 0;  // its share of DriveStatus::live_bytes; only in an inventory
 };
 
 struct ShardRemoval {

@@ -414,9 +414,11 @@ Task<void> ClusterView::ask(NodeReport* entry, ClusterReport* report, MetadataAn
     report->unverified.push_back(
         fmt::format("node {} has not opened its S3 port yet", entry->name));
   entry->is_drive_good = are_drives_good(*status);
-  if (is_verifying_shards(*status))
-    report->unverified.push_back(
-        fmt::format("node {} is verifying its shards after a start", entry->name));
+  if (is_verifying_shards(*status)) {
+    std::string text = fmt::format("node {} is verifying its shards after a start", entry->name);
+    if (!status->adoption_progress.empty()) text += " (" + status->adoption_progress + ")";
+    report->unverified.push_back(std::move(text));
+  }
   entry->drives = std::move(status->drives);
   entry->upkeep = status->upkeep;
   entry->integrity = status->integrity;

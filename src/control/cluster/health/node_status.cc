@@ -228,6 +228,8 @@ constexpr auto kNodeStatusFields = [](auto& io, auto& status) {
   bool is_verifying = status.upkeep.is_verifying.value_or(false);
   io(is_verifying, status.is_catching_up);
   io.set(status.upkeep.is_verifying, std::optional{is_verifying});
+  if (io.has_more(!status.adoption_progress.empty()))
+    io.text(status.adoption_progress, kFailureMaxBytes);
 };
 
 std::string encode_node_status(const NodeStatus& status) {

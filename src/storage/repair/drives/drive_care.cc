@@ -50,6 +50,11 @@ class DriveCare::Shards final : public OwnShards {
       co_return make_error(ErrorCode::Unavailable, "the drives must be scanned first");
     co_return co_await drives_.remove(std::move(removals), deadline);
   }
+  std::uint64_t live_bytes() const override {
+    std::uint64_t sum = 0;
+    for (const shard::DriveInfo& drive : drives_.drives()) sum += drive.status.live_bytes;
+    return sum;
+  }
   bool has_resting_drive() const override {
     return std::ranges::any_of(drives_.drives(), [](const shard::DriveInfo& drive) {
       return drive.status.is_available && drive.status.may_sleep;

@@ -104,6 +104,7 @@ Task<void> Adopter::run() {
       if (drives != own_.drive_ids()) continue;
       AdoptResult result;
       const auto looked = co_await look_through(&result);
+      progress_.clear();
       if (looked && *looked && drives == own_.drive_ids() && (has_returned_ || is_relinked_)) {
         const bool was_returned = has_returned_;
         Result<void> reported = co_await position_.clear();
@@ -138,7 +139,9 @@ Task<void> Adopter::relink() {
   if (is_relinked_ || started < relink_at_) co_return;
   const bool had_all_drives = own_.is_whole();
   Relinker relinker{env_, options_.self, meta_, own_, all_, *this};
+  relinker.on_progress = [this](std::string text) { progress_ = std::move(text); };
   const Result<RelinkResult> pass = co_await relinker.run(scanned_.token);
+  progress_.clear();
   relink_at_ = env_.clock.now() + (env_.clock.now() - started);
   if (!pass) co_return;
   if (pass->relinked_parts > 0)
@@ -212,17 +215,20 @@ Task<Result<bool>> Adopter::look_through(AdoptResult* result) {
   const std::vector<DriveId> drives = own_.drive_ids();
   std::optional<ShardKey> after = shard_key_of(scanned_.cursor);
   *result = {scanned_.counts[0], scanned_.counts[1], scanned_.counts[2]};
+  std::uint64_t bytes = scanned_.counts[3];
   while (!is_stopping()) {
+    progress_ = progress_text("adopting shards", bytes, own_.live_bytes());
     PREDA_CO_TRY(auto page, co_await own_.inventory(after, options_.page_size));
     if (page.empty()) co_return is_complete&& own_.is_whole();
     after = page.back().key;
+    for (const shard::ShardInfo& info : page) bytes += info.live_bytes;
     const bool is_last = page.size() < options_.page_size;
     PREDA_CO_TRY(const bool is_done, co_await look_at(std::move(page), result));
     is_complete = is_complete && is_done && drives == own_.drive_ids();
     if (is_last) co_return (is_complete && own_.is_whole());
     if (!is_complete || !(has_returned_ || is_relinked_)) continue;
     scanned_.cursor = shard_cursor(*after);
-    scanned_.counts = {result->adopted, result->unnamed_chunks, result->unnamed_bytes};
+    scanned_.counts = {result->adopted, result->unnamed_chunks, result->unnamed_bytes, bytes};
     co_await position_.save(scanned_);
   }
   co_return false;

@@ -56,6 +56,8 @@ class Adopter : public StopSignal {
 
   Task<void> run();  // until it is done, or stop()
   bool is_done() const { return is_done_; }
+  // Of the running scan, for the operator. Empty between scans, and during the first page.
+  const std::string& progress() const { return progress_; }
 
  private:
   Task<Result<bool>> is_wanted();
@@ -79,6 +81,7 @@ class Adopter : public StopSignal {
   std::string setting_id_;
   PassPosition position_;
   PassRecord scanned_;  // nothing up to its cursor remains to be adopted
+  std::string progress_;
   Instant late_at_;
   Instant relink_at_{};
   bool is_relinked_ = false;

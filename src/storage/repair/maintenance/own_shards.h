@@ -27,6 +27,8 @@ class OwnShards {
   // False: some drive is out of order or being opened, so that what is not in the inventory may be
   // there all the same.
   virtual bool is_whole() const = 0;
+  // The sum of ShardInfo::live_bytes over the inventory; 0: unknown.
+  virtual std::uint64_t live_bytes() const { return 0; }
   // Whether reading the inventory could spin up a disk.
   virtual bool has_resting_drive() const { return false; }
   // Durable when it returns. A shard that is not there is no error.

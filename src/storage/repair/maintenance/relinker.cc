@@ -1,6 +1,7 @@
 #include "repair/maintenance/relinker.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
@@ -23,6 +24,7 @@ constexpr std::uint32_t kRelinkPageEntries = 1000;
 constexpr std::uint32_t kPartLayoutsPage = 16;
 // An earlier restore raises generations by 65,536, which is too far to follow in single steps.
 constexpr std::uint32_t kGenerationStepsMax = 1000;
+constexpr std::array kRelinkPhaseTexts{"searching for migrated shards", "relinking objects", "checking relinked objects"};
 
 std::size_t present_shards(const ChunkLayout& layout) {
   return static_cast<std::size_t>(
@@ -71,11 +73,18 @@ std::string Relinker::resumed_cursor(Phase phase) const {
   return resumed_phase() == phase ? resumed_.cursor : std::string{};
 }
 
+void Relinker::begin_phase(Phase phase, std::uint64_t total) {
+  done_ = resumed_phase() == phase ? resumed_.counts[1] : 0;
+  total_ = total;
+}
+
 // Only while nothing before the cursor needs another attempt.
 Task<void> Relinker::save_position(Phase phase, std::string cursor) {
+  const auto number = static_cast<std::uint64_t>(phase);
+  if (on_progress) on_progress(progress_text(kRelinkPhaseTexts.at(number), done_, total_));
   if (!own_.is_whole()) has_missed_drive_ = true;
   if (has_missed_drive_ || result_.failed_objects + result_.undecided_parts > 0) co_return;
-  const PassRecord record{resumed_.token, std::move(cursor), {static_cast<std::uint64_t>(phase)}};
+  const PassRecord record{resumed_.token, std::move(cursor), {number, done_}};
   co_await position_.save(record);
 }
 
@@ -93,6 +102,7 @@ Task<Result<RelinkResult>> Relinker::run_phases() {
   PREDA_CO_CHECK(co_await relink_buckets());
   if (result_.failed_objects > 0) co_return result_;
   result_.undecided_parts = 0;  // the check counts them again
+  begin_phase(Phase::layouts, topology.layout_count);
   const Result<void> checked = co_await check_no_part_remains();
   if (checked) co_return result_;
   if (checked.error().code == ErrorCode::Cancelled) co_return checked.error();
@@ -105,6 +115,8 @@ Task<Result<RelinkResult>> Relinker::run_phases() {
 // The cursor is BUCKET/KEY.
 Task<Result<void>> Relinker::relink_buckets() {
   if (resumed_phase() > Phase::objects) co_return Result<void>{};
+  PREDA_CO_TRY(const meta::ClusterState cluster, co_await meta_.cluster_state(call_deadline()));
+  begin_phase(Phase::objects, cluster.object_count);
   const std::string cursor = resumed_cursor(Phase::objects);
   const std::string first = cursor.substr(0, cursor.find('/'));
   PREDA_CO_TRY(const std::vector<BucketRecord> buckets,
@@ -135,6 +147,7 @@ Task<Result<void>> Relinker::check_no_part_remains() {
         co_return make_error(ErrorCode::Conflict, "the object moved or changed during the scan");
     }
     after = chunk_key(page.back().object_id, page.back().chunk_index);
+    done_ += page.size();
     co_await save_position(Phase::layouts, after);
   }
 }
@@ -142,6 +155,7 @@ Task<Result<void>> Relinker::check_no_part_remains() {
 // Avoids reading every object record in the usual case, without a migration since the backup.
 Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
   if (resumed_phase() > Phase::drives) co_return true;
+  begin_phase(Phase::drives, own_.live_bytes());
   std::optional<ShardKey> after = shard_key_of(resumed_.cursor);
   while (!stop_.is_stopping()) {
     if (after) co_await save_position(Phase::drives, shard_cursor(*after));
@@ -150,6 +164,7 @@ Task<Result<bool>> Relinker::has_orphaned_migrated_shard() {
     after = page.back().key;
     std::vector<std::string> keys;
     for (const shard::ShardInfo& info : page) {
+      done_ += info.live_bytes;
       if (!migrated_scheme(info.key.object_id)) continue;
       std::string key = chunk_key(info.key.object_id, info.key.chunk_index);
       if (keys.empty() || keys.back() != key) keys.push_back(std::move(key));
@@ -171,6 +186,7 @@ Task<Result<void>> Relinker::relink_bucket(std::string bucket, std::string after
       if (stop_.is_stopping()) co_return make_error(ErrorCode::Cancelled, "the node is stopping");
       const Result<void> done = co_await relink_object(owner_of(bucket, object));
       note_outcome(bucket, object.key, done);
+      if (object.is_latest) ++done_;
     }
     co_await save_position(Phase::objects, bucket + "/" + scan.completed_key());
   }

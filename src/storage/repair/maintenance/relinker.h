@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -51,6 +52,8 @@ class Relinker {
   // Continues an interrupted pass that had the same token.
   Task<Result<RelinkResult>> run(std::string token = {});
 
+  std::function<void(std::string)> on_progress;  // gets a progress_text() after each page
+
  private:
   enum class Phase : std::uint8_t { drives, objects, layouts };  // stored
   // All chunks of a migrated id are in one pool.
@@ -67,6 +70,7 @@ class Relinker {
   Task<Result<void>> relink_buckets();
   Phase resumed_phase() const { return static_cast<Phase>(resumed_.counts[0]); }
   std::string resumed_cursor(Phase phase) const;
+  void begin_phase(Phase phase, std::uint64_t total);
   Task<void> save_position(Phase phase, std::string cursor);
   Task<Result<bool>> has_orphaned_migrated_shard();
   Task<Result<void>> relink_bucket(std::string bucket, std::string after_key);
@@ -96,6 +100,9 @@ class Relinker {
   const StopSignal& stop_;
   PassPosition position_;
   PassRecord resumed_;
+  // In the current phase: bytes, objects or layouts.
+  std::uint64_t done_ = 0;
+  std::uint64_t total_ = 0;
   bool has_missed_drive_ = false;
   std::map<Pool, ring::Ring> rings_;
   std::set<NodeId> nodes_;  // without those that have timed out in this pass

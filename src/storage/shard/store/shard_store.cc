@@ -477,7 +477,9 @@ Task<Result<std::vector<ShardInfo>>> ShardStore::inventory(std::optional<ShardKe
     for (; iterator->valid() && infos.size() < count_max; iterator->next()) {
       PREDA_TRY(const ShardKey key, decode_shard_key(iterator->key()));
       PREDA_TRY(const IndexEntry entry, decode_entry(iterator->value()));
-      infos.push_back({key, entry.stamp, entry.segment_count, entry.logical_size_bytes});
+      std::uint64_t bytes = segment::kRecordHeaderSizeBytes;
+      for (const Extent& extent : entry.extents) bytes += extent.count * extent.record_size_bytes();
+      infos.push_back({key, entry.stamp, entry.segment_count, entry.logical_size_bytes, Pool{}, bytes});
     }
     PREDA_CHECK(iterator->status());
     return infos;
