@@ -4,7 +4,10 @@
 #include <filesystem>
 #include <map>
 
+#include "base/text.h"
 #include "node/testing/test_cluster.h"
+#include "repair/maintenance/own_shards.h"
+#include "repair/pass_position.h"
 
 namespace predastore::node {
 namespace {
@@ -160,6 +163,33 @@ Task<void> keep_apart(DriveBalancing* test) {
 }
 
 TEST_F(DriveBalancing, shards_of_one_chunk_never_share_a_drive) { run(keep_apart(this)); }
+
+Task<void> resume_balancing(DriveBalancing* test) {
+  co_await test->start_with(3, DriveBalancing::kNone);
+  co_await test->store_all();
+  Node& node = *test->nodes_[0];
+  const DriveId leaving = node.drives().drives()[2].id;
+  const auto shards = co_await node.drives().inventory_of(leaving, std::nullopt, kObjects - 2);
+  repair::PassRecord position;
+  position.cursor = repair::shard_cursor(shards.value().back().key);
+  position.counts[2] = 500;  // immovable shards
+  for (const shard::DriveInfo& drive : node.drives().drives())
+    position.token.append(as_text(drive.id.span())).push_back(drive.id == leaving ? '-' : '+');
+  const std::string setting = "pass/balance/" + to_hex(leaving.span());
+  const std::string text = position.encode();
+  const auto stored = co_await node.meta().put_setting(setting, text, test->now() + 20s);
+  EXPECT_TRUE(stored.has_value());
+  const auto changed = co_await test->change_to(3, 2);
+  EXPECT_TRUE(changed.has_value());
+  const auto has_resumed = [&node, leaving] {
+    return node.balance().obstacle_of(leaving).find("502 shards") != std::string::npos;
+  };
+  const bool resumed = co_await test->await(has_resumed);
+  EXPECT_TRUE(resumed);
+  co_await test->stop_all();
+}
+
+TEST_F(DriveBalancing, a_pass_continues_from_its_stored_position) { run(resume_balancing(this)); }
 
 }  // namespace
 }  // namespace predastore::node

@@ -148,6 +148,20 @@ TEST_F(RelinkTest, a_resumed_pass_skips_earlier_keys_and_its_final_check_does_no
   EXPECT_NE(find("k").layouts.front().object_id, before.front().object_id);
 }
 
+TEST_F(RelinkTest, a_resumed_pass_reports_the_progress_of_each_phase) {
+  put("a", {kChunkBytes}, 1);
+  put("k", {kChunkBytes}, 2);
+  const std::string setting = "pass/relink/" + meta::settings::id_of(NodeId{self_});
+  const PassRecord half{.cursor = "b/a", .counts = {1, 1}};
+  ASSERT_TRUE(run(meta().put_setting(setting, half.encode(), soon())));
+  const StopSignal stop{cluster_.env().clock};
+  Relinker relinker{cluster_.env(), NodeId{self_}, meta(), *this, cluster_, stop};
+  std::string reports;
+  relinker.on_progress = [&reports](const std::string& text) { reports += text + ";"; };
+  ASSERT_TRUE(run(relinker.run()));
+  EXPECT_EQ(reports, "relinking objects, 99 % done;checking relinked objects, 99 % done;");
+}
+
 TEST_F(RsMigrationTest, after_a_full_node_a_copy_starts_only_if_the_whole_part_fits) {
   put("k", {2 * kChunkBytes}, 1);
   PartTarget target{"b", "k", run(meta().write_context("b", soon())).value(), ObjectId{}};

@@ -44,6 +44,7 @@ class DividedStore final : public OwnShards {
     return store_.remove(std::move(removals), deadline);
   }
   bool is_whole() const override { return has_all_drives; }
+  std::uint64_t live_bytes() const override { return store_.status().live_bytes; }
   bool has_resting_drive() const override { return is_resting; }
 
   std::size_t drive_count = 3;
@@ -318,6 +319,37 @@ TEST_F(ShardAudit, the_scans_after_a_restore_continue_unless_it_was_repeated) {
   EXPECT_GT(interrupted, kAudited);
   EXPECT_EQ(interrupted + rows_read_in(500s), 2 * kAudited);
   EXPECT_EQ(run(kAdoptionResult.list(meta(), soon())).value().size(), 1U);
+}
+
+TEST_F(ShardAudit, adoption_shows_its_progress_also_after_a_restart) {
+  drives_.delay = 11s;
+  ASSERT_TRUE(run(meta::settings::kRestoredFromMs.put(meta(), 1, soon())));
+  const auto progress_after = [this](Duration time) {
+    Adopter adopter{cluster_.env(), {.self = NodeId{1}, .page_size = 10}, meta(), drives_, cluster_};
+    tasks_.spawn(adopter.run());
+    pass(time);
+    std::string text = adopter.progress();
+    adopter.stop();
+    (void)run(tasks_.join());  // completes the page
+    return text;
+  };
+  EXPECT_EQ(progress_after(28s), "adopting shards, 25 % done");
+  EXPECT_EQ(progress_after(5s), "adopting shards, 50 % done");
+  EXPECT_EQ(progress_after(100s), "");
+}
+
+TEST_F(ShardAudit, the_status_has_both_released_tasks_and_blames_the_one_that_failed) {
+  options_.sweep_interval = 100s;
+  drives_.fails = true;
+  restart();
+  pass(110s);
+  const auto duties = audit_->duties();
+  ASSERT_EQ(duties.size(), 2U);
+  EXPECT_EQ(duties[0].name, "sweep");
+  EXPECT_TRUE(duties[0].interval == 100s);
+  EXPECT_TRUE(duties[0].last_error.has_value());
+  EXPECT_EQ(duties[1].name, "reconcile");
+  EXPECT_FALSE(duties[1].last_error.has_value());
 }
 
 TEST_F(ShardAudit, a_late_disk_repeats_both_scans_until_the_restore_is_confirmed) {
