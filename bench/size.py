@@ -46,14 +46,17 @@ SETTINGS = "[epochs]\nwrite_epoch_seconds = 10\n"
 class Run:
     """The parts, at one size."""
 
-    def __init__(self, cluster: LargeCluster, objects: int, first_cpu: dict[str, float]) -> None:
+    def __init__(self, cluster: LargeCluster, objects: int, first_cpu: dict[str, float],
+                 enforces_speed: bool) -> None:
         self.cluster, self.objects, self.first_cpu = cluster, objects, first_cpu
+        self.enforces_speed = enforces_speed
         self.missed: list[str] = []
         self.mounts = contextlib.ExitStack()
 
-    def row(self, name: str, result: str, goal: str = "", is_met: bool = True) -> None:
+    def row(self, name: str, result: str, goal: str = "", is_met: bool = True,
+            is_speed: bool = False) -> None:
         report.print_row(f"{self.objects:,}", name, result, goal if is_met else f"{goal}: missed")
-        if not is_met:
+        if not is_met and (self.enforces_speed or not is_speed):
             self.missed.append(f"{name} with {self.objects:,} objects")
 
     def cpu_of(self, work: Callable[[], object]) -> float:
@@ -107,9 +110,11 @@ class Run:
         if not rows:  # an older release
             rows = self.compared_chunks(nodes[0])
             scanned = f"{rows:,} layouts compared"
-        is_cheap = cpu <= 2 * self.first_cpu.setdefault(name, cpu) and rows < self.objects / 2
+        is_fast = cpu <= 2 * self.first_cpu.setdefault(name, cpu) and seconds <= 15
+        is_bounded = rows < self.objects / 2
         self.row(name, f"ready in {seconds:.1f} s; until healthy, {cpu:.2f} CPU s and {scanned}",
-                 "15 s, twice the first CPU time, no scan", seconds <= 15 and is_cheap)
+                 "15 s, twice the first CPU time, no scan", is_fast and is_bounded,
+                 is_speed=is_bounded)
 
     def restart(self) -> None:
         cluster = self.cluster
@@ -127,7 +132,7 @@ class Run:
     def audit(self) -> None:
         cpu = self.cpu_of(self.cluster.reconcile)
         micros = cpu / sum(map(self.compared_chunks, NODES)) * 1e6
-        self.row("Audit", f"{micros:.1f} µs per shard", "5 µs", micros <= 5)
+        self.row("Audit", f"{micros:.1f} µs per shard", "5 µs", micros <= 5, is_speed=True)
         memory = machine.memory_mib("VmHWM", *self.cluster.pids().values())
         data = self.cluster.data_dir(1)
         state, indexes = disk_bytes(data / "meta/state"), disk_bytes(*data.glob("drives/*/kv"))
@@ -219,7 +224,7 @@ class Run:
         seconds, cpu = time.monotonic() - started, machine.cpu_seconds(*pids) - cpu
         count = len({each["key"] for each in json.loads(done.stdout)["objects"]})
         self.row(name, f"{count:,} in {seconds:.1f} s and {cpu:.1f} CPU s", "all in 120 s",
-                 count == LOST_OBJECTS and seconds <= 120)
+                 count == LOST_OBJECTS and seconds <= 120, is_speed=count == LOST_OBJECTS)
         cluster.delete("vanished/", range(LOST_OBJECTS))
         cluster.admin("heal", "resume")
         self.collect_garbage()
@@ -259,7 +264,7 @@ class Run:
                  "shard", "0.05 each", max(syncs, commands) <= 0.05 * shards)
         during = self.cpu_of(lambda: cluster.delete(PREFIX, keys[1::2]))
         self.row("3,000 deletes during a rebuild", f"{during:.2f} CPU s, usually {usual:.2f}",
-                 "twice the usual time", during <= 2 * usual)
+                 "twice the usual time", during <= 2 * usual, is_speed=True)
 
 
 def disk_bytes(*directories: pathlib.Path) -> int:
@@ -273,6 +278,8 @@ def main() -> int:
     parser.add_count("--drives", 12, "drives of each node")
     parser.add_argument("--objects", type=int, nargs="+", default=[10**5, 10**6, 10**7])
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
+    parser.add_argument("--any-speed", action="store_true",
+                        help="report missed goals for time and CPU, but do not fail for them")
     options = parser.parse_args()
     machine.build("bench_repair_multiply")
     disks.enter_mount_namespace()
@@ -283,7 +290,7 @@ def main() -> int:
     report.print_header("Objects", "Event", "Result", "Goal")
     for objects in options.objects:
         cluster = LargeCluster(options.drives, SETTINGS)
-        run = Run(cluster, objects, first_cpu)
+        run = Run(cluster, objects, first_cpu, enforces_speed=not options.any_speed)
         with contextlib.closing(cluster), run.mounts:
             run.generate()
             for part in sorted(options.parts, key=PARTS.index):

@@ -38,8 +38,8 @@ struct JobPass {
   Error summary(const JobProgress& progress, const char* failure) const;
 };
 
-// Call it when a pass starts or resumes, and move the cursor only with JobPass::advance(). A resumed
-// pass then counts as complete if it was clean so far, and `conditions` have not changed.
+// Call it when a pass starts or resumes, and move the cursor only with JobPass::advance(). A
+// resumed pass then counts as complete if it was clean so far, and `conditions` have not changed.
 void begin_pass(JobProgress& progress, std::string conditions = "any");
 
 // The detail of a job that waits, and whether `progress` has such a detail.

@@ -56,7 +56,8 @@ void without_heartbeats(meta::pb::Command& command) {
 // The drives claim to continue every earlier run, so only sequences are compared.
 MarksCluster::Rewrite without_run_ids() {
   return [seen = std::make_shared<std::set<std::uint64_t>>()](meta::pb::Command& command) {
-    if (command.open_drives().runs().empty() || command.open_drives().node() != kRolledDrive.machine + 1)
+    if (command.open_drives().runs().empty() ||
+        command.open_drives().node() != kRolledDrive.machine + 1)
       return;
     std::set<std::uint64_t> unlisted = *seen;
     for (const meta::pb::ListedRun& run : command.open_drives().runs()) {

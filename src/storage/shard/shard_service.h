@@ -79,7 +79,7 @@ struct ShardInfo {
   ShardStamp stamp;
   std::uint32_t segment_count = 0;
   std::uint64_t logical_size_bytes = 0;
-  Pool pool{};  // of its drive
+  Pool pool{};                   // of its drive
   std::uint64_t live_bytes = 0;  // its share of DriveStatus::live_bytes; only in an inventory
 };
 

@@ -50,7 +50,7 @@ NodeReport report_of(const NodeRecord& entry, NodeId self) {
 void add_duties(const PeriodicTask& task, std::vector<TaskReport>& reports) {
   for (const auto& [name, interval, error] : task.duties())
     reports.push_back({std::string{name}, interval, task.is_enabled(),
-          error ? error->to_string() : std::string{}});
+                       error ? error->to_string() : std::string{}});
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }

@@ -40,7 +40,7 @@ struct NodeStatus {
   bool is_metadata_near_full = false;                  // a voter without space for inline objects
   bool is_metadata_full = false;                       // the node rejects all uploads
   std::optional<meta::MetadataIntegrity> integrity{};  // none without a replica
-  std::string adoption_progress{};  // see Adopter::progress()
+  std::string adoption_progress{};                     // see Adopter::progress()
 };
 
 // No drive is known to lack shards, except those that are queued for repair.

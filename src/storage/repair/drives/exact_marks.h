@@ -63,8 +63,8 @@ class ExactMarks {
   // Only this node increments its revision, so a higher one proves that its memory was reverted.
   std::optional<std::uint64_t> revision_max_;
   std::optional<std::uint64_t> mark_sum_;  // at the last increment
-  bool is_reverted_ = false;  // until apply has recorded the loss
-  bool repeats_check_ = false;  // apply cannot tell which late shards a revert has lost
+  bool is_reverted_ = false;               // until apply has recorded the loss
+  bool repeats_check_ = false;             // apply cannot tell which late shards a revert has lost
   bool is_verified_ = false;
 };
 

@@ -51,11 +51,12 @@ class ResumedPass : public testing::StoredChunksTest {
 
   std::uint64_t seen_max_ = 0;
   std::optional<jobs::JobControl> control_;
-  jobs::JobRunner runner_{cluster_.env(),
-                          {.self = NodeId{1}, .bytes_per_second = 0},
-                          meta(),
-                          [this] { return control_->progress().items_seen < seen_max_; }};
-  Rebalancer rebalancer_{cluster_.env(), rebalance_options(), meta(), chunks_, cluster_, nodes_, [](const ShardKey&) {}};
+  jobs::JobRunner runner_{
+      cluster_.env(), {.self = NodeId{1}, .bytes_per_second = 0}, meta(), [this] {
+        return control_->progress().items_seen < seen_max_;
+      }};
+  Rebalancer rebalancer_{cluster_.env(), rebalance_options(),   meta(), chunks_, cluster_,
+                         nodes_,         [](const ShardKey&) {}};
   RsMigration migration_{cluster_.env(), migration_options(), meta(), chunks_};
 
  private:

@@ -52,7 +52,8 @@ Task<Result<void>> RsMigration::count(jobs::JobControl* control) {
                co_await meta_.list_buckets(call_deadline()));
   const std::string only = control->job().argument;
   PassPosition position{env_.clock, meta_, "migrate/" + only};
-  PREDA_CO_TRY(PassRecord counted, co_await position.load(std::to_string(control->job().id.value())));
+  PREDA_CO_TRY(PassRecord counted,
+               co_await position.load(std::to_string(control->job().id.value())));
   const Place from = place_of(counted.cursor);
   std::uint64_t& items = counted.counts[0];
   std::uint64_t& bytes = counted.counts[1];

@@ -325,7 +325,8 @@ TEST_F(ShardAudit, adoption_shows_its_progress_also_after_a_restart) {
   drives_.delay = 11s;
   ASSERT_TRUE(run(meta::settings::kRestoredFromMs.put(meta(), 1, soon())));
   const auto progress_after = [this](Duration time) {
-    Adopter adopter{cluster_.env(), {.self = NodeId{1}, .page_size = 10}, meta(), drives_, cluster_};
+    Adopter adopter{
+        cluster_.env(), {.self = NodeId{1}, .page_size = 10}, meta(), drives_, cluster_};
     tasks_.spawn(adopter.run());
     pass(time);
     std::string text = adopter.progress();

@@ -24,7 +24,8 @@ constexpr std::uint32_t kRelinkPageEntries = 1000;
 constexpr std::uint32_t kPartLayoutsPage = 16;
 // An earlier restore raises generations by 65,536, which is too far to follow in single steps.
 constexpr std::uint32_t kGenerationStepsMax = 1000;
-constexpr std::array kRelinkPhaseTexts{"searching for migrated shards", "relinking objects", "checking relinked objects"};
+constexpr std::array kRelinkPhaseTexts{"searching for migrated shards", "relinking objects",
+                                       "checking relinked objects"};
 
 std::size_t present_shards(const ChunkLayout& layout) {
   return static_cast<std::size_t>(

@@ -62,7 +62,8 @@ Task<Result<RestorePage>> BucketRestore::next_page(const RestoreSpec* spec, std:
 
 Task<Result<void>> BucketRestore::count(Pass* pass) {
   PassPosition position{env_.clock, meta_, "restore/" + pass->spec.bucket};
-  PREDA_CO_TRY(PassRecord counted, co_await position.load(std::to_string(pass->control->job().id.value())));
+  PREDA_CO_TRY(PassRecord counted,
+               co_await position.load(std::to_string(pass->control->job().id.value())));
   std::uint64_t& keys = counted.counts[0];
   std::uint64_t& bytes = counted.counts[1];
   RestorePage page;

@@ -479,7 +479,8 @@ Task<Result<std::vector<ShardInfo>>> ShardStore::inventory(std::optional<ShardKe
       PREDA_TRY(const IndexEntry entry, decode_entry(iterator->value()));
       std::uint64_t bytes = segment::kRecordHeaderSizeBytes;
       for (const Extent& extent : entry.extents) bytes += extent.count * extent.record_size_bytes();
-      infos.push_back({key, entry.stamp, entry.segment_count, entry.logical_size_bytes, Pool{}, bytes});
+      infos.push_back(
+          {key, entry.stamp, entry.segment_count, entry.logical_size_bytes, Pool{}, bytes});
     }
     PREDA_CHECK(iterator->status());
     return infos;
