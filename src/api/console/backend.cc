@@ -8,6 +8,7 @@
 #include "access/identity/record.h"
 #include "access/identity/session_token.h"
 #include "access/rules/keys.h"
+#include "access/rules/sign_on.h"
 #include "admin/session_access.h"
 #include "base/build_name.h"
 #include "base/host_port.h"
@@ -20,6 +21,11 @@ namespace {
 
 constexpr std::chrono::seconds kPresignedLifetimeMax = 7 * 24h;
 
+const meta::pb::Person* person_of(const Session& session) {
+  const access::Record* user = session.state->find_by_id(session.identity->unique_id);
+  return user != nullptr && user->entity().has_person() ? &user->entity().person() : nullptr;
+}
+
 }  // namespace
 
 Backend::Backend(Parts parts, Options options)
@@ -27,9 +33,8 @@ Backend::Backend(Parts parts, Options options)
       options_(std::move(options)),
       session_cookie_("session", options_),
       oidc_cookie_("oidc", options_),
-      sessions_(parts_.env.clock, parts_.meta, parts_.identities) {
-  if (options_.oidc) single_sign_on_.emplace(parts_.env, parts_.identities, *options_.oidc);
-}
+      sessions_(parts_.env.clock, parts_.meta, parts_.identities),
+      single_sign_on_(parts_.env, parts_.identities, options_.oidc) {}
 
 Task<Result<std::optional<Session>>> Backend::find_session(const Request& request,
                                                            SessionStore::Staleness staleness) {
@@ -90,7 +95,7 @@ Result<Response> Backend::share(const Request& request, const Session& session) 
 
 admin::api::Session Backend::describe(const Request& request, const Session* session) const {
   admin::api::Session body;
-  if (options_.oidc) body.providers.push_back({"default", options_.oidc->name});
+  body.providers = single_sign_on_.offered(sessions_.known_state());
   if (session == nullptr) return body;
   const access::Identity& identity = *session->identity;
   admin::api::SessionUser user{
@@ -116,9 +121,13 @@ admin::api::Session Backend::describe(const Request& request, const Session* ses
     const access::Record* owner = key ? session->state->find_by_id((*key)->key().user()) : nullptr;
     if (owner != nullptr && owner->entity().is_implicit())
       user.key_description = (*key)->key().description();
-  } else {
+  } else if (!identity.is_signed_in) {
     user.name = identity.session->name();
     user.type = "role";
+  }
+  if (const meta::pb::Person* person = person_of(*session)) {
+    if (const access::Record* provider = session->state->find_by_id(person->provider()))
+      user.key_days = provider->entity().sign_on().key_days();
   }
   body.user = std::move(user);
   return body;
@@ -150,9 +159,11 @@ Origin Backend::s3_endpoint(const Request& request) const {
       .value_or(page);
 }
 
-// A link ends with the credentials that signed it.
+// A link ends with the credentials that signed it. That of a person outlasts the session.
 std::chrono::seconds Backend::share_lifetime_max(const Session& session) const {
-  const std::int64_t expires_ms = session.identity->expires_ms;
+  std::int64_t expires_ms = session.identity->expires_ms;
+  if (const auto* person = person_of(session); person != nullptr && session.identity->is_signed_in)
+    expires_ms = access::access_end_ms(*session.state, *person);
   if (expires_ms == 0) return kPresignedLifetimeMax;
   return std::clamp(std::chrono::seconds{(expires_ms - now_ms()) / 1000}, 1s,
                     kPresignedLifetimeMax);

@@ -79,7 +79,7 @@ class Backend {
   const Cookie oidc_cookie_;
   SessionStore sessions_;
   SignInLimiter limiter_;
-  std::optional<SingleSignOn> single_sign_on_;
+  SingleSignOn single_sign_on_;
 };
 
 template <class Body>

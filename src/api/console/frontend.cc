@@ -147,7 +147,16 @@ Task<void> serve_console(Clock& clock, Backend& backend, const http::Handler& ga
     co_await request.run();
     co_return;
   }
-  FileResponse file = serve_file(exchange.request(), embedded_files());
+  FileResponse file;
+  if (exchange.request().path() == kMinioCallbackPath) {
+    // Relative, because a proxy may serve the console below a path.
+    file.head.status = 303;
+    file.head.headers = inert_headers();
+    file.head.headers.add("Location",
+                          "./" + exchange.request().target.substr(kMinioCallbackPath.size()));
+  } else {
+    file = serve_file(exchange.request(), embedded_files());
+  }
   (void)co_await exchange.respond(std::move(file.head), std::move(file.body));
 }
 

@@ -162,7 +162,8 @@ Task<Result<std::optional<Session>>> SessionStore::verify(std::string id, std::s
     if (ended) co_return std::optional<Session>{};
   }
   const meta::pb::SessionToken& content = *cookie.identity->session;
-  if (!content.role().empty()) co_return make_session(cookie, cookie.identity, token);
+  if (!content.role().empty() || cookie.identity->is_signed_in)
+    co_return make_session(cookie, cookie.identity, token);
   const std::string no_token;
   PREDA_CO_TRY(auto key, co_await identities_.lookup(content.key(), no_token, deadline));
   co_return make_session(cookie, std::move(key.identity), token);
@@ -173,7 +174,8 @@ std::optional<Session> SessionStore::resolve(const std::string& id,
   const access::Credential cookie = access::resolve_credential(state_, id, token, now_ms());
   if (cookie.identity == nullptr || ended_.contains(id)) return std::nullopt;
   const meta::pb::SessionToken& content = *cookie.identity->session;
-  if (!content.role().empty()) return make_session(cookie, cookie.identity, token);
+  if (!content.role().empty() || cookie.identity->is_signed_in)
+    return make_session(cookie, cookie.identity, token);
   return make_session(
       cookie, access::resolve_credential(state_, content.key(), {}, now_ms()).identity, token);
 }

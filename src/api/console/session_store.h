@@ -20,8 +20,8 @@ struct Session {
   std::string id{};
   std::string csrf_token{};
   std::int64_t expires_ms = 0;
-  access::IdentityPtr identity{};  // that of the access key, or a role session
-  std::string security_token{};    // of a role session
+  access::IdentityPtr identity{};  // that of the access key, or a session of single sign-on
+  std::string security_token{};    // of such a session
   access::AccessStatePtr state{};
 };
 
@@ -45,6 +45,8 @@ class SessionStore final : public PeriodicTask {
   // All nodes reject the session within a second.
   Task<Result<void>> end(Session session);
 
+  // Null before the first read.
+  const access::AccessState* known_state() const { return state_.get(); }
   // As of the last request, so that it remains known during an outage.
   const std::optional<std::string>& cluster_name() const { return cluster_name_; }
 

@@ -6,6 +6,7 @@
 
 #include "access/access_keys.h"
 #include "access/identity/credentials.h"
+#include "access/identity/session_token.h"
 #include "console/backend.h"
 #include "digest/hash.h"
 #include "telemetry/log.h"
@@ -13,7 +14,7 @@
 namespace predastore::console {
 namespace {
 
-constexpr std::chrono::milliseconds kKeySessionLifetime = 12h;
+constexpr std::chrono::milliseconds kKeySessionLifetime = access::kConsoleSessionMax;
 constexpr std::chrono::seconds kOidcAttemptLifetime = 15min;
 constexpr std::size_t kVerifierLength = 64;
 constexpr std::size_t kRedirectUriMaxBytes = 1024;
@@ -23,10 +24,6 @@ constexpr Duration kSignInPageTimeout = 3s;
 constexpr std::string_view kSignInAction = "predastore:SignIn";
 
 std::string address_subject(const Request& request) { return "address " + request.client.ip; }
-
-Error no_single_sign_on() {
-  return make_error(ErrorCode::NotFound, "this node has no such provider. Set console.oidc_issuer");
-}
 
 }  // namespace
 
@@ -39,6 +36,7 @@ Task<Result<Response>> Backend::show_session(const Request& request) {
     co_return json_reply(body);
   }
   const Result<void> admitted = co_await admit_sign_in(request, kSignInPageTimeout);
+  body.providers = single_sign_on_.offered(sessions_.known_state());
   if (!admitted) body.refusal = admitted.error().detail;
   co_return json_reply(body);
 }
@@ -73,11 +71,11 @@ Task<Result<Response>> Backend::sign_in(const Request& request) {
 Task<Result<Response>> Backend::start_oidc(const Request& request) {
   admin::api::StartOidc body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
-  if (!single_sign_on_ || body.provider != describe(request, nullptr).providers.front().id)
-    co_return no_single_sign_on();
   PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
   const Origin page = page_origin(request.head, options_);
-  OidcAttempt attempt{.redirect_uri = std::move(body.redirect_uri), .role = body.role.value_or("")};
+  OidcAttempt attempt{.redirect_uri = std::move(body.redirect_uri),
+                      .role = body.role.value_or(""),
+                      .provider = std::move(body.provider)};
   if (origin_of(attempt.redirect_uri) != page || attempt.redirect_uri.size() > kRedirectUriMaxBytes)
     co_return make_error(ErrorCode::InvalidArgument, "redirect_uri must be the URL of the console");
   if (attempt.role.size() > kRoleNameMaxBytes)
@@ -85,7 +83,7 @@ Task<Result<Response>> Backend::start_oidc(const Request& request) {
   PREDA_CO_TRY(const crypto::Secret verifier, crypto::random_secret_text(kVerifierLength));
   attempt.verifier = verifier.reveal();
   admin::api::OidcRedirect redirect;
-  PREDA_CO_TRY(redirect.url, co_await single_sign_on_->authorization_url(attempt));
+  PREDA_CO_TRY(redirect.url, co_await single_sign_on_.authorization_url(attempt));
   Response reply = json_reply(redirect);
   reply.headers.add("Set-Cookie",
                     oidc_cookie_.header(page, attempt.encode(), kOidcAttemptLifetime));
@@ -95,7 +93,6 @@ Task<Result<Response>> Backend::start_oidc(const Request& request) {
 Task<Result<Response>> Backend::finish_oidc(const Request& request) {
   admin::api::FinishOidc body;
   PREDA_CO_CHECK(decode_json(request.body, body, {.is_strict = true}));
-  if (!single_sign_on_) co_return no_single_sign_on();
   PREDA_CO_CHECK(co_await admit_sign_in(request, kSignInTimeout));
   const std::vector<std::string> subjects{address_subject(request)};
   if (auto throttled = throttle(subjects)) co_return *std::move(throttled);
@@ -105,7 +102,7 @@ Task<Result<Response>> Backend::finish_oidc(const Request& request) {
         request, subjects,
         "this sign-in has expired, or started in another browser. Sign in again");
   const access::RequestContext context = context_of(request);
-  const auto grants = co_await single_sign_on_->redeem(*attempt, body.code, context);
+  const auto grants = co_await single_sign_on_.redeem(*attempt, body.code, context);
   if (!grants && grants.error().code == ErrorCode::Unauthorized)
     co_return reject_sign_in(request, subjects, grants.error().detail);
   if (!grants) co_return grants.error();

@@ -47,7 +47,10 @@ Result<std::string> presign(const PresignedGet& request, const Session& session,
   const access::Identity& identity = *session.identity;
   access::TemporaryCredentials signer{identity.access_key_id, identity.secret, {}};
   if (identity.session != nullptr) {
-    PREDA_TRY(signer, access::issue_token(*session.state, *identity.session));
+    meta::pb::SessionToken token = *identity.session;
+    if (identity.is_signed_in)
+      token.set_expires_ms((scope.time.time_since_epoch() + request.lifetime) / 1ms);
+    PREDA_TRY(signer, access::issue_token(*session.state, token));
   }
   s3::SigV4Claim claim = s3::client_claim(signer.key_id, scope.region, scope.service, scope.time);
   claim.is_presigned = true;

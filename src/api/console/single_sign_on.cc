@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/identity/session_token.h"
 #include "access/rules/entities.h"
 #include "base/codec.h"
+#include "base/parse.h"
 #include "base/text.h"
 #include "console/xml_elements.h"
 #include "digest/hash.h"
-#include "iam/oidc/jwt.h"
+#include "iam/oidc/person.h"
+#include "iam/oidc/web_identity.h"
 #include "iam/service.h"
 #include "s3wire/query.h"
 #include "telemetry/log.h"
@@ -20,8 +23,10 @@ namespace {
 
 namespace oidc = iam::oidc;
 
+constexpr const char* kProviderOfUsers = "sso";
+constexpr const char* kProviderOfRoles = "default";
 constexpr std::size_t kDownloadsMax = 16;
-constexpr Duration kRediscoverAfter = 1h;
+constexpr Duration kRediscoverAfter = 1min;
 constexpr Duration kIdentityTimeout = 10s;
 constexpr std::uint32_t kRoleSessionMaxS = 12 * 3600;
 
@@ -58,156 +63,39 @@ Error rejected_sign_in(std::string reason) {
   return make_error(ErrorCode::Unauthorized, std::move(reason));
 }
 
-}  // namespace
-
-std::string OidcAttempt::state() const { return hash_base64url("state " + verifier); }
-std::string OidcAttempt::nonce() const { return hash_base64url("nonce " + verifier); }
-
-std::string OidcAttempt::encode() const {
-  Encoder encoder;
-  encoder.string(verifier).string(redirect_uri).string(role);
-  return to_base64(as_bytes(encoder.str()));
+Error too_many_sign_ins() {
+  return make_error(ErrorCode::Unavailable, "too many sign-ins are in progress. Try again");
 }
 
-std::optional<OidcAttempt> OidcAttempt::decode(std::string_view cookie) {
-  const std::string bytes = from_base64(cookie).value_or("");
-  Decoder decoder{as_bytes(bytes)};
-  OidcAttempt attempt;
-  for (std::string* field : {&attempt.verifier, &attempt.redirect_uri, &attempt.role})
-    *field = decoder.string();
-  if (!decoder.finished()) return std::nullopt;
-  return attempt;
-}
-
-SingleSignOn::SingleSignOn(Environment env, access::AccessCache& identities, OidcOptions options)
-    : env_(std::move(env)),
-      identities_(identities),
-      options_(std::move(options)),
-      provider_keys_(env_),
-      sts_(iam::make_service(env_, identities, provider_keys_)) {}
-
-Task<Result<std::string>> SingleSignOn::authorization_url(OidcAttempt attempt) {
-  PREDA_CO_TRY(const auto state, co_await identities_.latest(env_.clock.now() + kIdentityTimeout));
-  PREDA_CO_CHECK(find_roles(*state));
-  PREDA_CO_TRY(const Endpoints endpoints, co_await discover());
-  const std::string query = form_encoded({{"response_type", "code"},
-                                          {"client_id", options_.client_id},
-                                          {"redirect_uri", attempt.redirect_uri},
-                                          {"scope", options_.scopes},
-                                          {"state", attempt.state()},
-                                          {"nonce", attempt.nonce()},
-                                          {"code_challenge", hash_base64url(attempt.verifier)},
-                                          {"code_challenge_method", "S256"}});
-  const bool has_query = endpoints.authorization.find('?') != std::string::npos;
-  co_return endpoints.authorization + (has_query ? "&" : "?") + query;
-}
-
-Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(
-    OidcAttempt attempt, std::string code, access::RequestContext context) {
-  PREDA_CO_TRY(const std::string text, co_await fetch_id_token(attempt, std::move(code)));
-  const auto token = oidc::parse_jwt(text);
-  if (!token) co_return rejected_sign_in("invalid ID token: " + token.error().detail);
-  if (oidc::string_member(token->claims, "iss") != options_.issuer ||
-      oidc::string_member(token->claims, "nonce") != attempt.nonce())
-    co_return rejected_sign_in("the ID token belongs to another issuer or sign-in. Sign in again");
-
-  PREDA_CO_TRY(const auto state, co_await identities_.latest(env_.clock.now() + kIdentityTimeout));
-  PREDA_CO_TRY(const auto roles, find_roles(*state));
-  const std::string user = session_name_of(*token);
-  s3::QueryRequest request{.context = std::move(context)};
-  request.body = form_encoded({{"Action", "AssumeRoleWithWebIdentity"},
-                               {"RoleSessionName", user},
-                               {"WebIdentityToken", text}});
-  std::vector<Grant> grants;
-  for (const access::Record* role : roles) {
-    if (!attempt.role.empty() && role->entity().name() != attempt.role) continue;
-    Result<Grant> grant = co_await assume(role, request);
-    if (grant)
-      grants.push_back(*std::move(grant));
-    else if (grant.error().code != ErrorCode::NotFound)
-      co_return std::move(grant).error();
-  }
-  if (grants.empty())
-    co_return rejected_sign_in(fmt::format(
-        "no role trusts {}. Ask an administrator to add you to a role's trust policy", user));
-  co_return grants;
-}
-
-// The caller is anonymous, so the cause of a failure is only logged.
-Task<Result<std::string>> SingleSignOn::download(outbound::Request request) {
-  if (download_count_ >= kDownloadsMax)
-    co_return make_error(ErrorCode::Unavailable, "too many sign-ins are in progress. Try again");
-  ++download_count_;
-  Result<std::string> body =
-      co_await client_.fetch(std::move(request), oidc::is_loopback_url(options_.issuer));
-  --download_count_;
-  if (body) co_return body;
+// The caller is anonymous, so the cause is only logged.
+Error unreachable_provider(const oidc::Location& location, const Error& cause) {
   telemetry::log_warn("failed to call an identity provider",
-                      {{"issuer", options_.issuer}, {"error", body.error().detail}});
-  co_return make_error(ErrorCode::Unavailable, "failed to reach the identity provider " +
-                                                   options_.issuer +
-                                                   ". The node's log has the cause");
+                      {{"issuer", location.name()}, {"error", cause.detail}});
+  return make_error(ErrorCode::Unavailable, "failed to reach the identity provider " +
+                                                location.name() + ". The node's log has the cause");
 }
 
-Task<Result<SingleSignOn::Endpoints>> SingleSignOn::discover() {
-  if (env_.clock.now() < rediscover_at_) co_return endpoints_;
-  const std::string& issuer = options_.issuer;
-  const bool allows_loopback = oidc::is_loopback_url(issuer);
-  const std::string url =
-      issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration";
-  outbound::Request request{"GET", url};
-  PREDA_CO_TRY(const std::string text, co_await download(std::move(request)));
-  PREDA_CO_TRY(const auto document, oidc::parse_object(text));
-  Endpoints found{oidc::string_member(document, "authorization_endpoint"),
-                  oidc::string_member(document, "token_endpoint")};
-  if (oidc::string_member(document, "issuer") != issuer ||
-      !oidc::check_url(found.authorization, allows_loopback))
-    co_return make_error(ErrorCode::Conflict,
-                         url +
-                             " names another issuer, or no valid authorization endpoint. Check "
-                             "console.oidc_issuer");
-  endpoints_ = found;
-  rediscover_at_ = env_.clock.now() + kRediscoverAfter;
-  co_return found;
-}
-
-Task<Result<std::string>> SingleSignOn::fetch_id_token(OidcAttempt attempt, std::string code) {
-  PREDA_CO_TRY(const Endpoints endpoints, co_await discover());
-  const std::string form = form_encoded({{"grant_type", "authorization_code"},
-                                         {"code", code},
-                                         {"redirect_uri", attempt.redirect_uri},
-                                         {"client_id", options_.client_id},
-                                         {"code_verifier", attempt.verifier}});
-  std::string authorization;
-  if (!options_.client_secret.empty()) {
-    authorization =
-        "Basic " + to_base64(as_bytes(s3::encode_uri(options_.client_id, false) + ":" +
-                                      s3::encode_uri(options_.client_secret.reveal(), false)));
+// Some providers reject a scope that they do not know. MinIO requests all that they announce.
+std::string requested_scopes(const meta::pb::SignOn& settings, const oidc::Discovery& provider) {
+  if (list_contains(settings.scopes(), ' ', "openid")) return settings.scopes();
+  if (!settings.scopes().empty()) return "openid " + settings.scopes();
+  if (provider.scopes.empty()) return "openid profile email";
+  std::string scopes = "openid";
+  for (const std::string& each : provider.scopes) {
+    if (each == "openid" || each == "offline_access") continue;
+    if (access::is_from_minio(settings) || each == "profile" || each == "email" ||
+        each == settings.claim())
+      scopes += " " + each;
   }
-  outbound::Request request{"POST", endpoints.token, {}, Buffer::copy_of(form)};
-  request.headers.add("content-type", "application/x-www-form-urlencoded");
-  if (!authorization.empty()) request.headers.add("authorization", authorization);
-  PREDA_CO_TRY(const std::string text, co_await download(std::move(request)));
-  const auto response = oidc::parse_object(text);
-  if (!response) co_return rejected_sign_in("the identity provider returned an invalid response");
-  std::string token = oidc::string_member(*response, "id_token");
-  if (token.empty() && oidc::string_member(*response, "error") == "invalid_client")
-    co_return rejected_sign_in(
-        "the identity provider rejected the console's client id or secret (invalid_client). An "
-        "operator must correct them and restart the node");
-  if (token.empty())
-    co_return rejected_sign_in(
-        fmt::format("the identity provider returned no ID token ({:.64}). Sign in again",
-                    oidc::string_member(*response, "error")));
-  co_return token;
+  return scopes;
 }
 
 // The roles of the first account whose trust policy names the provider.
-Result<std::vector<const access::Record*>> SingleSignOn::find_roles(
-    const access::AccessState& state) const {
+Result<std::vector<const access::Record*>> find_roles(const access::AccessState& state,
+                                                      const std::string& issuer) {
   const std::string& account = state.first_account().id;
   for (const auto* provider : access::list_entities(state, access::Entity::PROVIDER, account)) {
-    if (provider->entity().url() != options_.issuer) continue;
+    if (provider->entity().url() != issuer) continue;
     auto roles = access::list_entities(state, access::Entity::ROLE, account);
     // JSON may escape the slashes of the ARN.
     const std::string& name = provider->entity().name();
@@ -218,8 +106,272 @@ Result<std::vector<const access::Record*>> SingleSignOn::find_roles(
     return roles;
   }
   return make_error(ErrorCode::Conflict,
-                    "the first account has no OpenID Connect provider for " + options_.issuer +
+                    "the first account has no OpenID Connect provider for " + issuer +
                         ". Create it with `aws iam create-open-id-connect-provider`");
+}
+
+}  // namespace
+
+std::string OidcAttempt::state() const { return hash_base64url("state " + verifier); }
+std::string OidcAttempt::nonce() const { return hash_base64url("nonce " + verifier); }
+
+std::string OidcAttempt::encode() const {
+  Encoder encoder;
+  encoder.string(verifier).string(redirect_uri).string(role);
+  if (provider != kProviderOfRoles) encoder.string(provider);  // older nodes know only that one
+  return to_base64(as_bytes(encoder.str()));
+}
+
+std::optional<OidcAttempt> OidcAttempt::decode(std::string_view cookie) {
+  const std::string bytes = from_base64(cookie).value_or("");
+  Decoder decoder{as_bytes(bytes)};
+  OidcAttempt attempt;
+  for (std::string* field : {&attempt.verifier, &attempt.redirect_uri, &attempt.role})
+    *field = decoder.string();
+  attempt.provider = kProviderOfRoles;
+  if (!decoder.finished()) attempt.provider = decoder.string();
+  if (!decoder.finished()) return std::nullopt;
+  return attempt;
+}
+
+// What one request knows about its provider, and has received from it.
+struct SingleSignOn::Flow {
+  OidcAttempt attempt{};
+  access::AccessStatePtr state{};
+  const access::Record* provider = nullptr;  // null if the person gets a role
+  std::vector<const access::Record*> roles{};
+  OidcOptions options{};
+  oidc::Location location{};
+  oidc::Discovery endpoints{};
+  oidc::Jwt id_token{};
+  std::string access_token{};
+  std::string user_info{};
+
+  outbound::Request token_request(const std::string& code, bool has_secret_in_form) const {
+    const std::string_view secret = options.client_secret.reveal();
+    std::string form = form_encoded({{"grant_type", "authorization_code"},
+                                     {"code", code},
+                                     {"redirect_uri", attempt.redirect_uri},
+                                     {"client_id", options.client_id},
+                                     {"code_verifier", attempt.verifier}});
+    if (has_secret_in_form) form += "&" + form_encoded({{"client_secret", secret}});
+    outbound::Request request{"POST", endpoints.token_url, {}, Buffer::copy_of(form)};
+    request.headers.add("content-type", "application/x-www-form-urlencoded");
+    if (secret.empty() || has_secret_in_form) return request;
+    const std::string pair =
+        s3::encode_uri(options.client_id, false) + ":" + s3::encode_uri(secret, false);
+    request.headers.add("authorization", "Basic " + to_base64(as_bytes(pair)));
+    return request;
+  }
+};
+
+SingleSignOn::SingleSignOn(Environment env, access::AccessCache& identities,
+                           std::optional<OidcOptions> for_roles)
+    : env_(std::move(env)),
+      identities_(identities),
+      for_roles_(std::move(for_roles)),
+      provider_keys_(env_),
+      sts_(iam::make_service(env_, identities, provider_keys_)) {}
+
+std::vector<admin::api::SignInProvider> SingleSignOn::offered(
+    const access::AccessState* state) const {
+  std::vector<admin::api::SignInProvider> providers;
+  if (const access::Record* own = state != nullptr ? access::find_sign_on(*state) : nullptr)
+    providers.push_back({kProviderOfUsers, own->entity().sign_on().display_name()});
+  if (for_roles_)
+    providers.push_back(
+        {kProviderOfRoles, for_roles_->name + (providers.empty() ? "" : " (role)")});
+  return providers;
+}
+
+Task<Result<std::string>> SingleSignOn::authorization_url(OidcAttempt attempt) {
+  PREDA_CO_TRY(const Flow flow, co_await prepare(attempt));
+  const std::string query = form_encoded({{"response_type", "code"},
+                                          {"client_id", flow.options.client_id},
+                                          {"redirect_uri", flow.attempt.redirect_uri},
+                                          {"scope", flow.options.scopes},
+                                          {"state", attempt.state()},
+                                          {"nonce", attempt.nonce()},
+                                          {"code_challenge", hash_base64url(attempt.verifier)},
+                                          {"code_challenge_method", "S256"}});
+  const std::string& url = flow.endpoints.authorization_url;
+  const bool has_query = url.find('?') != std::string::npos;
+  co_return url + (has_query ? "&" : "?") + query;
+}
+
+Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::redeem(
+    OidcAttempt attempt, std::string code, access::RequestContext context) {
+  PREDA_CO_TRY(Flow flow, co_await prepare(std::move(attempt)));
+  PREDA_CO_CHECK(co_await fetch_tokens(&flow, std::move(code)));
+  const Result<void> fetched = co_await fetch_user_info(&flow);
+  // STS grants a role for the token alone. A user would lose groups that only UserInfo has.
+  if (flow.provider != nullptr) {
+    if (!fetched) co_return fetched.error();
+    co_return co_await grant_user(&flow);
+  }
+  auto grants = co_await grant_roles(&flow, std::move(context));
+  if (!grants && !fetched)
+    grants.error().detail += ". Also, the provider's UserInfo request failed";
+  co_return grants;
+}
+
+Task<Result<SingleSignOn::Flow>> SingleSignOn::prepare(OidcAttempt attempt) {
+  Flow flow;
+  flow.attempt = std::move(attempt);
+  PREDA_CO_TRY(flow.state, co_await identities_.latest(env_.clock.now() + kIdentityTimeout));
+  if (flow.attempt.provider == kProviderOfRoles && for_roles_) {
+    flow.options = *for_roles_;
+    flow.location = oidc::Location::of_issuer(flow.options.issuer);
+    PREDA_CO_TRY(flow.roles, find_roles(*flow.state, flow.options.issuer));
+    PREDA_CO_CHECK(co_await discover(&flow));
+    co_return flow;
+  }
+  flow.provider = access::find_sign_on(*flow.state);
+  if (flow.attempt.provider != kProviderOfUsers || flow.provider == nullptr)
+    co_return make_error(ErrorCode::NotFound,
+                         "there is no such provider. Configure one with `predastore sso set`");
+  const meta::pb::SignOn& settings = flow.provider->entity().sign_on();
+  flow.location = oidc::Location::of_sign_on(flow.provider->entity());
+  PREDA_CO_CHECK(co_await discover(&flow));
+  flow.options.client_id = settings.client_id();
+  flow.options.client_secret = crypto::Secret{settings.secret()};
+  flow.options.scopes = requested_scopes(settings, flow.endpoints);
+  if (access::is_from_minio(settings)) {
+    std::string& uri = flow.attempt.redirect_uri;
+    if (uri.ends_with('/')) uri.pop_back();
+    uri += kMinioCallbackPath;
+  }
+  co_return flow;
+}
+
+Task<Result<void>> SingleSignOn::discover(Flow* flow) {
+  Discovered& known = discovered_[flow->attempt.provider];
+  if (known.location != flow->location || env_.clock.now() >= known.until) {
+    if (download_count_ >= kDownloadsMax) co_return too_many_sign_ins();
+    ++download_count_;
+    auto found = co_await client_.discover(flow->location);
+    --download_count_;
+    if (!found && found.error().code == ErrorCode::Conflict) co_return found.error();
+    if (!found) co_return unreachable_provider(flow->location, found.error());
+    if (!flow->location.check_endpoint(found->authorization_url))
+      co_return make_error(ErrorCode::Conflict,
+                           flow->location.discovery_url + " names no valid authorization endpoint");
+    known.location = flow->location;
+    known.document = *std::move(found);
+    known.until = env_.clock.now() + kRediscoverAfter;
+  }
+  flow->endpoints = known.document;
+  co_return Result<void>{};
+}
+
+Task<Result<std::string>> SingleSignOn::download(const Flow* flow, outbound::Request request) {
+  if (download_count_ >= kDownloadsMax) co_return too_many_sign_ins();
+  ++download_count_;
+  Result<std::string> body = co_await client_.fetch(std::move(request), flow->location);
+  --download_count_;
+  if (!body) co_return unreachable_provider(flow->location, body.error());
+  co_return body;
+}
+
+// A client is registered for one of two ways to send its secret, and discovery does not say which.
+Task<Result<void>> SingleSignOn::fetch_tokens(Flow* flow, std::string code) {
+  boost::json::object response;
+  for (bool is_retry = false;; is_retry = true) {
+    outbound::Request request = flow->token_request(code, is_retry);
+    PREDA_CO_TRY(const std::string body, co_await download(flow, std::move(request)));
+    auto parsed = oidc::parse_object(body);
+    if (!parsed) co_return rejected_sign_in("the identity provider returned an invalid response");
+    response = *std::move(parsed);
+    const std::string error = oidc::string_member(response, "error");
+    if (error != "invalid_client" && error != "unauthorized_client") break;
+    if (!is_retry && !flow->options.client_secret.empty()) continue;
+    const char* remedy = "and restart the node";
+    if (flow->provider != nullptr && !access::is_from_minio(flow->provider->entity().sign_on()))
+      remedy = "with `predastore sso set`";
+    co_return rejected_sign_in(
+        fmt::format("the identity provider rejected the console's client id or secret ({}). An "
+                    "operator must correct them {}",
+                    error, remedy));
+  }
+  const std::string text = oidc::string_member(response, "id_token");
+  if (text.empty())
+    co_return rejected_sign_in(
+        fmt::format("the identity provider returned no ID token ({:.64}). Sign in again",
+                    oidc::string_member(response, "error")));
+  auto token = oidc::parse_jwt(text, text.size());  // the download has a limit
+  if (!token) co_return rejected_sign_in("invalid ID token: " + token.error().detail);
+  if (oidc::string_member(token->claims, "iss") != flow->endpoints.issuer ||
+      oidc::string_member(token->claims, "nonce") != flow->attempt.nonce())
+    co_return rejected_sign_in("the ID token belongs to another issuer or sign-in. Sign in again");
+  flow->id_token = *std::move(token);
+  flow->access_token = oidc::string_member(response, "access_token");
+  co_return Result<void>{};
+}
+
+Task<Result<void>> SingleSignOn::fetch_user_info(Flow* flow) {
+  if (flow->endpoints.user_info_url.empty()) co_return Result<void>{};
+  const std::string& token = flow->access_token;
+  if (token.empty() || !access::check_text("access token", token, token.size()))
+    co_return rejected_sign_in("the identity provider returned no valid access token");
+  outbound::Request request{"GET", flow->endpoints.user_info_url};
+  request.headers.add("authorization", "Bearer " + token);
+  PREDA_CO_TRY(std::string text, co_await download(flow, std::move(request)));
+  if (!oidc::parse_object(text))
+    co_return rejected_sign_in(
+        "the provider's UserInfo response is not JSON. An operator must turn off its signing for "
+        "this client");
+  flow->user_info = std::move(text);
+  co_return Result<void>{};
+}
+
+Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::grant_user(const Flow* flow) {
+  const auto now_ms = [this] { return env_.clock.wall_now().time_since_epoch().count(); };
+  PREDA_CO_TRY(const auto keys,
+               co_await provider_keys_.keys_for(flow->location, flow->id_token,
+                                                env_.clock.now() + kIdentityTimeout));
+  const std::int64_t received_ms = now_ms();
+  const auto verify = [&] {
+    return oidc::verify_person_token(flow->id_token, *flow->provider, *keys, received_ms,
+                                     flow->user_info);
+  };
+  const auto claims = co_await run_blocking(env_.blocking, verify);
+  if (!claims) co_return rejected_sign_in(claims.error().detail);
+  PREDA_CO_TRY(const auto person,
+               oidc::read_person(*claims, flow->provider->entity(), oidc::TokenSource::code_flow));
+  PREDA_CO_TRY(
+      const std::string user_id,
+      co_await oidc::commit_sign_in(&identities_, person, env_.clock.now() + kIdentityTimeout));
+  auto session = std::make_shared<meta::pb::SessionToken>();
+  session->set_user(user_id);
+  session->set_provider(person.provider_id);
+  session->set_subject(person.subject);
+  session->set_issued_ms(now_ms());
+  session->set_expires_ms(session->issued_ms() + access::kConsoleSessionMax / 1ms);
+  std::vector<Grant> grants(1);
+  grants.front().session = std::move(session);
+  co_return grants;
+}
+
+Task<Result<std::vector<SingleSignOn::Grant>>> SingleSignOn::grant_roles(
+    const Flow* flow, access::RequestContext context) {
+  const std::string user = session_name_of(flow->id_token);
+  s3::QueryRequest request{.context = std::move(context), .user_info = flow->user_info};
+  request.body = form_encoded({{"Action", "AssumeRoleWithWebIdentity"},
+                               {"RoleSessionName", user},
+                               {"WebIdentityToken", flow->id_token.text}});
+  std::vector<Grant> grants;
+  for (const access::Record* role : flow->roles) {
+    if (!flow->attempt.role.empty() && role->entity().name() != flow->attempt.role) continue;
+    Result<Grant> grant = co_await assume(role, request);
+    if (grant)
+      grants.push_back(*std::move(grant));
+    else if (grant.error().code != ErrorCode::NotFound)
+      co_return std::move(grant).error();
+  }
+  if (grants.empty())
+    co_return rejected_sign_in(fmt::format(
+        "no role trusts {}. Ask an administrator to add you to a role's trust policy", user));
+  co_return grants;
 }
 
 // NotFound if the role does not trust the user.

@@ -1,21 +1,27 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "access/identity/access_cache.h"
+#include "admin/api/session.h"
 #include "console/options.h"
 #include "iam/oidc/provider_keys.h"
 #include "s3/query_protocol.h"
 
 namespace predastore::console {
 
+inline constexpr std::string_view kMinioCallbackPath = "/oauth_callback";
+
 // One sign-in at the provider. The browser keeps it in a cookie, so any node can finish it.
 struct OidcAttempt {
   std::string verifier{};  // for PKCE; the state and the nonce are derived from it
   std::string redirect_uri{};
-  std::string role{};  // empty: any role that trusts the user
+  std::string role{};      // empty: any role that trusts the user
+  std::string provider{};  // as SingleSignOn::offered() names it
 
   std::string state() const;
   std::string nonce() const;
@@ -23,42 +29,49 @@ struct OidcAttempt {
   static std::optional<OidcAttempt> decode(std::string_view cookie);
 };
 
-// The OpenID Connect code flow. STS verifies the ID token and applies the roles' trust policies.
-// Used on the home loop.
+// The OpenID Connect code flow. The cluster's provider signs in a person as a user. With the node's
+// own provider, STS applies the trust policies of roles. Used on the home loop.
 class SingleSignOn {
  public:
   struct Grant {
-    std::string role;
+    std::string role;  // empty for a user
     std::shared_ptr<const meta::pb::SessionToken> session;
   };
 
-  SingleSignOn(Environment env, access::AccessCache& identities, OidcOptions options);
+  SingleSignOn(Environment env, access::AccessCache& identities,
+               std::optional<OidcOptions> for_roles);
 
-  // Where the browser signs in.
+  // `state` is null if it is unknown.
+  std::vector<admin::api::SignInProvider> offered(const access::AccessState* state) const;
+  // Where the browser signs in. NotFound if the provider is not offered.
   Task<Result<std::string>> authorization_url(OidcAttempt attempt);
-  // The roles that the user may assume, at least one. Unauthorized if the sign-in is invalid.
+  // The user, or the roles that the person may assume. Unauthorized if the sign-in is invalid.
   Task<Result<std::vector<Grant>>> redeem(OidcAttempt attempt, std::string code,
                                           access::RequestContext context);
 
  private:
-  struct Endpoints {
-    std::string authorization;
-    std::string token;
+  struct Flow;
+  struct Discovered {
+    iam::oidc::Location location{};
+    iam::oidc::Discovery document{};
+    Instant until{};
   };
 
-  Task<Result<std::string>> download(outbound::Request request);
-  Task<Result<Endpoints>> discover();
-  Task<Result<std::string>> fetch_id_token(OidcAttempt attempt, std::string code);
-  Result<std::vector<const access::Record*>> find_roles(const access::AccessState& state) const;
+  Task<Result<Flow>> prepare(OidcAttempt attempt);
+  Task<Result<void>> discover(Flow* flow);
+  Task<Result<std::string>> download(const Flow* flow, outbound::Request request);
+  Task<Result<void>> fetch_tokens(Flow* flow, std::string code);
+  Task<Result<void>> fetch_user_info(Flow* flow);
+  Task<Result<std::vector<Grant>>> grant_user(const Flow* flow);
+  Task<Result<std::vector<Grant>>> grant_roles(const Flow* flow, access::RequestContext context);
   Task<Result<Grant>> assume(const access::Record* role, s3::QueryRequest request);
 
   Environment env_;
   access::AccessCache& identities_;
-  OidcOptions options_;
+  std::optional<OidcOptions> for_roles_;
   iam::oidc::ProviderKeys provider_keys_;
   s3::QueryService sts_;
-  Endpoints endpoints_;
-  Instant rediscover_at_{};
+  std::map<std::string, Discovered> discovered_;  // by the id of an offered provider
   std::size_t download_count_ = 0;
   iam::oidc::ProviderClient client_{env_};
 };

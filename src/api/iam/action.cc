@@ -72,7 +72,7 @@ Result<void> prepare_action(Call& call) {
   const access::Identity& caller = call.caller;
   PREDA_CHECK(check_parameters(call));
   if (action.is_sts()) return {};
-  if (caller.session != nullptr && caller.type != Type::role_session)
+  if (caller.session != nullptr && caller.type != Type::role_session && !caller.is_signed_in)
     return make_error(
         ErrorCode::Unauthorized,
         "temporary credentials of a user cannot call IAM. Use an access key or a role");

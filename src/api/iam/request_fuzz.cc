@@ -1,7 +1,9 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "access/rules/validation.h"
 #include "iam/oidc/jwt.h"
+#include "iam/oidc/person.h"
 #include "iam/parameters.h"
 
 // The parsers that see unauthenticated input: parameters, tokens and key sets.
@@ -22,5 +24,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto keys = oidc::parse_key_set(input.substr(line_end + 1));
   if (token && keys)
     PREDA_ASSERT(!oidc::is_signed_by(*keys, *token) || oidc::has_key_for(*keys, *token));
+  if (const auto claims = oidc::parse_object(input)) {
+    predastore::access::Entity provider;
+    provider.mutable_sign_on()->set_claim("a.b");
+    if (size % 2 == 0) provider.mutable_sign_on()->set_minio_config_url("https://idp.test");
+    const auto person = oidc::read_person(*claims, provider, oidc::TokenSource::code_flow);
+    PREDA_ASSERT(!person || predastore::access::NameRule{}.accepts(person->name));
+  }
   return 0;
 }

@@ -11,6 +11,7 @@
 #include "base/reason.h"
 #include "env/call_on.h"
 #include "iam/action.h"
+#include "iam/oidc/person.h"
 #include "iam/oidc/web_identity.h"
 
 namespace predastore::iam {
@@ -154,7 +155,47 @@ class RequestRun {
     return fail("InvalidIdentityToken", error.detail);
   }
 
+  Task<Result<oidc::KeySetPtr>> fetch_keys(const oidc::Location& location, const oidc::Jwt& token) {
+    oidc::ProviderKeys& source = parts_.provider_keys;
+    const auto load = [&] { return source.keys_for(location, token, deadline_); };
+    co_return co_await call_on(source.home(), load);
+  }
+
+  // MinIO's clients send no role, or an ARN of no account.
+  const Record* find_roleless_provider() const {
+    const Record* provider = access::find_sign_on(*state_);
+    if (provider == nullptr || !access::is_from_minio(provider->entity().sign_on())) return nullptr;
+    const std::string role = parameters_.get("RoleArn");
+    return state_->find_account(access::account_of_arn(role)) == nullptr ? provider : nullptr;
+  }
+
+  Task<Result<void>> verify_person(const Record* provider) {
+    PREDA_CO_TRY(const std::string text, parameters_.require("WebIdentityToken"));
+    const auto token = oidc::parse_jwt(text);
+    if (!token) co_return token_error(token.error());
+    const auto location = oidc::Location::of_sign_on(provider->entity());
+    const auto keys = co_await fetch_keys(location, *token);
+    if (!keys) co_return token_error(keys.error());
+    const auto verify = [&] {
+      return oidc::verify_person_token(*token, *provider, **keys, now_ms(), {});
+    };
+    const auto claims = co_await run_blocking(parts_.env.blocking, verify);
+    if (!claims) co_return token_error(claims.error());
+    PREDA_CO_TRY(const auto person,
+                 oidc::read_person(*claims, provider->entity(), oidc::TokenSource::client));
+    oidc::WebIdentity& web = web_identity_.emplace();
+    web.provider_id = person.provider_id;
+    web.provider_arn = provider->arn;
+    web.subject = person.subject;
+    web.audience = provider->entity().sign_on().client_id();
+    PREDA_CO_TRY(web.user_id, co_await oidc::commit_sign_in(&parts_.cache, person, deadline_));
+    PREDA_CO_TRY(state_, co_await parts_.cache.latest(deadline_));
+    co_return Result<void>{};
+  }
+
   Task<Result<void>> verify_web_identity() {
+    const Record* roleless = find_roleless_provider();
+    if (roleless != nullptr) co_return co_await verify_person(roleless);
     PREDA_CO_TRY(const std::string role, parameters_.require("RoleArn"));
     PREDA_CO_TRY(const std::string text, parameters_.require("WebIdentityToken"));
     const auto token = oidc::parse_jwt(text);
@@ -162,13 +203,12 @@ class RequestRun {
     const auto provider = oidc::provider_of(*state_, access::account_of_arn(role), *token);
     if (!provider) co_return token_error(provider.error());
 
-    oidc::ProviderKeys& source = parts_.provider_keys;
-    const auto load = [&] {
-      return source.keys_for((*provider)->entity().url(), *token, deadline_);
-    };
-    const auto keys = co_await call_on(source.home(), load);
+    const auto location = oidc::Location::of_issuer((*provider)->entity().url());
+    const auto keys = co_await fetch_keys(location, *token);
     if (!keys) co_return token_error(keys.error());
-    const auto verify = [&] { return oidc::verify_token(*token, **provider, **keys, now_ms()); };
+    const auto verify = [&] {
+      return oidc::verify_token(*token, **provider, **keys, now_ms(), request_.user_info);
+    };
     auto verified = co_await run_blocking(parts_.env.blocking, verify);
     if (!verified) co_return token_error(verified.error());
     web_identity_ = *std::move(verified);

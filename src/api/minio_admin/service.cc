@@ -144,7 +144,8 @@ class RequestRun {
                            "MinIO's admin API requires feature level 14. Upgrade all nodes; see "
                            "`predastore cluster set --upgrade`");
     const access::Identity& caller = *request_.identity;
-    if (caller.session != nullptr && caller.type != access::Identity::Type::role_session)
+    if (caller.session != nullptr && caller.type != access::Identity::Type::role_session &&
+        !caller.is_signed_in)
       co_return make_error(
           ErrorCode::Unauthorized,
           "temporary credentials of a user cannot call the admin API. Use an access key or a role");

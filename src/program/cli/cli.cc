@@ -19,7 +19,7 @@ namespace {
 constexpr std::array kHelpSections = {
     std::pair{"Server commands", "server demo config version"},
     std::pair{"Monitoring commands", "health status trace debug bench"},
-    std::pair{"Access commands", "key user group role policy account apply"},
+    std::pair{"Access commands", "key user group role policy account apply sso"},
     std::pair{"Data commands",
               "bucket class lifecycle target watch kms import replication standby"},
     std::pair{"Cluster commands", "cluster cert node ring meta drive pool"},
@@ -83,6 +83,7 @@ CommandLine program_commands() {
   add_trace_command(root);
   add_watch_command(root);
   add_access_commands(root);
+  add_sso_commands(root);
   add_bucket_commands(root);
   add_class_commands(root);
   add_pool_commands(root);

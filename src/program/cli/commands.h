@@ -29,6 +29,7 @@ void add_meta_commands(Command& root);
 void add_recover_command(Command& root);
 void add_replication_commands(Command& root);
 void add_server_commands(Command& root);
+void add_sso_commands(Command& root);
 void add_standby_commands(Command& root);
 void add_status_command(Command& root);
 void add_mute_commands(Command& health, const std::string& config_file,

@@ -111,6 +111,17 @@ struct RootKey {
 
 inline constexpr const char* kMinioDefaultKey = "minioadmin";  // the id and the secret
 
+// MINIO_IDENTITY_OPENID_*.
+struct MinioOpenId {
+  std::string config_url{};  // empty: not declared
+  std::string client_id{};
+  std::string client_secret{};
+  std::string display_name{};
+  std::string scopes{};
+  std::string claim{};
+  std::vector<std::string> role_policies{};
+};
+
 // What a setup that was written for MinIO declares.
 struct MinioStartup {
   bool has_image_defaults = false;  // PREDASTORE_MINIO_DEFAULTS
@@ -126,6 +137,7 @@ struct MinioStartup {
   crypto::Secret static_key{};                             // only decrypts MinIO's files
   std::optional<std::vector<std::string>> cors_origins{};  // overrides the file
   std::shared_ptr<const admin::api::Manifest> webhooks{};  // only targets; null: none
+  MinioOpenId openid{};
 };
 
 // Settings from the environment of `predastore server`: docs/reference/configuration.md.

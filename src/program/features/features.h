@@ -43,6 +43,7 @@ struct Shared {
   journal::Journal* journal = nullptr;
   SettingsSync* settings = nullptr;
   const copy::ControlContext* imports = nullptr;
+  std::function<Task<void>()> declare_sign_on{};  // stores MINIO_IDENTITY_OPENID_*
 };
 
 void attach_read_only(Registry& registry, const Host& host, Shared& shared);
@@ -56,6 +57,7 @@ void attach_minio_volumes(Registry& registry, const Host& host, Shared& shared);
 void attach_notifications(Registry& registry, const Host& host, Shared& shared);
 void attach_standby(Registry& registry, const Host& host, Shared& shared);
 void attach_replication(Registry& registry, const Host& host, Shared& shared);
+void attach_single_sign_on(Registry& registry, const Host& host, Shared& shared);
 void attach_declared_keys(Registry& registry, const Host& host, Shared& shared);
 
 // A feature comes after those whose services it needs to attach.
@@ -63,7 +65,7 @@ inline void attach_all(Registry& registry, const Host& host, Shared& shared) {
   for (const auto attach :
        {attach_read_only, attach_backups, attach_secrets, attach_keys, attach_journal,
         attach_import, attach_minio_volumes, attach_notifications, attach_standby,
-        attach_replication, attach_settings, attach_declared_keys})
+        attach_replication, attach_settings, attach_single_sign_on, attach_declared_keys})
     attach(registry, host, shared);
 }
 

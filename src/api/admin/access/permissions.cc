@@ -61,6 +61,27 @@ std::vector<std::string> PermissionProbe::listable_prefixes(
   return {candidates.begin(), candidates.end()};
 }
 
+std::vector<std::string> PermissionProbe::allowed_prefixes(
+    std::string_view action, const access::BucketAccess& bucket) const {
+  if (is_allowed({action, bucket, "*"})) return {""};
+  const std::string objects = std::string{kS3Arn} + bucket.name + '/';
+  std::set<std::string> candidates;
+  for (const policy::Statement* statement : grants(bucket.bucket_policy.get())) {
+    for (const policy::Pattern& resource : statement->resources.values) {
+      const std::string start = fixed_start(resource).value_or("");
+      if (start.size() > objects.size() && start.starts_with(objects) &&
+          candidates.size() < kPrefixCandidatesMax)
+        candidates.insert(start.substr(objects.size()));
+    }
+  }
+  std::vector<std::string> allowed;
+  for (const std::string& each : candidates) {
+    if (!allowed.empty() && each.starts_with(allowed.back())) continue;
+    if (is_allowed({action, bucket, each})) allowed.push_back(each);
+  }
+  return allowed;
+}
+
 std::vector<std::string> PermissionProbe::allowed_actions(const access::BucketAccess& bucket,
                                                           std::string_view key) const {
   // A literal asterisk matches only the patterns that cover arbitrary names below the prefix.

@@ -24,6 +24,9 @@ class PermissionProbe {
   // Sorted. Only the empty prefix if the caller may list the top level. Grants to everyone by
   // another account are ignored, so that tenants do not learn each other's bucket names.
   std::vector<std::string> listable_prefixes(const access::BucketAccess& bucket) const;
+  // Likewise for an action on objects. A Deny may still exclude a part of a prefix.
+  std::vector<std::string> allowed_prefixes(std::string_view action,
+                                            const access::BucketAccess& bucket) const;
   // The allowed actions on an existing bucket and on `key`, which is a prefix if it is empty or
   // ends in a slash.
   std::vector<std::string> allowed_actions(const access::BucketAccess& bucket,

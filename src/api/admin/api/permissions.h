@@ -71,6 +71,25 @@ struct PolicyValidation {
 };
 BOOST_DESCRIBE_STRUCT(PolicyValidation, (), (valid, findings))
 
+// The lists have prefixes. The empty prefix is the entire bucket.
+struct Grantee {
+  std::string kind{};  // One of: everyone, group, role, user.
+  std::string name{};
+  std::vector<std::string> list{};
+  std::vector<std::string> read{};
+  std::vector<std::string> write{};
+  std::vector<std::string> remove{};
+};
+BOOST_DESCRIBE_STRUCT(Grantee, (), (kind, name, list, read, write, remove))
+
+struct Grantees {
+  std::vector<Grantee> grantees{};
+  bool is_truncated = false;  // After 1,000 entries or 5 s.
+};
+BOOST_DESCRIBE_STRUCT(Grantees, (), (grantees, is_truncated))
+
+inline constexpr Endpoint<Empty, Grantees> kListGrantees{
+    "GET", "/v1/accounts/{account}/grantees/{bucket}"};
 inline constexpr Endpoint<Empty, BrowsableBuckets> kBrowse{"GET", "/v1/browse"};
 inline constexpr Endpoint<PermissionsQuery, Permissions> kGetPermissions{"POST", "/v1/permissions"};
 inline constexpr Endpoint<PolicyDraft, PolicyValidation> kValidatePolicy{"POST",

@@ -5,6 +5,7 @@
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
 #include "admin/access/requests.h"
+#include "admin/access/sso_settings.h"
 
 // Users, groups, roles and managed policies. The path parameters are the account and the name.
 namespace predastore::admin {
@@ -13,9 +14,11 @@ namespace {
 using access::Entity;
 using access::Record;
 
-api::Entity entity_body(const Record& record) {
+api::Entity entity_body(const access::AccessState& state, const Record& record) {
   api::Entity body{record.entity().name(), record.arn, record.entity().created_ms()};
   if (record.entity().is_disabled()) body.disabled = true;
+  body.person = describe_person(state, record.entity());
+  if (!record.entity().sso_group().empty()) body.sso_group = record.entity().sso_group();
   return body;
 }
 
@@ -26,7 +29,7 @@ api::EntityDetails entity_details(const access::AccessState& state, const std::s
     return found == nullptr ? id : found->entity().name();
   };
   const Entity& entity = record.entity();
-  api::EntityDetails body{entity_body(record)};
+  api::EntityDetails body{entity_body(state, record)};
   for (const std::string& id : entity.attached_policies()) body.policies.push_back(name_by_id(id));
   for (const auto& each : entity.inline_policies())
     body.inline_policies.emplace_back(each.name(), each.text());
@@ -54,9 +57,10 @@ Task<Result<api::EntityList>> show_entities(const Call& call) {
   PREDA_CO_TRY(const Record* owner, access::get_account(*state, call.parameters[0]));
   api::EntityList list;
   for (const Record* record : access::list_entities(*state, kKind, owner->account.id))
-    list.entities.push_back(entity_body(*record));
+    list.entities.push_back(entity_body(*state, *record));
   if (kKind == Entity::POLICY) {
-    for (const auto& record : access::aws_policies()) list.entities.push_back(entity_body(*record));
+    for (const auto& record : access::aws_policies())
+      list.entities.push_back(entity_body(*state, *record));
   }
   co_return list;
 }

@@ -1,10 +1,12 @@
 #include "admin/api/permissions.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "access/identity/credentials.h"
 #include "access/policy/admin_actions.h"
+#include "access/rules/accounts.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/permissions.h"
 #include "admin/access/policy_lint.h"
@@ -137,6 +139,55 @@ Task<Result<api::Permissions>> get_permissions(const Call& call, api::Permission
   co_return body;
 }
 
+api::Grantees find_grantees(const access::AccessState& state, const access::BucketAccess& bucket,
+                            const access::policy::Context& context, const Clock& clock) {
+  constexpr std::size_t kGranteesMax = 1000;
+  const Instant deadline = clock.now() + 5s;
+  api::Grantees found;
+  const auto add = [&](std::string_view kind, const access::Identity& identity) {
+    const PermissionProbe probe{state, identity, context};
+    api::Grantee row{std::string{kind},
+                     identity.name,
+                     probe.listable_prefixes(bucket),
+                     probe.allowed_prefixes("s3:GetObject", bucket),
+                     probe.allowed_prefixes("s3:PutObject", bucket),
+                     probe.allowed_prefixes("s3:DeleteObject", bucket)};
+    if (probe.may("s3:ListBucket", bucket)) row.list = {""};
+    if (row.list.size() + row.read.size() + row.write.size() + row.remove.size() > 0)
+      found.grantees.push_back(std::move(row));
+  };
+  add("everyone", {});
+  // A user that was generated for a key is limited by the policy of that key, if it has no other.
+  std::map<std::string, access::policy::PolicyPtr> key_policies;
+  for (const access::Record* key : state.list(access::records::kKeys)) {
+    const auto [entry, is_first] = key_policies.emplace(key->key().user(), key->document);
+    if (!is_first) entry->second = nullptr;
+  }
+  for (const auto kind : {access::Entity::GROUP, access::Entity::ROLE, access::Entity::USER}) {
+    for (const access::Record* each : access::list_entities(state, kind, bucket.account(state))) {
+      found.is_truncated = found.grantees.size() >= kGranteesMax || clock.now() >= deadline;
+      if (found.is_truncated) return found;
+      if (each->entity().is_disabled()) continue;
+      access::Identity identity = access::principal_identity(state, *each);
+      if (each->entity().is_implicit()) identity.key_policy = key_policies[identity.unique_id];
+      add(access::records::kind_name(kind), identity);
+    }
+  }
+  return found;
+}
+
+Task<Result<api::Grantees>> list_grantees(const Call& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  PREDA_CO_TRY(const access::Record* owner, access::get_account(*state, call.parameters[0]));
+  access::BucketAccessPtr bucket;
+  PREDA_CO_CHECK(co_await load_access(&call, call.parameters[1], &bucket));
+  if (bucket == nullptr || bucket->account(*state) != owner->account.id)
+    co_return access::not_found("bucket", call.parameters[1] + " in this account");
+  const Caller caller = s3_caller(call, *state);
+  const auto find = [&] { return find_grantees(*state, *bucket, *caller.context, call.env.clock); };
+  co_return co_await run_blocking(call.env.blocking, find);
+}
+
 // Every user can call this, and a large draft takes tens of milliseconds.
 Task<Result<api::PolicyValidation>> validate_policy(const Call& call, api::PolicyDraft draft) {
   std::vector<std::string> admin_actions{access::policy::kUseTargetAction};
@@ -160,6 +211,10 @@ std::span<const Route> permission_routes() {
           {.feature = feature::kAccessControl,
            .sessions = Sessions::handler,
            .is_read_only = true}),
+      route<list_grantees>(api::kListGrantees, Audience::operators, "predastore:ListGrantees",
+                           "List the account's identities that can use one of its buckets. "
+                           "Conditions are evaluated for the caller's connection.",
+                           kAccessRead),
       route<validate_policy>(api::kValidatePolicy, Audience::operators, "predastore:ValidatePolicy",
                              "Check a policy document without saving it.",
                              {.body_bytes_max = kPolicyRequestMaxBytes,

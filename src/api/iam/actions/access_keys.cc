@@ -53,7 +53,7 @@ Result<void> inherit_limits(const Call& call, pb::AccessKey& key) {
     call.transaction->accept_ineffective_denials();
   }
   pb::KeyOrigin origin = access::origin_of(call.state, caller);
-  if (caller.session != nullptr && !may_change_own_trust(call)) {
+  if (caller.session != nullptr && !caller.is_signed_in && !may_change_own_trust(call)) {
     key.set_expires_ms(caller.expires_ms);
     *origin.mutable_session() = access::chain_of(caller);
   }

@@ -116,6 +116,16 @@ Result<void> open_user_session(Call& call, std::uint32_t default_s) {
   return write_credentials(call, session, duration_s);
 }
 
+// As in MinIO, a longer duration is accepted. The response has the real expiry.
+Result<void> open_person_session(Call& call, pb::SessionToken& session) {
+  const auto max_s = static_cast<std::uint32_t>(access::longest_session(call.state).count());
+  PREDA_TRY(const auto duration_s,
+            call.parameters.number("DurationSeconds", kHourS, {kSessionMinS, 365 * 24 * kHourS}));
+  session.set_user(call.web_identity->user_id);
+  PREDA_CHECK(add_session_policies(call, session, call.state.first_account().id));
+  return write_credentials(call, session, std::min(duration_s, max_s));
+}
+
 // A missing role is denied like a role that trusts nobody, so callers cannot probe for names.
 Result<const Record*> authorize_role(Call& call, pb::SessionToken& session) {
   PREDA_TRY(const std::string arn, call.parameters.require("RoleArn"));
@@ -253,6 +263,11 @@ Result<void> assume_role_with_web_identity(Call& call) {
   pb::SessionToken session;
   session.set_provider(web.provider_id);
   session.set_subject(web.subject.substr(0, kSubjectMaxBytes));
+  call.xml()
+      .element("SubjectFromWebIdentityToken", web.subject)
+      .element("Audience", web.audience)
+      .element("Provider", web.provider_arn);
+  if (!web.user_id.empty()) return open_person_session(call, session);
   PREDA_CHECK(add_session_tags(call, session, web.tags, web.transitive_tags));
   for (const oidc::Claim& claim : web.claims) {
     for (const std::string& value : claim.values) call.context.add(claim.key, value);
@@ -260,10 +275,6 @@ Result<void> assume_role_with_web_identity(Call& call) {
   PREDA_TRY(const Record* role, authorize_role(call, session));
   PREDA_CHECK(add_session_policies(call, session, role->entity().account()));
   keep_claims(call, *role, session);
-  call.xml()
-      .element("SubjectFromWebIdentityToken", web.subject)
-      .element("Audience", web.audience)
-      .element("Provider", web.provider_arn);
   return open_role_session(call, *role, session);
 }
 

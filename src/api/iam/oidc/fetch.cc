@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "access/policy/ip_range.h"
+#include "iam/oidc/jwt.h"
+#include "meta/access.pb.h"
 
 namespace predastore::iam::oidc {
 
@@ -35,9 +37,48 @@ bool is_allowed_address(std::string_view address, bool allows_loopback) {
   return !is_in("0.0.0.0/8") && !is_in("::") && outbound::is_webhook_address(address);
 }
 
-Task<Result<std::string>> ProviderClient::fetch(outbound::Request request, bool allows_loopback) {
+Location Location::of_issuer(const std::string& issuer) {
+  return {issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration",
+          issuer};
+}
+
+Location Location::of_sign_on(const meta::pb::Entity& provider) {
+  const std::string& url = provider.sign_on().minio_config_url();
+  return url.empty() ? of_issuer(provider.url()) : Location{url};
+}
+
+Result<void> Location::check_endpoint(const std::string& url) const {
+  if (issuer.empty() && discovery_url.starts_with("http://") && outbound::parse_url(url)) return {};
+  return check_url(url, is_loopback_url(discovery_url));
+}
+
+Task<Result<Discovery>> ProviderClient::discover(Location location) {
+  outbound::Request request{"GET", location.discovery_url};
+  PREDA_CO_TRY(const std::string text, co_await fetch(std::move(request), location));
+  const auto document = parse_object(text);
+  if (!document || string_member(*document, "issuer").empty())
+    co_return make_error(ErrorCode::Conflict,
+                         location.discovery_url + " is not a discovery document of OpenID Connect");
+  Discovery found;
+  found.issuer = string_member(*document, "issuer");
+  if (!location.issuer.empty() && found.issuer != location.issuer)
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format(
+            "the discovery document of {} names another issuer. Use exactly that URL: {:.255}",
+            location.issuer, found.issuer));
+  found.keys_url = string_member(*document, "jwks_uri");
+  found.authorization_url = string_member(*document, "authorization_endpoint");
+  found.token_url = string_member(*document, "token_endpoint");
+  found.user_info_url = string_member(*document, "userinfo_endpoint");
+  found.scopes = values_of(document->if_contains("scopes_supported"));
+  co_return found;
+}
+
+Task<Result<std::string>> ProviderClient::fetch(outbound::Request request, Location location) {
   constexpr std::size_t kDocumentMaxBytes = 256 * 1024;
-  PREDA_CO_CHECK(check_url(request.url, allows_loopback));
+  PREDA_CO_CHECK(location.check_endpoint(request.url));
+  const bool allows_loopback = is_loopback_url(location.discovery_url);
   std::unique_ptr<outbound::Client>& client = clients_[allows_loopback];
   if (client == nullptr) {
     outbound::Options options{.request_timeout = 5s};

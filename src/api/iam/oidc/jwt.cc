@@ -16,7 +16,6 @@
 namespace predastore::iam::oidc {
 namespace {
 
-constexpr std::size_t kJwtMaxBytes = 20'000;
 constexpr std::size_t kKeysMax = 100;
 constexpr std::size_t kRsaBitsMin = 2048;
 constexpr std::size_t kRsaBitsMax = 8192;
@@ -75,8 +74,23 @@ std::string string_member(const boost::json::object& object, std::string_view na
   return value != nullptr && value->is_string() ? std::string{value->get_string()} : std::string{};
 }
 
-Result<Jwt> parse_jwt(std::string_view text) {
-  if (text.size() > kJwtMaxBytes) return invalid("the token exceeds 20000 bytes");
+std::vector<std::string> values_of(const boost::json::value* value) {
+  std::vector<std::string> values;
+  const auto add = [&values](const boost::json::value& each) {
+    if (each.is_string()) values.emplace_back(each.get_string());
+    if (each.is_bool() || each.is_number()) values.push_back(boost::json::serialize(each));
+  };
+  if (value == nullptr) return values;
+  add(*value);
+  if (value->is_array()) {
+    for (const boost::json::value& each : value->get_array()) add(each);
+  }
+  return values;
+}
+
+Result<Jwt> parse_jwt(std::string_view text, std::size_t bytes_max) {
+  if (text.size() > bytes_max)
+    return invalid("the token exceeds " + std::to_string(bytes_max) + " bytes");
   // SDKs send the content of a token file with its final newline.
   text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
   Error malformed = invalid("the token is not a signed JSON Web Token");

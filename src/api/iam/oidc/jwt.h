@@ -18,7 +18,7 @@ struct Jwt {
   boost::json::object claims{};
 };
 // Accepts the algorithms RS, PS and ES. Rejects "crit", and ignores keys and URLs in the header.
-Result<Jwt> parse_jwt(std::string_view text);
+Result<Jwt> parse_jwt(std::string_view text, std::size_t bytes_max = 20'000);
 
 struct SigningKey {
   std::string id;
@@ -36,5 +36,7 @@ bool is_signed_by(const KeySet& keys, const Jwt& token);
 Result<boost::json::object> parse_object(std::string_view text);
 // Empty unless the member is a string.
 std::string string_member(const boost::json::object& object, std::string_view name);
+// A scalar, or the scalars of an array. `value` may be null.
+std::vector<std::string> values_of(const boost::json::value* value);
 
 }  // namespace predastore::iam::oidc

@@ -22,22 +22,24 @@ class ProviderKeys {
 
   // Keys are renewed hourly, and at most once a minute if `token` names an unknown one. While the
   // provider is unreachable they stay valid for 24 h; then the result is Unavailable.
-  Task<Result<KeySetPtr>> keys_for(std::string issuer, const Jwt& token, Instant deadline);
+  // InvalidArgument if `token` names another issuer.
+  Task<Result<KeySetPtr>> keys_for(Location location, const Jwt& token, Instant deadline);
 
   const Executor& home() const { return env_.executor; }  // any thread
 
  private:
   struct Entry {
     KeySetPtr keys{};
+    std::string issuer{};
     Instant fetched_at{};
     Instant retry_at{};
     bool is_fetching = false;
   };
-  Task<void> renew(const std::string& issuer, Entry& entry);
+  Task<void> renew(const Location& location, Entry& entry);
 
   Environment env_;
   ProviderClient client_;
-  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by issuer
+  std::map<std::string, std::shared_ptr<Entry>> entries_;  // by the location's two URLs
   std::size_t fetch_count_ = 0;
   Signal fetched_;
 };

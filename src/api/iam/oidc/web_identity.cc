@@ -1,8 +1,9 @@
 #include "iam/oidc/web_identity.h"
 
-#include <boost/json/serialize.hpp>
+#include <algorithm>
 #include <boost/json/value.hpp>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "access/rules/entities.h"
@@ -16,21 +17,6 @@ using access::policy::fold_case;
 
 constexpr double kClockSkewS = 60;
 constexpr std::string_view kTagsClaim = "https://aws.amazon.com/tags";
-
-// A scalar, or the scalars of an array.
-std::vector<std::string> values_of(const json::value* value) {
-  std::vector<std::string> values;
-  const auto add = [&values](const json::value& each) {
-    if (each.is_string()) values.emplace_back(each.get_string());
-    if (each.is_bool() || each.is_number()) values.push_back(json::serialize(each));
-  };
-  if (value == nullptr) return values;
-  add(*value);
-  if (value->is_array()) {
-    for (const json::value& each : value->get_array()) add(each);
-  }
-  return values;
-}
 
 const json::object* object_member(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
@@ -129,6 +115,26 @@ Result<void> add_tags(const json::object& claims, WebIdentity& identity) {
   return {};
 }
 
+// The token wins a conflict, also between names that differ only in case.
+Result<json::object> with_user_info(json::object claims, std::string_view user_info) {
+  if (user_info.empty()) return claims;
+  const auto added = parse_object(user_info);
+  if (!added || string_member(*added, "sub") != string_member(claims, "sub"))
+    return invalid("the provider's UserInfo response has another subject than its ID token");
+  std::set<std::string> names;
+  for (const json::key_value_pair& member : claims) names.insert(fold_case(member.key()));
+  for (const json::key_value_pair& member : *added) {
+    if (!names.contains(fold_case(member.key()))) claims[member.key()] = member.value();
+  }
+  return claims;
+}
+
+Result<void> check_token_signature(const Jwt& token, const access::Record& provider,
+                                   const KeySet& keys) {
+  if (is_signed_by(keys, token)) return {};
+  return invalid("the token's signature does not match any key of " + provider.entity().url());
+}
+
 }  // namespace
 
 Result<const access::Record*> provider_of(const access::AccessState& state,
@@ -141,9 +147,9 @@ Result<const access::Record*> provider_of(const access::AccessState& state,
 }
 
 Result<WebIdentity> verify_token(const Jwt& token, const access::Record& provider,
-                                 const KeySet& keys, std::int64_t now_ms) {
-  if (!is_signed_by(keys, token))
-    return invalid("the token's signature does not match any key of " + provider.entity().url());
+                                 const KeySet& keys, std::int64_t now_ms,
+                                 std::string_view user_info) {
+  PREDA_CHECK(check_token_signature(token, provider, keys));
   WebIdentity identity;
   identity.provider_id = provider.entity().id();
   identity.provider_arn = provider.arn;
@@ -151,9 +157,22 @@ Result<WebIdentity> verify_token(const Jwt& token, const access::Record& provide
   PREDA_CHECK(check_period(token.claims, now_ms));
   identity.subject = string_member(token.claims, "sub");
   if (identity.subject.empty()) return invalid("the token has no sub claim");
-  add_claims(token.claims, provider, identity);
+  PREDA_TRY(const json::object claims, with_user_info(token.claims, user_info));
+  add_claims(claims, provider, identity);
   PREDA_CHECK(add_tags(token.claims, identity));
   return identity;
+}
+
+Result<json::object> verify_person_token(const Jwt& token, const access::Record& provider,
+                                         const KeySet& keys, std::int64_t now_ms,
+                                         std::string_view user_info) {
+  PREDA_CHECK(check_token_signature(token, provider, keys));
+  const std::string& client_id = provider.entity().sign_on().client_id();
+  if (string_member(token.claims, "azp") != client_id &&
+      std::ranges::count(values_of(token.claims.if_contains("aud")), client_id) == 0)
+    return invalid("the token's audience is not the client id of single sign-on");
+  PREDA_CHECK(check_period(token.claims, now_ms));
+  return with_user_info(token.claims, user_info);
 }
 
 }  // namespace predastore::iam::oidc

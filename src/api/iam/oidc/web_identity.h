@@ -26,6 +26,7 @@ struct WebIdentity {
   std::vector<Claim> claims{};
   access::NamedTexts tags{};
   std::vector<std::string> transitive_tags{};
+  std::string user_id{};  // set if the token has signed in a person, who needs no role
 };
 
 // The account's provider whose URL is exactly the token's issuer, or InvalidArgument.
@@ -33,8 +34,13 @@ Result<const access::Record*> provider_of(const access::AccessState& state,
                                           std::string_view account, const Jwt& token);
 
 // Checks signature, audience and validity period. TimedOut if the token has expired, otherwise
-// InvalidArgument.
+// InvalidArgument. `user_info` is the provider's UserInfo response, or empty.
 Result<WebIdentity> verify_token(const Jwt& token, const access::Record& provider,
-                                 const KeySet& keys, std::int64_t now_ms);
+                                 const KeySet& keys, std::int64_t now_ms,
+                                 std::string_view user_info);
+// Likewise, for the client of single sign-on. Returns the claims of both sources.
+Result<boost::json::object> verify_person_token(const Jwt& token, const access::Record& provider,
+                                                const KeySet& keys, std::int64_t now_ms,
+                                                std::string_view user_info);
 
 }  // namespace predastore::iam::oidc

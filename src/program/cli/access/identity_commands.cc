@@ -16,11 +16,17 @@
 namespace predastore::cli {
 namespace {
 
+const char* entity_note(const api::Entity& entity) {
+  if (entity.disabled == true) return "(disabled)";
+  if (!entity.person) return "";
+  return entity.person->keys_end_ms > wall_now_ms() ? "(single sign-on)"
+                                                    : "(single sign-on, suspended)";
+}
+
 void print_entities(const api::EntityList& list) {
   Table table{"NAME", "CREATED (UTC)", "ARN"};
   for (const api::Entity& each : list.entities)
-    table.add(each.name, time_text(each.created_ms), each.arn,
-              each.disabled == true ? "(disabled)" : "");
+    table.add(each.name, time_text(each.created_ms), each.arn, entity_note(each));
   table.print();
 }
 
@@ -32,6 +38,14 @@ void print_entity(const api::EntityDetails& entity) {
   };
   row("arn", {entity.arn});
   if (entity.disabled == true) row("state", {"disabled"});
+  if (const auto& person = entity.person) {
+    row("provider", {person->provider.empty() ? "deleted" : person->provider});
+    row("subject", {person->subject});
+    row("signed in (UTC)", {time_text(person->signed_in_ms)});
+    row("keys end (UTC)", {person->keys_end_ms > 0 ? time_text(person->keys_end_ms)
+                                                   : "suspended until the next sign-in"});
+  }
+  row("sso group", {entity.sso_group.value_or("")});
   row("policies", entity.policies);
   row("boundary", {entity.boundary});
   row("groups", entity.groups);
@@ -223,10 +237,14 @@ void add_group_commands(Command& root) {
   EntityCommands groups{root.group("group", "Manage groups of users")};
   auto& request = groups.group.state<api::GroupSettings>();
   const auto save = save_entity<api::GroupSettings>;
-  groups.add_create("Create a group", request)
-      .runs(save, api::kCreateGroup, request, "created group");
-  groups.add_set("Replace a group's permissions")
-      .runs(save, api::kSetGroup, request, "updated group");
+  AccessCommand create = groups.add_create("Create a group", request);
+  create.runs(save, api::kCreateGroup, request, "created group");
+  AccessCommand set = groups.add_set("Replace a group's permissions");
+  set.runs(save, api::kSetGroup, request, "updated group");
+  create.value("--sso-group", request.sso_group,
+               "Add the members of this group of the identity provider when they sign in");
+  set.option("--sso-group", request.sso_group,
+             "Follow this group of the identity provider instead; '' follows none");
 
   auto& users = groups.group.state<std::vector<std::string>>();
   AccessCommand add = groups.add("add-user", "Add users to a group");
@@ -243,6 +261,7 @@ void add_group_commands(Command& root) {
   groups.group.footer(
       "EXAMPLES\n"
       "    predastore group create analysts --read reports\n"
+      "    predastore group create staff --sso-group storage-users --read-write photos\n"
       "    predastore group set analysts --read reports --read-write scratch\n"
       "    predastore group add-user analysts alice bob\n"
       "    predastore group rm-user analysts bob\n"

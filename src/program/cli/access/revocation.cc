@@ -74,8 +74,15 @@ int user_disable(const AccessArguments& given, bool disables_derived) {
 
 int user_remove(const AccessArguments& given, bool disables_derived) {
   const std::string done = "removed user " + given.name;
-  if (disables_derived) return revoke_with_derived_keys(given, {.user = given.name}, done);
-  return revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
+  const auto user = call_cluster(given.cluster, api::kGetUser, {given.account, given.name});
+  if (user.exit_code != kExitOk) return user.exit_code;
+  const int code = disables_derived ? revoke_with_derived_keys(given, {.user = given.name}, done)
+                                    : revoke_entity(given, api::kGetUser, api::kRemoveUser, done);
+  if (code == kExitOk && user.body.person)
+    fmt::print(stderr,
+               "warning: this person can sign in again, and then gets a new user. Remove their "
+               "groups at the provider. Only `predastore user disable` blocks a sign-in here\n");
+  return code;
 }
 
 int role_revoke(const AccessArguments& given, bool disables_derived) {

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cli/server/https_settings.h"
+#include "cli/server/minio_openid.h"
 #include "cli/server/minio_targets.h"
 #include "kms/key_records.h"
 #include "telemetry/log.h"
@@ -115,6 +116,7 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
   PREDA_TRY(const NamedValue origins, variables.load({"MINIO_API_CORS_ALLOW_ORIGIN"}));
   if (!origins.text.empty()) minio.cors_origins = origins.items();
   load_minio_targets(variables, settings.startup);
+  load_minio_openid(variables, settings.startup);
   return load_minio_encryption(variables, settings.startup);
 }
 

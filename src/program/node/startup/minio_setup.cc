@@ -88,6 +88,7 @@ Task<Result<void>> MinioSetup::initialize_new_cluster() {
 }
 
 Task<Result<void>> MinioSetup::finish() {
+  co_await node_.features().declare_sign_on();
   // Without a declared key, the S3 port must not wait for the metadata.
   if (!node_.config().startup.root_key) co_return Result<void>{};
   PREDA_CO_TRY(const auto state, co_await node_.access().latest(deadline()));

@@ -1,0 +1,232 @@
+#include <array>
+#include <utility>
+
+#include "access/rules/policies.h"
+#include "access/rules/sign_on.h"
+#include "admin/access/requests.h"
+#include "admin/access/sso_settings.h"
+#include "config/console_config.h"
+#include "env/periodic_task.h"
+#include "features/features.h"
+#include "iam/oidc/fetch.h"
+#include "minio_admin/policy_documents.h"
+#include "telemetry/log.h"
+
+namespace predastore::features {
+namespace {
+
+using iam::oidc::Location;
+
+constexpr Duration kSignOnStoreTimeout = 3s;
+constexpr Duration kProviderRecheckAfter = 10s;
+
+constexpr cluster::Advice kProviderAdvice{
+    "identity_provider",
+    "Check the provider, and the node's connection to it. Existing keys keep working.", "sso show"};
+constexpr cluster::Advice kSignOnVariablesAdvice{
+    "sso_variables",
+    "Set valid MINIO_IDENTITY_OPENID variables on every node, or remove them and run `predastore "
+    "sso rm`.",
+    "sso show"};
+
+// The claim can name only stored policies.
+Result<void> store_built_in_policies(access::Transaction& transaction) {
+  const std::string account = transaction.state().first_account().id;
+  for (const minio_admin::BuiltInPolicy& each : minio_admin::built_in_policies()) {
+    if (access::get_entity(transaction.state(), access::Entity::POLICY, account, each.name))
+      continue;
+    access::Entity managed = access::new_entity(access::Entity::POLICY, account, each.name);
+    PREDA_CHECK(
+        access::add_policy_version(managed, each.document.translated, transaction.now_ms()));
+    managed.mutable_versions(0)->set_minio_document(each.document.original);
+    PREDA_CHECK(access::save_entity(transaction, std::move(managed)));
+  }
+  return {};
+}
+
+Result<void> store_minio_sign_on(const node::MinioOpenId* declared,
+                                 access::Transaction& transaction) {
+  const access::Record* current = access::find_sign_on(transaction.state());
+  if (current != nullptr && current->is_mirrored()) return {};
+  access::pb::SignOn settings = access::default_sign_on();
+  if (current != nullptr) settings.set_key_days(current->entity().sign_on().key_days());
+  settings.set_minio_config_url(declared->config_url);
+  settings.set_client_id(declared->client_id);
+  settings.set_secret(declared->client_secret);
+  settings.set_scopes(declared->scopes);
+  settings.set_claim(declared->claim);
+  if (!declared->display_name.empty()) settings.set_display_name(declared->display_name);
+  for (const std::string& name : declared->role_policies) settings.add_role_policies(name);
+  const std::string& url = declared->config_url;
+  PREDA_CHECK(access::set_sign_on(transaction, url.substr(0, url.find("/.well-known/")),
+                                  std::move(settings)));
+  return store_built_in_policies(transaction);
+}
+
+// Stores MinIO's variables, and checks the provider in the background, so that a slow provider
+// delays neither the start nor `status`.
+class SignOnWatch final : public PeriodicTask {
+ public:
+  explicit SignOnWatch(const Host& host)
+      : PeriodicTask(host.env.clock, {"single-sign-on", 1min}), host_(host), client_(host.env) {}
+
+  const node::Config& config() const { return host_.options.config; }
+  bool has_variables() const { return !config().startup.minio.openid.config_url.empty(); }
+  bool is_enabled() const override {
+    return !undeclared_.empty() || !watched_.discovery_url.empty();
+  }
+
+  // The task repeats this after a failure, for example until an upgrade has finished.
+  Task<void> declare() {
+    if (!has_variables()) co_return;
+    access::Edit edit = std::bind_front(store_minio_sign_on, &config().startup.minio.openid);
+    const auto stored = co_await host_.identities.change(
+        std::move(edit), host_.env.clock.now() + kSignOnStoreTimeout);
+    const std::string before = std::exchange(undeclared_, {});
+    if (stored) co_return;
+    undeclared_ = stored.error().to_string();
+    if (undeclared_ != before)
+      telemetry::log_warn("failed to store the MINIO_IDENTITY_OPENID variables",
+                          {{"error", undeclared_}});
+  }
+
+  // Returns why people cannot sign in there, or an empty string.
+  Task<std::string> probe(Location location) {
+    const auto found = co_await client_.discover(location);
+    std::string problem;
+    if (!found)
+      problem = found.error().detail;
+    else if (!location.check_endpoint(found->authorization_url) ||
+             !location.check_endpoint(found->token_url) ||
+             !location.check_endpoint(found->keys_url))
+      problem = location.discovery_url + " lacks an HTTPS URL for authorization, tokens or keys";
+    if (location == watched_) problem_ = problem;
+    co_return problem;
+  }
+
+  void watch(const access::Record* provider) {
+    Location location;
+    if (provider != nullptr) location = Location::of_sign_on(provider->entity());
+    if (location == watched_) return;
+    watched_ = std::move(location);
+    problem_.clear();
+    recheck_at_ = {};
+  }
+
+  Task<Result<FeatureHealth>> check(Instant deadline) {
+    FeatureHealth health;
+    const auto snapshot = co_await host_.identities.snapshot(1s, deadline);
+    if (!snapshot) co_return health;  // other checks report the metadata
+    const access::Record* provider = access::find_sign_on(*snapshot->state);
+    watch(provider);
+    if (is_enabled() && host_.env.clock.now() >= recheck_at_) wake();
+    const auto warn = [&](const cluster::Advice& advice, const std::string& text) {
+      health.findings.push_back(
+          {{.node = config().node_name, .advice = &advice}, "node " + config().node_name + text});
+    };
+    if (!problem_.empty()) warn(kProviderAdvice, " cannot use the identity provider: " + problem_);
+    if (!undeclared_.empty())
+      warn(kSignOnVariablesAdvice,
+           " has not stored its settings for single sign-on: " + undeclared_);
+    if (provider != nullptr && !provider->is_mirrored() && !has_variables() &&
+        access::is_from_minio(provider->entity().sign_on()))
+      warn(kSignOnVariablesAdvice,
+           " lacks the variables that turned single sign-on on; it is still on");
+    co_return health;
+  }
+
+ private:
+  Task<Result<void>> run_once() override {
+    recheck_at_ = host_.env.clock.now() + kProviderRecheckAfter;
+    if (!undeclared_.empty()) co_await declare();
+    PREDA_CO_TRY(const auto state,
+                 co_await host_.identities.latest(host_.env.clock.now() + kSignOnStoreTimeout));
+    watch(access::find_sign_on(*state));
+    if (!watched_.discovery_url.empty() && !is_stopping()) (void)co_await probe(watched_);
+    co_return Result<void>{};
+  }
+
+  const Host& host_;
+  iam::oidc::ProviderClient client_;
+  Location watched_;
+  Instant recheck_at_{};
+  std::string problem_;     // of `watched_`
+  std::string undeclared_;  // why the variables are not stored
+};
+
+using SignOnCall = admin::FeatureCall<SignOnWatch>;
+
+Task<Result<api::SsoStatus>> show_sso(const SignOnCall& call) {
+  PREDA_CO_TRY(const auto state, co_await call.identities.latest(call.deadline()));
+  api::SsoStatus status;
+  status.settings = admin::get_sso(*state);
+  for (const auto* group :
+       access::list_entities(*state, access::Entity::GROUP, state->first_account().id)) {
+    if (!group->entity().sso_group().empty())
+      status.groups.emplace_back(group->entity().name(), group->entity().sso_group());
+  }
+  const access::Record* provider = access::find_sign_on(*state);
+  call.feature.watch(provider);
+  status.from_minio_variables =
+      provider != nullptr && access::is_from_minio(provider->entity().sign_on());
+  std::string& uri = status.redirect_uri = node::console_url_of(call.feature.config());
+  if (!uri.empty() && !uri.ends_with('/')) uri += '/';
+  if (!uri.empty() && status.from_minio_variables) uri += "oauth_callback";
+  if (provider == nullptr) co_return status;
+  const Location location = Location::of_sign_on(provider->entity());
+  std::string problem = co_await call.feature.probe(location);
+  if (!problem.empty()) status.problem = std::move(problem);
+  co_return status;
+}
+
+Error declared_by_variables() {
+  return make_error(ErrorCode::Conflict,
+                    "the MINIO_IDENTITY_OPENID variables would undo this at the next start. Change "
+                    "or remove them, and restart the nodes. Only --key-days has no variable");
+}
+
+Task<Result<api::SsoStatus>> set_sso(const SignOnCall& call, api::SsoSettings request) {
+  if (call.feature.has_variables() && (request.url || request.client_id || request.client_secret ||
+                                       request.display_name || request.scopes || request.claim))
+    co_return declared_by_variables();
+  if (request.url) {
+    const Location location = Location::of_issuer(*request.url);
+    const std::string problem = co_await call.feature.probe(location);
+    if (!problem.empty())
+      co_return make_error(ErrorCode::InvalidArgument,
+                           "changed nothing, because the provider's discovery failed: " + problem);
+  }
+  access::Edit edit = [&request](access::Transaction& transaction) {
+    return admin::put_sso(transaction, request);
+  };
+  PREDA_CO_CHECK(co_await admin::edit_identities(call, std::move(edit)));
+  co_return co_await show_sso(call);
+}
+
+// Also with MinIO's variables, so that a compromised provider can be removed without a restart.
+Task<Result<void>> remove_sso(const SignOnCall& call) {
+  return admin::edit_identities(call, access::remove_sign_on);
+}
+
+}  // namespace
+
+void attach_single_sign_on(Registry& registry, const Host& host, Shared& shared) {
+  static constexpr std::array kRoutes{
+      route<show_sso>(api::kGetSso, Audience::operators, "predastore:GetSso",
+                      "Show the settings of single sign-on, and check the provider."),
+      route<set_sso>(api::kSetSso, Audience::operators, "predastore:SetSso",
+                     "Set the provider through which people sign in.",
+                     {.feature = feature::kSingleSignOn, .sessions = Sessions::never}),
+      route<remove_sso>(
+          api::kRemoveSso, Audience::operators, "predastore:SetSso",
+          "Turn single sign-on off. This suspends the keys, links and sessions of all people.",
+          {.feature = feature::kSingleSignOn, .status = 204, .sessions = Sessions::never}),
+  };
+  auto& watch = registry.create<SignOnWatch>(host);
+  shared.declare_sign_on = std::bind_front(&SignOnWatch::declare, &watch);
+  registry.task(watch);
+  registry.routes<SignOnWatch>(kRoutes, watch);
+  registry.health({"single sign-on", std::bind_front(&SignOnWatch::check, &watch)});
+}
+
+}  // namespace predastore::features
