@@ -48,6 +48,11 @@ KeyEvaluator::KeyEvaluator(const Configuration& configuration, std::string_view 
 }
 
 void KeyEvaluator::add_version(const ObjectRecord& version) {
+  const auto is_match = [&version](const Rule* rule) { return selects(rule->filter, version); };
+  if (!version.is_delete_marker && std::ranges::any_of(rules_, is_match)) {
+    ++(survivor_ ? matches_.noncurrent_versions : matches_.objects);
+    if (!survivor_) matches_.object_bytes = version.size_bytes;
+  }
   if (survivor_)
     add_noncurrent(version);
   else

@@ -30,6 +30,13 @@ struct Situation {
   std::int64_t now_ms = 0;
 };
 
+// The versions that the filter of a rule selects, without delete markers.
+struct Matches {
+  std::uint64_t objects = 0;
+  std::uint64_t object_bytes = 0;
+  std::uint64_t noncurrent_versions = 0;
+};
+
 // Evaluates one key. It takes the versions one at a time, so that a key with millions of versions
 // needs constant memory. An action depends only on versions that stay, so the result is the same
 // whether or not earlier actions have been executed.
@@ -48,6 +55,7 @@ class KeyEvaluator {
   const std::vector<meta::VersionFacts>& newer() const { return newer_; }
   // When another action falls due if nothing else changes. Always in the future.
   std::optional<std::int64_t> next_due_ms() const { return next_due_ms_; }
+  const Matches& matches() const { return matches_; }
 
  private:
   struct Survivor {
@@ -71,6 +79,7 @@ class KeyEvaluator {
   std::vector<meta::VersionFacts> newer_;
   std::optional<Action> marker_removal_;  // of the current version, if no other one stays
   std::vector<Action> actions_;
+  Matches matches_;
   std::optional<std::int64_t> next_due_ms_;
 };
 

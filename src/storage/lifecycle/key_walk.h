@@ -26,6 +26,7 @@ class KeyWalk {
 
   const std::vector<meta::VersionFacts>& newer() const { return evaluator_.newer(); }
   std::optional<std::int64_t> next_due_ms() const;
+  const Matches& matches() const { return evaluator_.matches(); }
 
  private:
   meta::ObjectService& objects_;

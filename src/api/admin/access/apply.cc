@@ -17,6 +17,9 @@
 #include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
 #include "model/bucket_name.h"
+#include "meta/administration.h"
+#include "model/compression.h"
+#include "model/rs_scheme.h"
 
 namespace predastore::admin {
 namespace {
@@ -44,8 +47,6 @@ class DeclaredBucket {
         settings_(std::move(settings)) {}
 
   const std::string& name() const { return name_; }
-  bool exists() const { return exists_; }
-  const std::vector<std::string>& details() const { return details_; }
 
   // A missing bucket gets the state in which it would be created.
   Task<Result<void>> load(const access::AccessState& state) {
@@ -77,7 +78,18 @@ class DeclaredBucket {
     Result<Writes> writes = plan_bucket_access(state, stored_, settings_);
     if (writes && !writes->empty() && stored_.bucket.is_standby)
       writes = make_error(ErrorCode::Conflict, "it is a standby. Make the change at the source");
+    if (writes && !writes->empty() && settings_.cors && stored_.bucket.is_importing()) return still_importing();
     return about_entry("bucket", name_, std::move(writes));
+  }
+
+  // After both other plans. Also validates the policy, which can name the new users of `state`.
+  Result<void> add_changes(const access::AccessState& state, api::AppliedChanges& applied) const {
+    PREDA_TRY(const Writes writes, plan(state));
+    if (!exists_) applied.changes.push_back({"create", "bucket", name_});
+    if (!stored_.bucket.is_standby) compare_bucket_access(stored_, writes, settings_).add_to(applied, "bucket", name_);
+    for (const Differences& each : differences_) each.add_to(applied, "bucket", name_);
+    if (!previews_.empty()) applied.changes.back().previews = previews_;
+    return {};
   }
 
   // For a standby bucket, removes the source's settings here and in `declared`.
@@ -92,8 +104,8 @@ class DeclaredBucket {
   }
 
   // A new bucket is created with its versioning and Object Lock, so that no object precedes them.
-  Task<Result<void>> plan_data_settings(const replication::Targets& targets) {
-    if (!has_data_settings(settings_)) co_return Result<void>{};
+  Task<Result<void>> plan_data_settings(const replication::Targets& targets, Instant previews_end) {
+    if (!has_data_settings(settings_)) co_return co_await list_data_settings();
     if (target_.caller != nullptr) co_return data_settings_need_certificate();
     BucketUpdate change{stored_.bucket};
     if (exists_) {
@@ -101,14 +113,43 @@ class DeclaredBucket {
     }
     PREDA_CO_CHECK(about_entry("bucket", name_, change.declare(settings_)));
     if (!exists_) stored_.bucket = change.bucket();
-    details_ = change.changes();
+    differences_.push_back(change.compare(settings_));
     auto checked = co_await change.check(&target_.buckets, account_, targets, target_.deadline());
     if (!checked) checked.error().detail.insert(0, "bucket " + name_ + ": ");
+    if (checked && exists_) co_await preview_rules(change, previews_end);
     co_return checked;
+  }
+
+  // Plans the quota and the compression, and compares the remaining options.
+  Task<Result<void>> plan_options(std::optional<Pool> usual_pool) {
+    const BucketRecord& old = stored_.bucket;
+    PREDA_CO_TRY(limits_, about_entry("bucket", name_, parse_bucket_limits(name_, settings_)));
+    const auto algorithm = [](Compression value) {
+      return std::string{value == Compression::by_default ? "" : name_of(value)};
+    };
+    Differences found;
+    found.compare("quota", {exact_size_text(old.quota_bytes), exact_size_text(limits_.quota_bytes.value_or(old.quota_bytes))}, settings_.quota.has_value());
+    found.compare("compression", {algorithm(old.compression), algorithm(limits_.compression.value_or(old.compression))}, settings_.compression.has_value());
+    if (limits_.quota_bytes == old.quota_bytes) limits_.quota_bytes.reset();
+    if (limits_.compression == old.compression) limits_.compression.reset();
+    if (limits_.quota_bytes && old.is_importing()) co_return still_importing();
+    if (!settings_.rs && stored_.documents.contains(meta::kChosenRs)) found.keep("rs", to_text(old.rs));
+    if (exists_ && !settings_.pool && usual_pool && old.pool != *usual_pool) found.keep("pool", old.pool.name());
+    differences_.push_back(std::move(found));
+    PREDA_CO_TRY(const FeedSettings declared, declared_feed_settings(settings_));
+    FeedSettings current;
+    if (exists_) {
+      PREDA_CO_TRY(current, co_await fetch_feed_settings(target_.buckets, old.incarnation, target_.deadline()));
+    }
+    differences_.push_back(compare_feed_settings(current, declared));
+    co_return Result<void>{};
   }
 
   // After update(), and after the targets are stored.
   Task<Result<void>> store_data_settings() {
+    if (limits_.quota_bytes || limits_.compression) {
+      PREDA_CO_CHECK(co_await target_.buckets.set_bucket_options(limits_, target_.deadline()));
+    }
     if (!has_data_settings(settings_)) co_return Result<void>{};
     PREDA_CO_TRY(BucketUpdate change, co_await fetch_update());
     PREDA_CO_CHECK(change.declare(settings_));
@@ -128,6 +169,39 @@ class DeclaredBucket {
   }
 
  private:
+  Error still_importing() const {
+    return make_error(ErrorCode::InvalidArgument, "bucket " + name_ + " is being imported. Finish the import first");
+  }
+
+  // Rules that the manifest does not mention must not keep a node from starting, even if damaged.
+  Task<Result<void>> list_data_settings() {
+    if (!exists_ || stored_.bucket.is_standby || target_.caller != nullptr) co_return Result<void>{};
+    const auto found = co_await fetch_update();
+    if (!found && is_transient(found.error())) co_return found.error();
+    if (found)
+      differences_.push_back(found->compare(settings_));
+    else if (found.error().code != ErrorCode::Unsupported)
+      differences_.emplace_back().kept.push_back("failed to compare the rules: " + found.error().detail);
+    co_return Result<void>{};
+  }
+
+  // Each rule gets half of the remaining time. Without a count, the estimate covers no key.
+  Task<void> preview_rules(const BucketUpdate& change, Instant end) {
+    const std::vector<std::string> ids = change.changed_lifecycle_rules();
+    const api::BucketRules planned = change.rules();
+    for (const auto& entry : planned.lifecycle) {
+      if (std::ranges::count(ids, entry.first) == 0) continue;
+      api::RulePreview counts{.is_estimate = true, .is_lower_bound = true, .rule = entry.second};
+      const Instant now = target_.env.clock.now();
+      if (previews_.empty() || now < end + 1s) {
+        const api::PreviewRule request{.id = entry.first};
+        auto found = co_await change.preview(target_.env, &target_.buckets, request, now + (end - now) / 2);
+        if (found) counts = *std::move(found);
+      }
+      previews_.emplace_back(entry.first, std::move(counts));
+    }
+  }
+
   // plan() checks the owner of this incarnation only.
   Task<Result<BucketUpdate>> fetch_update() {
     auto found = co_await BucketUpdate::fetch(&target_.buckets, name_, target_.deadline());
@@ -137,7 +211,7 @@ class DeclaredBucket {
 
   Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
     static const std::vector<std::string> kNames{access::kPolicyDocument,
-                                                 access::kPublicAccessDocument};
+                                                 access::kPublicAccessDocument, kCorsDocument, meta::kChosenRs};
     if (has_documents)
       co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
     meta::BucketWithDocuments found;
@@ -170,7 +244,9 @@ class DeclaredBucket {
   api::BucketSettings settings_;
   bool exists_ = false;
   meta::BucketWithDocuments stored_;
-  std::vector<std::string> details_;
+  meta::BucketOptions limits_;  // only what changes
+  std::vector<Differences> differences_;
+  JsonMap<api::RulePreview> previews_;
 };
 
 // A starting node retries after Internal, but not after InvalidArgument.
@@ -187,7 +263,7 @@ Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
 bool needs_access_control(const api::Manifest& manifest) {
   return !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
          !manifest.keys.empty() || std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
-           return bucket.second.is_public == true || bucket.second.policy;
+           return bucket.second.is_public == true || bucket.second.policy || bucket.second.public_folders || bucket.second.cors;
          });
 }
 
@@ -239,27 +315,19 @@ Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest)
   return {};
 }
 
-// Also validates the buckets, whose policies can name the users of this transaction.
-Result<api::AppliedChanges> planned_changes(const access::Transaction& transaction,
-                                            const std::vector<DeclaredBucket>& buckets) {
-  api::AppliedChanges planned;
-  const auto add = [&](bool exists, std::string_view kind, const std::string& name) {
-    planned.changes.push_back({exists ? "update" : "create", std::string{kind}, name});
-  };
-  for (const access::Transaction::Change& change : transaction.changes()) {
-    const access::Entity& entity = change.after->entity();
-    if (change.after->stored.has_key())
-      add(change.before != nullptr, "key", change.after->key().id());
-    else
-      add(change.before != nullptr, access::records::kind_name(entity.kind()), entity.name());
+Task<Result<void>> plan_declared_buckets(const ApplyTarget& target, std::vector<DeclaredBucket>& buckets,
+                                const DeclaredStorage& storage, const replication::Targets& targets) {
+  if (buckets.empty()) co_return Result<void>{};
+  const auto topology = co_await target.buckets.topology(target.deadline());
+  std::optional<Pool> usual_pool;
+  if (topology && topology->has_pools()) usual_pool = topology->pools.of_new_buckets;
+  const Instant previews_end = target.env.clock.now() + kPreviewTime;
+  for (DeclaredBucket& bucket : buckets) {
+    bucket.place(storage);
+    PREDA_CO_CHECK(co_await bucket.plan_data_settings(targets, previews_end));
+    PREDA_CO_CHECK(co_await bucket.plan_options(usual_pool));
   }
-  for (const DeclaredBucket& bucket : buckets) {
-    PREDA_TRY(const auto writes, bucket.plan(transaction.state()));
-    if (bucket.exists() && writes.empty() && bucket.details().empty()) continue;
-    add(bucket.exists(), "bucket", bucket.name());
-    if (!bucket.details().empty()) planned.changes.back().details = bucket.details();
-  }
-  return planned;
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -284,10 +352,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   PREDA_CO_CHECK(co_await notifications.plan(manifest));
   DeclaredStorage storage{target};
   PREDA_CO_CHECK(co_await storage.plan(manifest));
-  for (DeclaredBucket& bucket : buckets) {
-    bucket.place(storage);
-    PREDA_CO_CHECK(co_await bucket.plan_data_settings(notifications.targets().all()));
-  }
+  PREDA_CO_CHECK(co_await plan_declared_buckets(target, buckets, storage, notifications.targets().all()));
 
   api::AppliedChanges applied;
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
@@ -298,7 +363,10 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     PREDA_CHECK(access::act_as(edited, target.caller.get()));
     const AccountEditor editor{edited, owner->account.id};
     PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
-    PREDA_TRY(applied, planned_changes(edited, buckets));
+    applied = compare_identities(edited, owner->account.id, manifest);
+    for (const DeclaredBucket& bucket : buckets) {
+      PREDA_CHECK(bucket.add_changes(edited.state(), applied));
+    }
     if (auto ids = find_revoked_keys(edited.state(), declared); !ids.empty())
       applied.revoked_keys = std::move(ids);
     return {};
@@ -355,10 +423,14 @@ std::vector<std::string> find_revoked_keys(const access::AccessState& state,
   return ids;
 }
 
-Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public) {
+Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name, api::BucketSettings settings) {
+  if (settings.is_public == true && !settings.public_folders) {
+    settings.is_public.reset();
+    settings.public_folders.emplace().emplace_back(kWholeBucket);
+  }
   PREDA_CO_TRY(const auto state, co_await target.identities.latest(target.deadline()));
-  if (!state->is_enabled() && is_public) co_return access::access_control_unavailable();
-  DeclaredBucket bucket{target, {}, std::move(name), {.is_public = is_public}};
+  if (!state->is_enabled() && (settings.public_folders || settings.cors)) co_return access::access_control_unavailable();
+  DeclaredBucket bucket{target, {}, std::move(name), std::move(settings)};
   PREDA_CO_CHECK(co_await bucket.load(*state));
   co_return co_await bucket.update(*state);
 }

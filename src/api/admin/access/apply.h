@@ -41,7 +41,8 @@ Result<void> add_missing_identities(access::Transaction& transaction, api::Manif
 std::vector<std::string> find_revoked_keys(const access::AccessState& state,
                                            const api::Manifest& manifest);
 
-// For an existing bucket of any account.
-Task<Result<void>> set_bucket_public(const ApplyTarget& target, std::string name, bool is_public);
+// Sets the public access and the CORS rules of an existing bucket of any account. Unlike in a
+// manifest, `is_public` also widens a public policy.
+Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name, api::BucketSettings settings);
 
 }  // namespace predastore::admin

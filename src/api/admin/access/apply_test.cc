@@ -28,7 +28,7 @@ class ApplyManifest : public access::AccessFixture {
 
   Result<api::AppliedChanges> apply() { return run(apply_manifest(target_, manifest_)); }
   Result<void> set_public(bool is_public) {
-    return run(set_bucket_public(target_, "files", is_public));
+    return run(set_bucket_access(target_, "files", {.is_public = is_public}));
   }
   access::AccessStatePtr state() { return *run(here_.store().latest(soon())); }
   Result<access::BucketAccessPtr> bucket() {

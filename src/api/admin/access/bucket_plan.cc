@@ -1,11 +1,13 @@
 #include "admin/access/bucket_plan.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "access/policy/json_tree.h"
 #include "access/policy/parse.h"
+#include "admin/buckets/rule_settings.h"
 
 namespace predastore::admin {
 namespace {
@@ -14,9 +16,14 @@ using access::policy::JsonNode;
 
 constexpr std::string_view kPublicSid = "PredastorePublicRead";
 
-// Adds or removes the public statement, and keeps all others. An empty text is no policy.
-Result<std::string> with_public_read(const std::string& text, const std::string& bucket,
-                                     bool is_public) {
+using Folders = std::vector<std::string>;
+
+Error rejected_access(std::string reason) {
+  return make_error(ErrorCode::InvalidArgument, std::move(reason));
+}
+
+// With its statements as an array. An empty text is no policy.
+Result<JsonNode> parse_statements(const std::string& text) {
   PREDA_TRY(JsonNode root,
             access::policy::parse_json_tree(
                 text.empty() ? R"({"Version": "2012-10-17", "Statement": []})" : text));
@@ -25,20 +32,45 @@ Result<std::string> with_public_read(const std::string& text, const std::string&
   if (list == root.children.end()) return root.at.error("the bucket policy has no Statement");
   if (list->type == JsonNode::Type::object) list->children = {*list};
   list->type = JsonNode::Type::array;
-  const auto removed = std::erase_if(list->children, [](const JsonNode& statement) {
-    const JsonNode* sid = statement.find("Sid");
-    return sid != nullptr && sid->text == kPublicSid;
-  });
-  if ((removed > 0) == is_public) return text;
-  if (is_public) {
+  return root;
+}
+
+bool is_public_read(const JsonNode& statement) {
+  const JsonNode* sid = statement.find("Sid");
+  return sid != nullptr && sid->text == kPublicSid;
+}
+
+// "images" must not publish "images-private/".
+Folders normalized_folders(Folders folders) {
+  for (std::string& folder : folders) {
+    if (folder.ends_with("/*")) folder.pop_back();
+    if (!folder.ends_with('/') && !folder.ends_with('*')) folder += '/';
+  }
+  std::ranges::sort(folders);
+  folders.erase(std::unique(folders.begin(), folders.end()), folders.end());
+  return folders;
+}
+
+// Replaces the public statement, and keeps all others.
+Result<std::string> with_public_read(const std::string& text, const Folders& folders,
+                                     const std::string& bucket = {}) {
+  PREDA_TRY(JsonNode root, parse_statements(text));
+  auto& statements =
+      std::ranges::find(root.children, std::string_view{"Statement"}, &JsonNode::name)->children;
+  const bool had_statement = std::erase_if(statements, is_public_read) > 0;
+  if (folders.empty() ? !had_statement : public_folders_of(text) == folders) return text;
+  if (!folders.empty()) {
+    Folders arns = folders;
+    for (std::string& each : arns)
+      each = fmt::format("arn:aws:s3:::{}/{}{}", bucket, each, each.ends_with('*') ? "" : "*");
     PREDA_TRY(JsonNode statement,
               access::policy::parse_json_tree(
                   fmt::format(R"({{"Sid": "{}", "Effect": "Allow", "Principal": "*", )"
-                              R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::{}/*"}})",
-                              kPublicSid, bucket)));
-    list->children.push_back(std::move(statement));
+                              R"("Action": "s3:GetObject", "Resource": {}}})",
+                              kPublicSid, arns.size() == 1 ? encode_json(arns[0]) : encode_json(arns))));
+    statements.push_back(std::move(statement));
   }
-  return list->children.empty() ? std::string{} : access::policy::json_text(root);
+  return statements.empty() ? std::string{} : access::policy::json_text(root);
 }
 
 Result<bool> is_public_policy(const std::string& text) {
@@ -48,16 +80,36 @@ Result<bool> is_public_policy(const std::string& text) {
   return compiled->is_public();
 }
 
-// A declared policy that is public already defines what everyone may do.
+bool is_partly_public(const access::BucketAccess& bucket) {
+  const Folders folders = public_folders_of(bucket.policy_text);
+  return (bucket.is_policy_public || !folders.empty()) && std::ranges::count(folders, kWholeBucket) == 0;
+}
+
+// The folders of the public statement; nullopt leaves the policy as it is. Earlier releases
+// required `public = true` beside a public policy, so it never widens such a policy.
+Result<std::optional<Folders>> wanted_folders(const access::BucketAccess& bucket,
+                                              const api::BucketSettings& settings, bool declares_grant) {
+  if (settings.public_folders) {
+    if (settings.is_public.has_value())
+      return rejected_access("specify either public folders, or that the bucket is public or private");
+    PREDA_CHECK(check_public_folders(*settings.public_folders));
+    return std::optional{normalized_folders(*settings.public_folders)};
+  }
+  if (declares_grant && settings.is_public == false)
+    return rejected_access("the policy grants public access, but the bucket is declared as private");
+  if (declares_grant || !settings.is_public.has_value()) return std::optional<Folders>{};
+  if (settings.is_public == false) return std::optional{Folders{}};
+  if (!is_partly_public(bucket)) return std::optional{Folders{kWholeBucket}};
+  if (!settings.policy) return std::optional<Folders>{};
+  return rejected_access(
+      "without its public statements, public = true would publish the whole bucket. Write "
+      R"(public = false, or confirm with public = ["*"])");
+}
+
 Result<std::string> declared_policy(const access::AccessState& state, access::BucketAccess bucket,
-                                    std::string text, std::optional<bool> is_public) {
-  PREDA_TRY(const bool has_public_grant, is_public_policy(text));
-  if (has_public_grant && is_public != true)
-    return make_error(
-        ErrorCode::InvalidArgument,
-        "the policy grants public access. Declare the bucket as public to allow that");
-  if (is_public == true && !has_public_grant) {
-    PREDA_TRY(text, with_public_read(text, bucket.name, true));
+                                    std::string text, const Folders& folders) {
+  if (!folders.empty()) {
+    PREDA_TRY(text, with_public_read(text, folders, bucket.name));
   }
   if (text.empty()) return text;
   bucket.block = {};
@@ -66,16 +118,8 @@ Result<std::string> declared_policy(const access::AccessState& state, access::Bu
 
 // Keeps the stored principal ids, so that a new user with an old name inherits nothing.
 Result<std::string> edited_policy(const access::BucketAccess& bucket, const std::string& document,
-                                  bool is_public) {
-  if (is_public && bucket.block.restricts_buckets) {
-    PREDA_TRY(const std::string others, with_public_read(bucket.policy_text, bucket.name, false));
-    PREDA_TRY(const bool has_blocked_grant, is_public_policy(others));
-    if (has_blocked_grant)
-      return make_error(
-          ErrorCode::InvalidArgument,
-          "its policy has other public statements, which would take effect too. Remove them first");
-  }
-  PREDA_TRY(std::string text, with_public_read(bucket.policy_text, bucket.name, is_public));
+                                  const Folders& folders) {
+  PREDA_TRY(std::string text, with_public_read(bucket.policy_text, folders, bucket.name));
   if (text.empty()) return text;
   PREDA_CHECK(is_public_policy(text));  // the size limit
   if (document.empty()) return "\n" + text;
@@ -96,26 +140,63 @@ bool blocks_public_policies(const access::PublicAccessBlock& block) {
   return block.blocks_policy || block.restricts_buckets;
 }
 
+access::BucketAccess compiled_access(const meta::BucketWithDocuments& stored) {
+  access::BucketAccess bucket{.name = stored.bucket.name, .owner = stored.bucket.owner};
+  for (const auto& [name, value] : stored.documents) bucket.set_document(name, value);
+  return bucket;
+}
+
+std::string stored_document(const meta::BucketWithDocuments& stored, const char* name) {
+  const auto found = stored.documents.find(name);
+  return found == stored.documents.end() ? std::string{} : found->second;
+}
+
+std::string cors_summary(const std::string& document) {
+  return document.empty() ? document : encode_json(decode_cors_rules(document));
+}
+
+std::string folders_summary(const access::BucketAccess& bucket) {
+  const Folders folders = public_folders_of(bucket.policy_text);
+  if (folders == Folders{kWholeBucket}) return "the whole bucket";
+  return fmt::to_string(fmt::join(folders, ", "));
+}
+
+std::string other_statements_summary(const access::BucketAccess& bucket) {
+  const auto others = with_public_read(bucket.policy_text, {});
+  return policy_summary(others ? *others : bucket.policy_text);
+}
+
+std::string block_summary(const access::PublicAccessBlock& block) {
+  const bool blocks_acls = block.blocks_acls || block.ignores_acls;
+  if (blocks_public_policies(block)) return blocks_acls ? "blocked" : "allowed by ACLs";
+  return blocks_acls ? "allowed by the policy" : "allowed by the policy and ACLs";
+}
+
 }  // namespace
 
 Result<std::vector<meta::BucketDocumentChange>> plan_bucket_access(
     const access::AccessState& state, const meta::BucketWithDocuments& stored,
     const api::BucketSettings& settings) {
-  access::BucketAccess bucket{.name = stored.bucket.name, .owner = stored.bucket.owner};
-  for (const auto& [name, value] : stored.documents) bucket.set_document(name, value);
+  const access::BucketAccess bucket = compiled_access(stored);
+  PREDA_TRY(const bool declares_grant, is_public_policy(settings.policy.value_or("")));
+  PREDA_TRY(const auto folders, wanted_folders(bucket, settings, declares_grant));
+  const bool publishes = declares_grant || settings.is_public == true || (folders && !folders->empty());
   const access::BucketAccess unblocked{.owner = bucket.owner, .block = {}};
-  if (settings.is_public == true && blocks_public_policies(unblocked.effective_block(state)))
+  if (publishes && blocks_public_policies(unblocked.effective_block(state)))
     return make_error(
         ErrorCode::InvalidArgument,
         "its account blocks public access. Run `aws s3control delete-public-access-block` first");
+  if (publishes && !settings.policy && bucket.block.restricts_buckets &&
+      has_other_public_grant(bucket.policy_text))
+    return rejected_access(
+        "its policy has other public statements, which would take effect too. Remove them first");
 
-  const std::string before =
-      bucket.bucket_policy ? stored.documents.at(access::kPolicyDocument) : "";
+  const std::string before = stored_document(stored, access::kPolicyDocument);
   std::string after = before;
   if (settings.policy) {
-    PREDA_TRY(after, declared_policy(state, bucket, *settings.policy, settings.is_public));
-  } else if (settings.is_public.has_value()) {
-    PREDA_TRY(after, edited_policy(bucket, before, *settings.is_public));
+    PREDA_TRY(after, declared_policy(state, bucket, *settings.policy, folders.value_or(Folders{})));
+  } else if (folders) {
+    PREDA_TRY(after, edited_policy(bucket, before, *folders));
   }
 
   std::vector<meta::BucketDocumentChange> writes;
@@ -127,9 +208,78 @@ Result<std::vector<meta::BucketDocumentChange>> plan_bucket_access(
   if (settings.is_public == false && stored.documents.contains(access::kPublicAccessDocument))
     add(access::kPublicAccessDocument, "");
   if (after != before) add(access::kPolicyDocument, after);
-  if (settings.is_public == true && blocks_public_policies(bucket.block))
+  if (publishes && blocks_public_policies(bucket.block))
     add(access::kPublicAccessDocument, block_without_policy_flags(bucket.block));
+  if (settings.cors) {
+    PREDA_TRY(const std::string cors, encode_cors_rules(*settings.cors));
+    if (cors_summary(cors) != cors_summary(stored_document(stored, kCorsDocument))) add(kCorsDocument, cors);
+  }
   return writes;
+}
+
+Differences compare_bucket_access(const meta::BucketWithDocuments& stored,
+                                  const std::vector<meta::BucketDocumentChange>& writes,
+                                  const api::BucketSettings& settings) {
+  meta::BucketWithDocuments planned = stored;
+  for (const meta::BucketDocumentChange& write : writes) {
+    planned.documents.erase(write.name);
+    if (write.value) planned.documents.emplace(write.name, *write.value);
+  }
+  const access::BucketAccess before = compiled_access(stored);
+  const access::BucketAccess after = compiled_access(planned);
+  Differences found;
+  found.compare("public", {folders_summary(before), folders_summary(after)},
+                settings.is_public.has_value() || settings.public_folders || settings.policy);
+  found.compare("policy", {other_statements_summary(before), other_statements_summary(after)},
+                settings.policy.has_value());
+  found.compare("public access", {block_summary(before.block), block_summary(after.block)}, true);
+  found.compare("cors", {cors_summary(stored_document(stored, kCorsDocument)),
+                 cors_summary(stored_document(planned, kCorsDocument))}, settings.cors.has_value());
+  if (found.changed.empty() && !writes.empty())
+    found.changed.emplace_back("store the same access settings again, for the current users");
+  if (settings.is_public == true && !settings.policy && is_partly_public(after)) {
+    const std::string folders = folders_summary(after);
+    found.kept.push_back(fmt::format(R"(public: only {}. For the whole bucket, write public = ["*"])",
+                                     folders.empty() ? "what the policy grants" : folders));
+  }
+  return found;
+}
+
+Result<void> check_public_folders(const std::vector<std::string>& folders) {
+  for (const std::string& folder : folders) {
+    if (folder.empty() || folder.starts_with('/') || folder.find('*') < folder.size() - 1 ||
+        folder.find_first_of("?$") != std::string::npos)
+      return rejected_access(fmt::format(
+          "invalid public folder \"{}\". Use a form such as images/, without a leading slash. For "
+          "wildcards and names with ? or $, write a bucket policy", folder));
+  }
+  return {};
+}
+
+std::vector<std::string> public_folders_of(const std::string& policy_text) {
+  Folders folders;
+  const auto root = parse_statements(policy_text);
+  if (!root) return folders;
+  const auto add = [&folders](const JsonNode& arn) {
+    if (arn.type != JsonNode::Type::string) return;
+    std::string& folder = folders.emplace_back(arn.text.substr(arn.text.find('/') + 1));
+    if (folder.ends_with("/*")) folder.pop_back();
+  };
+  for (const JsonNode& statement : root->find("Statement")->children) {
+    const JsonNode* resource = statement.find("Resource");
+    if (resource == nullptr || !is_public_read(statement)) continue;
+    add(*resource);
+    std::ranges::for_each(resource->children, add);
+  }
+  std::ranges::sort(folders);
+  return folders;
+}
+
+bool has_other_public_grant(const std::string& policy_text) {
+  const auto others = with_public_read(policy_text, {});
+  if (!others) return true;
+  const auto is_public = is_public_policy(*others);
+  return !is_public || *is_public;
 }
 
 bool is_bucket_public(const access::AccessState& state, const access::BucketAccess& bucket) {

@@ -196,7 +196,7 @@ std::string describe_policy(const std::string& document) {
   grants.write.assign(writable.begin(), writable.end());
   const auto same = policy_from_grants(grants);
   if (grants.empty() || !same || resources_by_statement(*same) != statements)
-    return "custom policy";
+    return kCustomPolicy;
   std::vector<std::string> parts;
   for (const auto& [label, scopes] :
        {std::pair{"read", &grants.read}, std::pair{"write", &grants.write},

@@ -8,6 +8,8 @@
 
 namespace predastore::admin {
 
+inline constexpr const char* kCustomPolicy = "custom policy";
+
 // The short form of an identity policy. Each scope is `*`, BUCKET or BUCKET/PREFIX; see
 // docs/guides/access.md.
 struct Grants {

@@ -34,6 +34,9 @@ class PermissionProbe {
   bool may(std::string_view action, const access::BucketAccess& bucket) const {
     return is_allowed({action, bucket});
   }
+  bool may_list(const access::BucketAccess& bucket, std::string_view prefix) const {
+    return is_allowed({"s3:ListBucket", bucket}, prefix);
+  }
 
  private:
   bool is_allowed(const access::BucketAction& action, std::string_view prefix = {}) const;

@@ -8,6 +8,7 @@
 #include "access/bucket/bucket_access.h"
 #include "events/rules.h"
 #include "meta/replication.h"
+#include "lifecycle/preview.h"
 
 namespace predastore::admin {
 namespace {
@@ -83,7 +84,7 @@ void list_rule_changes(std::string_view kind, const auto& before, const auto& af
     const auto old = find_rule(before, rule.id);
     const std::string name = fmt::format("{} rule {}", kind, rule.id);
     if (old == before.end()) {
-      lines.push_back("create " + name);
+      lines.push_back(fmt::format("create {} as {}", name, encode_json(rule_settings(rule))));
       continue;
     }
     auto previous = *old;
@@ -92,6 +93,21 @@ void list_rule_changes(std::string_view kind, const auto& before, const auto& af
     if (previous != rule)
       lines.push_back(fmt::format("change {} from {} to {}", name, encode_json(rule_settings(*old)),
                                   encode_json(rule_settings(rule))));
+  }
+}
+
+void list_kept_rules(std::string_view kind, const auto& rules, const auto& declared, Differences& found) {
+  for (const auto& [id, rule] : rules) {
+    const std::string name = fmt::format("{} rule {}", kind, id);
+    bool is_declared = false;
+    for (const auto& entry : declared) {
+      if (entry.first != id) continue;
+      is_declared = true;
+      if (rule.enabled == false && entry.second.enabled != false)
+        found.kept.push_back(name + " stays disabled until the file has enabled = true");
+    }
+    if (!is_declared)
+      found.keep(name + (rule.enabled == false ? " is disabled" : " still runs"), encode_json(rule));
   }
 }
 
@@ -112,7 +128,7 @@ Task<Result<BucketUpdate>> BucketUpdate::fetch(meta::MetaService* meta, std::str
                                                Instant deadline) {
   static const std::vector<std::string> kNames{
       meta::kLifecycleDocument, std::string{meta::kReplicationDocument},
-      std::string{meta::kNotificationDocument}, access::kStripSlashesDocument};
+      std::string{meta::kNotificationDocument}, access::kStripSlashesDocument, kCorsDocument};
   PREDA_CO_TRY(const auto stored, co_await meta->get_bucket_documents(name, kNames, deadline));
   BucketUpdate update{stored.bucket};
   PREDA_CO_CHECK(update.load(stored));
@@ -132,6 +148,8 @@ Result<void> BucketUpdate::load(const meta::BucketWithDocuments& stored) {
       auto parsed = replication::parse_configuration(document);
       if (!parsed) return unreadable;
       before_.replication = *std::move(parsed);
+    } else if (name == kCorsDocument) {
+      cors_ = decode_cors_rules(document);
     } else if (name == meta::kNotificationDocument) {
       auto parsed = events::parse_rules(document, events::Overlaps::allowed);
       if (!parsed) return unreadable;
@@ -227,7 +245,7 @@ bool BucketUpdate::changes_replication() const {
 }
 
 api::BucketRules BucketUpdate::rules() const {
-  api::BucketRules body{.notifications = notifications_};
+  api::BucketRules body{.notifications = notifications_, .cors = cors_};
   for (const auto& rule : after_.lifecycle.rules)
     body.lifecycle.emplace_back(rule.id, rule_settings(rule));
   for (const auto& rule : after_.replication.rules)
@@ -245,10 +263,62 @@ std::vector<std::string> BucketUpdate::changes() const {
     lines.emplace_back("enable Object Lock permanently");
   if (bucket().default_retention != old.default_retention)
     lines.push_back("set the default retention to " +
-                    default_retention_text(bucket().default_retention));
+                    default_retention_text(bucket().default_retention) + " (was: " +
+ default_retention_text(old.default_retention) + ")");
   list_rule_changes("lifecycle", before_.lifecycle.rules, after_.lifecycle.rules, lines);
   list_rule_changes("replication", before_.replication.rules, after_.replication.rules, lines);
   return lines;
+}
+
+Differences BucketUpdate::compare(const api::BucketSettings& settings) const {
+  Differences found{changes()};
+  if (bucket().versioning == Versioning::enabled && settings.versioning != true && settings.object_lock != true)
+    found.keep("versioning", "true");
+  if (bucket().has_object_lock && settings.object_lock != true) found.keep("object_lock", "true");
+  if (bucket().default_retention.mode != RetentionMode::none && !settings.default_retention)
+    found.keep("default_retention", default_retention_text(bucket().default_retention));
+  const api::BucketRules planned = rules();
+  list_kept_rules("lifecycle", planned.lifecycle, settings.lifecycle.value_or(JsonMap<api::LifecycleRule>{}), found);
+  if (!settings.lifecycle && std::ranges::any_of(after_.lifecycle.rules, &lifecycle::Rule::is_enabled))
+    found.kept.emplace_back("to disable all lifecycle rules, write lifecycle = {}");
+  list_kept_rules("replication", planned.replication, settings.replication.value_or(JsonMap<api::ReplicationRule>{}), found);
+  if (settings.notifications) return found;
+  for (const auto& [id, rule] : notifications_) found.keep("notification rule " + id, encode_json(rule));
+  return found;
+}
+
+std::vector<std::string> BucketUpdate::changed_lifecycle_rules() const {
+  std::vector<std::string> ids;
+  for (const lifecycle::Rule& rule : after_.lifecycle.rules) {
+    if (rule.is_enabled && std::ranges::count(before_.lifecycle.rules, rule) == 0) ids.push_back(rule.id);
+  }
+  return ids;
+}
+
+Task<Result<api::RulePreview>> BucketUpdate::preview(Environment env, meta::MetaService* meta,
+                                                     api::PreviewRule request, Instant until) const {
+  lifecycle::Configuration alone;
+  add_rule(alone, "preview");
+  const auto planned = find_rule(after_.lifecycle.rules, request.id);
+  if (planned != after_.lifecycle.rules.end()) alone.rules[0] = *planned;
+  PREDA_CO_CHECK(edit_rule(alone.rules[0], request.rule));
+  PREDA_CO_CHECK(validate_rules(alone));
+  PREDA_CO_TRY(const auto effect,
+               co_await lifecycle::preview_rule(env, meta, bucket().name, alone.rules[0], until));
+  api::RulePreview body{.matching_objects = effect.matching_objects,
+                        .matching_bytes = effect.matching_bytes,
+                        .matching_versions = effect.matching_versions,
+                        .due_objects = effect.due_objects,
+                        .due_versions = effect.due_versions,
+                        .due_bytes = effect.due_bytes,
+                        .due_transitions = effect.due_transitions,
+                        .due_uploads = effect.due_uploads,
+                        .keys_examined = effect.keys_examined,
+                        .is_estimate = effect.is_estimate,
+                        .is_lower_bound = effect.is_lower_bound,
+                        .keeps_versions = bucket().versioning == Versioning::enabled,
+                        .rule = rule_settings(alone.rules[0])};
+  co_return body;
 }
 
 Task<Result<void>> BucketUpdate::check(meta::MetaService* meta, std::string account_id,

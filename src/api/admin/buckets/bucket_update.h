@@ -1,6 +1,7 @@
 #pragma once
 
-#include "admin/api/access.h"
+#include "admin/access/differences.h"
+#include "env/environment.h"
 #include "admin/buckets/rule_settings.h"
 #include "meta/meta_service.h"
 #include "replication/rules/store.h"
@@ -11,6 +12,8 @@ namespace predastore::admin {
 bool has_data_settings(const api::BucketSettings& settings);
 // For a console session, which would bypass the policies that govern the S3 operations.
 Error data_settings_need_certificate();
+
+inline constexpr Duration kPreviewTime = 3s;  // for all rules of one request
 
 // A change of one bucket's versioning, Object Lock, lifecycle rules and replication rules.
 class BucketUpdate {
@@ -28,6 +31,13 @@ class BucketUpdate {
   const BucketRecord& bucket() const { return after_.bucket; }
   api::BucketRules rules() const;
   std::vector<std::string> changes() const;  // such as "remove lifecycle rule old"
+  // After declare(): the changes, and what the bucket has beyond `settings`.
+  Differences compare(const api::BucketSettings& settings) const;
+  // The enabled lifecycle rules that are new or changed.
+  std::vector<std::string> changed_lifecycle_rules() const;
+  // Of a planned lifecycle rule. The counts are an estimate unless they are complete by `until`.
+  Task<Result<api::RulePreview>> preview(Environment env, meta::MetaService* meta,
+                                         api::PreviewRule request, Instant until) const;
 
   // Checks the feature level, and that the owning account may use the replication targets.
   Task<Result<void>> check(meta::MetaService* meta, std::string account_id,
@@ -51,6 +61,7 @@ class BucketUpdate {
   State before_;
   State after_;
   JsonMap<api::NotificationRule> notifications_;
+  std::optional<std::vector<api::CorsRule>> cors_;
   std::uint64_t document_changes_ = 0;
   bool strips_leading_slashes_ = false;
   bool is_conditional_ = false;

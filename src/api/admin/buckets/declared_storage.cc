@@ -10,6 +10,7 @@
 #include "meta/administration.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
+#include "base/text.h"
 
 namespace predastore::admin {
 namespace {
@@ -48,6 +49,22 @@ Result<meta::BucketOptions> parse_bucket_storage(const std::string& name,
   }
   if (settings.pool) {
     PREDA_TRY(options.pool, Pool::parse(*settings.pool));
+  }
+  return options;
+}
+
+Result<meta::BucketOptions> parse_bucket_limits(const std::string& name, const api::BucketSettings& settings) {
+  meta::BucketOptions options;
+  options.bucket = name;
+  if (settings.quota) {
+    options.quota_bytes = parse_size(*settings.quota).value_or(0);
+    if (options.quota_bytes == 0U && settings.quota != "none")
+      return invalid_storage("\"quota\" must be a size such as 10GiB, or none");
+  }
+  if (settings.compression) {
+    options.compression = parse_compression(*settings.compression);
+    if (!options.compression)
+      return invalid_storage("\"compression\" must be none, lz4, snappy, zstd or default");
   }
   return options;
 }
@@ -133,6 +150,10 @@ Result<void> DeclaredStorage::plan_all(const api::Manifest& manifest) {
   PREDA_CHECK(plan_buckets(false));
   PREDA_CHECK(plan_entries("class", classes, std::bind_front(&DeclaredStorage::plan_class, this)));
   PREDA_CHECK(plan_entries("pool", pools, std::bind_front(&DeclaredStorage::plan_pool, this)));
+  for (const auto& [name, settings] : pools) {
+    if (!settings.new_buckets && topology_.pools.is_chosen && topology_.pools.of_new_buckets.name() == name)
+      details_[{"pool", name}].keep("new_buckets", "true");
+  }
   return plan_buckets(true);
 }
 
@@ -157,11 +178,12 @@ Result<void> DeclaredStorage::plan_bucket(const std::string& name,
       choose(meta::added_selections(selections_in(before, user), selections_in(after, user)),
              settings.force == true));
   if (!is_new) std::tie(bucket->pool, bucket->rs) = std::tie(after.pool, after.rs);
-  if (options.pool) note("bucket", name, "store new objects in the pool " + after.pool.name());
+  const auto was = [is_new](const std::string& old) { return is_new ? "" : " (was: " + old + ")"; };
+  if (options.pool) note("bucket", name, "store new objects in the pool " + after.pool.name() + was(before.pool.name()));
   if (options.rs || after.rs != before.rs)
     note("bucket", name,
-         fmt::format("set the scheme to {}{}", to_text(after.rs),
-                     after.rs.parity_shards == 0 ? ", without redundancy" : ""));
+         fmt::format("set the scheme to {}{}{}", to_text(after.rs),
+                     after.rs.parity_shards == 0 ? ", without redundancy" : "", was(to_text(before.rs))));
   (is_new ? new_buckets_ : old_buckets_).push_back(std::move(options));
   return {};
 }
@@ -172,15 +194,16 @@ Result<void> DeclaredStorage::plan_class(const std::string& name,
   auto stored = std::ranges::find(topology_.classes, name, &StorageClass::name);
   if (stored == topology_.classes.end())
     stored = topology_.classes.insert(stored, StorageClass{name});
-  const auto adopt = [&](bool& is_set, auto member, const char* title, const auto& text) {
+  const auto adopt = [&](bool& is_set, auto member, const char* title, const auto& text, const std::string& old) {
+    if (!is_set && old != "default") details_[{"class", name}].keep(title, old);
     is_set = is_set && (*stored).*member != change.settings.*member;
     if (!is_set) return;
     (*stored).*member = change.settings.*member;
-    note("class", name, fmt::format("set the {} to {}", title, text.value_or("")));
+    note("class", name, fmt::format("set the {} to {} (was: {})", title, text.value_or(""), old));
   };
-  adopt(change.sets_pool, &StorageClass::pool, "pool", settings.pool);
-  adopt(change.sets_rs, &StorageClass::rs, "scheme", settings.rs);
-  adopt(change.sets_compression, &StorageClass::compression, "compression", settings.compression);
+  adopt(change.sets_pool, &StorageClass::pool, "pool", settings.pool, stored->pool ? "pool " + stored->pool->name() : "default");
+  adopt(change.sets_rs, &StorageClass::rs, "scheme", settings.rs, stored->rs ? to_text(*stored->rs) : "default");
+  adopt(change.sets_compression, &StorageClass::compression, "compression", settings.compression, std::string{name_of(stored->compression)});
   if (!change.sets_pool) change.settings.pool.reset();
   if (change.sets_pool || change.sets_rs || change.sets_compression) classes_.push_back(change);
   if (!(change.sets_pool || change.sets_rs) || !(stored->pool || stored->rs)) return {};
@@ -196,6 +219,7 @@ Result<void> DeclaredStorage::plan_unlink(const std::string& name,
   PREDA_TRY(const meta::PoolChange change, parse_pool_change(name, settings));
   auto& links = topology_.pools.overflow;
   const auto link = links.find(change.pool);
+  if (!change.sets_overflow && link != links.end()) details_[{"pool", name}].keep("overflow", link->second.name());
   if (!change.sets_overflow || link == links.end() || link->second == change.overflow) return {};
   note("pool", name, "end the overflow to " + link->second.name());
   links.erase(link);
@@ -227,10 +251,10 @@ Result<void> DeclaredStorage::plan_pool(const std::string& name, const api::Pool
   if (target_.view != nullptr && target_.view->sources().growth.is_automatic())
     rs = automatic_rs(meta::place_count(*topology_.ring_of(change.pool)));
   PREDA_CHECK(choose(selections_in({change.pool, rs}, "new buckets"), settings.force));
+  note("pool", name, "take new buckets (was: pool " + pools.of_new_buckets.name() + ")");
   pools.of_new_buckets = change.pool;
   usual_rs_ = rs;
   pools_.push_back({.pool = change.pool, .takes_new_buckets = true});
-  note("pool", name, "take new buckets");
   return {};
 }
 
@@ -258,20 +282,11 @@ Result<void> DeclaredStorage::choose(const meta::Selections& selections, bool is
 }
 
 void DeclaredStorage::note(const char* kind, const std::string& name, std::string detail) {
-  details_[{kind, name}].push_back(std::move(detail));
+  details_[{kind, name}].changed.push_back(std::move(detail));
 }
 
 void DeclaredStorage::add_changes(api::AppliedChanges& applied) const {
-  for (const auto& [subject, lines] : details_) {
-    auto change = std::ranges::find(applied.changes, subject, [](const api::AppliedChange& each) {
-      return std::pair{each.kind, each.name};
-    });
-    if (change == applied.changes.end())
-      change = applied.changes.insert(change,
-                                      api::AppliedChange{"update", subject.first, subject.second});
-    auto& details = change->details ? *change->details : change->details.emplace();
-    details.insert(details.end(), lines.begin(), lines.end());
-  }
+  for (const auto& [subject, found] : details_) found.add_to(applied, subject.first.c_str(), subject.second);
 }
 
 void DeclaredStorage::place(BucketRecord& bucket) const {

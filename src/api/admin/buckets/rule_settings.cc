@@ -11,6 +11,8 @@
 #include "s3wire/dates.h"
 #include "s3wire/object_lock.h"
 #include "s3wire/xml_writer.h"
+#include "s3wire/settings/cors.h"
+#include "s3wire/settings/settings.h"
 
 namespace predastore::admin {
 namespace {
@@ -121,6 +123,14 @@ bool has_only_xml_text(std::string_view id, const api::LifecycleRule& settings) 
     if (texts && !std::ranges::all_of(*texts, s3::xml_can_carry)) return false;
   }
   return s3::xml_can_carry(id) && s3::xml_can_carry(settings.prefix.value_or(""));
+}
+
+// A browser sends SCHEME://HOST[:PORT] in lower case, so any other form would never match.
+bool is_web_origin(std::string_view text) {
+  const std::size_t at = text.find("://");
+  if (at == 0 || at == std::string_view::npos) return false;
+  return std::ranges::count(text, '/') == 2 && !text.ends_with('/') &&
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_+:/*[]") == std::string_view::npos;
 }
 
 }  // namespace
@@ -239,6 +249,46 @@ api::ReplicationRule rule_settings(const replication::Rule& rule) {
   if (rule.omits_kms_objects) settings.kms_objects = false;
   append_tag_texts(settings.tags, rule.tags);
   return settings;
+}
+
+api::CorsRule cors_rule_for(std::vector<std::string> origins) {
+  // A multipart upload needs the ETag of each part.
+  return {std::move(origins), {"GET", "HEAD", "PUT", "POST", "DELETE"}, {"*"}, {"ETag"}};
+}
+
+Result<std::string> encode_cors_rules(const std::vector<api::CorsRule>& rules) {
+  if (rules.empty()) return std::string{};
+  s3::XmlWriter xml;
+  xml.open_root("CORSConfiguration");
+  for (const api::CorsRule& rule : rules) {
+    if (rule.origins.empty() || rule.methods.empty())
+      return invalid_rule("a CORS rule needs origins and methods");
+    xml.open("CORSRule");
+    for (const std::string& origin : rule.origins) {
+      if (origin != "*" && !is_web_origin(origin))
+        return invalid_rule(fmt::format(
+            "invalid origin \"{}\". Use * or a form such as https://app.example.com:8443, in lower "
+            "case and without a path or final slash", origin));
+      xml.element("AllowedOrigin", origin);
+    }
+    for (const std::string& method : rule.methods) xml.element("AllowedMethod", method);
+    for (const std::string& header : rule.headers) xml.element("AllowedHeader", header);
+    for (const std::string& header : rule.expose_headers) xml.element("ExposeHeader", header);
+    if (rule.max_age_seconds) xml.element("MaxAgeSeconds", std::uint64_t{*rule.max_age_seconds});
+    xml.close();
+  }
+  if (xml.close().size() > s3::setting_named(kCorsDocument).size_max_bytes)
+    return invalid_rule("the CORS rules are too large. Use a wildcard for similar origins");
+  return from_s3_parser(s3::check_cors(std::move(xml).take()));
+}
+
+std::vector<api::CorsRule> decode_cors_rules(std::string_view document) {
+  std::vector<api::CorsRule> rules;
+  if (document.empty()) return rules;
+  for (const s3::CorsRule& rule : s3::read_cors(document))
+    rules.push_back({rule.origins, rule.methods, rule.headers, rule.exposed_headers,
+                     parse_integer<std::uint32_t>(rule.max_age_seconds)});
+  return rules;
 }
 
 Result<DefaultRetention> parse_default_retention(std::string_view text) {

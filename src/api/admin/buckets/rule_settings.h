@@ -22,6 +22,12 @@ Result<void> validate_rules(replication::Configuration& configuration);
 api::LifecycleRule rule_settings(const lifecycle::Rule& rule);
 api::ReplicationRule rule_settings(const replication::Rule& rule);
 
+inline constexpr const char* kCorsDocument = "cors";
+// Lets these origins download, upload and delete, if their requests are authorized.
+api::CorsRule cors_rule_for(std::vector<std::string> origins);
+Result<std::string> encode_cors_rules(const std::vector<api::CorsRule>& rules);  // empty for none
+std::vector<api::CorsRule> decode_cors_rules(std::string_view document);
+
 // Such as governance:30d, compliance:7y, or none.
 Result<DefaultRetention> parse_default_retention(std::string_view text);
 std::string default_retention_text(const DefaultRetention& retention);

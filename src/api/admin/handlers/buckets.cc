@@ -3,6 +3,7 @@
 #include "admin/buckets/bucket_update.h"
 #include "base/reason.h"
 #include "telemetry/log.h"
+#include "admin/access/permissions.h"
 
 namespace predastore::admin {
 namespace {
@@ -31,6 +32,30 @@ Task<Result<api::BucketRules>> change_bucket_rule(const Call& call, api::ChangeB
   }
 }
 
+// The counts reveal what a listing does. A missing bucket looks like a forbidden one.
+Task<Result<void>> authorize_preview(const Call& call, const api::PreviewRule& request) {
+  if (call.caller.identity == nullptr) co_return Result<void>{};
+  if (!request.id.empty()) co_return data_settings_need_certificate();
+  PREDA_CO_TRY(const auto state, co_await call.identities.state(call.deadline()));
+  const auto bucket =
+      co_await access::load_bucket_access(call.meta, call.parameters[0], call.deadline(), nullptr);
+  if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
+  const PermissionProbe probe{*state, *call.caller.identity, *call.caller.context};
+  const std::string prefix = request.rule.prefix.value_or("");
+  if (bucket && probe.may("s3:PutLifecycleConfiguration", **bucket) && probe.may_list(**bucket, prefix))
+    co_return Result<void>{};
+  co_return make_error(ErrorCode::Unauthorized,
+                       "a preview requires s3:PutLifecycleConfiguration, and s3:ListBucket for the rule's prefix");
+}
+
+Task<Result<api::RulePreview>> preview_bucket_rule(const Call& call, api::PreviewRule request) {
+  const Instant until = call.deadline(kPreviewTime);
+  PREDA_CO_CHECK(co_await authorize_preview(call, request));
+  PREDA_CO_TRY(const BucketUpdate stored,
+               co_await BucketUpdate::fetch(&call.meta, call.parameters[0], call.deadline()));
+  co_return co_await stored.preview(call.env, &call.meta, std::move(request), until);
+}
+
 Task<Result<void>> remove_bucket(const Call& call) {
   const std::string& name = call.parameters[0];
   const meta::WriteDeadline until{call.deadline()};
@@ -53,6 +78,9 @@ std::span<const Route> bucket_routes() {
                                 "predastore:ChangeBucketRule",
                                 "Create, change or remove one lifecycle or replication rule.",
                                 {.feature = feature::kLifecycle, .sessions = Sessions::never}),
+      route<preview_bucket_rule>(api::kPreviewRule, Audience::operators, "predastore:PreviewRule",
+          "Count the objects that a lifecycle rule matches, and those that are due now. After 3 s, it returns an estimate.",
+          {.feature = feature::kLifecycle, .sessions = Sessions::handler, .is_read_only = true}),
       route<remove_bucket>(api::kRemoveBucket, Audience::operators, "predastore:RemoveBucket",
                            "Remove an empty bucket, and abort its incomplete uploads.",
                            {.status = 204, .sessions = Sessions::never}),

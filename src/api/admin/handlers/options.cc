@@ -112,6 +112,11 @@ Task<Result<api::Bucket>> bucket_details(const Call& call, BucketRecord bucket) 
       co_await access::load_bucket_access(call.meta, bucket.name, call.deadline(), nullptr);
   if (!settings) co_return body;
   body.is_public = is_bucket_public(**state, **settings);
+  const std::vector<std::string> folders = public_folders_of((*settings)->policy_text);
+  if (call.caller.identity == nullptr && body.is_public == true && !folders.empty() &&
+      std::ranges::count(folders, kWholeBucket) == 0 && !(*settings)->has_acls() &&
+      !has_other_public_grant((*settings)->policy_text))
+    body.public_folders = folders;
   body.leading_slashes = (*settings)->strips_leading_slashes ? "strip" : "keep";
   co_return body;
 }
@@ -214,11 +219,14 @@ Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
-  // It would bypass the policies that govern s3:PutBucketPolicy.
-  if (request.is_public.has_value() && call.caller.identity != nullptr)
+  const api::BucketSettings sharing{.is_public = request.is_public, .public_folders = request.public_folders, .cors = request.cors};
+  // It would bypass the policies that govern the S3 operations.
+  if (!api::has_no_fields(sharing) && call.caller.identity != nullptr)
     co_return make_error(ErrorCode::Unauthorized,
-                         "\"is_public\" requires a certificate; use PutBucketPolicy and "
-                         "PutPublicAccessBlock");
+                         "a change of public access or CORS requires a certificate; use "
+                         "PutBucketPolicy, PutPublicAccessBlock or PutBucketCors");
+  PREDA_CO_CHECK(check_public_folders(sharing.public_folders.value_or(std::vector<std::string>{})));
+  PREDA_CO_CHECK(encode_cors_rules(sharing.cors.value_or(std::vector<api::CorsRule>{})));
   meta::BucketOptions options;
   options.bucket = call.parameters[0];
   PREDA_CO_TRY(options.compression, compression_option(request.compression));
@@ -243,14 +251,15 @@ Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request
   }
   PREDA_CO_CHECK(co_await store_feed_settings(call.meta, options.bucket, feed, call.deadline()));
   PREDA_CO_TRY(auto bucket, co_await store_bucket_options(call, std::move(options)));
-  if (request.is_public.has_value()) {
+  if (!api::has_no_fields(sharing)) {
     const ApplyTarget target{call.env, call.meta, call.identities};
-    Result<void> changed = co_await set_bucket_public(target, bucket.name, *request.is_public);
+    Result<void> changed = co_await set_bucket_access(target, bucket.name, sharing);
     call.invalidate_buckets();
     PREDA_CO_CHECK(with_admin_error(std::move(changed)));
   }
   telemetry::log_info("changed bucket settings",
                       {{"bucket", bucket.name}, {"compression", name_of(bucket.compression)}});
+  if (request.cors) co_return co_await show_bucket(call);
   co_return co_await bucket_details(call, std::move(bucket));
 }
 

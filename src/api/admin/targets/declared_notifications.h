@@ -1,6 +1,6 @@
 #pragma once
 
-#include "admin/api/access.h"
+#include "admin/access/differences.h"
 #include "admin/handlers/feed_options.h"
 #include "admin/targets/target_plan.h"
 #include "events/rules.h"
@@ -12,6 +12,7 @@ namespace predastore::admin {
 Result<std::vector<events::Rule>> declared_rules(const JsonMap<api::NotificationRule>& declared,
                                                  std::string_view region, std::string_view account);
 Result<FeedSettings> declared_feed_settings(const api::BucketSettings& settings);
+Differences compare_feed_settings(const FeedSettings& current, const FeedSettings& declared);
 
 // Whether the manifest has targets, notification rules or feed options.
 bool declares_notifications(const api::Manifest& manifest);
@@ -42,6 +43,7 @@ class DeclaredNotifications {
     std::string name{};
     std::optional<std::vector<events::Rule>> rules{};
     FeedSettings options{};
+    Differences differences{};  // of the rules
   };
 
   Instant deadline() const { return clock_.now() + 10s; }  // of one step
@@ -57,6 +59,7 @@ class DeclaredNotifications {
   std::string account_id_;
   TargetPlan targets_;
   std::vector<api::AppliedChange> target_changes_;
+  std::map<std::string, Differences> target_differences_;
   std::vector<BucketChange> bucket_changes_;
 };
 
