@@ -46,7 +46,8 @@ Task<Result<RuleEffect>> preview_rule(Environment env, meta::MetaService* meta, 
     PREDA_CO_TRY(const auto page, co_await client.range_page(bucket, range, deadline));
     // The safe time of an idle cluster lags, and storing the rule would advance it.
     const std::int64_t wall_ms = env.clock.wall_now().time_since_epoch().count();
-    const Situation situation{page.versioning, page.basis.calendar, std::max(page.safe_time_ms, wall_ms)};
+    const Situation situation{page.versioning, page.basis.calendar,
+                              std::max(page.safe_time_ms, wall_ms)};
     for (const meta::LifecycleKey& key : page.keys) {
       KeyWalk walk{*meta, alone, bucket, key, situation};
       for (bool has_time = true; has_time && !walk.is_done(); has_time = env.clock.now() < until) {
@@ -65,11 +66,13 @@ Task<Result<RuleEffect>> preview_rule(Environment env, meta::MetaService* meta, 
     if (env.clock.now() >= until) effect.is_estimate = true;
   }
   effect.is_lower_bound = effect.is_estimate;
-  if (!effect.is_estimate || !rule.filter.key_prefix().empty() || objects_seen == 0) co_return effect;
+  if (!effect.is_estimate || !rule.filter.key_prefix().empty() || objects_seen == 0)
+    co_return effect;
   PREDA_CO_TRY(const auto uses, co_await meta->bucket_uses(0, deadline));
   const auto use = std::ranges::find(uses, bucket, &meta::BucketUse::bucket);
   if (use != uses.end() && !use->is_counting && use->objects > objects_seen)
-    extrapolate_effect(effect, static_cast<double>(use->objects) / static_cast<double>(objects_seen));
+    extrapolate_effect(effect,
+                       static_cast<double>(use->objects) / static_cast<double>(objects_seen));
   co_return effect;
 }
 

@@ -16,8 +16,8 @@
 #include "admin/buckets/bucket_update.h"
 #include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
-#include "model/bucket_name.h"
 #include "meta/administration.h"
+#include "model/bucket_name.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
 
@@ -78,7 +78,8 @@ class DeclaredBucket {
     Result<Writes> writes = plan_bucket_access(state, stored_, settings_);
     if (writes && !writes->empty() && stored_.bucket.is_standby)
       writes = make_error(ErrorCode::Conflict, "it is a standby. Make the change at the source");
-    if (writes && !writes->empty() && settings_.cors && stored_.bucket.is_importing()) return still_importing();
+    if (writes && !writes->empty() && settings_.cors && stored_.bucket.is_importing())
+      return still_importing();
     return about_entry("bucket", name_, std::move(writes));
   }
 
@@ -86,7 +87,8 @@ class DeclaredBucket {
   Result<void> add_changes(const access::AccessState& state, api::AppliedChanges& applied) const {
     PREDA_TRY(const Writes writes, plan(state));
     if (!exists_) applied.changes.push_back({"create", "bucket", name_});
-    if (!stored_.bucket.is_standby) compare_bucket_access(stored_, writes, settings_).add_to(applied, "bucket", name_);
+    if (!stored_.bucket.is_standby)
+      compare_bucket_access(stored_, writes, settings_).add_to(applied, "bucket", name_);
     for (const Differences& each : differences_) each.add_to(applied, "bucket", name_);
     if (!previews_.empty()) applied.changes.back().previews = previews_;
     return {};
@@ -128,18 +130,27 @@ class DeclaredBucket {
       return std::string{value == Compression::by_default ? "" : name_of(value)};
     };
     Differences found;
-    found.compare("quota", {exact_size_text(old.quota_bytes), exact_size_text(limits_.quota_bytes.value_or(old.quota_bytes))}, settings_.quota.has_value());
-    found.compare("compression", {algorithm(old.compression), algorithm(limits_.compression.value_or(old.compression))}, settings_.compression.has_value());
+    found.compare("quota",
+                  {exact_size_text(old.quota_bytes),
+                   exact_size_text(limits_.quota_bytes.value_or(old.quota_bytes))},
+                  settings_.quota.has_value());
+    found.compare(
+        "compression",
+        {algorithm(old.compression), algorithm(limits_.compression.value_or(old.compression))},
+        settings_.compression.has_value());
     if (limits_.quota_bytes == old.quota_bytes) limits_.quota_bytes.reset();
     if (limits_.compression == old.compression) limits_.compression.reset();
     if (limits_.quota_bytes && old.is_importing()) co_return still_importing();
-    if (!settings_.rs && stored_.documents.contains(meta::kChosenRs)) found.keep("rs", to_text(old.rs));
-    if (exists_ && !settings_.pool && usual_pool && old.pool != *usual_pool) found.keep("pool", old.pool.name());
+    if (!settings_.rs && stored_.documents.contains(meta::kChosenRs))
+      found.keep("rs", to_text(old.rs));
+    if (exists_ && !settings_.pool && usual_pool && old.pool != *usual_pool)
+      found.keep("pool", old.pool.name());
     differences_.push_back(std::move(found));
     PREDA_CO_TRY(const FeedSettings declared, declared_feed_settings(settings_));
     FeedSettings current;
     if (exists_) {
-      PREDA_CO_TRY(current, co_await fetch_feed_settings(target_.buckets, old.incarnation, target_.deadline()));
+      PREDA_CO_TRY(current, co_await fetch_feed_settings(target_.buckets, old.incarnation,
+                                                         target_.deadline()));
     }
     differences_.push_back(compare_feed_settings(current, declared));
     co_return Result<void>{};
@@ -170,18 +181,21 @@ class DeclaredBucket {
 
  private:
   Error still_importing() const {
-    return make_error(ErrorCode::InvalidArgument, "bucket " + name_ + " is being imported. Finish the import first");
+    return make_error(ErrorCode::InvalidArgument,
+                      "bucket " + name_ + " is being imported. Finish the import first");
   }
 
   // Rules that the manifest does not mention must not keep a node from starting, even if damaged.
   Task<Result<void>> list_data_settings() {
-    if (!exists_ || stored_.bucket.is_standby || target_.caller != nullptr) co_return Result<void>{};
+    if (!exists_ || stored_.bucket.is_standby || target_.caller != nullptr)
+      co_return Result<void>{};
     const auto found = co_await fetch_update();
     if (!found && is_transient(found.error())) co_return found.error();
     if (found)
       differences_.push_back(found->compare(settings_));
     else if (found.error().code != ErrorCode::Unsupported)
-      differences_.emplace_back().kept.push_back("failed to compare the rules: " + found.error().detail);
+      differences_.emplace_back().kept.push_back("failed to compare the rules: " +
+                                                 found.error().detail);
     co_return Result<void>{};
   }
 
@@ -195,7 +209,8 @@ class DeclaredBucket {
       const Instant now = target_.env.clock.now();
       if (previews_.empty() || now < end + 1s) {
         const api::PreviewRule request{.id = entry.first};
-        auto found = co_await change.preview(target_.env, &target_.buckets, request, now + (end - now) / 2);
+        auto found =
+            co_await change.preview(target_.env, &target_.buckets, request, now + (end - now) / 2);
         if (found) counts = *std::move(found);
       }
       previews_.emplace_back(entry.first, std::move(counts));
@@ -210,8 +225,8 @@ class DeclaredBucket {
   }
 
   Task<Result<meta::BucketWithDocuments>> fetch(bool has_documents) {
-    static const std::vector<std::string> kNames{access::kPolicyDocument,
-                                                 access::kPublicAccessDocument, kCorsDocument, meta::kChosenRs};
+    static const std::vector<std::string> kNames{
+        access::kPolicyDocument, access::kPublicAccessDocument, kCorsDocument, meta::kChosenRs};
     if (has_documents)
       co_return co_await target_.buckets.get_bucket_documents(name_, kNames, target_.deadline());
     meta::BucketWithDocuments found;
@@ -263,7 +278,8 @@ Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
 bool needs_access_control(const api::Manifest& manifest) {
   return !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
          !manifest.keys.empty() || std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
-           return bucket.second.is_public == true || bucket.second.policy || bucket.second.public_folders || bucket.second.cors;
+           return bucket.second.is_public == true || bucket.second.policy ||
+                  bucket.second.public_folders || bucket.second.cors;
          });
 }
 
@@ -315,8 +331,10 @@ Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest)
   return {};
 }
 
-Task<Result<void>> plan_declared_buckets(const ApplyTarget& target, std::vector<DeclaredBucket>& buckets,
-                                const DeclaredStorage& storage, const replication::Targets& targets) {
+Task<Result<void>> plan_declared_buckets(const ApplyTarget& target,
+                                         std::vector<DeclaredBucket>& buckets,
+                                         const DeclaredStorage& storage,
+                                         const replication::Targets& targets) {
   if (buckets.empty()) co_return Result<void>{};
   const auto topology = co_await target.buckets.topology(target.deadline());
   std::optional<Pool> usual_pool;
@@ -352,7 +370,8 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
   PREDA_CO_CHECK(co_await notifications.plan(manifest));
   DeclaredStorage storage{target};
   PREDA_CO_CHECK(co_await storage.plan(manifest));
-  PREDA_CO_CHECK(co_await plan_declared_buckets(target, buckets, storage, notifications.targets().all()));
+  PREDA_CO_CHECK(
+      co_await plan_declared_buckets(target, buckets, storage, notifications.targets().all()));
 
   api::AppliedChanges applied;
   access::Edit edit = [&](access::Transaction& transaction) -> Result<void> {
@@ -423,13 +442,15 @@ std::vector<std::string> find_revoked_keys(const access::AccessState& state,
   return ids;
 }
 
-Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name, api::BucketSettings settings) {
+Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name,
+                                     api::BucketSettings settings) {
   if (settings.is_public == true && !settings.public_folders) {
     settings.is_public.reset();
     settings.public_folders.emplace().emplace_back(kWholeBucket);
   }
   PREDA_CO_TRY(const auto state, co_await target.identities.latest(target.deadline()));
-  if (!state->is_enabled() && (settings.public_folders || settings.cors)) co_return access::access_control_unavailable();
+  if (!state->is_enabled() && (settings.public_folders || settings.cors))
+    co_return access::access_control_unavailable();
   DeclaredBucket bucket{target, {}, std::move(name), std::move(settings)};
   PREDA_CO_CHECK(co_await bucket.load(*state));
   co_return co_await bucket.update(*state);

@@ -43,6 +43,7 @@ std::vector<std::string> find_revoked_keys(const access::AccessState& state,
 
 // Sets the public access and the CORS rules of an existing bucket of any account. Unlike in a
 // manifest, `is_public` also widens a public policy.
-Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name, api::BucketSettings settings);
+Task<Result<void>> set_bucket_access(const ApplyTarget& target, std::string name,
+                                     api::BucketSettings settings);
 
 }  // namespace predastore::admin

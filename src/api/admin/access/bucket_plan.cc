@@ -64,10 +64,10 @@ Result<std::string> with_public_read(const std::string& text, const Folders& fol
     for (std::string& each : arns)
       each = fmt::format("arn:aws:s3:::{}/{}{}", bucket, each, each.ends_with('*') ? "" : "*");
     PREDA_TRY(JsonNode statement,
-              access::policy::parse_json_tree(
-                  fmt::format(R"({{"Sid": "{}", "Effect": "Allow", "Principal": "*", )"
-                              R"("Action": "s3:GetObject", "Resource": {}}})",
-                              kPublicSid, arns.size() == 1 ? encode_json(arns[0]) : encode_json(arns))));
+              access::policy::parse_json_tree(fmt::format(
+                  R"({{"Sid": "{}", "Effect": "Allow", "Principal": "*", )"
+                  R"("Action": "s3:GetObject", "Resource": {}}})",
+                  kPublicSid, arns.size() == 1 ? encode_json(arns[0]) : encode_json(arns))));
     statements.push_back(std::move(statement));
   }
   return statements.empty() ? std::string{} : access::policy::json_text(root);
@@ -82,21 +82,25 @@ Result<bool> is_public_policy(const std::string& text) {
 
 bool is_partly_public(const access::BucketAccess& bucket) {
   const Folders folders = public_folders_of(bucket.policy_text);
-  return (bucket.is_policy_public || !folders.empty()) && std::ranges::count(folders, kWholeBucket) == 0;
+  return (bucket.is_policy_public || !folders.empty()) &&
+         std::ranges::count(folders, kWholeBucket) == 0;
 }
 
 // The folders of the public statement; nullopt leaves the policy as it is. Earlier releases
 // required `public = true` beside a public policy, so it never widens such a policy.
 Result<std::optional<Folders>> wanted_folders(const access::BucketAccess& bucket,
-                                              const api::BucketSettings& settings, bool declares_grant) {
+                                              const api::BucketSettings& settings,
+                                              bool declares_grant) {
   if (settings.public_folders) {
     if (settings.is_public.has_value())
-      return rejected_access("specify either public folders, or that the bucket is public or private");
+      return rejected_access(
+          "specify either public folders, or that the bucket is public or private");
     PREDA_CHECK(check_public_folders(*settings.public_folders));
     return std::optional{normalized_folders(*settings.public_folders)};
   }
   if (declares_grant && settings.is_public == false)
-    return rejected_access("the policy grants public access, but the bucket is declared as private");
+    return rejected_access(
+        "the policy grants public access, but the bucket is declared as private");
   if (declares_grant || !settings.is_public.has_value()) return std::optional<Folders>{};
   if (settings.is_public == false) return std::optional{Folders{}};
   if (!is_partly_public(bucket)) return std::optional{Folders{kWholeBucket}};
@@ -180,7 +184,8 @@ Result<std::vector<meta::BucketDocumentChange>> plan_bucket_access(
   const access::BucketAccess bucket = compiled_access(stored);
   PREDA_TRY(const bool declares_grant, is_public_policy(settings.policy.value_or("")));
   PREDA_TRY(const auto folders, wanted_folders(bucket, settings, declares_grant));
-  const bool publishes = declares_grant || settings.is_public == true || (folders && !folders->empty());
+  const bool publishes =
+      declares_grant || settings.is_public == true || (folders && !folders->empty());
   const access::BucketAccess unblocked{.owner = bucket.owner, .block = {}};
   if (publishes && blocks_public_policies(unblocked.effective_block(state)))
     return make_error(
@@ -212,7 +217,8 @@ Result<std::vector<meta::BucketDocumentChange>> plan_bucket_access(
     add(access::kPublicAccessDocument, block_without_policy_flags(bucket.block));
   if (settings.cors) {
     PREDA_TRY(const std::string cors, encode_cors_rules(*settings.cors));
-    if (cors_summary(cors) != cors_summary(stored_document(stored, kCorsDocument))) add(kCorsDocument, cors);
+    if (cors_summary(cors) != cors_summary(stored_document(stored, kCorsDocument)))
+      add(kCorsDocument, cors);
   }
   return writes;
 }
@@ -233,14 +239,17 @@ Differences compare_bucket_access(const meta::BucketWithDocuments& stored,
   found.compare("policy", {other_statements_summary(before), other_statements_summary(after)},
                 settings.policy.has_value());
   found.compare("public access", {block_summary(before.block), block_summary(after.block)}, true);
-  found.compare("cors", {cors_summary(stored_document(stored, kCorsDocument)),
-                 cors_summary(stored_document(planned, kCorsDocument))}, settings.cors.has_value());
+  found.compare("cors",
+                {cors_summary(stored_document(stored, kCorsDocument)),
+                 cors_summary(stored_document(planned, kCorsDocument))},
+                settings.cors.has_value());
   if (found.changed.empty() && !writes.empty())
     found.changed.emplace_back("store the same access settings again, for the current users");
   if (settings.is_public == true && !settings.policy && is_partly_public(after)) {
     const std::string folders = folders_summary(after);
-    found.kept.push_back(fmt::format(R"(public: only {}. For the whole bucket, write public = ["*"])",
-                                     folders.empty() ? "what the policy grants" : folders));
+    found.kept.push_back(
+        fmt::format(R"(public: only {}. For the whole bucket, write public = ["*"])",
+                    folders.empty() ? "what the policy grants" : folders));
   }
   return found;
 }
@@ -251,7 +260,8 @@ Result<void> check_public_folders(const std::vector<std::string>& folders) {
         folder.find_first_of("?$") != std::string::npos)
       return rejected_access(fmt::format(
           "invalid public folder \"{}\". Use a form such as images/, without a leading slash. For "
-          "wildcards and names with ? or $, write a bucket policy", folder));
+          "wildcards and names with ? or $, write a bucket policy",
+          folder));
   }
   return {};
 }

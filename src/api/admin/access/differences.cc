@@ -28,7 +28,8 @@ std::string entity_name_of(const access::AccessState& state, const std::string& 
 
 std::string entity_names_of(const access::AccessState& state, const access::Strings& ids) {
   std::string names;
-  for (const std::string& id : ids) names += (names.empty() ? "" : ", ") + entity_name_of(state, id);
+  for (const std::string& id : ids)
+    names += (names.empty() ? "" : ", ") + entity_name_of(state, id);
   return names;
 }
 
@@ -53,7 +54,8 @@ IdentitySettings identity_settings(const access::AccessState& state, const acces
                             {"permissions", ""}};
   const auto* own = access::find_named(entity.inline_policies(), access::kPermissionsPolicy);
   for (const access::pb::NamedText& each : entity.inline_policies())
-    settings[&each == own ? "permissions" : "inline policy " + each.name()] = policy_summary(each.text());
+    settings[&each == own ? "permissions" : "inline policy " + each.name()] =
+        policy_summary(each.text());
   if (const auto version = access::get_policy_version(entity, entity.default_version()))
     settings["permissions"] = policy_summary((*version)->document());
   return settings;
@@ -67,7 +69,8 @@ api::AppliedChange describe_identity_change(const access::AccessState& state,
     found.compare(setting, {before[setting], value}, true);
   const bool exists = change.before != nullptr;
   if (exists) {
-    found.compare_secret("secret", {change.before->key().secret(), change.after->key().secret()}, true);
+    found.compare_secret("secret", {change.before->key().secret(), change.after->key().secret()},
+                         true);
     if (found.changed.empty()) found.changed.emplace_back("store the same settings as declared");
   }
   api::AppliedChange item{exists ? "update" : "create", "key", change.after->key().id()};
@@ -90,7 +93,8 @@ Differences undeclared_settings(const access::AccessState& state,
     std::string_view field = setting;
     if (setting == "permissions") field = "policy";
     if (setting == "expires") field = "expires_ms";
-    if (setting != "user" && (!fields || fields->find(field) == nullptr)) found.keep(setting, value);
+    if (setting != "user" && (!fields || fields->find(field) == nullptr))
+      found.keep(setting, value);
   }
   return found;
 }
@@ -110,7 +114,8 @@ void extend_details(std::vector<api::AppliedChange>& items, const api::AppliedCh
 void Differences::compare(std::string_view setting, const Values& values, bool is_declared) {
   const std::string usual = setting == "enabled" ? "true" : "(not set)";
   if (values.before != values.after)
-    changed.push_back(fmt::format("{}: {} -> {}", setting, values.before.empty() ? usual : values.before,
+    changed.push_back(fmt::format("{}: {} -> {}", setting,
+                                  values.before.empty() ? usual : values.before,
                                   values.after.empty() ? usual : values.after));
   else if (!is_declared)
     keep(setting, values.after);
@@ -118,17 +123,20 @@ void Differences::compare(std::string_view setting, const Values& values, bool i
 
 void Differences::compare_secret(std::string_view setting, const Values& values, bool is_declared) {
   const char* after = values.before == values.after ? "(hidden)" : "(a new value, hidden)";
-  compare(setting, {values.before.empty() ? "" : "(hidden)", values.after.empty() ? "" : after}, is_declared);
+  compare(setting, {values.before.empty() ? "" : "(hidden)", values.after.empty() ? "" : after},
+          is_declared);
 }
 
 void Differences::keep(std::string_view setting, const std::string& value) {
   if (!value.empty()) kept.push_back(fmt::format("{}: {} (not in the file)", setting, value));
 }
 
-void Differences::add_to(api::AppliedChanges& applied, const char* kind, const std::string& name) const {
+void Differences::add_to(api::AppliedChanges& applied, const char* kind,
+                         const std::string& name) const {
   if (!changed.empty()) extend_details(applied.changes, {"update", kind, name}, changed);
   if (!kept.empty())
-    extend_details(applied.kept ? *applied.kept : applied.kept.emplace(), {"keep", kind, name}, kept);
+    extend_details(applied.kept ? *applied.kept : applied.kept.emplace(), {"keep", kind, name},
+                   kept);
 }
 
 std::string exact_size_text(std::uint64_t bytes) {
@@ -152,7 +160,8 @@ std::string policy_summary(const std::string& document) {
 }
 
 api::AppliedChanges compare_identities(const access::Transaction& transaction,
-                                       const std::string& account_id, const api::Manifest& manifest) {
+                                       const std::string& account_id,
+                                       const api::Manifest& manifest) {
   const access::AccessState& state = transaction.state();
   api::AppliedChanges applied;
   for (const access::Transaction::Change& change : transaction.changes())

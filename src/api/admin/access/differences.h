@@ -34,6 +34,7 @@ std::string policy_summary(const std::string& document);
 
 // The changes of `transaction`, and what the declared identities have beyond the manifest.
 api::AppliedChanges compare_identities(const access::Transaction& transaction,
-                                       const std::string& account_id, const api::Manifest& manifest);
+                                       const std::string& account_id,
+                                       const api::Manifest& manifest);
 
 }  // namespace predastore::admin

@@ -57,13 +57,15 @@ std::vector<std::string> remove_followed_identities(const access::AccessState& s
 
 bool remove_followed_settings(api::BucketSettings& settings) {
   const bool has_followed = has_data_settings(settings) || settings.is_public.has_value() ||
-                            settings.policy || settings.notifications || settings.public_folders || settings.cors || settings.quota;
+                            settings.policy || settings.notifications || settings.public_folders ||
+                            settings.cors || settings.quota;
   settings = api::BucketSettings{.keep_changes = settings.keep_changes,
                                  .backlog_limit = settings.backlog_limit,
                                  .when_full = settings.when_full,
                                  .pool = settings.pool,
                                  .rs = settings.rs,
-                                 .force = settings.force, .compression = settings.compression};
+                                 .force = settings.force,
+                                 .compression = settings.compression};
   return has_followed;
 }
 

@@ -195,8 +195,7 @@ std::string describe_policy(const std::string& document) {
     (writable.erase(scope) > 0 ? grants.read_write : grants.read).push_back(scope);
   grants.write.assign(writable.begin(), writable.end());
   const auto same = policy_from_grants(grants);
-  if (grants.empty() || !same || resources_by_statement(*same) != statements)
-    return kCustomPolicy;
+  if (grants.empty() || !same || resources_by_statement(*same) != statements) return kCustomPolicy;
   std::vector<std::string> parts;
   for (const auto& [label, scopes] :
        {std::pair{"read", &grants.read}, std::pair{"write", &grants.write},

@@ -7,8 +7,8 @@
 
 #include "access/bucket/bucket_access.h"
 #include "events/rules.h"
-#include "meta/replication.h"
 #include "lifecycle/preview.h"
+#include "meta/replication.h"
 
 namespace predastore::admin {
 namespace {
@@ -96,7 +96,8 @@ void list_rule_changes(std::string_view kind, const auto& before, const auto& af
   }
 }
 
-void list_kept_rules(std::string_view kind, const auto& rules, const auto& declared, Differences& found) {
+void list_kept_rules(std::string_view kind, const auto& rules, const auto& declared,
+                     Differences& found) {
   for (const auto& [id, rule] : rules) {
     const std::string name = fmt::format("{} rule {}", kind, id);
     bool is_declared = false;
@@ -107,7 +108,8 @@ void list_kept_rules(std::string_view kind, const auto& rules, const auto& decla
         found.kept.push_back(name + " stays disabled until the file has enabled = true");
     }
     if (!is_declared)
-      found.keep(name + (rule.enabled == false ? " is disabled" : " still runs"), encode_json(rule));
+      found.keep(name + (rule.enabled == false ? " is disabled" : " still runs"),
+                 encode_json(rule));
   }
 }
 
@@ -263,8 +265,8 @@ std::vector<std::string> BucketUpdate::changes() const {
     lines.emplace_back("enable Object Lock permanently");
   if (bucket().default_retention != old.default_retention)
     lines.push_back("set the default retention to " +
-                    default_retention_text(bucket().default_retention) + " (was: " +
- default_retention_text(old.default_retention) + ")");
+                    default_retention_text(bucket().default_retention) +
+                    " (was: " + default_retention_text(old.default_retention) + ")");
   list_rule_changes("lifecycle", before_.lifecycle.rules, after_.lifecycle.rules, lines);
   list_rule_changes("replication", before_.replication.rules, after_.replication.rules, lines);
   return lines;
@@ -272,31 +274,38 @@ std::vector<std::string> BucketUpdate::changes() const {
 
 Differences BucketUpdate::compare(const api::BucketSettings& settings) const {
   Differences found{changes()};
-  if (bucket().versioning == Versioning::enabled && settings.versioning != true && settings.object_lock != true)
+  if (bucket().versioning == Versioning::enabled && settings.versioning != true &&
+      settings.object_lock != true)
     found.keep("versioning", "true");
   if (bucket().has_object_lock && settings.object_lock != true) found.keep("object_lock", "true");
   if (bucket().default_retention.mode != RetentionMode::none && !settings.default_retention)
     found.keep("default_retention", default_retention_text(bucket().default_retention));
   const api::BucketRules planned = rules();
-  list_kept_rules("lifecycle", planned.lifecycle, settings.lifecycle.value_or(JsonMap<api::LifecycleRule>{}), found);
-  if (!settings.lifecycle && std::ranges::any_of(after_.lifecycle.rules, &lifecycle::Rule::is_enabled))
+  list_kept_rules("lifecycle", planned.lifecycle,
+                  settings.lifecycle.value_or(JsonMap<api::LifecycleRule>{}), found);
+  if (!settings.lifecycle &&
+      std::ranges::any_of(after_.lifecycle.rules, &lifecycle::Rule::is_enabled))
     found.kept.emplace_back("to disable all lifecycle rules, write lifecycle = {}");
-  list_kept_rules("replication", planned.replication, settings.replication.value_or(JsonMap<api::ReplicationRule>{}), found);
+  list_kept_rules("replication", planned.replication,
+                  settings.replication.value_or(JsonMap<api::ReplicationRule>{}), found);
   if (settings.notifications) return found;
-  for (const auto& [id, rule] : notifications_) found.keep("notification rule " + id, encode_json(rule));
+  for (const auto& [id, rule] : notifications_)
+    found.keep("notification rule " + id, encode_json(rule));
   return found;
 }
 
 std::vector<std::string> BucketUpdate::changed_lifecycle_rules() const {
   std::vector<std::string> ids;
   for (const lifecycle::Rule& rule : after_.lifecycle.rules) {
-    if (rule.is_enabled && std::ranges::count(before_.lifecycle.rules, rule) == 0) ids.push_back(rule.id);
+    if (rule.is_enabled && std::ranges::count(before_.lifecycle.rules, rule) == 0)
+      ids.push_back(rule.id);
   }
   return ids;
 }
 
 Task<Result<api::RulePreview>> BucketUpdate::preview(Environment env, meta::MetaService* meta,
-                                                     api::PreviewRule request, Instant until) const {
+                                                     api::PreviewRule request,
+                                                     Instant until) const {
   lifecycle::Configuration alone;
   add_rule(alone, "preview");
   const auto planned = find_rule(after_.lifecycle.rules, request.id);

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "admin/access/differences.h"
-#include "env/environment.h"
 #include "admin/buckets/rule_settings.h"
+#include "env/environment.h"
 #include "meta/meta_service.h"
 #include "replication/rules/store.h"
 

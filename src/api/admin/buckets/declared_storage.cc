@@ -5,12 +5,12 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "cluster/growth/automatic_growth.h"
 #include "cluster/topology/pool_choice.h"
 #include "meta/administration.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
-#include "base/text.h"
 
 namespace predastore::admin {
 namespace {
@@ -53,7 +53,8 @@ Result<meta::BucketOptions> parse_bucket_storage(const std::string& name,
   return options;
 }
 
-Result<meta::BucketOptions> parse_bucket_limits(const std::string& name, const api::BucketSettings& settings) {
+Result<meta::BucketOptions> parse_bucket_limits(const std::string& name,
+                                                const api::BucketSettings& settings) {
   meta::BucketOptions options;
   options.bucket = name;
   if (settings.quota) {
@@ -151,7 +152,8 @@ Result<void> DeclaredStorage::plan_all(const api::Manifest& manifest) {
   PREDA_CHECK(plan_entries("class", classes, std::bind_front(&DeclaredStorage::plan_class, this)));
   PREDA_CHECK(plan_entries("pool", pools, std::bind_front(&DeclaredStorage::plan_pool, this)));
   for (const auto& [name, settings] : pools) {
-    if (!settings.new_buckets && topology_.pools.is_chosen && topology_.pools.of_new_buckets.name() == name)
+    if (!settings.new_buckets && topology_.pools.is_chosen &&
+        topology_.pools.of_new_buckets.name() == name)
       details_[{"pool", name}].keep("new_buckets", "true");
   }
   return plan_buckets(true);
@@ -179,11 +181,14 @@ Result<void> DeclaredStorage::plan_bucket(const std::string& name,
              settings.force == true));
   if (!is_new) std::tie(bucket->pool, bucket->rs) = std::tie(after.pool, after.rs);
   const auto was = [is_new](const std::string& old) { return is_new ? "" : " (was: " + old + ")"; };
-  if (options.pool) note("bucket", name, "store new objects in the pool " + after.pool.name() + was(before.pool.name()));
+  if (options.pool)
+    note("bucket", name,
+         "store new objects in the pool " + after.pool.name() + was(before.pool.name()));
   if (options.rs || after.rs != before.rs)
     note("bucket", name,
          fmt::format("set the scheme to {}{}{}", to_text(after.rs),
-                     after.rs.parity_shards == 0 ? ", without redundancy" : "", was(to_text(before.rs))));
+                     after.rs.parity_shards == 0 ? ", without redundancy" : "",
+                     was(to_text(before.rs))));
   (is_new ? new_buckets_ : old_buckets_).push_back(std::move(options));
   return {};
 }
@@ -194,16 +199,20 @@ Result<void> DeclaredStorage::plan_class(const std::string& name,
   auto stored = std::ranges::find(topology_.classes, name, &StorageClass::name);
   if (stored == topology_.classes.end())
     stored = topology_.classes.insert(stored, StorageClass{name});
-  const auto adopt = [&](bool& is_set, auto member, const char* title, const auto& text, const std::string& old) {
+  const auto adopt = [&](bool& is_set, auto member, const char* title, const auto& text,
+                         const std::string& old) {
     if (!is_set && old != "default") details_[{"class", name}].keep(title, old);
     is_set = is_set && (*stored).*member != change.settings.*member;
     if (!is_set) return;
     (*stored).*member = change.settings.*member;
     note("class", name, fmt::format("set the {} to {} (was: {})", title, text.value_or(""), old));
   };
-  adopt(change.sets_pool, &StorageClass::pool, "pool", settings.pool, stored->pool ? "pool " + stored->pool->name() : "default");
-  adopt(change.sets_rs, &StorageClass::rs, "scheme", settings.rs, stored->rs ? to_text(*stored->rs) : "default");
-  adopt(change.sets_compression, &StorageClass::compression, "compression", settings.compression, std::string{name_of(stored->compression)});
+  adopt(change.sets_pool, &StorageClass::pool, "pool", settings.pool,
+        stored->pool ? "pool " + stored->pool->name() : "default");
+  adopt(change.sets_rs, &StorageClass::rs, "scheme", settings.rs,
+        stored->rs ? to_text(*stored->rs) : "default");
+  adopt(change.sets_compression, &StorageClass::compression, "compression", settings.compression,
+        std::string{name_of(stored->compression)});
   if (!change.sets_pool) change.settings.pool.reset();
   if (change.sets_pool || change.sets_rs || change.sets_compression) classes_.push_back(change);
   if (!(change.sets_pool || change.sets_rs) || !(stored->pool || stored->rs)) return {};
@@ -219,7 +228,8 @@ Result<void> DeclaredStorage::plan_unlink(const std::string& name,
   PREDA_TRY(const meta::PoolChange change, parse_pool_change(name, settings));
   auto& links = topology_.pools.overflow;
   const auto link = links.find(change.pool);
-  if (!change.sets_overflow && link != links.end()) details_[{"pool", name}].keep("overflow", link->second.name());
+  if (!change.sets_overflow && link != links.end())
+    details_[{"pool", name}].keep("overflow", link->second.name());
   if (!change.sets_overflow || link == links.end() || link->second == change.overflow) return {};
   note("pool", name, "end the overflow to " + link->second.name());
   links.erase(link);
@@ -286,7 +296,8 @@ void DeclaredStorage::note(const char* kind, const std::string& name, std::strin
 }
 
 void DeclaredStorage::add_changes(api::AppliedChanges& applied) const {
-  for (const auto& [subject, found] : details_) found.add_to(applied, subject.first.c_str(), subject.second);
+  for (const auto& [subject, found] : details_)
+    found.add_to(applied, subject.first.c_str(), subject.second);
 }
 
 void DeclaredStorage::place(BucketRecord& bucket) const {

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "admin/access/apply.h"
-#include "repair/shape/pool_rings.h"
 #include "admin/access/differences.h"
+#include "repair/shape/pool_rings.h"
 
 namespace predastore::admin {
 
@@ -13,7 +13,8 @@ namespace predastore::admin {
 Result<meta::BucketOptions> parse_bucket_storage(const std::string& name,
                                                  const api::BucketSettings& settings);
 // The quota and the compression.
-Result<meta::BucketOptions> parse_bucket_limits(const std::string& name, const api::BucketSettings& settings);
+Result<meta::BucketOptions> parse_bucket_limits(const std::string& name,
+                                                const api::BucketSettings& settings);
 Result<meta::StorageClassChange> parse_class_change(const std::string& name,
                                                     const api::SetStorageClass& settings);
 Result<meta::PoolChange> parse_pool_change(const std::string& name,
@@ -64,8 +65,7 @@ class DeclaredStorage {
   std::vector<meta::StorageClassChange> classes_;
   std::vector<meta::PoolChange> pools_;
   std::vector<meta::BucketOptions> new_buckets_;
-  std::map<std::pair<std::string, std::string>, Differences>
-      details_;  // by kind, name
+  std::map<std::pair<std::string, std::string>, Differences> details_;  // by kind, name
 };
 
 }  // namespace predastore::admin

@@ -10,9 +10,9 @@
 #include "lifecycle/validation.h"
 #include "s3wire/dates.h"
 #include "s3wire/object_lock.h"
-#include "s3wire/xml_writer.h"
 #include "s3wire/settings/cors.h"
 #include "s3wire/settings/settings.h"
+#include "s3wire/xml_writer.h"
 
 namespace predastore::admin {
 namespace {
@@ -130,7 +130,8 @@ bool is_web_origin(std::string_view text) {
   const std::size_t at = text.find("://");
   if (at == 0 || at == std::string_view::npos) return false;
   return std::ranges::count(text, '/') == 2 && !text.ends_with('/') &&
-         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_+:/*[]") == std::string_view::npos;
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_+:/*[]") ==
+             std::string_view::npos;
 }
 
 }  // namespace
@@ -268,7 +269,8 @@ Result<std::string> encode_cors_rules(const std::vector<api::CorsRule>& rules) {
       if (origin != "*" && !is_web_origin(origin))
         return invalid_rule(fmt::format(
             "invalid origin \"{}\". Use * or a form such as https://app.example.com:8443, in lower "
-            "case and without a path or final slash", origin));
+            "case and without a path or final slash",
+            origin));
       xml.element("AllowedOrigin", origin);
     }
     for (const std::string& method : rule.methods) xml.element("AllowedMethod", method);

@@ -1,9 +1,9 @@
 #include "access/bucket/bucket_access.h"
+#include "admin/access/permissions.h"
 #include "admin/access/requests.h"
 #include "admin/buckets/bucket_update.h"
 #include "base/reason.h"
 #include "telemetry/log.h"
-#include "admin/access/permissions.h"
 
 namespace predastore::admin {
 namespace {
@@ -42,10 +42,12 @@ Task<Result<void>> authorize_preview(const Call& call, const api::PreviewRule& r
   if (!bucket && bucket.error().code != ErrorCode::NotFound) co_return bucket.error();
   const PermissionProbe probe{*state, *call.caller.identity, *call.caller.context};
   const std::string prefix = request.rule.prefix.value_or("");
-  if (bucket && probe.may("s3:PutLifecycleConfiguration", **bucket) && probe.may_list(**bucket, prefix))
+  if (bucket && probe.may("s3:PutLifecycleConfiguration", **bucket) &&
+      probe.may_list(**bucket, prefix))
     co_return Result<void>{};
-  co_return make_error(ErrorCode::Unauthorized,
-                       "a preview requires s3:PutLifecycleConfiguration, and s3:ListBucket for the rule's prefix");
+  co_return make_error(
+      ErrorCode::Unauthorized,
+      "a preview requires s3:PutLifecycleConfiguration, and s3:ListBucket for the rule's prefix");
 }
 
 Task<Result<api::RulePreview>> preview_bucket_rule(const Call& call, api::PreviewRule request) {
@@ -78,8 +80,10 @@ std::span<const Route> bucket_routes() {
                                 "predastore:ChangeBucketRule",
                                 "Create, change or remove one lifecycle or replication rule.",
                                 {.feature = feature::kLifecycle, .sessions = Sessions::never}),
-      route<preview_bucket_rule>(api::kPreviewRule, Audience::operators, "predastore:PreviewRule",
-          "Count the objects that a lifecycle rule matches, and those that are due now. After 3 s, it returns an estimate.",
+      route<preview_bucket_rule>(
+          api::kPreviewRule, Audience::operators, "predastore:PreviewRule",
+          "Count the objects that a lifecycle rule matches, and those that are due now. After 3 s, "
+          "it returns an estimate.",
           {.feature = feature::kLifecycle, .sessions = Sessions::handler, .is_read_only = true}),
       route<remove_bucket>(api::kRemoveBucket, Audience::operators, "predastore:RemoveBucket",
                            "Remove an empty bucket, and abort its incomplete uploads.",

@@ -219,7 +219,9 @@ Task<Result<void>> set_leading_slashes(const Call& call, std::string mode) {
 Task<Result<api::Bucket>> change_bucket(const Call& call, api::SetBucket request) {
   if (api::has_no_fields(request))
     co_return invalid_option("the request specifies no setting to change");
-  const api::BucketSettings sharing{.is_public = request.is_public, .public_folders = request.public_folders, .cors = request.cors};
+  const api::BucketSettings sharing{.is_public = request.is_public,
+                                    .public_folders = request.public_folders,
+                                    .cors = request.cors};
   // It would bypass the policies that govern the S3 operations.
   if (!api::has_no_fields(sharing) && call.caller.identity != nullptr)
     co_return make_error(ErrorCode::Unauthorized,

@@ -44,33 +44,48 @@ Differences compare_targets(const events::Target& before, const events::Target& 
   const auto compare = [&](const char* name, const auto& setting, const auto& text_of) {
     found.compare(name, {text_of(before), text_of(after)}, setting.has_value());
   };
-  const auto number = [](std::optional<std::uint32_t> value) { return value ? std::to_string(*value) : ""; };
+  const auto number = [](std::optional<std::uint32_t> value) {
+    return value ? std::to_string(*value) : "";
+  };
   compare("url", declared.url, shown_url);
-  if (before.url != after.url && found.changed.empty()) found.compare_secret("url", {before.url, after.url}, true);
-  compare("format", declared.format, [](const Target& each) { return each.format == events::MessageFormat::minio ? "minio" : ""; });
+  if (before.url != after.url && found.changed.empty())
+    found.compare_secret("url", {before.url, after.url}, true);
+  compare("format", declared.format, [](const Target& each) {
+    return each.format == events::MessageFormat::minio ? "minio" : "";
+  });
   compare("accounts", declared.accounts, [&account_id](const Target& each) {
     const std::string ids = fmt::to_string(fmt::join(each.accounts, ", "));
     return ids == account_id ? "" : ids;
   });
-  compare("batch", declared.batch, [&](const Target& each) { return each.batch == 1 ? "" : number(each.batch); });
-  compare("concurrency", declared.concurrency, [&](const Target& each) { return number(each.concurrency); });
-  compare("timeout_seconds", declared.timeout_seconds, [&](const Target& each) { return number(each.timeout_seconds); });
-  compare("skip_statuses", declared.skip_statuses, [](const Target& each) { return fmt::to_string(fmt::join(each.skip_statuses, ", ")); });
+  compare("batch", declared.batch,
+          [&](const Target& each) { return each.batch == 1 ? "" : number(each.batch); });
+  compare("concurrency", declared.concurrency,
+          [&](const Target& each) { return number(each.concurrency); });
+  compare("timeout_seconds", declared.timeout_seconds,
+          [&](const Target& each) { return number(each.timeout_seconds); });
+  compare("skip_statuses", declared.skip_statuses,
+          [](const Target& each) { return fmt::to_string(fmt::join(each.skip_statuses, ", ")); });
   const auto url = events::parse_target_url(declared.url.value_or(after.url));
   found.compare_secret("user", {before.user, after.user}, declared.user || (url && url->user));
-  found.compare_secret("password", {before.password, after.password}, declared.password || (url && url->password));
+  found.compare_secret("password", {before.password, after.password},
+                       declared.password || (url && url->password));
   found.compare_secret("token", {before.token, after.token}, declared.token || (url && url->token));
-  found.compare_secret("signing_secret", {before.signing_secret, after.signing_secret}, declared.signing_secret.has_value());
+  found.compare_secret("signing_secret", {before.signing_secret, after.signing_secret},
+                       declared.signing_secret.has_value());
   found.compare_secret("ca", {before.ca_pem, after.ca_pem}, declared.ca.has_value());
-  found.compare_secret("client_cert", {before.client_cert_pem, after.client_cert_pem}, declared.client_cert.has_value());
-  found.compare_secret("client_key", {before.client_key_pem, after.client_key_pem}, declared.client_key.has_value());
+  found.compare_secret("client_cert", {before.client_cert_pem, after.client_cert_pem},
+                       declared.client_cert.has_value());
+  found.compare_secret("client_key", {before.client_key_pem, after.client_key_pem},
+                       declared.client_key.has_value());
   return found;
 }
 
-Differences compare_notification_rules(const std::string& stored, const std::vector<events::Rule>& declared) {
+Differences compare_notification_rules(const std::string& stored,
+                                       const std::vector<events::Rule>& declared) {
   const auto text_of = [](const events::Rule& rule) {
     const events::KeyFilter& filter = rule.decoded_filter;
-    return encode_json(api::NotificationRule{rule.target, rule.events, filter.prefix, filter.suffix});
+    return encode_json(
+        api::NotificationRule{rule.target, rule.events, filter.prefix, filter.suffix});
   };
   std::map<std::string, Differences::Values> rules;
   if (const auto parsed = events::parse_rules(stored, events::Overlaps::allowed)) {
@@ -89,15 +104,19 @@ Differences compare_feed_settings(const FeedSettings& current, const FeedSetting
   Differences found;
   const auto compare = [&](const char* name, auto member, const auto& text_of) {
     const auto& wanted = declared.*member;
-    found.compare(name, {text_of(current.*member), text_of(wanted.has_value() ? wanted : current.*member)}, wanted.has_value());
+    found.compare(
+        name, {text_of(current.*member), text_of(wanted.has_value() ? wanted : current.*member)},
+        wanted.has_value());
   };
   compare("keep_changes", &FeedSettings::keep_ms, [](std::optional<std::uint64_t> time_ms) {
     const std::uint64_t seconds = time_ms.value_or(0) / 1000;
     if (seconds == 0) return std::string{};
     return seconds % 3600 == 0 ? fmt::format("{}h", seconds / 3600) : fmt::format("{}s", seconds);
   });
-  compare("backlog_limit", &FeedSettings::bytes_max, [](std::optional<std::uint64_t> bytes) { return exact_size_text(bytes.value_or(0)); });
-  compare("when_full", &FeedSettings::refuses_when_full, [](std::optional<bool> refuses) { return refuses == true ? "refuse" : ""; });
+  compare("backlog_limit", &FeedSettings::bytes_max,
+          [](std::optional<std::uint64_t> bytes) { return exact_size_text(bytes.value_or(0)); });
+  compare("when_full", &FeedSettings::refuses_when_full,
+          [](std::optional<bool> refuses) { return refuses == true ? "refuse" : ""; });
   return found;
 }
 
@@ -170,7 +189,8 @@ Result<void> DeclaredNotifications::plan_targets(const JsonMap<api::TargetSettin
           "target", name,
           "a new webhook needs signing_secret_file, signing_secret_env or signed = false");
     if (*is_changed) target_changes_.push_back({exists ? "update" : "create", "target", name});
-    target_differences_[name] = compare_targets(before, *targets_.find(name), settings, account_id_);
+    target_differences_[name] =
+        compare_targets(before, *targets_.find(name), settings, account_id_);
   }
   return {};
 }
@@ -203,9 +223,9 @@ Task<Result<void>> DeclaredNotifications::plan_bucket(const std::string& name,
     if (!rules) co_return invalid_declaration("bucket", name, rules.error().detail);
     const std::string before = stored && stored->value ? *stored->value : events::rules_xml({});
     if (events::rules_xml(*rules) != before) {
- change.differences = compare_notification_rules(before, *rules);
- change.rules = *std::move(rules);
-}
+      change.differences = compare_notification_rules(before, *rules);
+      change.rules = *std::move(rules);
+    }
   }
   const Result<FeedSettings> options = declared_feed_settings(settings);
   if (!options) co_return invalid_declaration("bucket", name, options.error().detail);

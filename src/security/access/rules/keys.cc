@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "access/rules/entities.h"
+#include "access/rules/key_users.h"
 #include "crypto/secret.h"
 
 namespace predastore::access {
@@ -50,6 +51,15 @@ Result<void> check_key_user(const AccessState& state, const pb::AccessKey& key) 
   return {};
 }
 
+// A further key of a user that was generated for a limited key has the same limit.
+Result<void> inherit_user_limit(Transaction& transaction, pb::AccessKey& key) {
+  const AccessState& state = transaction.state();
+  const std::string shared = shared_key_policy(state, state.find_by_id(key.user())->entity());
+  if (shared.empty()) return {};
+  if (key.policy().empty()) key.set_policy(shared);
+  return adopt_key_policy(transaction, key.user());
+}
+
 }  // namespace
 
 Result<std::string> generate_key_id(std::string_view prefix) {
@@ -90,6 +100,7 @@ Result<const Record*> create_key(Transaction& transaction, pb::AccessKey key) {
   PREDA_CHECK(prepare_new_key(transaction, key));
   if (!key.user().empty()) {
     PREDA_CHECK(check_key_user(state, key));
+    PREDA_CHECK(inherit_user_limit(transaction, key));
   }
   const auto count =
       std::ranges::count(keys_of(state, key.account(), key.user()), false, &Record::is_mirrored);
@@ -123,7 +134,11 @@ Result<const Record*> create_standalone_key(Transaction& transaction, pb::Access
     PREDA_TRY(const Record* saved, save_entity(transaction, std::move(user)));
     key.set_user(saved->entity().id());
   }
-  return put_key(transaction, std::move(key));
+  PREDA_TRY(const Record* created, put_key(transaction, std::move(key)));
+  if (!created->key().policy().empty()) {
+    PREDA_CHECK(adopt_key_policy(transaction, created->key().user()));
+  }
+  return created;
 }
 
 Result<const Record*> update_key(Transaction& transaction, pb::AccessKey key) {
