@@ -51,6 +51,18 @@ std::string versioning_xml(Versioning versioning) {
   return std::move(xml).take();
 }
 
+bool sets_mfa_delete(std::string_view document) {
+  const auto root = parse_by(kVersioningDocument, document);
+  return root && (root->find("MfaDelete") != nullptr || root->find("MFADelete") != nullptr);
+}
+
+std::string versioning_xml_with_mfa_delete(Versioning versioning) {
+  std::string xml = versioning_xml(versioning);
+  if (versioning != Versioning::never_enabled)
+    xml.insert(xml.rfind("</"), "<MfaDelete>Disabled</MfaDelete>");
+  return xml;
+}
+
 S3Result<void> check_version_id(std::string_view version_id) {
   if (version_id.empty())
     return invalid_argument("Version id cannot be the empty string", "versionId", "");

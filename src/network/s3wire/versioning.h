@@ -16,6 +16,9 @@ inline constexpr const char* kDeleteMarkerHeader = "x-amz-delete-marker";
 // Returns `enabled` or `suspended`.
 S3Result<Versioning> parse_versioning(std::string_view document);
 std::string versioning_xml(Versioning versioning);
+// As at AWS, a response has the element MfaDelete only after a request has set it.
+bool sets_mfa_delete(std::string_view document);
+std::string versioning_xml_with_mfa_delete(Versioning versioning);
 
 // Rejects what no store could have issued. The metadata decides whether the rest is well-formed.
 S3Result<void> check_version_id(std::string_view version_id);

@@ -4,9 +4,21 @@
 #include "s3wire/versioning.h"
 
 namespace predastore::s3 {
+namespace {
+
+constexpr const char* kMfaDeleteDocument = "mfaDelete";
+
+}  // namespace
 
 Task<S3Result<Reply>> get_bucket_versioning(Call& call) {
   PREDA_CO_TRY(const BucketRecord bucket, co_await find_bucket(call));
+  if (bucket.versioning != Versioning::never_enabled) {
+    std::string name = kMfaDeleteDocument;
+    PREDA_CO_TRY(const meta::BucketDocument mfa_delete,
+                 as_s3(co_await call.buckets().get_bucket_document(call.bucket(), std::move(name),
+                                                                   call.deadline())));
+    if (mfa_delete.value) co_return xml_reply(versioning_xml_with_mfa_delete(bucket.versioning));
+  }
   co_return xml_reply(versioning_xml(bucket.versioning));
 }
 
@@ -24,6 +36,10 @@ Task<S3Result<Reply>> put_bucket_versioning(Call& call) {
             " configuration is present on this bucket, so the versioning state cannot be changed."};
   }
   PREDA_CO_CHECK(as_s3(std::move(changed)));
+  if (!sets_mfa_delete(document.text())) co_return Reply{};
+  meta::BucketDocumentChange change{call.bucket(), kMfaDeleteDocument, "Disabled", std::nullopt};
+  PREDA_CO_CHECK(
+      as_s3(co_await call.buckets().set_bucket_document(std::move(change), call.write_deadline())));
   co_return Reply{};
 }
 
