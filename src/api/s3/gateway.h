@@ -52,6 +52,7 @@ struct RequestReport {
 
 struct GatewayOptions {
   std::string region = "us-east-1";
+  bool accepts_any_region = false;                // even without the MinIO profile
   std::vector<std::string> domains{"localhost"};  // of virtual-host addresses: BUCKET.DOMAIN
   std::vector<access::policy::IpRange> trusted_proxies;
   // Under the MinIO profile, these origins may use buckets without CORS rules. Wildcards: * and ?.

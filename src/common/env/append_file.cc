@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "env/temporary_process.h"
+
 namespace predastore {
 namespace {
 
@@ -51,7 +53,8 @@ Result<void> AppendFile::append(std::string_view bytes) {
 Result<void> AppendFile::sync() {
   PREDA_CHECK(monitor_->available());
   const IoMonitor::Call call{*monitor_, "sync"};
-  if (::fdatasync(file_.get()) != 0) return error_of(errno, "sync " + path_);
+  if (!is_temporary_process() && ::fdatasync(file_.get()) != 0)
+    return error_of(errno, "sync " + path_);
   return {};
 }
 

@@ -18,6 +18,7 @@
 #include "env/config_files.h"
 #include "env/directory_lock.h"
 #include "env/open_path.h"
+#include "env/temporary_process.h"
 #include "env/text_file.h"
 
 namespace predastore {
@@ -104,6 +105,7 @@ class HostConfigFiles final : public ConfigFiles {
 
   // Some network file systems cannot sync a directory, and report EINVAL.
   Result<void> sync_directory(const std::string& directory) override {
+    if (is_temporary_process()) return {};
     const Descriptor opened{::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
     if (opened.get() >= 0 && (::fsync(opened.get()) == 0 || errno == EINVAL)) return {};
     if (errno != EACCES || ::access(directory.c_str(), W_OK | X_OK) != 0)
@@ -227,7 +229,8 @@ Result<void> write_and_sync(int descriptor, std::string_view text) {
     if (count < 0 && errno != EINTR) break;
     if (count > 0) text.remove_prefix(static_cast<std::size_t>(count));
   }
-  if (text.empty() && (::fsync(descriptor) == 0 || errno == EINVAL)) return {};
+  if (text.empty() && (is_temporary_process() || ::fsync(descriptor) == 0 || errno == EINVAL))
+    return {};
   return make_error(ErrorCode::Io, std::generic_category().message(errno));
 }
 

@@ -25,6 +25,7 @@
 #include "env/no_atime.h"
 #include "env/open_path.h"
 #include "env/ring_transfer.h"
+#include "env/temporary_process.h"
 
 namespace predastore {
 
@@ -180,7 +181,8 @@ bool bypasses_cache(const OpenPath& file, DirectReadHistory& history, std::uint6
 Result<void> sync_now(const OpenPath& file) {
   PREDA_CHECK(file.monitor->available());
   const IoMonitor::Call call{*file.monitor, "sync"};
-  if (::fdatasync(file.writer()) != 0) return error_of(errno, "sync " + file.path);
+  if (!is_temporary_process() && ::fdatasync(file.writer()) != 0)
+    return error_of(errno, "sync " + file.path);
   return {};
 }
 
@@ -225,7 +227,7 @@ Result<void> write_at(const OpenPath& file, std::uint64_t offset_bytes, const Bu
 bool can_write_durably() {
   static const bool can = has_durable_writes(this_kernel()) &&
                           ::pwritev2(-1, nullptr, 0, 0, RWF_DSYNC) < 0 && errno == EBADF;
-  return can;
+  return can && !is_temporary_process();
 }
 
 Result<void> write_durably_at(const OpenPath& file, std::uint64_t offset_bytes,
@@ -238,7 +240,8 @@ Result<void> write_durably_at(const OpenPath& file, std::uint64_t offset_bytes,
 Result<void> sync_directory_now(const std::string& path, IoMonitor& monitor) {
   PREDA_TRY(const Descriptor directory,
             open_descriptor(path.empty() ? "/" : path, O_RDONLY | O_DIRECTORY, monitor));
-  if (::fsync(directory.get()) != 0) return error_of(errno, "sync directory " + path);
+  if (!is_temporary_process() && ::fsync(directory.get()) != 0)
+    return error_of(errno, "sync directory " + path);
   return {};
 }
 

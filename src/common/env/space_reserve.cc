@@ -13,6 +13,7 @@
 
 #include "env/file.h"
 #include "env/open_path.h"
+#include "env/temporary_process.h"
 
 namespace predastore {
 namespace {
@@ -29,8 +30,9 @@ struct Room {
   bool has_inodes = true;
 };
 
-// None: the file system cannot be asked, or is memory.
+// None: the file system cannot be asked or is memory, or the data is temporary.
 std::optional<Room> room_of(const std::string& directory) {
+  if (is_temporary_process()) return std::nullopt;
   struct statfs kind{};
   if (::statfs(directory.c_str(), &kind) != 0 || kind.f_type == TMPFS_MAGIC) return std::nullopt;
   struct statvfs info{};

@@ -1,5 +1,6 @@
 #include "env/system_random.h"
 
+#include <pthread.h>
 #include <sys/random.h>
 
 #include <algorithm>
@@ -32,6 +33,9 @@ void SystemRandom::fill(MutableByteSpan bytes) {
   thread_local Reserve reserve;
   if (bytes.size() > 256) return fill_from_kernel(bytes);
   if (reserve.bytes.size() - reserve.used < bytes.size()) {
+    // A forked process must not repeat the bytes of its parent or of a sibling.
+    static const int registered = ::pthread_atfork(nullptr, nullptr, [] { reserve = Reserve{}; });
+    PREDA_ASSERT(registered == 0);
     fill_from_kernel(reserve.bytes);
     reserve.used = 0;
   }

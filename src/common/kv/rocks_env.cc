@@ -14,6 +14,7 @@
 
 #include "env/append_file.h"
 #include "env/open_path.h"
+#include "env/temporary_process.h"
 #include "env/thread_pool.h"
 #include "kv/rocks_damage.h"
 
@@ -142,6 +143,7 @@ class Directory final : public rocksdb::FSDirectoryWrapper {
   IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* context,
                                const rocksdb::DirFsyncOptions& what) override {
     if (const auto available = monitor_->available(); !available) return status_of(available);
+    if (is_temporary_process()) return IOStatus::OK();
     const IoMonitor::Call call{*monitor_, "sync directory"};
     errno = 0;
     IOStatus status = FSDirectoryWrapper::FsyncWithDirOptions(options, context, what);

@@ -15,6 +15,8 @@
 #include <system_error>
 #include <utility>
 
+#include "env/temporary_process.h"
+
 namespace predastore::net {
 namespace {
 
@@ -214,7 +216,10 @@ Result<std::unique_ptr<QuicSocket>> QuicSocket::open(asio::io_context& io,
   if (is_joining) {
     PREDA_CHECK(result->allow_sharing());
   }
-  if (::bind(result->socket_.native_handle(), where.get(), where.size_bytes) != 0)
+  const int fd = result->socket_.native_handle();
+  const auto bind = [&] { return ::bind(fd, where.get(), where.size_bytes) == 0; };
+  // Not at first: for port 0, the kernel could then choose a port that `predastore run` holds.
+  if (!bind() && !(is_temporary_process() && set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1) && bind()))
     return bind_error(where, errno);
   PREDA_CHECK(result->configure(buffer_bytes));
   return result;

@@ -17,7 +17,7 @@ namespace {
 
 // The sections of the program's help. packaging/manual.py recognizes a title by its last word.
 constexpr std::array kHelpSections = {
-    std::pair{"Server commands", "server demo config version"},
+    std::pair{"Server commands", "server run demo config version"},
     std::pair{"Monitoring commands", "health status trace debug bench"},
     std::pair{"Access commands", "key user group role policy account apply sso"},
     std::pair{"Data commands",
@@ -78,6 +78,7 @@ CommandLine program_commands() {
   CommandLine root{"predastore", "Predastore: an S3-compatible, erasure-coded object store.",
                    version_text()};
   add_server_commands(root);
+  add_run_command(root);
   add_demo_commands(root);
   add_status_command(root);
   add_trace_command(root);

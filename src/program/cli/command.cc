@@ -23,7 +23,9 @@ struct Command::Node {
   std::vector<std::shared_ptr<void>> objects{};
   std::vector<std::function<Result<void>()>> steps{};
   std::function<int()> action{};
+  std::optional<std::vector<std::string>> verbatim_words{};  // from "--" on, if it takes them
 
+  std::vector<std::string> without_verbatim_words(std::vector<std::string> words);
   void distribute_examples();
   int run_selected() const;
 };
@@ -242,6 +244,27 @@ Option Command::bind(Text name, Field field, Text help) {
   return Option{added};
 }
 
+void Command::words_after_dashes(Text name, std::vector<std::string>& field, Text help) {
+  option(name, field, help);
+  before_run([&field, &words = node_->verbatim_words.emplace()]() -> Result<void> {
+    // In `run npm test -- -x`, the dashes belong to npm.
+    if (!words.empty())
+      field.insert(field.end(), words.begin() + (field.empty() ? 1 : 0), words.end());
+    return {};
+  });
+}
+
+// CLI11 would split a word such as "[a,b]".
+std::vector<std::string> Command::Node::without_verbatim_words(std::vector<std::string> words) {
+  for (Node& child : children) {
+    if (!child.verbatim_words || words.empty() || words.front() != child.app->get_name()) continue;
+    const auto dashes = std::ranges::find(words, std::string_view{"--"});
+    child.verbatim_words->assign(dashes, words.end());
+    words.erase(dashes, words.end());
+  }
+  return words;
+}
+
 Option Command::on_off(Text name, std::optional<bool>& field, Text help) {
   const auto is_on = [](const std::string& value) { return Result<bool>{value == "on"}; };
   return parsed(name, field, is_on, help).one_of({"on", "off"});
@@ -348,7 +371,7 @@ void CommandLine::finish() {
 
 Result<void> CommandLine::parse(const std::vector<std::string>& words) {
   try {
-    parse_words(*root_->app, words);
+    parse_words(*root_->app, root_->without_verbatim_words(words));
   } catch (const CLI::ParseError& error) {
     return make_error(ErrorCode::InvalidArgument, error.what());
   }
@@ -364,7 +387,7 @@ int CommandLine::run(std::vector<std::string> words) {
     words.emplace_back("--help");
   }
   try {
-    parse_words(*root_->app, words);
+    parse_words(*root_->app, root_->without_verbatim_words(words));
   } catch (const CLI::ParseError& error) {
     return root_->app->exit(error) == 0 ? kExitOk : kExitUsage;
   }

@@ -117,6 +117,8 @@ class Command {
   // Without the flag the request omits the field, which older servers may reject.
   Option flag(Text name, std::optional<bool>& field, Text help, bool value = true);
   void ignore_flags(Text names);
+  // A positional list that receives the words after "--" unchanged. Only for a top-level command.
+  void words_after_dashes(Text name, std::vector<std::string>& field, Text help);
 
   // For values that belong to no request. The result is filled in before the command runs.
   const std::string& argument(Text name, Text help, ValueCheck check = {});  // is required

@@ -16,6 +16,7 @@ void add_pool_commands(Command& root);
 void add_cluster_commands(Command& root);
 void add_config_commands(Command& root);
 void add_debug_commands(Command& root);
+void add_run_command(Command& root);
 void add_demo_commands(Command& root);
 void add_drive_commands(Command& root);
 void add_drive_tools(Command& root);

@@ -21,6 +21,7 @@
 #include "cli/installed.h"
 #include "cli/joining/console_notice.h"
 #include "cli/json_output.h"
+#include "cli/run/run_directory.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/server_commands.h"
 #include "config/config.h"
@@ -262,6 +263,7 @@ int serve(node::Config config, const std::string& log_file) {
 int serve(const std::string& config_file, const node::StartupOptions& startup,
           const std::string& log_file) {
   const std::string home = std::filesystem::path{config_file}.replace_filename(".");
+  PREDA_CHECK_EXIT(kExitUsage, check_not_of_run(home));
   if (procedures::is_incomplete_node(host_files(), home, {}))
     return fail(kExitNotFound,
                 fmt::format("{} does not exist, because the setup of this node has not finished. "

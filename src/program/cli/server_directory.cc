@@ -10,9 +10,11 @@
 
 #include "cli/commands.h"
 #include "cli/demo/demo_layout.h"
+#include "cli/run/run_directory.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/config_update.h"
 #include "cli/server/conversion_plan.h"
+#include "cli/server/free_ports.h"
 #include "cli/server/new_node.h"
 #include "cli/server/secret_rotation.h"
 #include "cli/server/server_commands.h"
@@ -117,6 +119,7 @@ Result<std::vector<std::string>> find_directories(const ServerSettings& settings
   std::vector<std::string> found;
   for (const std::string& name : settings.directories) {
     std::string directory = survey.at(name).path;
+    PREDA_CHECK(check_not_of_run(directory));
     for (const std::string& other : found) {
       if (drives::is_beneath(directory, other) || drives::is_beneath(other, directory))
         return make_error(
@@ -148,6 +151,10 @@ void warn_of_kept_pools(procedures::DriveSurvey& survey, const procedures::Direc
 }
 
 Result<node::Config> prepare_node(ServerSettings settings) {
+  if (settings.listen && settings.listen->port == 0) {
+    PREDA_TRY(settings.s3_port, PortReservations{}.add());
+    settings.listen->port = settings.s3_port;
+  }
   procedures::DriveSurvey survey;
   PREDA_TRY(const std::vector<std::string> named, find_directories(settings, survey));
   const std::vector<std::string> directories = select_node_directories(settings, survey, named);

@@ -163,6 +163,7 @@ struct StartupOptions {
   MinioStartup minio{};
   bool is_temporary = false;       // a node of `predastore run`, which accepts any region
   bool opens_new_buckets = false;  // its --new-buckets
+  std::function<void()> on_serving{};
   std::string
       bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
   std::uint8_t share_index = 0;  // of this peer

@@ -14,6 +14,7 @@
 #include "base/host_port.h"
 #include "env/blocking.h"
 #include "env/sync.h"
+#include "env/temporary_process.h"
 #include "node/service_manager.h"
 #include "telemetry/log.h"
 
@@ -148,6 +149,7 @@ Result<void> check_advertised_address(const std::string& address) {
 }
 
 Task<void> wait_for_port(Environment env, ListenAddress at, PortKind kind) {
+  if (is_temporary_process()) co_return;
   const Instant until = env.clock.now() + kPortHeldFor;
   while (is_in_use(at, kind) && env.clock.now() < until)
     co_await sleep_for(env.clock, kPortAgainAfter);

@@ -145,6 +145,7 @@ class Process final : public Platform {
       announce_minio_api(config_);
       env_.clock.cancel(ready_timer_);
       tell_service_manager(fmt::format("READY=1\nSTATUS=serving S3 at {}", config_.s3_address));
+      if (config_.startup.on_serving) config_.startup.on_serving();
       co_await wait_for_signal();
       tell_service_manager("STOPPING=1\nSTATUS=finishing requests in progress");
       telemetry::log_info("stop", {{"node", config_.node_name}});

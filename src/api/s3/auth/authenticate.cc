@@ -356,8 +356,8 @@ struct Authenticator::Impl {
   Task<Result<ClaimRules>> cluster_claim_rules(Instant deadline) {
     PREDA_CO_TRY(const auto state, co_await credentials.state(deadline));
     ClaimRules rules = claim_rules();
-    rules.accepts_any_region = state->is_enabled() && state->options().has_minio_profile;
-    rules.accepts_unsigned_acl = rules.accepts_any_region;
+    rules.accepts_unsigned_acl = state->is_enabled() && state->options().has_minio_profile;
+    rules.accepts_any_region = rules.accepts_unsigned_acl || options.accepts_any_region;
     co_return rules;
   }
 

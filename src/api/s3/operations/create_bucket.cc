@@ -63,16 +63,19 @@ S3Result<meta::BucketDocuments> settings_of(const Call& call, const Tags& tags) 
   return settings;
 }
 
-// BucketAlreadyExists if another account has the name.
-Task<S3Result<void>> check_existing_owner(Call& call) {
-  if (!call.permit.state().is_enabled()) co_return S3Result<void>{};
+// Returns the ACL document, which is empty for a private bucket. BucketAlreadyExists if another
+// account has the name.
+Task<S3Result<std::string>> fetch_existing_acl(Call& call) {
+  if (!call.permit.state().is_enabled()) co_return std::string{};
   const auto found =
       co_await call.authorizer.find_bucket(call.bucket(), Freshness::current, call.deadline());
   if (!found && found.error().code == S3Code::NoSuchBucket) co_return S3Code::OperationAborted;
   if (!found) co_return found.error();
   if ((*found)->account(call.permit.state()) != call.permit.bucket_account())
     co_return S3Code::BucketAlreadyExists;
-  co_return S3Result<void>{};
+  std::string acl;
+  if ((*found)->acl) acl = (*found)->acl->encode();
+  co_return acl;
 }
 
 Incarnation random_incarnation(Random& random) {
@@ -95,10 +98,14 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
     co_return needs_upgrade(kBucketLockHeader);
   PREDA_CO_TRY(Buffer document, co_await read_document(call, kSmallBodyMaxBytes));
   PREDA_CO_TRY(const CreateBucketDocument wanted, parse_create_bucket(document.text()));
-  if (!call.permit.has_minio_profile()) {
+  if (!call.permit.has_minio_profile() && !call.accepts_any_region) {
     PREDA_CO_CHECK(check_location(wanted.location_constraint, call.region));
   }
   PREDA_CO_TRY(meta::BucketDocuments settings, settings_of(call, wanted.tags));
+  std::string acl;
+  for (const auto& [name, value] : settings) {
+    if (name == access::kAclDocument) acl = value;
+  }
 
   BucketRecord bucket;
   bucket.name = call.bucket();
@@ -111,13 +118,15 @@ Task<S3Result<Reply>> create_bucket(Call& call) {
   Result<BucketRecord> made = co_await call.buckets().create_bucket_with(
       bucket, std::move(settings), call.write_deadline());
   const bool exists = !made && made.error().code == ErrorCode::AlreadyExists;
+  bool keeps_acl = check_without_acls(call.headers()).has_value();
   if (exists) {
-    PREDA_CO_CHECK(co_await check_existing_owner(call));
+    PREDA_CO_TRY(const std::string existing_acl, co_await fetch_existing_acl(call));
+    keeps_acl = keeps_acl || existing_acl == acl;
   }
   // The one place where AWS's oldest region differs from all others: making a bucket that one has
-  // already is not an error there, unless the request has tags, an ACL or Object Lock.
-  const bool is_ours_already = exists && call.region == "us-east-1" && wanted.tags.empty() &&
-                               !has_object_lock && check_without_acls(call.headers());
+  // already is not an error there, unless the request has tags, another ACL or Object Lock.
+  const bool is_ours_already =
+      exists && call.region == "us-east-1" && wanted.tags.empty() && !has_object_lock && keeps_acl;
   if (!made && !is_ours_already) co_return to_s3_error(made.error(), ErrorContext::create_bucket);
   Reply reply;
   reply.headers.add("Location", "/" + call.bucket());

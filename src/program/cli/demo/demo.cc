@@ -20,6 +20,7 @@
 #include "cli/demo/demo_process.h"
 #include "cli/joining/cluster_init.h"
 #include "cli/joining/node_add.h"
+#include "cli/run/run_directory.h"
 #include "cli/s3_client.h"
 #include "config/console_config.h"
 #include "env/host.h"
@@ -276,6 +277,7 @@ int with_node(const std::string& directory, std::uint32_t number, Action action)
 
 int demo_run(const DemoOptions& options) {
   PREDA_CHECK_EXIT(kExitUsage, parse_rs(options.rs));
+  PREDA_CHECK_EXIT(kExitUsage, check_not_of_run(options.plan.directory));
   const auto layout = open_or_make(options);
   if (!layout)
     return fail(layout.error().code == ErrorCode::InvalidArgument ? kExitUsage : kExitFailed,
@@ -359,6 +361,11 @@ int demo_stop(const std::string& directory) {
   return kExitOk;
 }
 
+int demo_add_unless_temporary(const std::string& directory, bool is_spare) {
+  PREDA_CHECK_EXIT(kExitUsage, check_not_of_run(directory));
+  return demo_add(directory, is_spare);
+}
+
 void add_demo_subcommands(Command& demo, std::string& directory) {
   const auto add_directory = [&](Command command) {
     command.option("--dir", directory,
@@ -382,7 +389,7 @@ void add_demo_subcommands(Command& demo, std::string& directory) {
       .runs(demo_stop, directory);
   Command add = add_directory(demo.command("add", "Add a node to the cluster and to its ring"));
   add.runs(
-      demo_add, directory,
+      demo_add_unless_temporary, directory,
       add.flag("--spare", "Keep the node out of the ring, so that it can replace another node"));
   add_directory(demo.command("check", "Store an object and read it through every node"))
       .runs(demo_check, directory);

@@ -30,9 +30,13 @@ Error file_error(const std::string& what, const std::string& path) {
 procedures::Founder demo_founder(const DemoPlan& plan, const std::string& directory,
                                  std::uint32_t index) {
   const auto s3_port = static_cast<std::uint16_t>(plan.s3_port + index);
-  const procedures::NodeAddress at{"127.0.0.1", s3_port,
-                                   static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
-                                   static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
+  procedures::NodeAddress at{"127.0.0.1", s3_port,
+                             static_cast<std::uint16_t>(s3_port - kClusterPortBelow),
+                             static_cast<std::uint16_t>(s3_port - kAdminPortBelow)};
+  if (!plan.ports.empty()) {
+    const DemoPorts& ports = plan.ports.at(index);
+    at = {at.host, ports.s3, ports.cluster, ports.admin};
+  }
   const std::string name = fmt::format("n{}", index + 1);
   procedures::NodeFiles files;
   files.node = procedures::entry_at(at, name);
@@ -66,7 +70,9 @@ Result<void> issue_s3_certificates(const std::string& directory,
   return host_files().create(directory + "/s3_ca.pem", authority.cert_pem(), kPublicFile);
 }
 
-Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
+}  // namespace
+
+Result<void> write_demo(const DemoPlan& plan, const std::string& directory) {
   std::vector<procedures::Founder> founders;
   for (std::uint32_t i = 0; i < plan.node_count; ++i) {
     founders.push_back(demo_founder(plan, directory, i));
@@ -77,8 +83,6 @@ Result<void> write_all(const DemoPlan& plan, const std::string& directory) {
   }
   return procedures::write_new_cluster(host_files(), directory, std::move(founders));
 }
-
-}  // namespace
 
 Result<void> check_plan(const DemoPlan& plan) {
   if (plan.node_count < 1 || plan.node_count > kDemoNodesMax)
@@ -191,7 +195,7 @@ Result<void> make_demo(const DemoPlan& plan) {
   PREDA_CHECK(host_files().create_directories(base, 0777));
   std::string fresh = (base / ".predastore-demo-XXXXXX").string();
   if (::mkdtemp(fresh.data()) == nullptr) return file_error("create directory", fresh);
-  Result<void> written = write_all(plan, fresh);
+  Result<void> written = write_demo(plan, fresh);
   if (written) written = is_there ? move_up(fresh, whole) : host_files().move(fresh, whole);
   if (!written) fs::remove_all(fresh, error);
   return written;

@@ -11,17 +11,24 @@
 
 namespace predastore::cli {
 
+struct DemoPorts {
+  std::uint16_t s3 = 0;
+  std::uint16_t cluster = 0;
+  std::uint16_t admin = 0;
+};
+
 // What a local cluster is made of when it is made.
 struct DemoPlan {
   std::string directory;
   std::uint32_t node_count = 3;
   RsConfig rs;
-  bool is_rs_automatic = false;   // nobody chose it
-  std::uint16_t s3_port = 9000;   // of the first node; node i adds i - 1
-  bool has_tls = false;           // S3 over HTTPS
-  std::uint32_t drive_count = 1;  // of each node
-  std::string drive_capacity;     // empty: what the file system has; else as in the file
-  std::string settings;           // more sections of every configuration
+  bool is_rs_automatic = false;    // nobody chose it
+  std::uint16_t s3_port = 9000;    // of the first node; node i adds i - 1
+  bool has_tls = false;            // S3 over HTTPS
+  std::uint32_t drive_count = 1;   // of each node
+  std::string drive_capacity;      // empty: what the file system has; else as in the file
+  std::string settings;            // more sections of every configuration
+  std::vector<DemoPorts> ports{};  // of each node; empty: derived from `s3_port`
 };
 
 // The ports below the S3 ports, so that demos with other S3 ports run side by side: S3 on 9000
@@ -61,5 +68,7 @@ Result<DemoLayout> load_demo(const std::string& directory);
 // `directory` and are renamed to it, or where that is there (it may be a mount point) in it, and
 // the first node last. AlreadyExists when there is something in the way.
 Result<void> make_demo(const DemoPlan& plan);
+// Writes the same files directly into an existing directory.
+Result<void> write_demo(const DemoPlan& plan, const std::string& directory);
 
 }  // namespace predastore::cli

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "cli/cluster/running_servers.h"
+#include "cli/run/run_directory.h"
 #include "env/config_files.h"
 #include "env/text_file.h"
 
@@ -64,12 +65,36 @@ Result<void> write_pid(const std::string& path, pid_t pid) {
   return host_files().replace(path, fmt::format("{}\n", pid), kPublicFile);
 }
 
+// `predastore run` forks its nodes itself.
+Result<pid_t> request_start(const DemoLayout& layout, std::uint32_t number) {
+  constexpr milliseconds kTimeout{30'000};
+  PREDA_CHECK(host_files().replace(layout.node_directory(number) + kStartRequest, "", kPublicFile));
+  for (milliseconds waited{0}; waited < kTimeout; waited += kLookAgainAfter) {
+    if (const auto pid = running_server(layout, number)) return *pid;
+    std::this_thread::sleep_for(kLookAgainAfter);
+  }
+  return make_error(ErrorCode::TimedOut,
+                    fmt::format("`predastore run` has not started node {}. See {}", number,
+                                layout.log_file(number)));
+}
+
+// Otherwise `predastore run` takes the exit for a failure.
+Result<void> announce_stop(const DemoLayout& layout, std::uint32_t number) {
+  if (!is_run_directory(layout.directory)) return {};
+  return host_files().replace(layout.node_directory(number) + kStoppedMarker, "", kPublicFile);
+}
+
 }  // namespace
 
 std::optional<pid_t> running_server(const DemoLayout& layout, std::uint32_t number) {
   std::ifstream stream(layout.pid_file(number));
   pid_t pid = 0;
   if (!(stream >> pid) || pid <= 1) return std::nullopt;
+  std::error_code ignored;
+  if (is_run_directory(layout.directory) &&
+      std::filesystem::equivalent(fmt::format("/proc/{}/fd/0", pid), layout.node_directory(number),
+                                  ignored))
+    return pid;
   if (!is_server_of(pid, layout.config_file(number))) return std::nullopt;
   return pid;
 }
@@ -92,6 +117,7 @@ Result<pid_t> start_server(const DemoLayout& layout, std::uint32_t number, Start
   if (const auto pid = running_server(layout, number))
     return make_error(ErrorCode::AlreadyExists,
                       fmt::format("node {} is already running (pid {})", number, *pid));
+  if (is_run_directory(layout.directory)) return request_start(layout, number);
   const int log_fd =
       ::open(layout.log_file(number).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (log_fd < 0) return system_error("cannot open " + layout.log_file(number));
@@ -122,6 +148,9 @@ Result<pid_t> start_server(const DemoLayout& layout, std::uint32_t number, Start
 Result<void> signal_server(const DemoLayout& layout, std::uint32_t number, int signal) {
   const auto pid = running_server(layout, number);
   if (!pid) return make_error(ErrorCode::NotFound, fmt::format("node {} is not running", number));
+  if (signal == SIGKILL) {
+    PREDA_CHECK(announce_stop(layout, number));
+  }
   if (::kill(*pid, signal) != 0)
     return system_error(fmt::format("cannot send a signal to node {}", number));
   return {};
@@ -142,6 +171,7 @@ std::uint32_t stop_servers(const DemoLayout& layout, milliseconds patience) {
     const auto pid = running_server(layout, number);
     if (!pid) continue;
     ending.emplace_back(number, *pid);
+    (void)announce_stop(layout, number);
     ::kill(*pid, SIGTERM);
     ::kill(*pid, SIGCONT);  // a paused one can only end when it goes on
   }

@@ -1,6 +1,7 @@
 #include "cli/server/minio_command.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 
 #include "base/parse.h"
@@ -13,6 +14,12 @@ int run_by_name(int argc, const char* const* argv) {
   if (argc > 0 && std::filesystem::path{argv[0]}.filename() == "mc")
     return mc::run({argv + 1, argv + argc});
   std::vector<std::string> words = translate_minio_command({argv, argv + argc});
+  if (words.size() == 2 && std::filesystem::path{words[0]}.filename() == "minio" &&
+      list_contains("--version -v", ' ', words[1])) {
+    // Test fixtures parse this line. It names the release whose behaviour the tests compare.
+    std::puts("minio version RELEASE.2025-01-20T14-49-07Z (compatible)");
+    return run({"--version"});
+  }
   if (!words.empty()) words.erase(words.begin());
   return run(std::move(words));
 }

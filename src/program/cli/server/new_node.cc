@@ -6,17 +6,21 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/parse.h"
+#include "base/size_text.h"
 #include "cli/demo/demo_layout.h"
 #include "cli/joining/cluster_init.h"
 #include "cli/server/bucket_directories.h"
 #include "cli/server/config_update.h"
 #include "cli/server/discovery.h"
+#include "cli/server/free_ports.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/secret_rotation.h"
 #include "drives/drive_edit.h"
 #include "drives/new_drive.h"
 #include "drives/saved_files.h"
 #include "env/config_files.h"
+#include "features/import/minio_volumes.h"
 #include "model/rs_scheme.h"
 #include "procedures/keys/derived_identity.h"
 #include "procedures/start/first_node.h"
@@ -69,6 +73,63 @@ Result<void> check_empty(const std::string& directory, const std::vector<std::st
       ErrorCode::AlreadyExists,
       fmt::format("{} has other files{}, and no predastore.toml. Use an empty or new directory",
                   directory, drives::example_of_other_files(directory, expected)));
+}
+
+// Whether the directory may hold what a node or MinIO has left. The search is bounded.
+bool has_remains_of_a_store(const std::string& directory) {
+  constexpr std::size_t kEntriesMax = 10'000;
+  for (const char* const name :
+       {"predastore.toml", "node.key", "node.pem", "operator.key", "root_key.toml", "drive.id",
+        "drives.map", "metadata", "data/meta", "data/drives", "shards", node::kKeyringFile}) {
+    if (host_files().exists(fmt::format("{}/{}", directory, name))) return true;
+  }
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator entry{
+      directory, std::filesystem::directory_options::skip_permission_denied, error};
+  for (std::size_t count = 0; !error && entry != end(entry) && count < kEntriesMax;
+       entry.increment(error), ++count) {
+    const std::string name = entry->path().filename();
+    if (list_contains("drive.id drives.map .minio.sys xl.meta", ' ', name)) return true;
+  }
+  return false;
+}
+
+// MinIO starts beside other files, and test fixtures rely on that.
+bool needs_subdirectory(const ServerSettings& settings, const std::string& directory,
+                        const std::vector<std::string>& expected) {
+  return settings.startup.minio.supplies_root_key &&
+         std::filesystem::path{directory}.filename() != features::kConvertedDirectory &&
+         !drives::is_unused(directory, expected) &&
+         !procedures::is_unfinished_first_node(host_files(), directory) &&
+         !procedures::is_incomplete_node(host_files(), directory, expected) &&
+         !has_remains_of_a_store(directory);
+}
+
+// Such a node would report that it is ready, and reject every upload.
+Result<void> check_file_system_size(std::filesystem::path directory) {
+  while (!host_files().exists(directory) && directory.has_relative_path())
+    directory = directory.parent_path();
+  std::error_code error;
+  const std::uintmax_t capacity_bytes = std::filesystem::space(directory, error).capacity;
+  if (error || drives::check_drive_capacity(capacity_bytes)) return {};
+  return make_error(
+      ErrorCode::NoSpace,
+      fmt::format("the file system of {} has only {}, which is too small to store any "
+                  "object. Use one of 256 MiB or more",
+                  directory.string(), size_text(capacity_bytes)));
+}
+
+// Nobody has named the derived ports of a single node on loopback. If the S3 port is in use too,
+// the start fails, and the other ports must follow the next --s3-port.
+Result<void> replace_used_ports(procedures::NodeAddress& address) {
+  if (!list_contains("127.0.0.1 localhost", ' ', address.host) || is_port_in_use(address.s3_port))
+    return {};
+  PortReservations ports;
+  for (std::uint16_t* const port : {&address.cluster_port, &address.admin_port}) {
+    if (!is_port_in_use(*port)) continue;
+    PREDA_TRY(*port, ports.add());
+  }
+  return {};
 }
 
 procedures::NodeAddress first_address(const ServerSettings& settings) {
@@ -135,6 +196,16 @@ Result<node::Config> create_node(const ServerSettings& settings, procedures::Dri
     PREDA_CHECK(check_usable(survey, directory));
   }
   const std::vector<std::string> buckets = find_bucket_directories(settings, directories.front());
+  if (directories.size() == 1 && settings.peers.empty()) {
+    const std::string& only = directories.front();
+    PREDA_CHECK(check_file_system_size(only));
+    if (needs_subdirectory(settings, only, expected_entries(settings, only, buckets))) {
+      const std::string inner = fmt::format("{}/{}", only, features::kConvertedDirectory);
+      telemetry::log_warn("found other files in the directory. They are not served",
+                          {{"directory", only}, {"node_directory", inner}});
+      return create_node(settings, survey, {inner}, {{inner, pools.at(only)}});
+    }
+  }
   for (const std::string& directory : directories) {
     PREDA_CHECK(check_empty(directory, expected_entries(settings, directory, buckets),
                             directories.front()));
@@ -154,6 +225,8 @@ Result<node::Config> create_node(const ServerSettings& settings, procedures::Dri
   wanted.generates_key = !settings.startup.root_key;
   if (!settings.peers.empty()) {
     PREDA_CHECK(find_cluster(settings, wanted));
+  } else {
+    PREDA_CHECK(replace_used_ports(wanted.address));
   }
   PREDA_CHECK(procedures::make_first_node(host_files(), wanted));
   PREDA_TRY(node::Config config, store_settings(settings, wanted.directory + "/predastore.toml"));

@@ -49,8 +49,9 @@ void add_server_flags(Command& server, ServerFlags& flags) {
                 "further drives; disk{1...4} is expanded");
   add_pool_option(server, flags.pools);
   server.option("--config", flags.config_file, "Use this TOML file instead of DIR");
-  server.option("--listen", flags.listen,
-                "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT");
+  server.option(
+      "--listen", flags.listen,
+      "With DIR: serve S3 on HOST:PORT, or on all addresses with :PORT. Port 0 selects a free one");
   server.option("--host", flags.host,
                 "With DIR: advertise this address, and listen on it unless --listen is given "
                 "(initially 127.0.0.1)");

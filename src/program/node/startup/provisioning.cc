@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "access/access_keys.h"
+#include "access/rules/accounts.h"
 #include "access/rules/keys.h"
 #include "access/rules/revoked_secrets.h"
 #include "admin/access/apply.h"
@@ -76,6 +77,9 @@ class Provisioner {
 
   Task<Result<void>> apply(ProvisionScope scope) {
     co_await wait_for_pools();
+    if (wanted_.is_temporary && wanted_.root_key) {
+      PREDA_CO_CHECK(co_await prepare_temporary_cluster());
+    }
     if (wanted_.root_key) {
       PREDA_CO_CHECK(co_await store_root_key(&*wanted_.root_key));
     }
@@ -95,6 +99,20 @@ class Provisioner {
 
  private:
   Instant deadline() const { return env_.clock.now() + kProvisionTimeout; }
+
+  // A test may use any feature in its first request.
+  Task<Result<void>> prepare_temporary_cluster() {
+    PREDA_CO_TRY(const bool is_current,
+                 co_await node_.meta().has_reached(kBuildFeatureLevel, deadline()));
+    if (!is_current)
+      co_return make_error(ErrorCode::Unavailable, "the new cluster is raising its feature level");
+    PREDA_CO_CHECK(co_await ensure_master_key());
+    if (!wanted_.opens_new_buckets) co_return Result<void>{};
+    const access::Edit open = [](access::Transaction& transaction) {
+      return access::set_options(transaction, {.are_new_buckets_open = true});
+    };
+    co_return co_await node_.access().change(open, deadline());
+  }
 
   // Order of writes: the new key, the removal of the key that it replaces, the record of its id.
   Task<Result<void>> store_root_key(const RootKey* root) {

@@ -1,0 +1,251 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+#include "cli/commands.h"
+#include "cli/run/run_cluster.h"
+#include "cli/run/run_directory.h"
+#include "env/temporary_process.h"
+#include "model/bucket_name.h"
+
+namespace predastore::cli {
+namespace {
+
+// The shell's exit codes.
+constexpr int kExitCannotExecute = 126, kExitNoSuchCommand = 127, kExitSignalBase = 128;
+
+// Prefixes of the variables that describe a permanent server, whose files and ports are not ours.
+constexpr auto kPermanentServerVariables =
+    std::to_array<const char*>({"MINIO_", "PREDASTORE_MINIO_", "PREDASTORE_LISTEN",
+                                "PREDASTORE_HOST", "PREDASTORE_POOLS", "PREDASTORE_KEYRING"});
+// Prefixes of the variables that could lead the command to another service. The Python package has
+// the same list.
+constexpr auto kOtherServiceVariables =
+    std::to_array<const char*>({"AWS_ENDPOINT",
+                                "AWS_S3_ENDPOINT",
+                                "AWS_IAM_ENDPOINT",
+                                "AWS_STS_ENDPOINT",
+                                "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
+                                "AWS_USE_FIPS_ENDPOINT",
+                                "AWS_USE_DUALSTACK_ENDPOINT",
+                                "AWS_PROFILE",
+                                "AWS_DEFAULT_PROFILE",
+                                "AWS_ACCESS_KEY",
+                                "AWS_SECRET_KEY",
+                                "AWS_SESSION_TOKEN",
+                                "AWS_SECURITY_TOKEN",
+                                "AWS_CREDENTIAL_",
+                                "AWS_ROLE_",
+                                "AWS_WEB_IDENTITY_",
+                                "AWS_CONTAINER_",
+                                "PREDASTORE_CONFIG",
+                                "PREDASTORE_DIR",
+                                "PREDASTORE_OPERATOR",
+                                "PREDASTORE_MINIO_DEFAULTS"});
+
+struct TemporaryRunOptions {
+  ServerFlags flags{};
+  std::vector<std::string> buckets{};
+  std::string new_buckets{};
+  std::uint32_t node_count = 1;
+  std::vector<std::string> command{};
+};
+
+Result<ServerSettings> load_run_settings(TemporaryRunOptions options,
+                                         const std::string& directory) {
+  Variables variables = Variables::of_process();
+  PREDA_TRY(const NamedValue peers,
+            variables.load({"PREDASTORE_PEERS", "PREDASTORE_CLUSTER_SECRET"}));
+  if (!peers.text.empty())
+    return peers.invalid("a temporary server cannot join a cluster. Unset it, and use --nodes");
+  for (const char* const prefix : kPermanentServerVariables) variables.discard(prefix);
+  PREDA_TRY(const NamedValue declared, variables.load({"PREDASTORE_BUCKETS"}));
+  variables.discard("PREDASTORE_BUCKETS");
+  variables.set_default("PREDASTORE_BUCKETS",
+                        fmt::format("{} {}", declared.text, fmt::join(options.buckets, " ")));
+  options.flags.directories = {directory};
+  PREDA_TRY(ServerSettings settings, load_server_settings(options.flags, variables, {}));
+  settings.startup.opens_new_buckets = options.new_buckets == "open";
+  return settings;
+}
+
+void set_client_environment(const std::map<std::string, std::string>& wanted) {
+  Variables inherited = Variables::of_process();
+  for (const char* const prefix : kOtherServiceVariables) {
+    for (const std::string& name : inherited.discard(prefix)) ::unsetenv(name.c_str());
+  }
+  for (const auto& [name, value] : wanted) ::setenv(name.c_str(), value.c_str(), 1);
+  // A proxy cannot reach this machine's loopback address.
+  std::string direct = inherited.get(inherited.get("no_proxy").empty() ? "NO_PROXY" : "no_proxy");
+  if (direct != "*") direct += direct.empty() ? "127.0.0.1" : ",127.0.0.1";
+  for (const char* const name : {"no_proxy", "NO_PROXY"}) ::setenv(name, direct.c_str(), 1);
+}
+
+[[noreturn]] void become_command(std::vector<std::string> words) noexcept {
+  std::signal(SIGPIPE, SIG_DFL);
+  std::vector<char*> arguments(words.size() + 1);
+  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+  ::execvp(words.front().c_str(), arguments.data());
+  const int number = errno;
+  ::_exit(fail(number == ENOENT ? kExitNoSuchCommand : kExitCannotExecute,
+               fmt::format("cannot run {}: {}", words.front(), std::strerror(number))));
+}
+
+// Blocks the signals that would end this process before it has cleaned up.
+Descriptor intercept_run_signals() {
+  std::signal(SIGCHLD, SIG_DFL);
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGALRM}) {
+    struct sigaction current{};
+    ::sigaction(signal, nullptr, &current);
+    if (current.sa_handler != SIG_IGN) sigaddset(&signals, signal);  // as under nohup
+  }
+  ::sigprocmask(SIG_BLOCK, &signals, nullptr);
+  return Descriptor{::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK)};
+}
+
+// Each step returns an exit code.
+class RunSupervisor {
+ public:
+  RunSupervisor(RunCluster& cluster, int signals) : cluster_(cluster), signals_(signals) {}
+
+  int wait_until_serving() {
+    constexpr int kPollMs = 2, kTimeoutMs = 120'000;
+    for (int waited_ms = 0; !cluster_.is_serving(); waited_ms += kPollMs) {
+      if (const Event event = wait(kPollMs, -1); event.signal != 0)
+        return kExitSignalBase + event.signal;
+      if (!cluster_.failure().empty()) return kExitFailed;
+      if (waited_ms > kTimeoutMs) return fail(kExitFailed, "timed out waiting for the server");
+    }
+    return kExitOk;
+  }
+
+  int execute(const std::vector<std::string>& command) {
+    const pid_t pid = fork_dependent(SIGTERM);
+    if (pid < 0) return fail(kExitFailed, error_of(errno, "cannot fork").detail);
+    if (pid == 0) {
+      set_client_environment(cluster_.client_variables());
+      become_command(command);
+    }
+    int status = 0;
+    while (::waitpid(pid, &status, WNOHANG) == 0) {
+      const Event event = wait(idle_timeout_ms(), -1);
+      if (event.signal != 0 && !event.is_from_keyboard) ::kill(pid, event.signal);
+    }
+    return WIFSIGNALED(status) ? kExitSignalBase + WTERMSIG(status) : WEXITSTATUS(status);
+  }
+
+  int serve_until_input_ends() {
+    boost::json::object variables;
+    for (const auto& [name, value] : cluster_.client_variables()) variables[name] = value;
+    fmt::print("{}\n", boost::json::serialize(variables));
+    if (std::fflush(stdout) != 0) return fail(kExitFailed, "cannot write to standard output");
+    while (cluster_.failure().empty()) {
+      const Event event = wait(idle_timeout_ms(), STDIN_FILENO);
+      if (event.signal != 0) return kExitSignalBase + event.signal;
+      std::array<char, 4096> ignored{};
+      if (event.has_input && ::read(STDIN_FILENO, ignored.data(), ignored.size()) <= 0) break;
+    }
+    return kExitOk;
+  }
+
+ private:
+  struct Event {
+    int signal = 0;
+    bool is_from_keyboard = false;  // the command has received it too
+    bool has_input = false;
+  };
+
+  // Only a request of `demo start` has no event.
+  int idle_timeout_ms() const { return cluster_.has_stopped_node() ? 20 : -1; }
+
+  Event wait(int timeout_ms, int input) {
+    std::array<pollfd, 2> sources{{{signals_, POLLIN, 0}, {input, POLLIN, 0}}};
+    ::poll(sources.data(), sources.size(), timeout_ms);
+    Event event{.has_input = sources[1].revents != 0};
+    signalfd_siginfo info{};
+    if (::read(signals_, &info, sizeof info) > 0 && info.ssi_signo != SIGCHLD) {
+      event.signal = static_cast<int>(info.ssi_signo);
+      event.is_from_keyboard =
+          info.ssi_code == SI_KERNEL && (event.signal == SIGINT || event.signal == SIGQUIT);
+    }
+    cluster_.supervise();
+    return event;
+  }
+
+  RunCluster& cluster_;
+  int signals_;
+};
+
+int run_with_temporary_server(const TemporaryRunOptions& options) {
+  for (const std::string& bucket : options.buckets) {
+    if (!is_bucket_name(bucket.substr(0, bucket.find(':')))) return reject_bucket_name(bucket);
+  }
+  const Descriptor signals = intercept_run_signals();
+  if (signals.get() < 0) return fail(kExitFailed, error_of(errno, "signalfd").detail);
+  is_temporary_process() = true;
+  RunDirectory directory;
+  PREDA_CHECK_EXIT(kExitFailed, directory.create());
+  PREDA_TRY_EXIT(kExitUsage, auto settings, load_run_settings(options, directory.path()));
+  RunCluster cluster{std::move(settings)};
+  PREDA_CHECK_EXIT(kExitFailed, cluster.start(directory.path(), options.node_count));
+  RunSupervisor supervisor{cluster, signals.get()};
+  int code = supervisor.wait_until_serving();
+  if (code == kExitOk)
+    code = options.command.empty() ? supervisor.serve_until_input_ends()
+                                   : supervisor.execute(options.command);
+  cluster.stop(code != kExitOk);
+  if (!cluster.failure().empty()) return fail(std::max(code, kExitFailed), cluster.failure());
+  const std::string lines = code == kExitOk ? "" : cluster.notable_log_lines();
+  if (lines.empty()) return code;
+  return fail(code, "the server's last warnings and denied requests:\n" + lines);
+}
+
+}  // namespace
+
+void add_run_command(Command& root) {
+  Command command = root.command("run", "Run a command with a temporary server, for tests");
+  auto& options = command.state<TemporaryRunOptions>();
+  command.runs(run_with_temporary_server, options);
+  command.words_after_dashes("COMMAND", options.command,
+                             "Run this command with the server's AWS variables. Without one, print "
+                             "them as JSON, and serve until standard input closes");
+  command.option("--bucket", options.buckets, "Create this bucket: NAME or NAME:public")
+      .one_per_use();
+  command
+      .option("--apply", options.flags.apply_file, "Apply this file first; see `predastore apply`")
+      .variable("PREDASTORE_APPLY");
+  command
+      .option("--new-buckets", options.new_buckets,
+              "With `open`, new buckets accept ACLs and public policies")
+      .one_of({"private", "open"});
+  command
+      .option("--nodes", options.node_count,
+              "Start a cluster, whose nodes `predastore demo` can kill and start")
+      .range(1U, kDemoNodesMax)
+      .shows_default();
+  command.option("--listen", options.flags.listen,
+                 "Serve S3 of the first node on HOST:PORT (default: a free port on 127.0.0.1)");
+  command.footer(
+      "The data is in TMPDIR, is never synced, and is removed at the end. The exit code is the\n"
+      "command's, and is not 0 if the server has failed.\n\n"
+      "EXAMPLES\n"
+      "    predastore run --bucket uploads -- pytest -x\n"
+      "    predastore run --nodes 3 -- go test ./...\n\n"
+      "SEE ALSO\n  predastore server, predastore demo");
+}
+
+}  // namespace predastore::cli
