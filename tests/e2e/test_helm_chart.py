@@ -69,12 +69,12 @@ class Chart(unittest.TestCase):
         self.assertEqual(pod_of(five), pod_of(render(replicas=1)))
         self.assertIn("predastore-{0...4}.", five["ConfigMap-peers"]["data"]["peers"])
 
-    def test_a_changed_apply_file_restarts_the_pods(self):
+    def test_a_changed_apply_file_restarts_no_pod(self):
         objects = render(apply="# one")
         self.assertEqual(base64.b64decode(objects["Secret-apply"]["data"]["apply.toml"]), b"# one")
         self.assertIn({"name": "PREDASTORE_APPLY", "value": "/run/predastore/apply.toml"},
                       pod_of(objects)["spec"]["containers"][0]["env"])
-        self.assertNotEqual(pod_of(objects), pod_of(render(apply="# two")))
+        self.assertEqual(pod_of(objects), pod_of(render(apply="# two")))
 
     def test_targets_extend_the_apply_file_and_mount_their_secrets(self):
         target = {"url": "https://app.test/?a=1&b=2", "batch": 10, "skipStatuses": [422],

@@ -140,10 +140,21 @@ struct MinioStartup {
   MinioOpenId openid{};
 };
 
+// The apply file of a running node. Used on the home loop, except for `load`.
+struct ApplyFile {
+  using Content = std::shared_ptr<const admin::api::Manifest>;
+  std::function<Result<Content>()> load{};  // blocks
+  Content applied{};
+  std::string read_error{};
+  std::string apply_error{};
+};
+
 // Settings from the environment of `predastore server`: docs/reference/configuration.md.
 struct StartupOptions {
   std::optional<RootKey> root_key{};
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
+  std::shared_ptr<ApplyFile> apply_file{};  // null unless the manifest is from a regular file
+  ApplyFile::Content current_manifest() const { return apply_file ? apply_file->applied : manifest; }
   std::vector<std::string> peer_hosts{};                   // of PREDASTORE_PEERS
   std::string metrics_address{};  // empty: only the admin port serves metrics
   std::uint32_t threads = 0;      // replaces "auto" in the file; 0: not set

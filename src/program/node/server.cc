@@ -55,6 +55,7 @@
 #include "node/startup/minio_conversion.h"
 #include "node/startup/minio_setup.h"
 #include "node/startup/provisioning.h"
+#include "node/startup/apply_file_watch.h"
 #include "node/startup/read_only_storage.h"
 #include "node/startup/side_server.h"
 #include "node/startup_progress.h"
@@ -288,6 +289,7 @@ class Process final : public Platform {
     }
     if (read_only_ == nullptr) {
       PREDA_CO_CHECK(co_await provision(env_, node_.get(), options.tls));
+      if (config_.startup.apply_file) node_->tasks().start(apply_file_.emplace(env_, *node_));
       if (config_.startup.minio.find_directory_buckets)
         node_->tasks().start(bucket_directories_.emplace(env_, *node_));
     } else if (may_convert) {
@@ -560,6 +562,7 @@ class Process final : public Platform {
   bool is_s3_open_ = false;
   std::unique_ptr<http::Server> admin_server_;
   std::optional<BucketDirectoryWatch> bucket_directories_;
+  std::optional<ApplyFileWatch> apply_file_;
   std::optional<SideServer> metrics_server_;
   Clock::TimerId ready_timer_ = 0;
   TaskGroup tasks_;

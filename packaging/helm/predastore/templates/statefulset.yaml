@@ -33,7 +33,7 @@ spec:
         {{- end }}
       annotations:
         # Nodes read these values at startup only.
-        checksum/settings: {{ list .Values.auth $apply | toJson | sha256sum | quote }}
+        checksum/settings: {{ list .Values.auth | toJson | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

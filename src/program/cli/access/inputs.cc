@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <system_error>
@@ -46,6 +47,16 @@ Result<std::string> load_input(const std::string& path) {
   if (const auto problem = node::encoding_problem(raw); !problem.empty())
     return unreadable(problem);
   return normalized_text(raw);
+}
+
+bool can_read_again(const std::string& path) {
+  std::error_code ignored;
+  return path != "-" && std::filesystem::is_regular_file(path, ignored);
+}
+
+Result<std::string> load_regular_input(const std::string& path) {
+  if (can_read_again(path)) return load_input(path);
+  return make_error(ErrorCode::InvalidArgument, fmt::format("cannot read {}: it is missing, or not a regular file", path));
 }
 
 Result<std::string> load_secret_variable(Variables& variables, const std::string& name) {

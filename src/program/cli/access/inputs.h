@@ -13,6 +13,9 @@ namespace predastore::cli {
 // Reads at most 1 MiB; "-" is standard input. Removes a byte order mark and trailing white space,
 // and converts line endings to LF.
 Result<std::string> load_input(const std::string& path);
+bool can_read_again(const std::string& path);
+// Rejects standard input and pipes, which could block.
+Result<std::string> load_regular_input(const std::string& path);
 // Also accepts NAME_FILE. Fails if the variable is unset or empty.
 Result<std::string> load_secret_variable(Variables& variables, const std::string& name);
 

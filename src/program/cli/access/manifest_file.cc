@@ -453,11 +453,11 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
   return make_error(ErrorCode::InvalidArgument, check.report(path));
 }
 
-Result<wire::Manifest> load_manifest(const std::string& path, Variables& variables) {
-  PREDA_TRY(const std::string text, load_input(path));
+Result<wire::Manifest> load_manifest(const std::string& path, Variables& variables, const ManifestSources::Load& load_file) {
+  PREDA_TRY(const std::string text, load_file(path));
   const std::filesystem::path directory = std::filesystem::path{path}.parent_path();
   const ManifestSources sources{
-      [&](const std::string& name) { return load_input((directory / name).string()); },
+      [&](const std::string& name) { return load_file((directory / name).string()); },
       [&](const std::string& name) { return load_secret_variable(variables, name); }};
   return parse_manifest(text, path, sources);
 }

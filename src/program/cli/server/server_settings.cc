@@ -117,11 +117,26 @@ Result<void> add_declared_buckets(NamedValue list, admin::api::Manifest& manifes
     if (entry == buckets.end()) entry = buckets.emplace(entry, name, admin::api::BucketSettings{});
     if (suffix.empty()) continue;
     const bool is_public = suffix == ":public";
-    if (entry->second.is_public == !is_public)
+    if (entry->second.is_public == !is_public || entry->second.public_folders)
       return list.invalid("bucket " + name + " is declared as both public and private");
     entry->second.is_public = is_public;
   }
   return {};
+}
+
+// Null for standard input and pipes, which can be read only once.
+std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path, const Variables& variables,
+                                                    const NamedValue& buckets, node::ApplyFile::Content applied) {
+  if (!can_read_again(path)) return nullptr;
+  auto file = std::make_shared<node::ApplyFile>();
+  file->applied = std::move(applied);
+  file->load = [path, variables, buckets]() -> Result<node::ApplyFile::Content> {
+    Variables copy = variables;
+    PREDA_TRY(auto manifest, load_manifest(path, copy, load_regular_input));
+    PREDA_CHECK(add_declared_buckets(buckets, manifest));
+    return std::make_shared<const admin::api::Manifest>(std::move(manifest));
+  };
+  return file;
 }
 
 Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Variables& variables) {
@@ -136,6 +151,7 @@ Result<node::StartupOptions> load_startup_options(const ServerFlags& flags, Vari
   PREDA_CHECK(add_declared_buckets(buckets, manifest));
   if (!flags.apply_file.empty() || !manifest.buckets.empty())
     startup.manifest = std::make_shared<const admin::api::Manifest>(std::move(manifest));
+  startup.apply_file = watched_apply_file(flags.apply_file, variables, buckets, startup.manifest);
   PREDA_TRY(const NamedValue metrics, variables.load({"PREDASTORE_METRICS_LISTEN"}));
   PREDA_TRY(const auto metrics_at, parse_listen(metrics));
   if (metrics_at) startup.metrics_address = metrics_at->to_string();

@@ -68,7 +68,8 @@ class DeferredTargets final : public PeriodicTask {
     if (config.startup.manifest == nullptr) co_return Result<void>{};
     admin::DeclaredNotifications declared{host_.env, host_.meta, config.region, state,
                                           state->first_account().id};
-    Result<void> stored = co_await declared.plan(*config.startup.manifest);
+    const auto manifest = config.startup.current_manifest();
+    Result<void> stored = co_await declared.plan(*manifest);
     if (stored) stored = co_await declared.store();
     if (stored || stored.error().code != ErrorCode::InvalidArgument) co_return stored;
     telemetry::log_error("failed to apply the declared notifications",

@@ -56,7 +56,7 @@ Task<Result<void>> run_standby_and_apply(const Host* host, const standby::Contro
                                          jobs::JobControl* control) {
   const standby::MirrorContext& mirror = context->mirror;
   PREDA_CO_CHECK(co_await standby::run_standby_job(mirror, context->workers, control));
-  const auto manifest = host->options.config.startup.manifest;
+  const auto manifest = host->options.config.startup.current_manifest();
   if (manifest == nullptr) co_return Result<void>{};
   PREDA_CO_TRY(const auto snapshot,
                co_await standby::fetch_snapshot(&host->meta, &host->env.clock, mirror.deadline()));

@@ -30,6 +30,7 @@
 #include "node/startup/side_server.h"
 #include "standby/store.h"
 #include "telemetry/log.h"
+#include "node/startup/apply_file_watch.h"
 
 namespace predastore::node {
 namespace {
@@ -217,9 +218,6 @@ class Provisioner {
   }
 
   Task<Result<void>> apply_manifest() {
-    admin::ApplyTarget target{env_, node_.meta(), node_.access(), node_.rs(),
-                              node_.config().region};
-    target.view = &node_.view();
     admin::api::Manifest manifest = *wanted_.manifest;
     PREDA_CO_TRY(const bool has_feeds,
                  co_await node_.meta().has_reached(feature::kChangeFeed, deadline()));
@@ -227,17 +225,9 @@ class Provisioner {
       telemetry::log_warn("deferred the declared notifications until the upgrade has finished");
       manifest = admin::without_notifications(std::move(manifest));
     }
-    const auto applied = co_await admin::apply_manifest(target, manifest);
+    const auto content = std::make_shared<const admin::api::Manifest>(std::move(manifest));
+    const auto applied = co_await apply_declared(env_, &node_, content);
     if (!applied) co_return co_await tolerate_rejection(applied.error());
-    if (applied->revoked_keys) std::ranges::for_each(*applied->revoked_keys, warn_revoked_secret);
-    for (const admin::api::AppliedChange& change : applied->changes) {
-      const std::string details =
-          change.details ? fmt::to_string(fmt::join(*change.details, "; ")) : "";
-      telemetry::log_info("applied a declared change", {{"action", change.action},
-                                                        {"kind", change.kind},
-                                                        {"name", change.name},
-                                                        {"details", details}});
-    }
     co_return Result<void>{};
   }
 
@@ -260,6 +250,7 @@ class Provisioner {
     if (wanted_.peer_hosts.size() > 1 && admin::declares_storage(*wanted_.manifest))
       error.code = ErrorCode::Unavailable;
     if (buckets.empty() && !spec) co_return error;
+    if (wanted_.apply_file) wanted_.apply_file->apply_error = error.detail;
     telemetry::log_error("failed to apply the declared buckets and users; serving without them",
                          {{"error", error.detail}});
     co_return Result<void>{};
