@@ -7,6 +7,7 @@
 #include "access/rules/key_users.h"
 #include "access/rules/keys.h"
 #include "access/rules/policies.h"
+#include "access/rules/sign_on.h"
 
 namespace predastore::admin {
 namespace {
@@ -55,6 +56,9 @@ Result<void> AccountEditor::put_principal(Kind kind, const std::string& name,
   }
   if (settings.requests_per_second) entity.set_requests_per_second(*settings.requests_per_second);
   if (settings.bytes_per_second) entity.set_bytes_per_second(*settings.bytes_per_second);
+  if (settings.sso_group) {
+    PREDA_CHECK(access::set_sso_group(transaction_, entity, *settings.sso_group));
+  }
   if (settings.enabled.has_value()) {
     PREDA_CHECK(access::set_user_enabled(transaction_, entity, *settings.enabled));
   }

@@ -20,6 +20,7 @@
 #include "model/bucket_name.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
+#include "admin/access/sso_settings.h"
 
 namespace predastore::admin {
 namespace {
@@ -276,7 +277,7 @@ Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
 }
 
 bool needs_access_control(const api::Manifest& manifest) {
-  return !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
+  return manifest.sso || !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
          !manifest.keys.empty() || std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
            return bucket.second.is_public == true || bucket.second.policy ||
                   bucket.second.public_folders || bucket.second.cors;
@@ -310,6 +311,21 @@ api::Manifest without_revoked_secrets(const AccountEditor& editor, api::Manifest
   return manifest;
 }
 
+// People choose their names at the provider, and must not get the rights of an application.
+Result<void> check_no_person(const AccountEditor& editor, const std::string& name) {
+  const auto user = editor.get(access::Entity::USER, name);
+  if (!user || !(*user)->entity().has_person()) return {};
+  return make_error(ErrorCode::InvalidArgument,
+                    "user " + name + " belongs to a person of single sign-on. Use another name, or grant access with sso_group");
+}
+
+Result<void> put_declared_sso(access::Transaction& transaction, const std::string& account_id, const api::Manifest& manifest) {
+  if (!manifest.sso) return {};
+  if (account_id != transaction.state().first_account().id)
+    return make_error(ErrorCode::InvalidArgument, "only the first account can declare [sso]");
+  return about_entry("sso", "settings", put_sso(transaction, *manifest.sso));
+}
+
 // Each kind refers only to the kinds before it.
 Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest) {
   for (const auto& [name, managed] : manifest.policies) {
@@ -320,12 +336,14 @@ Result<void> put_identities(AccountEditor editor, const api::Manifest& manifest)
         about_entry("group", name, editor.put_principal(access::Entity::GROUP, name, {group})));
   }
   for (const auto& [name, user] : manifest.users) {
+    PREDA_CHECK(check_no_person(editor, name));
     PREDA_CHECK(about_entry("user", name, editor.put_principal(access::Entity::USER, name, user)));
   }
   for (const auto& [id, key] : manifest.keys) {
     if (key.account)
       return make_error(ErrorCode::InvalidArgument,
                         "key " + id + ": a manifest cannot specify a key's account");
+    PREDA_CHECK(check_no_person(editor, key.user.value_or("")));
     PREDA_CHECK(about_entry("key", id, editor.put_key(id, key)));
   }
   return {};
@@ -381,6 +399,7 @@ Task<Result<api::AppliedChanges>> apply_manifest(const ApplyTarget& target,
     edited.mark_as_declaration();
     PREDA_CHECK(access::act_as(edited, target.caller.get()));
     const AccountEditor editor{edited, owner->account.id};
+    PREDA_CHECK(put_declared_sso(edited, owner->account.id, manifest));
     PREDA_CHECK(put_identities(editor, without_revoked_secrets(editor, manifest)));
     applied = compare_identities(edited, owner->account.id, manifest);
     for (const DeclaredBucket& bucket : buckets) {

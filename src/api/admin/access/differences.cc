@@ -14,6 +14,7 @@
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
 #include "admin/access/grants.h"
+#include "access/rules/sign_on.h"
 
 namespace predastore::admin {
 namespace {
@@ -33,6 +34,17 @@ std::string entity_names_of(const access::AccessState& state, const access::Stri
   return names;
 }
 
+IdentitySettings sign_on_settings(const access::Entity& provider) {
+  const access::pb::SignOn usual = access::default_sign_on();
+  const access::pb::SignOn& stored = provider.has_sign_on() ? provider.sign_on() : usual;
+  return {{"url", provider.has_sign_on() ? provider.url() : ""},
+          {"client_id", stored.client_id()},
+          {"display_name", stored.display_name() == usual.display_name() ? "" : stored.display_name()},
+          {"scopes", stored.scopes()},
+          {"claim", stored.claim() == usual.claim() ? "" : stored.claim()},
+          {"key_days", stored.key_days() == usual.key_days() ? "" : std::to_string(stored.key_days())}};
+}
+
 IdentitySettings identity_settings(const access::AccessState& state, const access::Record* record) {
   if (record == nullptr) return {};
   if (record->stored.has_key()) {
@@ -44,6 +56,7 @@ IdentitySettings identity_settings(const access::AccessState& state, const acces
             {"enabled", key.is_enabled() ? "" : "false"}};
   }
   const access::Entity& entity = record->entity();
+  if (entity.kind() == access::Entity::PROVIDER) return sign_on_settings(entity);
   const auto rate = [](std::uint64_t value) { return value == 0 ? "" : std::to_string(value); };
   IdentitySettings settings{{"policies", entity_names_of(state, entity.attached_policies())},
                             {"groups", entity_names_of(state, entity.groups())},
@@ -51,7 +64,8 @@ IdentitySettings identity_settings(const access::AccessState& state, const acces
                             {"requests_per_second", rate(entity.requests_per_second())},
                             {"bytes_per_second", rate(entity.bytes_per_second())},
                             {"enabled", entity.is_disabled() ? "false" : ""},
-                            {"permissions", ""}};
+                            {"sso_group", entity.sso_group()},
+{"permissions", ""}};
   const auto* own = access::find_named(entity.inline_policies(), access::kPermissionsPolicy);
   for (const access::pb::NamedText& each : entity.inline_policies())
     settings[&each == own ? "permissions" : "inline policy " + each.name()] =
@@ -71,11 +85,13 @@ api::AppliedChange describe_identity_change(const access::AccessState& state,
   if (exists) {
     found.compare_secret("secret", {change.before->key().secret(), change.after->key().secret()},
                          true);
+    found.compare_secret("client_secret", {change.before->entity().sign_on().secret(), change.after->entity().sign_on().secret()}, true);
     if (found.changed.empty()) found.changed.emplace_back("store the same settings as declared");
   }
   api::AppliedChange item{exists ? "update" : "create", "key", change.after->key().id()};
   if (change.after->stored.has_entity()) {
     item.kind = access::records::kind_name(change.after->entity().kind());
+    if (change.after->entity().kind() == access::Entity::PROVIDER) item.kind = "sso";
     item.name = change.after->entity().name();
   }
   if (!found.changed.empty()) item.details = std::move(found.changed);
@@ -166,6 +182,16 @@ api::AppliedChanges compare_identities(const access::Transaction& transaction,
   api::AppliedChanges applied;
   for (const access::Transaction::Change& change : transaction.changes())
     applied.changes.push_back(describe_identity_change(state, change));
+  const auto maps_people = [](const auto& group) { return group.second.sso_group.has_value(); };
+  const access::Record* provider = access::find_sign_on(state);
+  if (provider != nullptr && account_id == provider->entity().account() &&
+      (manifest.sso || std::ranges::any_of(manifest.groups, maps_people))) {
+    const api::SsoSettings declared = manifest.sso.value_or(api::SsoSettings{});
+    const std::string& secret = provider->entity().sign_on().secret();
+    Differences found = undeclared_settings(state, provider, encode_json(declared));
+    found.compare_secret("client_secret", {secret, secret}, declared.client_secret.has_value());
+    found.add_to(applied, "sso", provider->entity().name());
+  }
   for (const auto& [name, group] : manifest.groups) {
     const auto record = access::get_entity(state, access::Entity::GROUP, account_id, name);
     undeclared_settings(state, record, encode_json(group)).add_to(applied, "group", name);

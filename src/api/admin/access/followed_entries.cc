@@ -8,6 +8,7 @@
 
 #include "access/identity/record.h"
 #include "admin/buckets/bucket_update.h"
+#include "access/rules/sign_on.h"
 
 namespace predastore::admin {
 
@@ -52,6 +53,11 @@ std::vector<std::string> remove_followed_identities(const access::AccessState& s
     if (follows) removed.push_back("key " + each.first);
     return follows;
   });
+  const access::Record* provider = access::find_sign_on(state);
+  if (manifest.sso && provider != nullptr && provider->is_mirrored()) {
+    manifest.sso.reset();
+    removed.emplace_back("sso");
+  }
   return removed;
 }
 

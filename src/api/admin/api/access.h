@@ -5,6 +5,7 @@
 #include "admin/api/keys.h"
 #include "admin/api/pools.h"
 #include "admin/api/targets.h"
+#include "admin/api/sso.h"
 
 namespace predastore::admin::api {
 
@@ -48,8 +49,10 @@ struct Entity {
   std::string arn{};
   std::int64_t created_ms = 0;
   std::optional<bool> disabled{};  // True for a disabled user.
+  std::optional<Person> person{};  // Of a user that single sign-on has created.
+  std::optional<std::string> sso_group{};
 };
-BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms, disabled))
+BOOST_DESCRIBE_STRUCT(Entity, (), (name, arn, created_ms, disabled, person, sso_group))
 
 struct EntityList {
   std::vector<Entity> entities{};
@@ -78,8 +81,10 @@ BOOST_DESCRIBE_STRUCT(EntityDetails, (Entity),
 struct GroupSettings {
   std::optional<std::string> policy{};  // The inline policy `permissions`; empty removes it.
   std::optional<std::vector<std::string>> policies{};  // Names of managed policies.
+  // Only for a group: the provider's group whose people join it. Empty ends the mapping.
+  std::optional<std::string> sso_group{};
 };
-BOOST_DESCRIBE_STRUCT(GroupSettings, (), (policy, policies))
+BOOST_DESCRIBE_STRUCT(GroupSettings, (), (policy, policies, sso_group))
 
 // A field that is present replaces the stored value.
 struct UserSettings : GroupSettings {
@@ -147,9 +152,10 @@ struct Manifest {
   std::optional<JsonMap<TargetSettings>> targets{};
   std::optional<JsonMap<SetStorageClass>> classes{};
   std::optional<JsonMap<PoolRequest>> pools{};  // Their drives must exist.
+  std::optional<SsoSettings> sso{};  // Only for the first account.
 };
 BOOST_DESCRIBE_STRUCT(Manifest, (),
-                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools))
+                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools, sso))
 
 struct AppliedChange {
   std::string action{};  // One of: create, update, keep.

@@ -20,6 +20,7 @@
 #include "config/config.h"
 #include "config/toml.h"
 #include "model/bucket_name.h"
+#include "admin/access/bucket_plan.h"
 
 namespace predastore::cli {
 namespace {
@@ -37,6 +38,9 @@ class ManifestTable {
 
   const ManifestSources& sources() const { return sources_; }
   bool has(std::string_view key) const { return table_.contains(key); }
+  bool has_array(std::string_view key) const { return table_[key].is_array(); }
+  bool has_tables(std::string_view key) const { return table_[key].is_table() || table_[key].is_array_of_tables(); }
+  std::size_t problem_count() const { return check_.problems.size(); }
 
   // At the key's value, or at the table if it has no such key.
   void report(std::string_view key, std::string message) {
@@ -54,7 +58,7 @@ class ManifestTable {
   std::optional<std::string> text(const char* key) {
     return exact<std::string>(key, "a string in quotes");
   }
-  std::optional<bool> flag(const char* key) { return exact<bool>(key, "true or false"); }
+  std::optional<bool> flag(const char* key, const char* expected = "true or false") { return exact<bool>(key, expected); }
 
   std::optional<std::uint64_t> amount(const char* key) {
     const toml::node* value = find(key);
@@ -74,7 +78,7 @@ class ManifestTable {
     const toml::array* array = value->as_array();
     if (array == nullptr || array->size() > kEntriesMax ||
         !(array->empty() || array->is_homogeneous(toml::node_type::string))) {
-      report(key, fmt::format("{} must be a list of at most {} strings", key, kEntriesMax));
+      report(key, fmt::format("{} must be a list of at most {} strings{}", key, kEntriesMax, std::string_view{key} == "tags" ? R"(, such as ["a=b"])" : ""));
       return std::nullopt;
     }
     std::vector<std::string> items;
@@ -86,7 +90,7 @@ class ManifestTable {
     const toml::node* value = find(key);
     if (value == nullptr) return std::nullopt;
     const auto parsed = value->is_integer() ? value->value<std::uint32_t>() : std::nullopt;
-    if (!parsed) report(key, fmt::format("{} must be a positive whole number", key));
+    if (!parsed) report(key, fmt::format("{} must be a positive whole number{}", key, value->is_string() ? ", without quotes" : ""));
     return parsed;
   }
 
@@ -110,6 +114,27 @@ class ManifestTable {
     if (!name) return std::nullopt;
     const auto content = load(*name);
     return accept(key, content) ? std::optional{*content} : std::nullopt;
+  }
+
+  // Reads the table [KEY], or the tables [[KEY]].
+  template <class Settings>
+  std::vector<Settings> tables(const char* key, Settings (*read)(ManifestTable&)) {
+    std::vector<Settings> items;
+    const auto add = [&](const toml::node& item) {
+      ManifestTable entry{*item.as_table(), sources_, check_};
+      items.push_back(read(entry));
+      entry.reject_unknown_keys(false);
+    };
+    const toml::node* value = find(key);
+    if (value == nullptr) return items;
+    if (!has_tables(key)) {
+      report(key, fmt::format("write it as a table [{}{}]", path_, key));
+    } else if (const toml::array* array = value->as_array()) {
+      for (const toml::node& item : *array) add(item);
+    } else {
+      add(*value);
+    }
+    return items;
   }
 
   // Reads the tables [KEY.NAME].
@@ -219,7 +244,7 @@ wire::PolicySettings read_policy(ManifestTable& table, const std::string& name) 
 
 wire::GroupSettings read_group(ManifestTable& table, const std::string& name) {
   table.accept("", access::NameRule{1, 128}.check("group name", name));
-  return {read_permissions(table), table.list("policies")};
+  return {read_permissions(table), table.list("policies"), table.text("sso_group")};
 }
 
 wire::UserSettings read_user(ManifestTable& table, const std::string& name) {
@@ -306,6 +331,17 @@ wire::TargetSettings read_target(ManifestTable& table, const std::string& name) 
   return target;
 }
 
+wire::SsoSettings read_sso(ManifestTable& table) {
+  if (!table.has("url") || !table.has("client_id")) table.report("", "[sso] needs url and client_id");
+  return {.url = table.text("url"),
+          .client_id = table.text("client_id"),
+          .client_secret = read_target_value(table, "client_secret_file", table.text("client_secret")),
+          .display_name = table.text("display_name"),
+          .scopes = table.text("scopes"),
+          .claim = table.text("claim"),
+          .key_days = table.number("key_days")};
+}
+
 wire::NotificationRule read_notification(ManifestTable& table, const std::string& /*id*/) {
   return {table.text("target").value_or(""),
           table.list("events").value_or(std::vector<std::string>{}),
@@ -348,7 +384,9 @@ wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string&
   const bool selects_all = table.flag("all_keys") == true;
   if (selects_all && has_key_filter(rule))
     table.report("all_keys", "all_keys excludes prefix and tags");
-  if (!selects_all && !has_key_filter(rule) && has_expiry(rule))
+  lifecycle::Rule dated;
+  table.accept("expire_date", admin::edit_rule(dated, wire::LifecycleRule{.expire_date = rule.expire_date}));
+  if (!selects_all && !table.has("prefix") && !table.has("tags") && has_expiry(rule))
     table.report("",
                  "the rule would expire data anywhere in the bucket. Limit it with prefix or tags, "
                  "or confirm with all_keys = true");
@@ -369,6 +407,32 @@ wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::str
           .priority = table.number("priority")};
 }
 
+wire::CorsRule read_cors_rule(ManifestTable& table) {
+  const auto items = [&table](const char* key) { return table.list(key).value_or(std::vector<std::string>{}); };
+  return {items("origins"), items("methods"), items("headers"), items("expose_headers"), table.number("max_age_seconds")};
+}
+
+// A list of origins, or one table for each rule.
+std::optional<std::vector<wire::CorsRule>> read_cors_rules(ManifestTable& table) {
+  std::vector<wire::CorsRule> rules;
+  if (table.has_tables("cors"))
+    rules = table.tables("cors", read_cors_rule);
+  else if (const auto origins = table.list("cors"); origins && !origins->empty())
+    rules.push_back(admin::cors_rule_for(*origins));
+  table.accept("cors", admin::encode_cors_rules(rules));
+  return table.has("cors") ? std::optional{std::move(rules)} : std::nullopt;
+}
+
+// A single string is not a folder, because "false" would then publish one.
+void read_public_access(ManifestTable& table, wire::BucketSettings& bucket) {
+  if (!table.has_array("public")) {
+    bucket.is_public = table.flag("public", R"(true or false, or folders such as ["images/"])");
+    return;
+  }
+  bucket.public_folders = table.list("public");
+  if (bucket.public_folders) table.accept("public", admin::check_public_folders(*bucket.public_folders));
+}
+
 wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
   if (!is_bucket_name(name))
     table.report(
@@ -376,8 +440,9 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
         fmt::format(
             "invalid bucket name \"{}\". Use 3 to 63 lowercase letters, digits, dots and hyphens",
             name));
+  const std::size_t earlier_problems = table.problem_count();
   wire::BucketSettings bucket{
-      table.flag("public"),
+      std::nullopt,
       read_document(table, {.kind = access::policy::PolicyKind::bucket, .bucket = name}),
       read_notifications(table),
       table.text("keep_changes"),
@@ -391,6 +456,12 @@ wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) 
       table.text("pool"),
       table.text("rs"),
       table.flag("force")};
+  read_public_access(table, bucket);
+  bucket.cors = read_cors_rules(table);
+  bucket.quota = table.text("quota");
+  bucket.compression = table.text("compression");
+  if (table.problem_count() > earlier_problems) return bucket;  // others could be their consequence
+  table.accept("", admin::parse_bucket_limits(name, bucket));
   table.accept("", admin::parse_bucket_storage(name, bucket));
   table.accept("", admin::BucketUpdate{BucketRecord{}}.declare(bucket));
   table.accept("", admin::declared_feed_settings(bucket));
@@ -445,6 +516,10 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
     manifest.targets = std::move(targets);
   manifest.classes = root.optional_section("classes", read_class);
   manifest.pools = root.optional_section("pools", read_pool);
+  for (wire::SsoSettings& sso : root.tables("sso", read_sso)) {
+    if (manifest.sso) root.report("sso", "a cluster has only one provider. Write it as [sso]");
+    manifest.sso = std::move(sso);
+  }
   root.reject_unknown_keys(false);
   if (check.problems.empty() && encode_json(manifest).size() > wire::kManifestMaxBytes)
     root.report("", "the file and its policies exceed 2 MiB. Split it");
