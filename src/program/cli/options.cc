@@ -1,10 +1,12 @@
 #include "admin/api/options.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json.hpp>
 
 #include "admin/api/access.h"
+#include "admin/buckets/rule_settings.h"
 #include "base/text.h"
 #include "cli/bench/options.h"
 #include "cli/buckets/rule_commands.h"
@@ -96,7 +98,10 @@ void print_bucket(const api::Bucket& bucket) {
   if (bucket.rules) print_bucket_rules(*bucket.rules);
   if (bucket.part_bytes.value_or(0) > 0)
     fmt::print("\nThe size includes {} of incomplete uploads.\n", size_text(*bucket.part_bytes));
-  if (bucket.is_public == true) fmt::print("\nThe bucket is public.\n");
+  if (bucket.public_folders)
+    fmt::print("\nPublic folders: {}\n", fmt::join(*bucket.public_folders, ", "));
+  else if (bucket.is_public == true)
+    fmt::print("\nThe bucket is public.\n");
   if (bucket.leading_slashes == "strip") fmt::print("\nLeading slashes are removed from keys.\n");
   if (!bucket.encryption) return;
   fmt::print("\nNew objects are encrypted with {}{}{}.\n", *bucket.encryption,
@@ -130,7 +135,59 @@ int print_settings(const ClusterChoice& cluster, const RawReply& reply) {
   return kExitOk;
 }
 
-// Adds the options that `bucket create` and `bucket set` share. Returns the value of --yes.
+struct CorsOptions {
+  std::vector<std::string> origins{};
+  std::vector<std::string> methods{};
+
+  std::optional<std::vector<api::CorsRule>> rules() const {
+    if (origins.empty()) return std::nullopt;
+    if (origins.size() == 1 && origins[0] == "none") return std::vector<api::CorsRule>{};
+    api::CorsRule rule = admin::cors_rule_for(origins);
+    if (!methods.empty()) rule.methods = methods;
+    return std::vector{rule};
+  }
+};
+
+// This and the next function add the options that `bucket create` and `bucket set` share.
+const CorsOptions& add_usage_options(Command& command, auto& request) {
+  command.option("--compression", request.compression, "Compress new objects with this algorithm")
+      .one_of({"default", "none", "lz4", "snappy", "zstd"});
+  command
+      .parsed("--quota", request.quota, unless_empty,
+              "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or "
+              "none")
+      .value_name("SIZE");
+  command.flag("--public", request.is_public, "Let everyone download the objects, without a key");
+  command.flag("--private", request.is_public, "Block all public access", false)
+      .excludes("--public");
+  command
+      .option("--public-folder", request.public_folders,
+              "Let everyone download from this folder, instead of the earlier ones; repeatable")
+      .one_per_use()
+      .non_empty()
+      .excludes("--public")
+      .excludes("--private")
+      .value_name("FOLDER");
+  auto& cors = command.state<CorsOptions>();
+  command
+      .option("--cors", cors.origins,
+              "Replace the CORS rules: allow web pages of this origin, such as "
+              "https://app.example.com, or none; repeatable")
+      .one_per_use()
+      .non_empty()
+      .value_name("ORIGIN");
+  command
+      .option("--cors-methods", cors.methods,
+              "Allow only these methods, such as GET,HEAD (default: all)")
+      .one_per_use()
+      .comma_separated()
+      .non_empty()
+      .needs("--cors")
+      .value_name("METHODS");
+  return cors;
+}
+
+// Returns the value of --yes.
 const bool& add_protection_options(Command& command, auto& request) {
   command.on_off(
       "--versioning", request.versioning,
@@ -160,7 +217,8 @@ void warn_without_redundancy(std::string_view rs, const std::string& bucket) {
 }
 
 int bucket_create(const ClusterChoice& cluster, const std::string& name, const std::string& account,
-                  const api::BucketSettings& settings, bool is_confirmed) {
+                  api::BucketSettings settings, const CorsOptions& cors, bool is_confirmed) {
+  settings.cors = cors.rules();
   if (const auto checked = s3::check_bucket_name(name); !checked)
     return fail(kExitUsage,
                 fmt::format("cannot create bucket \"{}\". {}", name, checked.error().message));
@@ -194,8 +252,9 @@ int bucket_show(const ClusterChoice& cluster, const std::string& name) {
   return call_cluster(cluster, api::kGetBucket, {name}).print(cluster, print_bucket);
 }
 
-int bucket_set(const ClusterChoice& cluster, const std::string& name, const api::SetBucket& request,
-               bool is_confirmed) {
+int bucket_set(const ClusterChoice& cluster, const std::string& name, api::SetBucket request,
+               const CorsOptions& cors, bool is_confirmed) {
+  request.cors = cors.rules();
   if (!is_bucket_path(name)) return reject_bucket_name(name);
   if (api::has_no_fields(request))
     return fail(kExitUsage, "specify a setting to change, such as --compression zstd");
@@ -278,22 +337,17 @@ int cluster_set_all(const ClusterChoice& cluster, const api::SetCluster& request
 }
 
 void add_bucket_set(Command& bucket) {
-  ClusterCommand set{bucket, "set", "Change the versioning, locks, storage or quota of a bucket"};
+  ClusterCommand set{bucket, "set",
+                     "Change a bucket's access, versioning, locks, storage or quota"};
   auto& request = set.state<api::SetBucket>();
   const auto& name = set.argument("NAME", "Bucket name");
-  set.runs(bucket_set, name, request, add_protection_options(set, request));
-  set.option("--compression", request.compression, "Compress new objects with this algorithm")
-      .one_of({"default", "none", "lz4", "snappy", "zstd"});
+  const CorsOptions& cors = add_usage_options(set, request);
+  set.runs(bucket_set, name, request, cors, add_protection_options(set, request));
   set.parsed("--rs", request.rs, unless_empty,
              "Set the Reed-Solomon scheme of new objects, as DATA+PARITY");
-  set.parsed(
-      "--quota", request.quota, unless_empty,
-      "Limit the total size of objects and open uploads: a size such as 10GB or 1.5TiB, or none");
   set.parsed("--pool", request.pool, unless_empty,
              "Store new objects in this pool; `rs migrate` moves the existing ones");
   set.flag("--force", request.force, "Accept a pool that tolerates fewer node failures");
-  set.flag("--public", request.is_public, "Let everyone download the objects, without a key");
-  set.flag("--private", request.is_public, "Block all public access", false).excludes("--public");
   set.option("--leading-slashes", request.leading_slashes,
              "Treat /KEY and KEY as different objects (keep), or as the same one, like MinIO "
              "(strip). Stop clients that write such keys first")
@@ -379,7 +433,9 @@ void add_bucket_commands(Command& root) {
   create.option("--pool", settings.pool, "Store objects in this pool");
   create.option("--rs", settings.rs, "Set the Reed-Solomon scheme, as DATA+PARITY");
   create.flag("--force", settings.force, "Accept a pool that tolerates fewer node failures");
-  create.runs(bucket_create, name, account, settings, add_protection_options(create, settings));
+  const CorsOptions& cors = add_usage_options(create, settings);
+  create.runs(bucket_create, name, account, settings, cors,
+              add_protection_options(create, settings));
   ClusterCommand{bucket, "ls", "List the buckets with their usage"}.sends(api::kListBuckets,
                                                                           print_buckets);
   ClusterCommand show{bucket, "show", "Show bucket usage, settings and rules"};
@@ -403,6 +459,7 @@ void add_bucket_commands(Command& root) {
       "    predastore bucket set logs --quota 10GiB\n"
       "    predastore bucket set photos --keep-changes 7d\n"
       "    predastore bucket set assets --public\n"
+      "    predastore bucket set shop --public-folder images/ --cors https://shop.example.com\n"
       "    predastore bucket restore photos --at 2026-01-31T12:00:00Z --dry-run\n"
       "    predastore bucket set photos --rs 3+2 && predastore rs migrate photos");
 }

@@ -69,11 +69,15 @@ std::string printable_json(std::string_view json) {
   return out;
 }
 
-bool offer_to_cancel() {
-  constexpr int kReplySeconds = 30;
+bool is_interactive() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   const bool is_background = foreground > 0 && foreground != ::getpgrp();
-  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0 || is_background) return true;
+  return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0 && !is_background;
+}
+
+bool offer_to_cancel() {
+  constexpr int kReplySeconds = 30;
+  if (!is_interactive()) return true;
   fmt::print(stderr, "Continue? [y/N] ");
   pollfd input{STDIN_FILENO, POLLIN, 0};
   if (::poll(&input, 1, kReplySeconds * 1000) <= 0) {

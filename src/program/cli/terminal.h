@@ -14,6 +14,7 @@ std::string printable_lines(std::string_view text);
 // JSON with the same characters as \uNNNN, which means the same to its reader.
 std::string printable_json(std::string_view json);
 
+bool is_interactive();  // whether offer_to_cancel() would ask
 // Asks whether to continue, for a command that was released without a question. Scripts must keep
 // working, so this returns true without a terminal. No reply in 30 seconds means no.
 bool offer_to_cancel();

@@ -154,10 +154,12 @@ struct StartupOptions {
   std::optional<RootKey> root_key{};
   std::shared_ptr<const admin::api::Manifest> manifest{};  // null: nothing to apply
   std::shared_ptr<ApplyFile> apply_file{};  // null unless the manifest is from a regular file
-  ApplyFile::Content current_manifest() const { return apply_file ? apply_file->applied : manifest; }
-  std::vector<std::string> peer_hosts{};                   // of PREDASTORE_PEERS
-  std::string metrics_address{};  // empty: only the admin port serves metrics
-  std::uint32_t threads = 0;      // replaces "auto" in the file; 0: not set
+  ApplyFile::Content current_manifest() const {
+    return apply_file ? apply_file->applied : manifest;
+  }
+  std::vector<std::string> peer_hosts{};  // of PREDASTORE_PEERS
+  std::string metrics_address{};          // empty: only the admin port serves metrics
+  std::uint32_t threads = 0;              // replaces "auto" in the file; 0: not set
   // Unless empty, these override the file.
   std::string website_address{};
   std::optional<bool> large_packets{};

@@ -7,10 +7,12 @@ namespace {
 
 constexpr cluster::Advice kRevokedSecretAdvice{
     "revoked_secret",
-    "Replace or remove the key in the environment or the apply file. A changed environment needs a restart."};
+    "Replace or remove the key in the environment or the apply file. A changed environment needs a "
+    "restart."};
 constexpr cluster::Advice kApplyFileAdvice{
     "apply_file",
-    "Correct the file, and check it with `predastore apply FILE --dry-run`. A node does not start with a malformed file."};
+    "Correct the file, and check it with `predastore apply FILE --dry-run`. A node does not start "
+    "with a malformed file."};
 
 Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadline) {
   PREDA_CO_TRY(const auto state, co_await host->identities.latest(deadline));
@@ -26,14 +28,16 @@ Task<Result<FeatureHealth>> check_declared_keys(const Host* host, Instant deadli
       access::is_root_secret_revoked(*state, {root->access_key_id, root->secret_access_key}))
     warn("the environment", root->access_key_id);
   if (config.startup.manifest != nullptr) {
-    for (const std::string& id : admin::find_revoked_keys(*state, *config.startup.current_manifest()))
+    for (const std::string& id :
+         admin::find_revoked_keys(*state, *config.startup.current_manifest()))
       warn("the apply file", id);
   }
   if (const node::ApplyFile* file = config.startup.apply_file.get()) {
     const std::string& problem = file->read_error.empty() ? file->apply_error : file->read_error;
     if (!problem.empty())
-      health.findings.push_back({{.node = config.node_name, .advice = &kApplyFileAdvice},
-                                 "the apply file of node " + config.node_name + " is not applied: " + problem});
+      health.findings.push_back(
+          {{.node = config.node_name, .advice = &kApplyFileAdvice},
+           "the apply file of node " + config.node_name + " is not applied: " + problem});
   }
   co_return health;
 }

@@ -13,6 +13,7 @@
 #include "admin/access/account_editor.h"
 #include "admin/access/bucket_plan.h"
 #include "admin/access/followed_entries.h"
+#include "admin/access/sso_settings.h"
 #include "admin/buckets/bucket_update.h"
 #include "admin/buckets/declared_storage.h"
 #include "admin/targets/declared_notifications.h"
@@ -20,7 +21,6 @@
 #include "model/bucket_name.h"
 #include "model/compression.h"
 #include "model/rs_scheme.h"
-#include "admin/access/sso_settings.h"
 
 namespace predastore::admin {
 namespace {
@@ -277,8 +277,9 @@ Result<void> as_apply_step(std::string_view subject, const Result<void>& stored,
 }
 
 bool needs_access_control(const api::Manifest& manifest) {
-  return manifest.sso || !manifest.policies.empty() || !manifest.groups.empty() || !manifest.users.empty() ||
-         !manifest.keys.empty() || std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
+  return manifest.sso || !manifest.policies.empty() || !manifest.groups.empty() ||
+         !manifest.users.empty() || !manifest.keys.empty() ||
+         std::ranges::any_of(manifest.buckets, [](const auto& bucket) {
            return bucket.second.is_public == true || bucket.second.policy ||
                   bucket.second.public_folders || bucket.second.cors;
          });
@@ -315,11 +316,13 @@ api::Manifest without_revoked_secrets(const AccountEditor& editor, api::Manifest
 Result<void> check_no_person(const AccountEditor& editor, const std::string& name) {
   const auto user = editor.get(access::Entity::USER, name);
   if (!user || !(*user)->entity().has_person()) return {};
-  return make_error(ErrorCode::InvalidArgument,
-                    "user " + name + " belongs to a person of single sign-on. Use another name, or grant access with sso_group");
+  return make_error(ErrorCode::InvalidArgument, "user " + name +
+                                                    " belongs to a person of single sign-on. Use "
+                                                    "another name, or grant access with sso_group");
 }
 
-Result<void> put_declared_sso(access::Transaction& transaction, const std::string& account_id, const api::Manifest& manifest) {
+Result<void> put_declared_sso(access::Transaction& transaction, const std::string& account_id,
+                              const api::Manifest& manifest) {
   if (!manifest.sso) return {};
   if (account_id != transaction.state().first_account().id)
     return make_error(ErrorCode::InvalidArgument, "only the first account can declare [sso]");

@@ -13,8 +13,8 @@
 #include "access/rules/keys.h"
 #include "access/rules/lists.h"
 #include "access/rules/policies.h"
-#include "admin/access/grants.h"
 #include "access/rules/sign_on.h"
+#include "admin/access/grants.h"
 
 namespace predastore::admin {
 namespace {
@@ -37,12 +37,13 @@ std::string entity_names_of(const access::AccessState& state, const access::Stri
 IdentitySettings sign_on_settings(const access::Entity& provider) {
   const access::pb::SignOn usual = access::default_sign_on();
   const access::pb::SignOn& stored = provider.has_sign_on() ? provider.sign_on() : usual;
-  return {{"url", provider.has_sign_on() ? provider.url() : ""},
-          {"client_id", stored.client_id()},
-          {"display_name", stored.display_name() == usual.display_name() ? "" : stored.display_name()},
-          {"scopes", stored.scopes()},
-          {"claim", stored.claim() == usual.claim() ? "" : stored.claim()},
-          {"key_days", stored.key_days() == usual.key_days() ? "" : std::to_string(stored.key_days())}};
+  return {
+      {"url", provider.has_sign_on() ? provider.url() : ""},
+      {"client_id", stored.client_id()},
+      {"display_name", stored.display_name() == usual.display_name() ? "" : stored.display_name()},
+      {"scopes", stored.scopes()},
+      {"claim", stored.claim() == usual.claim() ? "" : stored.claim()},
+      {"key_days", stored.key_days() == usual.key_days() ? "" : std::to_string(stored.key_days())}};
 }
 
 IdentitySettings identity_settings(const access::AccessState& state, const access::Record* record) {
@@ -65,7 +66,7 @@ IdentitySettings identity_settings(const access::AccessState& state, const acces
                             {"bytes_per_second", rate(entity.bytes_per_second())},
                             {"enabled", entity.is_disabled() ? "false" : ""},
                             {"sso_group", entity.sso_group()},
-{"permissions", ""}};
+                            {"permissions", ""}};
   const auto* own = access::find_named(entity.inline_policies(), access::kPermissionsPolicy);
   for (const access::pb::NamedText& each : entity.inline_policies())
     settings[&each == own ? "permissions" : "inline policy " + each.name()] =
@@ -85,7 +86,10 @@ api::AppliedChange describe_identity_change(const access::AccessState& state,
   if (exists) {
     found.compare_secret("secret", {change.before->key().secret(), change.after->key().secret()},
                          true);
-    found.compare_secret("client_secret", {change.before->entity().sign_on().secret(), change.after->entity().sign_on().secret()}, true);
+    found.compare_secret(
+        "client_secret",
+        {change.before->entity().sign_on().secret(), change.after->entity().sign_on().secret()},
+        true);
     if (found.changed.empty()) found.changed.emplace_back("store the same settings as declared");
   }
   api::AppliedChange item{exists ? "update" : "create", "key", change.after->key().id()};

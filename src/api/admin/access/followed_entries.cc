@@ -7,8 +7,8 @@
 #include <set>
 
 #include "access/identity/record.h"
-#include "admin/buckets/bucket_update.h"
 #include "access/rules/sign_on.h"
+#include "admin/buckets/bucket_update.h"
 
 namespace predastore::admin {
 

@@ -4,8 +4,8 @@
 #include "admin/api/classes.h"
 #include "admin/api/keys.h"
 #include "admin/api/pools.h"
-#include "admin/api/targets.h"
 #include "admin/api/sso.h"
+#include "admin/api/targets.h"
 
 namespace predastore::admin::api {
 
@@ -152,10 +152,11 @@ struct Manifest {
   std::optional<JsonMap<TargetSettings>> targets{};
   std::optional<JsonMap<SetStorageClass>> classes{};
   std::optional<JsonMap<PoolRequest>> pools{};  // Their drives must exist.
-  std::optional<SsoSettings> sso{};  // Only for the first account.
+  std::optional<SsoSettings> sso{};             // Only for the first account.
 };
 BOOST_DESCRIBE_STRUCT(Manifest, (),
-                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools, sso))
+                      (policies, groups, users, keys, buckets, dry_run, targets, classes, pools,
+                       sso))
 
 struct AppliedChange {
   std::string action{};  // One of: create, update, keep.

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "cli/access/access_options.h"
 #include "cli/access/manifest_file.h"
@@ -8,6 +10,7 @@
 #include "cli/cluster/answer_fields.h"
 #include "cli/commands.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
 
 namespace predastore::cli {
 namespace {
@@ -58,12 +61,50 @@ int account_remove(const AccessArguments& given) {
                        "removed account " + given.name);
 }
 
-int apply_file(const AccessArguments& given, const std::string& file, bool is_dry_run) {
+std::string differences_text(const api::AppliedChanges& applied, bool is_dry_run) {
+  std::string text;
+  const auto add = [&](const api::AppliedChange& change, const std::string& done) {
+    text += fmt::format("{} {} {}\n", is_dry_run ? "would " + change.action : done, change.kind,
+                        change.name);
+    for (const std::string& detail : change.details.value_or(std::vector<std::string>{}))
+      text += fmt::format("  {}\n", detail);
+    for (const auto& [id, preview] : change.previews.value_or(JsonMap<api::RulePreview>{}))
+      text += preview_text(id, preview, "  ");
+  };
+  for (const std::string& entry : applied.followed.value_or(std::vector<std::string>{}))
+    text += fmt::format("skipped {}: this standby takes it from its source\n", entry);
+  for (const api::AppliedChange& change : applied.changes) add(change, change.action + "d");
+  for (const api::AppliedChange& change : applied.kept.value_or(std::vector<api::AppliedChange>{}))
+    add(change, "kept");
+  return text.empty() ? "no changes\n" : text;
+}
+
+int confirm_declared_deletions(const AccessArguments& given, api::Manifest manifest) {
+  const auto has_rules = [](const auto& bucket) { return bucket.second.lifecycle.has_value(); };
+  if (!is_interactive() || std::ranges::none_of(manifest.buckets, has_rules)) return kExitOk;
+  manifest.dry_run = true;
+  const auto plan = call_cluster(given.cluster, api::kApply, {given.account}, manifest);
+  const auto deletes = [](const api::AppliedChange& change) {
+    return change.previews && std::ranges::any_of(*change.previews, [](const auto& each) {
+             return may_delete_now(each.second);
+           });
+  };
+  if (std::ranges::none_of(plan.body.changes, deletes)) return plan.exit_code;
+  fmt::print(stderr, "{}", differences_text(plan.body, true));
+  if (offer_to_cancel()) return kExitOk;
+  return fail(kExitFailed, "the file was not applied. Pass --yes to skip the question");
+}
+
+int apply_file(const AccessArguments& given, const std::string& file, bool is_dry_run,
+               bool is_confirmed) {
   Variables variables = Variables::of_process();
   PREDA_TRY_EXIT(kExitUsage, auto manifest, load_manifest(file, variables));
   for (const std::string& warning : manifest_warnings(manifest))
     fmt::print(stderr, "warning: {}\n", printable(warning));
   for (const auto& [name, bucket] : manifest.buckets) warn_about_declared_rules(name, bucket);
+  if (!is_dry_run && !is_confirmed) {
+    if (const int code = confirm_declared_deletions(given, manifest); code != kExitOk) return code;
+  }
   manifest.dry_run = is_dry_run;
   return call_cluster(given.cluster, api::kApply, {given.account}, manifest)
       .print(given.cluster, [&](const api::AppliedChanges& applied) {
@@ -77,15 +118,7 @@ int apply_file(const AccessArguments& given, const std::string& file, bool is_dr
                      "warning: account {0} is disabled, so its keys do not work. To enable it, run "
                      "`predastore account enable {0}`\n",
                      given.account);
-        for (const std::string& entry : applied.followed.value_or(std::vector<std::string>{}))
-          fmt::print("skipped {}: this standby takes it from its source\n", entry);
-        if (applied.changes.empty()) fmt::print("no changes\n");
-        for (const api::AppliedChange& change : applied.changes) {
-          fmt::print("{} {} {}\n", is_dry_run ? "would " + change.action : change.action + "d",
-                     change.kind, change.name);
-          for (const std::string& detail : change.details.value_or(std::vector<std::string>{}))
-            fmt::print("  {}\n", detail);
-        }
+        fmt::print("{}", differences_text(applied, is_dry_run));
       });
 }
 
@@ -119,16 +152,18 @@ void add_access_commands(Command& root) {
                       "Create or update buckets, users, keys, policies and targets from a file"};
   const auto& file = apply.argument("FILE", "The TOML file; - is standard input");
   apply["FILE"].non_empty();
+  const bool& is_dry_run =
+      apply.flag("--dry-run", "Validate the file and print the changes without applying them");
   apply.runs(
-      apply_file, file,
-      apply.flag("--dry-run", "Validate the file and print the changes without applying them"));
+      apply_file, file, is_dry_run,
+      apply.flag("--yes",
+                 "Confirm lifecycle rules that delete existing objects, to skip the question"));
   apply.in_account();
   apply.footer(
       "The file has the tables [buckets.NAME], [users.NAME], [groups.NAME], [policies.NAME],\n"
-      "[keys.ID], [targets.NAME], [classes.NAME] and [pools.NAME]. No resource is deleted, and\n"
-      "an invalid file changes nothing. If a bucket declares rules of a kind, its other\n"
-      "`lifecycle` rules are disabled, `replication` rules kept, and `notifications` removed.\n"
-      "A disabled rule stays disabled unless it has `enabled = true`.\n\n"
+      "[keys.ID], [targets.NAME], [classes.NAME], [pools.NAME] and [sso]. No resource is\n"
+      "deleted, and an invalid file changes nothing. The output lists each difference of a\n"
+      "declared resource, including the settings that stay because the file omits them.\n\n"
       "EXAMPLES\n"
       "    predastore apply access.toml --dry-run\n"
       "    predastore apply access.toml");

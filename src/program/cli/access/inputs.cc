@@ -56,7 +56,8 @@ bool can_read_again(const std::string& path) {
 
 Result<std::string> load_regular_input(const std::string& path) {
   if (can_read_again(path)) return load_input(path);
-  return make_error(ErrorCode::InvalidArgument, fmt::format("cannot read {}: it is missing, or not a regular file", path));
+  return make_error(ErrorCode::InvalidArgument,
+                    fmt::format("cannot read {}: it is missing, or not a regular file", path));
 }
 
 Result<std::string> load_secret_variable(Variables& variables, const std::string& name) {

@@ -10,6 +10,7 @@
 #include "access/access_keys.h"
 #include "access/policy/parse.h"
 #include "access/rules/validation.h"
+#include "admin/access/bucket_plan.h"
 #include "admin/access/grants.h"
 #include "admin/buckets/bucket_update.h"
 #include "admin/buckets/declared_storage.h"
@@ -20,7 +21,6 @@
 #include "config/config.h"
 #include "config/toml.h"
 #include "model/bucket_name.h"
-#include "admin/access/bucket_plan.h"
 
 namespace predastore::cli {
 namespace {
@@ -39,7 +39,9 @@ class ManifestTable {
   const ManifestSources& sources() const { return sources_; }
   bool has(std::string_view key) const { return table_.contains(key); }
   bool has_array(std::string_view key) const { return table_[key].is_array(); }
-  bool has_tables(std::string_view key) const { return table_[key].is_table() || table_[key].is_array_of_tables(); }
+  bool has_tables(std::string_view key) const {
+    return table_[key].is_table() || table_[key].is_array_of_tables();
+  }
   std::size_t problem_count() const { return check_.problems.size(); }
 
   // At the key's value, or at the table if it has no such key.
@@ -58,7 +60,9 @@ class ManifestTable {
   std::optional<std::string> text(const char* key) {
     return exact<std::string>(key, "a string in quotes");
   }
-  std::optional<bool> flag(const char* key, const char* expected = "true or false") { return exact<bool>(key, expected); }
+  std::optional<bool> flag(const char* key, const char* expected = "true or false") {
+    return exact<bool>(key, expected);
+  }
 
   std::optional<std::uint64_t> amount(const char* key) {
     const toml::node* value = find(key);
@@ -78,7 +82,8 @@ class ManifestTable {
     const toml::array* array = value->as_array();
     if (array == nullptr || array->size() > kEntriesMax ||
         !(array->empty() || array->is_homogeneous(toml::node_type::string))) {
-      report(key, fmt::format("{} must be a list of at most {} strings{}", key, kEntriesMax, std::string_view{key} == "tags" ? R"(, such as ["a=b"])" : ""));
+      report(key, fmt::format("{} must be a list of at most {} strings{}", key, kEntriesMax,
+                              std::string_view{key} == "tags" ? R"(, such as ["a=b"])" : ""));
       return std::nullopt;
     }
     std::vector<std::string> items;
@@ -90,7 +95,9 @@ class ManifestTable {
     const toml::node* value = find(key);
     if (value == nullptr) return std::nullopt;
     const auto parsed = value->is_integer() ? value->value<std::uint32_t>() : std::nullopt;
-    if (!parsed) report(key, fmt::format("{} must be a positive whole number{}", key, value->is_string() ? ", without quotes" : ""));
+    if (!parsed)
+      report(key, fmt::format("{} must be a positive whole number{}", key,
+                              value->is_string() ? ", without quotes" : ""));
     return parsed;
   }
 
@@ -332,14 +339,16 @@ wire::TargetSettings read_target(ManifestTable& table, const std::string& name) 
 }
 
 wire::SsoSettings read_sso(ManifestTable& table) {
-  if (!table.has("url") || !table.has("client_id")) table.report("", "[sso] needs url and client_id");
-  return {.url = table.text("url"),
-          .client_id = table.text("client_id"),
-          .client_secret = read_target_value(table, "client_secret_file", table.text("client_secret")),
-          .display_name = table.text("display_name"),
-          .scopes = table.text("scopes"),
-          .claim = table.text("claim"),
-          .key_days = table.number("key_days")};
+  if (!table.has("url") || !table.has("client_id"))
+    table.report("", "[sso] needs url and client_id");
+  return {
+      .url = table.text("url"),
+      .client_id = table.text("client_id"),
+      .client_secret = read_target_value(table, "client_secret_file", table.text("client_secret")),
+      .display_name = table.text("display_name"),
+      .scopes = table.text("scopes"),
+      .claim = table.text("claim"),
+      .key_days = table.number("key_days")};
 }
 
 wire::NotificationRule read_notification(ManifestTable& table, const std::string& /*id*/) {
@@ -385,7 +394,8 @@ wire::LifecycleRule read_lifecycle_rule(ManifestTable& table, const std::string&
   if (selects_all && has_key_filter(rule))
     table.report("all_keys", "all_keys excludes prefix and tags");
   lifecycle::Rule dated;
-  table.accept("expire_date", admin::edit_rule(dated, wire::LifecycleRule{.expire_date = rule.expire_date}));
+  table.accept("expire_date",
+               admin::edit_rule(dated, wire::LifecycleRule{.expire_date = rule.expire_date}));
   if (!selects_all && !table.has("prefix") && !table.has("tags") && has_expiry(rule))
     table.report("",
                  "the rule would expire data anywhere in the bucket. Limit it with prefix or tags, "
@@ -408,8 +418,11 @@ wire::ReplicationRule read_replication_rule(ManifestTable& table, const std::str
 }
 
 wire::CorsRule read_cors_rule(ManifestTable& table) {
-  const auto items = [&table](const char* key) { return table.list(key).value_or(std::vector<std::string>{}); };
-  return {items("origins"), items("methods"), items("headers"), items("expose_headers"), table.number("max_age_seconds")};
+  const auto items = [&table](const char* key) {
+    return table.list(key).value_or(std::vector<std::string>{});
+  };
+  return {items("origins"), items("methods"), items("headers"), items("expose_headers"),
+          table.number("max_age_seconds")};
 }
 
 // A list of origins, or one table for each rule.
@@ -430,7 +443,8 @@ void read_public_access(ManifestTable& table, wire::BucketSettings& bucket) {
     return;
   }
   bucket.public_folders = table.list("public");
-  if (bucket.public_folders) table.accept("public", admin::check_public_folders(*bucket.public_folders));
+  if (bucket.public_folders)
+    table.accept("public", admin::check_public_folders(*bucket.public_folders));
 }
 
 wire::BucketSettings read_bucket(ManifestTable& table, const std::string& name) {
@@ -528,7 +542,8 @@ Result<wire::Manifest> parse_manifest(std::string_view text, const std::string& 
   return make_error(ErrorCode::InvalidArgument, check.report(path));
 }
 
-Result<wire::Manifest> load_manifest(const std::string& path, Variables& variables, const ManifestSources::Load& load_file) {
+Result<wire::Manifest> load_manifest(const std::string& path, Variables& variables,
+                                     const ManifestSources::Load& load_file) {
   PREDA_TRY(const std::string text, load_file(path));
   const std::filesystem::path directory = std::filesystem::path{path}.parent_path();
   const ManifestSources sources{

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "admin/api/access.h"
-#include "cli/server/variables.h"
 #include "cli/access/inputs.h"
+#include "cli/server/variables.h"
 
 // The TOML file of `predastore apply`: docs/reference/iam.md.
 namespace predastore::cli {
@@ -22,6 +22,7 @@ struct ManifestSources {
 Result<admin::api::Manifest> parse_manifest(std::string_view text, const std::string& path,
                                             const ManifestSources& sources);
 // Paths in the file are relative to its directory.
-Result<admin::api::Manifest> load_manifest(const std::string& path, Variables& variables, const ManifestSources::Load& load_file = load_input);
+Result<admin::api::Manifest> load_manifest(const std::string& path, Variables& variables,
+                                           const ManifestSources::Load& load_file = load_input);
 
 }  // namespace predastore::cli

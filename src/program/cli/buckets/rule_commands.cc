@@ -9,7 +9,10 @@
 #include "base/text.h"
 #include "cli/cluster/answer_fields.h"
 #include "cli/cluster/cluster_command.h"
+#include "cli/counted.h"
 #include "cli/table.h"
+#include "cli/terminal.h"
+#include "env/host.h"
 #include "model/bucket_name.h"
 
 namespace predastore::cli {
@@ -33,12 +36,15 @@ std::string rule_options_text(const boost::json::value& rule) {
   return fmt::to_string(fmt::join(options, ", "));
 }
 
-void print_rule_table(const char* title, const auto& rules) {
-  if (rules.empty()) return;
+std::string rule_table_text(const char* title, const auto& rules) {
   Table table{title, "SETTINGS"};
   for (const auto& [id, rule] : rules)
     table.add(id, rule_options_text(boost::json::parse(encode_json(rule))));
-  fmt::print("\n{}", table.text());
+  return table.text();
+}
+
+void print_rule_table(const char* title, const auto& rules) {
+  if (!rules.empty()) fmt::print("\n{}", rule_table_text(title, rules));
 }
 
 struct RuleArguments {
@@ -46,21 +52,14 @@ struct RuleArguments {
   api::ChangeBucketRule request;
   std::string bucket{};
   bool is_confirmed = false;
+  bool is_dry_run = false;
 };
 
 // A forgotten filter must not empty the bucket.
-int check_expiry_scope(const ClusterChoice& cluster, const RuleArguments& given) {
-  const auto& rule = given.request.lifecycle;
-  if (given.is_confirmed || !rule || !has_expiry(*rule) || has_key_filter(*rule)) return kExitOk;
-  if (given.verb == "set") {
-    const auto reply = call_cluster(cluster, api::kGetBucket, {given.bucket});
-    if (reply.exit_code != kExitOk) return reply.exit_code;
-    const auto is_unfiltered = [&given](const auto& stored) {
-      return stored.first == printable(given.request.id) && !has_key_filter(stored.second);
-    };
-    if (!reply.body.rules || std::ranges::none_of(reply.body.rules->lifecycle, is_unfiltered))
-      return kExitOk;
-  }
+int check_expiry_scope(const RuleArguments& given, const api::LifecycleRule& rule,
+                       const api::LifecycleRule& stored) {
+  if (given.is_confirmed || !has_expiry(rule) || has_key_filter(rule) || has_key_filter(stored))
+    return kExitOk;
   return fail(kExitUsage,
               fmt::format("the rule would expire data anywhere in bucket {}, including existing "
                           "versions. Limit it with --prefix or --tag, or confirm with --yes",
@@ -88,14 +87,97 @@ void note_literal_prefix(const auto& rule) {
                printable(*rule.prefix));
 }
 
+// Nullopt if the request is rejected, as by an older server. The change itself reports the cause.
+std::optional<api::RulePreview> fetch_rule_preview(const ClusterChoice& cluster,
+                                                   const std::string& bucket,
+                                                   const api::PreviewRule& request) {
+  auto config = config_of_cluster(cluster.config_file, cluster.directory);
+  if (!config) return std::nullopt;
+  ProductionHost host{1};
+  config->nodes = load_known_nodes(host, *config);
+  const auto response = call_admin(host, *config, api::kPreviewRule, {bucket}, request);
+  if (!response || response->status >= 500)
+    return api::RulePreview{.is_estimate = true, .is_lower_bound = true, .rule = request.rule};
+  if (response->status >= 400) return std::nullopt;
+  return decode_response<api::RulePreview>(response->body);
+}
+
+// Scripts are not asked. Only a shorter age that acts like a past date stops them.
+int confirm_rule_effect(const RuleArguments& given, const api::RulePreview& preview,
+                        const api::LifecycleRule& stored) {
+  if (given.is_confirmed || preview.rule.enabled == false || !may_delete_now(preview))
+    return kExitOk;
+  if (!offer_to_cancel())
+    return fail(kExitFailed, "the rule was not stored. Pass --yes to skip the question");
+  const bool is_shortened = stored.enabled == true && preview.rule.expire_days < stored.expire_days;
+  const bool expires_all = !preview.is_estimate && preview.due_objects > 0 &&
+                           preview.due_objects == preview.matching_objects;
+  if (is_interactive() || !is_shortened || !expires_all) return kExitOk;
+  return fail(kExitUsage,
+              "with the shorter age, all selected objects would expire now. Confirm with --yes");
+}
+
+// Prints the counts. Returns kExitOk if the rule may be stored.
+int review_lifecycle_rule(const ClusterChoice& cluster, const RuleArguments& given,
+                          const api::LifecycleRule& rule) {
+  const std::string id = printable(given.request.id);
+  api::PreviewRule request{rule};
+  api::LifecycleRule stored;
+  if (given.verb == "set") {
+    const auto reply = call_cluster(cluster, api::kGetBucket, {given.bucket});
+    if (reply.exit_code != kExitOk) return reply.exit_code;
+    const auto rules = reply.body.rules.value_or(api::BucketRules{}).lifecycle;
+    const auto found =
+        std::ranges::find_if(rules, [&id](const auto& each) { return each.first == id; });
+    if (found == rules.end())
+      return fail(
+          kExitNotFound,
+          fmt::format("rule {} does not exist; see `predastore bucket show {}`", id, given.bucket));
+    stored = found->second;
+    request.id = given.request.id;
+  }
+  if (given.is_dry_run)
+    return call_cluster(cluster, api::kPreviewRule, {given.bucket}, request)
+        .print(cluster, [&id](const api::RulePreview& counts) {
+          fmt::print("{}", preview_text(id, counts));
+        });
+  if (const int code = check_expiry_scope(given, rule, stored); code != kExitOk) return code;
+  if (const int code = check_expiry_date(given); code != kExitOk) return code;
+  if (given.verb == "set" && rule.enabled == false)
+    return kExitOk;  // stopping a rule must not wait
+  const auto preview = fetch_rule_preview(cluster, given.bucket, request);
+  if (!preview) return kExitOk;
+  fmt::print(stderr, "{}", preview_text(id, *preview));
+  return confirm_rule_effect(given, *preview, stored);
+}
+
+int list_bucket_rules(const ClusterChoice& cluster, const RuleArguments& given) {
+  if (!is_bucket_name(given.bucket)) return reject_bucket_name(given.bucket);
+  auto reply = call_cluster(cluster, api::kGetBucket, {given.bucket});
+  if (reply.exit_code != kExitOk) return reply.exit_code;
+  api::Bucket unfiltered;  // Table escapes its cells
+  (void)decode_json(reply.json, unfiltered);
+  const api::BucketRules all = unfiltered.rules.value_or(api::BucketRules{});
+  const bool is_lifecycle = given.request.lifecycle.has_value();
+  reply.json =
+      printable_json(is_lifecycle ? encode_json(all.lifecycle) : encode_json(all.replication)) +
+      "\n";
+  return reply.print(cluster, [&](const api::Bucket&) {
+    fmt::print("{}", is_lifecycle ? rule_table_text("RULE", all.lifecycle)
+                                  : rule_table_text("RULE", all.replication));
+  });
+}
+
 int send_rule_change(const ClusterChoice& cluster, const RuleArguments& given) {
   const api::ChangeBucketRule& request = given.request;
   if (!is_bucket_name(given.bucket)) return reject_bucket_name(given.bucket);
   if (given.verb == "set" && api::has_no_fields(request.lifecycle.value_or(api::LifecycleRule{})) &&
       api::has_no_fields(request.replication.value_or(api::ReplicationRule{})))
     return fail(kExitUsage, "specify a setting to change, such as --enabled off");
-  if (const int code = check_expiry_scope(cluster, given); code != kExitOk) return code;
-  if (const int code = check_expiry_date(given); code != kExitOk) return code;
+  if (request.lifecycle && given.verb != "remove") {
+    const int code = review_lifecycle_rule(cluster, given, *request.lifecycle);
+    if (code != kExitOk || given.is_dry_run) return code;
+  }
   return call_cluster(cluster, api::kChangeBucketRule, {given.bucket, given.verb}, request)
       .print(cluster, [&](const api::BucketRules& rules) {
         fmt::print("{}d rule {}\n", given.verb == "set" ? "update" : given.verb,
@@ -190,13 +272,20 @@ void add_rule_verbs(Command& group, const api::ChangeBucketRule& empty) {
     if (auto& rule = given.request.replication) add_rule_options(command, *rule);
     if (auto& rule = given.request.lifecycle) {
       add_rule_options(command, *rule);
-      command.flag("--yes", given.is_confirmed,
-                   "Confirm an expiry without a prefix or tag, or on a past date");
+      command.flag(
+          "--yes", given.is_confirmed,
+          "Confirm an expiry of existing objects, without a prefix or tag, or on a past date");
+      command.flag("--dry-run", given.is_dry_run,
+                   "Count the matching and the due objects, and change nothing");
     }
   };
   add("create", "create", "Create a rule");
   add("set", "set", "Change the given settings of a rule, and keep the others");
   add("rm", "remove", "Remove a rule");
+  ClusterCommand list{group, "ls", "List a bucket's rules"};
+  auto& listed = list.state(RuleArguments{"", empty});
+  list.runs(list_bucket_rules, listed);
+  list.option("BUCKET", listed.bucket, "Bucket name").required();
 }
 
 }  // namespace
@@ -215,32 +304,69 @@ void warn_about_declared_rules(const std::string& bucket, const api::BucketSetti
   }
 }
 
+bool may_delete_now(const api::RulePreview& preview) {
+  if (preview.is_estimate && (has_expiry(preview.rule) || preview.keys_examined == 0)) return true;
+  return preview.due_objects + preview.due_versions + preview.due_uploads > 0;
+}
+
+std::string preview_text(const std::string& rule_id, const api::RulePreview& preview,
+                         std::string_view indent) {
+  if (preview.is_estimate && preview.keys_examined == 0)
+    return fmt::format("{}rule {}: failed to count the objects that are due\n", indent, rule_id);
+  const char* about = preview.is_lower_bound ? "at least " : preview.is_estimate ? "about " : "";
+  const auto amount = [about](std::uint64_t objects, std::uint64_t versions) {
+    return about + counted(objects, "object") +
+           (versions > 0 ? " and " + counted(versions, "noncurrent version") : "");
+  };
+  std::string text = fmt::format("{}rule {} matches {}; due {}: {}", indent, rule_id,
+                                 amount(preview.matching_objects, preview.matching_versions),
+                                 preview.rule.enabled == false ? "if enabled" : "now",
+                                 amount(preview.due_objects, preview.due_versions));
+  if (preview.due_bytes > 0) text += fmt::format(" ({})", size_text(preview.due_bytes));
+  if (preview.due_transitions > 0) text += ", " + counted(preview.due_transitions, "transition");
+  if (preview.due_uploads > 0) text += ", " + counted(preview.due_uploads, "incomplete upload");
+  const auto note = [&](std::string_view line) {
+    text += fmt::format("\n{}note: {}", indent, line);
+  };
+  if (preview.is_estimate)
+    note("this is an estimate from the first " + counted(preview.keys_examined, "key"));
+  if (preview.keys_examined == 0 && !preview.rule.prefix.value_or("").empty())
+    note("no key has this prefix yet. A prefix omits the bucket's name and the slash after it");
+  if (preview.keeps_versions && has_expiry(preview.rule) && !preview.rule.noncurrent_expire_days)
+    note("with versioning, expiry frees no space unless a rule has --noncurrent-expire-days");
+  return text + "\n";
+}
+
 void print_bucket_rules(const api::BucketRules& rules) {
   print_rule_table("LIFECYCLE RULE", rules.lifecycle);
   print_rule_table("NOTIFICATION RULE", rules.notifications);
   print_rule_table("REPLICATION RULE", rules.replication);
+  JsonMap<api::CorsRule> cors;
+  for (const api::CorsRule& rule : rules.cors.value_or(std::vector<api::CorsRule>{}))
+    cors.emplace_back(std::to_string(cors.size() + 1), rule);
+  print_rule_table("CORS RULE", cors);
 }
 
 void add_bucket_rule_commands(Command& bucket) {
   Command expiry = bucket.group("lifecycle", "Manage the rules that expire and move objects");
   add_rule_verbs(expiry, {.lifecycle = api::LifecycleRule{}});
   expiry.footer(
-      "Rules also apply to existing objects. To preview one, create it with --enabled off, and\n"
-      "run `predastore lifecycle dry-run BUCKET --include-disabled`.\n"
-      "`predastore bucket show BUCKET` lists the rules.\n\n"
+      "Rules also apply to existing objects. The commands count those that are due, and ask in a\n"
+      "terminal before deleting any. `predastore lifecycle dry-run BUCKET` lists them by name.\n\n"
       "EXAMPLES\n"
       "    predastore bucket lifecycle create logs old --prefix app/ --expire-days 90\n"
       "    predastore bucket lifecycle set logs old --transition STANDARD_IA:30\n"
+      "    predastore bucket lifecycle ls logs\n"
       "    predastore bucket lifecycle rm logs old");
   Command copies =
       bucket.group("replication", "Manage the rules that copy objects to an s3 target");
   add_rule_verbs(copies, {.replication = api::ReplicationRule{}});
   copies.footer(
-      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n"
-      "`predastore bucket show BUCKET` lists the rules.\n\n"
+      "`predastore replication status` shows the progress. Removing a rule keeps its replicas.\n\n"
       "EXAMPLES\n"
       "    predastore bucket replication create photos all --target offsite\n"
       "    predastore bucket replication set photos all --deletes on\n"
+      "    predastore bucket replication ls photos\n"
       "    predastore bucket replication rm photos all");
 }
 

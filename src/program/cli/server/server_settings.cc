@@ -125,8 +125,10 @@ Result<void> add_declared_buckets(NamedValue list, admin::api::Manifest& manifes
 }
 
 // Null for standard input and pipes, which can be read only once.
-std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path, const Variables& variables,
-                                                    const NamedValue& buckets, node::ApplyFile::Content applied) {
+std::shared_ptr<node::ApplyFile> watched_apply_file(const std::string& path,
+                                                    const Variables& variables,
+                                                    const NamedValue& buckets,
+                                                    node::ApplyFile::Content applied) {
   if (!can_read_again(path)) return nullptr;
   auto file = std::make_shared<node::ApplyFile>();
   file->applied = std::move(applied);

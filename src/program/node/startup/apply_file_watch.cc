@@ -21,12 +21,17 @@ void log_declared_difference(const admin::api::AppliedChange& change) {
   std::vector<std::string> lines = change.details.value_or(std::vector<std::string>{});
   if (change.previews) lines.push_back("previews: " + encode_json(*change.previews));
   const std::string details = fmt::to_string(fmt::join(lines, "; "));
-  const char* event = change.action == "keep" ? "kept undeclared settings" : "applied a declared change";
-  telemetry::log_info(event, {{"action", change.action}, {"kind", change.kind}, {"name", change.name}, {"details", details}});
+  const char* event =
+      change.action == "keep" ? "kept undeclared settings" : "applied a declared change";
+  telemetry::log_info(event, {{"action", change.action},
+                              {"kind", change.kind},
+                              {"name", change.name},
+                              {"details", details}});
 }
 
 // Nobody reads the result of a reload, so deleting a bucket's last rule must stop that rule.
-ApplyFile::Content with_removed_rules_disabled(admin::api::Manifest manifest, const ApplyFile& file) {
+ApplyFile::Content with_removed_rules_disabled(admin::api::Manifest manifest,
+                                               const ApplyFile& file) {
   for (const auto& [name, previous] : file.applied->buckets) {
     if (!previous.lifecycle || previous.lifecycle->empty()) continue;
     for (auto& [other, bucket] : manifest.buckets) {
@@ -43,9 +48,11 @@ Task<Result<void>> apply_declared(Environment env, Node* node, ApplyFile::Conten
   target.view = &node->view();
   PREDA_CO_TRY(const auto applied, co_await admin::apply_manifest(target, *declared));
   for (const std::string& id : applied.revoked_keys.value_or(std::vector<std::string>{}))
-    telemetry::log_warn("ignored a declared secret, because it was revoked. Declare a new secret", {{"access_key_id", id}});
+    telemetry::log_warn("ignored a declared secret, because it was revoked. Declare a new secret",
+                        {{"access_key_id", id}});
   std::ranges::for_each(applied.changes, log_declared_difference);
-  if (applied.kept && node->config().startup.apply_file) std::ranges::for_each(*applied.kept, log_declared_difference);
+  if (applied.kept && node->config().startup.apply_file)
+    std::ranges::for_each(*applied.kept, log_declared_difference);
   co_return Result<void>{};
 }
 

@@ -25,12 +25,12 @@
 #include "meta/settings.h"
 #include "node/gateway/health.h"
 #include "node/node.h"
+#include "node/startup/apply_file_watch.h"
 #include "node/startup/minio_conversion.h"
 #include "node/startup/minio_setup.h"
 #include "node/startup/side_server.h"
 #include "standby/store.h"
 #include "telemetry/log.h"
-#include "node/startup/apply_file_watch.h"
 
 namespace predastore::node {
 namespace {
