@@ -16,7 +16,9 @@ inline constexpr const char* kDeleteMarkerHeader = "x-amz-delete-marker";
 // Returns `enabled` or `suspended`.
 S3Result<Versioning> parse_versioning(std::string_view document);
 std::string versioning_xml(Versioning versioning);
-// As at AWS, a response has the element MfaDelete only after a request has set it.
+// As at AWS, a response has the element MfaDelete only after a request has set it. This bucket
+// document records that. It has no other effect, so a standby does not receive it.
+inline constexpr const char* kMfaDeleteDocument = "mfaDelete";
 bool sets_mfa_delete(std::string_view document);
 std::string versioning_xml_with_mfa_delete(Versioning versioning);
 

@@ -18,6 +18,7 @@
 #include "meta/feed.h"
 #include "meta/settings.h"
 #include "s3wire/origin_protocol.h"
+#include "s3wire/versioning.h"
 #include "standby/origin/contacts.h"
 #include "standby/origin/demotion.h"
 
@@ -159,6 +160,7 @@ class Answer {
     result.values.emplace_back(kAccountBlockValue, to_base64(as_bytes(origin.account_block())));
     for (const pb::Pair& document : origin.documents()) {
       if (document.key() == meta::kChosenRs) continue;  // each cluster has its own scheme
+      if (document.key() == s3::kMfaDeleteDocument) continue;
       result.values.emplace_back(document.key(), to_base64(as_bytes(document.value())));
     }
     co_return encode_json(result);
