@@ -164,7 +164,7 @@ class DirectorySource final : public Source {
     if (access_ == nullptr) co_return no_directory_access();
     const auto find = [&]() -> Result<volume::Version> {
       PREDA_TRY(const auto drives, access_->reuse(*spec_.directories));
-      return load_listed(*drives, bucket.name, version);
+      return versions_.load(drives, bucket.name, version);
     };
     co_return co_await run_blocking(access_->threads(), find);
   }
@@ -177,6 +177,7 @@ class DirectorySource final : public Source {
   SourceSpec spec_;
   DirectoryAccess* access_;
   Relay* relay_;
+  VersionLoader versions_;
   bool is_minio_ = false;
   bool is_stopped_ = false;
 };

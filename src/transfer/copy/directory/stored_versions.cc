@@ -15,14 +15,16 @@ namespace predastore::copy {
 namespace {
 
 constexpr std::int64_t kNanosecondsPerMs = 1'000'000;
+constexpr std::size_t kLongHistoryVersions = 8;
+constexpr std::size_t kHistoriesMax = 8;
 
-Result<VersionDetails> examine_stored(const SourceBucket& bucket, const volume::Version& stored) {
+Result<VersionDetails> examine_stored(const SourceBucket& bucket, const volume::Version& stored, bool checks_shards) {
   PREDA_TRY(VersionDetails details, stored_details(bucket, stored));
   if (!bucket.was_versioned && stored.id != kNullVersionId)
     return make_error(
         ErrorCode::Unsupported,
         "the version has an id, but its bucket has no versioning. Enable it in MinIO");
-  if (stored.content != nullptr) {
+  if (checks_shards && stored.content != nullptr) {
     PREDA_CHECK(stored.content->check());
   }
   return details;
@@ -31,14 +33,14 @@ Result<VersionDetails> examine_stored(const SourceBucket& bucket, const volume::
 }  // namespace
 
 SourceVersion listed_version(const SourceBucket& bucket, const std::string& key,
-                             const volume::Version& stored) {
+                             const volume::Version& stored, bool checks_shards) {
   SourceVersion listed{.key = key,
                        .version_id = stored.id,
                        .last_modified_ms = stored.modified_ns / kNanosecondsPerMs,
                        .etag = stored.etag,
                        .size_bytes = stored.size_bytes,
                        .storage_class = std::string{kStandardClass}};
-  if (const auto details = examine_stored(bucket, stored)) {
+  if (const auto details = examine_stored(bucket, stored, checks_shards)) {
     // An uncertain delete marker must not replace a null version that was imported.
     listed.is_delete_marker = stored.is_delete_marker;
     listed.losses = fmt::format("{}", fmt::join(details->losses, "; "));
@@ -70,12 +72,41 @@ Result<VersionDetails> stored_details(const SourceBucket& bucket, const volume::
   return s3source::details_of(bucket, {.etag = stored.etag}, headers, tags);
 }
 
-Result<volume::Version> load_listed(const volume::Volume& drives, const std::string& bucket,
-                                    const SourceVersion& listed) {
+std::optional<volume::Version> VersionLoader::find(const volume::VolumePtr& drives,
+                                                   const std::string& bucket,
+                                                   const SourceVersion& listed) {
+  History history{drives, bucket + "/" + listed.key};
+  const std::string& id = listed.version_id;
+  if (id != kNullVersionId) {  // a write can replace only the null version
+    const std::scoped_lock lock{mutex_};
+    for (const History& each : histories_) {
+      if (each.drives == drives && each.path == history.path && each.by_id.contains(id))
+        return each.by_id.at(id);
+    }
+  }
+  volume::Key key = drives->load_key(bucket, listed.key, {});
+  std::optional<volume::Version> found;
+  for (volume::Version& each : key.versions) {
+    if (!found && (each.id == id || each.id == volume::kUnknownId)) found = each;
+    volume::Version& kept = history.by_id[each.id];
+    kept = std::move(each);
+  }
+  if (history.by_id.size() < kLongHistoryVersions) return found;
+  const std::scoped_lock lock{mutex_};
+  histories_.remove_if(
+      [&](const History& each) { return each.drives != drives || each.path == history.path; });
+  histories_.push_front(std::move(history));
+  if (histories_.size() > kHistoriesMax) histories_.pop_back();
+  return found;
+}
+
+Result<volume::Version> VersionLoader::load(const volume::VolumePtr& drives,
+                                            const std::string& bucket,
+                                            const SourceVersion& listed) {
   if (!volume::may_be_bucket(bucket)) return make_error(ErrorCode::NotFound, "no such bucket");
-  volume::Key found = drives.load_key(bucket, listed.key, listed.version_id);
-  if (found.versions.empty()) return s3source::replaced_version();
-  volume::Version& stored = found.versions.front();
+  std::optional<volume::Version> found = find(drives, bucket, listed);
+  if (!found) return s3source::replaced_version();
+  volume::Version& stored = *found;
   if (!stored.obstacle.empty()) return make_error(ErrorCode::Unsupported, stored.obstacle);
   if (stored.is_delete_marker || stored.etag != listed.etag ||
       stored.size_bytes != listed.size_bytes ||
