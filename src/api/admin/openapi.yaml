@@ -3536,6 +3536,7 @@ components:
         bytes: { type: integer, minimum: 0 }
         fingerprint: { type: string, description: "Of the data at its conversion." }
         has_losses: { type: boolean, description: "The conversion omitted versions, settings or identities." }
+        omitted_versions: { type: integer, minimum: 0, description: "Absent if they were not counted." }
     Moves:
       type: object
       required: [chunks, shards, bytes, estimated, into]

@@ -126,6 +126,7 @@ inline constexpr FeatureLevel kFollowedTransitions = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kBatchedRepair = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kLostMasterKeys = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kRevokedNames = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kMinioMove = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kPoolSchemes = FeatureLevel::twenty_third;
 }  // namespace feature
 

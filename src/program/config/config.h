@@ -110,6 +110,7 @@ struct RootKey {
 };
 
 inline constexpr const char* kMinioDefaultKey = "minioadmin";  // the id and the secret
+inline constexpr const char* kLossConsentPrefix = "only-";     // precedes the digest of the losses
 
 // MINIO_IDENTITY_OPENID_*.
 struct MinioOpenId {
@@ -127,7 +128,8 @@ struct MinioStartup {
   bool has_image_defaults = false;  // PREDASTORE_MINIO_DEFAULTS
   bool supplies_root_key = false;   // a new cluster then gets the MinIO profile
   bool uses_default_key = false;    // no variable names a root key; only a new cluster gets it
-  bool accepts_losses = false;      // of a conversion
+  bool moves_data = false;          // PREDASTORE_MINIO_MOVE
+  std::string accepted_losses{};    // PREDASTORE_MINIO_ACCEPT_LOSSES
   std::string ignored_writes{};     // PREDASTORE_MINIO_IGNORE_WRITES
   std::shared_ptr<const importer::DirectoryPlan> conversion_plan{};  // only at the first start
   std::string location_warning{};  // if the node is outside the setup's volume

@@ -110,7 +110,7 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
      "PREDASTORE_VAULT_CA_FILE PREDASTORE_CONSOLE_OIDC_CLIENT_SECRET MINIO_VOLUMES "
      "MINIO_CONFIG_ENV_FILE MINIO_CONFIG MINIO_ARGS MINIO_ENDPOINTS MINIO_DATA_DIR "
      "MINIO_DISTRIBUTED_MODE_ENABLED PREDASTORE_MINIO_ACCEPT_LOSSES "
-     "PREDASTORE_MINIO_IGNORE_WRITES"},
+     "PREDASTORE_MINIO_MOVE PREDASTORE_MINIO_IGNORE_WRITES"},
     // Resources and schedules.
     {Scope::local,
      "server.threads io.backend log.level storage.shard_file_bytes limits.put_memory_bytes "

@@ -7,6 +7,7 @@
 // Checks and fences a bucket that receives a copy.
 namespace predastore::copy {
 
+class OrderSender;
 class SourceLeases;
 
 // The parts of a node that serve an operator's request. They outlive its task.
@@ -18,6 +19,8 @@ struct ControlContext {
   SourceLeases* sources = nullptr;
   RsConfig new_bucket_rs{};
   Instant not_after = kNever;
+  OrderSender* orders = nullptr;  // these two only of the import
+  DirectoryAccess* directories = nullptr;
 
   // Of one call to the metadata.
   Instant deadline() const { return std::min(not_after, env.clock.now() + 10s); }

@@ -48,11 +48,12 @@ struct ImportSpec {
   // From feature::kImportMarks on.
   RemovalRequest removal{};
   bool wants_all_buckets = false;  // the operator imports the whole source
+  bool is_conversion = false;      // a VolumeConversion copies the bucket, instead of the job
   friend bool operator==(const ImportSpec&, const ImportSpec&) = default;
 };
 BOOST_DESCRIBE_STRUCT(ImportSpec, (),
                       (source, source_bucket, checks_etags, follows_emptied, unlisted_keys, finish,
-                       removal, wants_all_buckets))
+                       removal, wants_all_buckets, is_conversion))
 
 // A leader of a release before feature::kImportMarks removes versions while it catches up, within
 // this budget. These values represent a permanently exhausted budget.

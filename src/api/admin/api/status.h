@@ -233,8 +233,9 @@ struct MinioFiles {
   std::uint64_t bytes = 0;
   std::string fingerprint{};  // Of the data at its conversion.
   bool has_losses = false;    // The conversion omitted versions, settings or identities.
+  std::optional<std::uint64_t> omitted_versions{};  // Absent if they were not counted.
 };
-BOOST_DESCRIBE_STRUCT(MinioFiles, (), (bytes, fingerprint, has_losses))
+BOOST_DESCRIBE_STRUCT(MinioFiles, (), (bytes, fingerprint, has_losses, omitted_versions))
 
 struct Status {
   std::string cluster_id{};

@@ -1,73 +1,49 @@
 #include "cli/server/conversion_plan.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <filesystem>
-#include <map>
 
-#include "base/size_text.h"
 #include "cli/server/new_node.h"
 #include "drives/new_drive.h"
-#include "env/disk_identity.h"
+#include "env/config_files.h"
 #include "env/host.h"
 #include "env/run_task.h"
 #include "features/import/minio_volumes.h"
+#include "model/bucket_name.h"
 #include "node/startup/minio_conversion.h"
 #include "node/startup/side_server.h"
-#include "shard/space/space_rules.h"
 
 namespace predastore::cli {
 namespace {
 
-// Drives that share a file system also share its free space.
-Result<void> check_conversion_space(const std::vector<std::string>& volumes,
-                                    std::uint64_t stored_bytes) {
-  constexpr std::uint64_t kEmptyDriveBytes = std::uint64_t{64} << 20;
-  std::map<std::uint64_t, std::vector<std::string>> file_systems;
-  for (std::filesystem::path path : volumes) {
-    struct stat info{};
-    while (::stat(path.c_str(), &info) != 0 && path.has_relative_path()) path = path.parent_path();
-    file_systems[identify_disk(path).file_system].push_back(path);
+constexpr const char* kSingleDriveFormat =
+    R"({"version":"1","format":"xl-single","id":"00000000-0000-4000-8000-000000000001",)"
+    R"("xl":{"version":"3","this":"00000000-0000-4000-8000-000000000002",)"
+    R"("sets":[["00000000-0000-4000-8000-000000000002"]],"distributionAlgo":"SIPMOD+PARITY"}})";
+
+// Whether this is a single drive with objects but no .minio.sys, as `cp -r data/*` leaves it.
+bool has_only_buckets(const std::vector<std::string>& volumes) {
+  namespace fs = std::filesystem;
+  constexpr int kEntriesMax = 10'000;
+  if (volumes.size() != 1) return false;
+  if (importer::is_minio_drive(volumes.front()) &&
+      !drives::is_unused(volumes.front() + "/" + features::kMinioSystemDirectory,
+                         {std::string{"format.json"} + kTemporarySuffix}))
+    return false;
+  std::error_code error;
+  fs::recursive_directory_iterator entry{volumes.front(),
+                                         fs::directory_options::skip_permission_denied, error};
+  for (int i = 0; !error && entry != fs::end(entry) && i < kEntriesMax; ++i) {
+    const std::string name = entry->path().filename();
+    if (entry.depth() >= 2 && name == "xl.meta") return true;
+    if (entry.depth() == 0 && (!is_bucket_name(name) || importer::is_minio_drive(entry->path())))
+      entry.disable_recursion_pending();
+    entry.increment(error);
   }
-  for (const auto& [device, paths] : file_systems) {
-    std::error_code error;
-    const std::filesystem::space_info space = std::filesystem::space(paths.front(), error);
-    const std::uint64_t needed = (stored_bytes / volumes.size() + kEmptyDriveBytes) * paths.size() +
-                                 space.capacity -
-                                 shard::space_limits({}, space.capacity).full_bytes;
-    if (error || needed <= space.available) continue;
-    return make_error(
-        ErrorCode::NoSpace,
-        fmt::format("cannot convert MinIO's data: the copy needs {} of free space in {}, which has "
-                    "{}. Nothing was changed. Enlarge the volume, or start on an empty one and "
-                    "copy the data with `predastore import`",
-                    size_text(needed), paths.front(), size_text(space.available)));
-  }
-  return {};
+  return false;
 }
 
-}  // namespace
-
-std::vector<std::string> select_node_directories(const ServerSettings& settings,
-                                                 procedures::DriveSurvey& survey,
-                                                 std::vector<std::string> named) {
-  const auto any_has = [&](const char* entry) {
-    return std::ranges::any_of(
-        named, [&](const auto& each) { return survey.at(each).names.contains(entry); });
-  };
-  const bool was_started = any_has(features::kConvertedDirectory);
-  const bool is_new = settings.startup.minio.has_image_defaults &&
-                      any_has(features::kMinioSystemDirectory) && !any_has("drive.id");
-  if (any_has(drives::kHomeConfigFile) || (!was_started && !is_new)) return named;
-  for (std::string& directory : named) {
-    if (survey.at(directory).names.contains("drive.id")) continue;  // from `drive add`
-    directory += fmt::format("/{}", features::kConvertedDirectory);
-  }
-  return named;
-}
-
-Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::string>& volumes) {
+Result<void> plan_volumes(ServerSettings& settings, const std::vector<std::string>& volumes) {
   if (features::load_minio_stamps(volumes).empty()) return {};
   if (settings.peers.size() > 1)
     return make_error(
@@ -93,18 +69,42 @@ Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::s
                      : node::with_liveness(host.environment(), settings.listen->to_string(), tls,
                                            std::move(planning))));
   startup.minio.conversion_plan = plan;
-  PREDA_CHECK(check_conversion_space(volumes, plan->stored_bytes));
-  warn_of_lower_parity(volumes.size());
   return {};
 }
 
-void warn_of_lower_parity(std::size_t volume_count) {
-  constexpr std::size_t kTwoParityDrives = 4;  // from which MinIO's default has two parity shards
-  if (volume_count < kTwoParityDrives) return;
-  fmt::print(stderr,
-             "warning: a conversion stores objects as {}, which survives the loss of one drive. "
-             "MinIO's default survives at least two. To add parity, see the hardware guide\n",
-             to_text(automatic_rs(volume_count)));
+}  // namespace
+
+std::vector<std::string> select_node_directories(const ServerSettings& settings,
+                                                 procedures::DriveSurvey& survey,
+                                                 std::vector<std::string> named) {
+  const auto any_has = [&](const char* entry) {
+    return std::ranges::any_of(
+        named, [&](const auto& each) { return survey.at(each).names.contains(entry); });
+  };
+  const bool was_started = any_has(features::kConvertedDirectory);
+  if (any_has(drives::kHomeConfigFile)) return named;
+  const auto is_new = [&] {
+    return settings.startup.minio.has_image_defaults && !any_has("drive.id") &&
+           (any_has(features::kMinioSystemDirectory) || has_only_buckets(named));
+  };
+  if (!was_started && !is_new()) return named;
+  for (std::string& directory : named) {
+    if (survey.at(directory).names.contains("drive.id")) continue;  // from `drive add`
+    directory += fmt::format("/{}", features::kConvertedDirectory);
+  }
+  return named;
+}
+
+// MinIO also formats a drive that has only buckets, and then serves them.
+Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::string>& volumes) {
+  if (!has_only_buckets(volumes)) return plan_volumes(settings, volumes);
+  const std::string system = volumes.front() + "/" + features::kMinioSystemDirectory;
+  const std::string format = system + "/format.json";
+  PREDA_CHECK(host_files().create_directory(system, 0777));
+  PREDA_CHECK(host_files().create(format, kSingleDriveFormat, kPublicFile));
+  Result<void> planned = plan_volumes(settings, volumes);
+  if (!planned && host_files().remove(format)) (void)host_files().remove(system);
+  return planned;
 }
 
 }  // namespace predastore::cli

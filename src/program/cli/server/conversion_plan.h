@@ -13,11 +13,8 @@ std::vector<std::string> select_node_directories(const ServerSettings& settings,
                                                  procedures::DriveSurvey& survey,
                                                  std::vector<std::string> named);
 
-// Checks that MinIO's data can be converted and that it fits, before the node is created. Writes
-// nothing, and stores the plan in `settings`.
+// Checks that MinIO's data can be converted and that it fits, before the node is created. A failure
+// changes nothing. Success stores the plan in `settings`.
 Result<void> plan_first_start(ServerSettings& settings, const std::vector<std::string>& volumes);
-
-// Prints a warning if MinIO probably tolerated more failed drives than the converted copy.
-void warn_of_lower_parity(std::size_t volume_count);
 
 }  // namespace predastore::cli

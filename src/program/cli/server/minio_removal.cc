@@ -10,13 +10,14 @@
 #include "base/size_text.h"
 #include "cli/cluster/admin_client.h"
 #include "cli/cluster/cluster_command.h"
-#include "cli/server/conversion_plan.h"
 #include "drives/mount_points.h"
 #include "drives/saved_files.h"
 #include "env/config_files.h"
 #include "env/open_path.h"
 #include "features/import/minio_volumes.h"
 #include "importer/directory/directory_plan.h"
+#include "importer/directory/moved_files.h"
+#include "model/rs_scheme.h"
 
 // The files move into a trash directory on each volume, out of the reach of writers. They are
 // compared with the conversion there, marked as verified, and only then deleted. Whatever remains
@@ -39,8 +40,8 @@ Error removal_rejected(const std::string& reason) {
 
 Error minio_data_changed() {
   return removal_rejected(
-      "MinIO's data has changed since the conversion. Save the changes with `predastore import`, "
-      "and delete the files yourself");
+      "MinIO's data has changed since the conversion. Its files are the only copy of the changes; "
+      "copy them with `predastore import`");
 }
 
 bool is_real_directory(const fs::path& path) {
@@ -99,26 +100,45 @@ Result<void> restore_from_trash(const std::vector<std::string>& volumes) {
   return {};
 }
 
+// Older releases converted to at most 2+1.
+void warn_of_lower_parity(RsConfig converted, RsConfig source) {
+  if (converted.parity_shards >= source.parity_shards) return;
+  fmt::print(stderr,
+             "warning: MinIO's files have more parity than the conversion's {}. Before you remove "
+             "them, run `predastore bucket set NAME --rs {}` and `predastore rs migrate NAME` for "
+             "each bucket\n",
+             to_text(converted), to_text(source));
+}
+
+Error removal_unconfirmed(const std::vector<std::string>& volumes, const api::MinioFiles& files) {
+  std::string text = fmt::format(
+      "MinIO's files in {} take {}. They include its server settings and incomplete uploads{}",
+      fmt::join(volumes, ", "), size_text(files.bytes),
+      files.has_losses ? ", and the settings and attributes whose loss you accepted" : "");
+  if (std::ranges::none_of(volumes, importer::is_minio_locked_out))
+    text += ". You need them to return to MinIO";
+  return removal_rejected(text + ". To remove them, pass --yes");
+}
+
 // Succeeds if the trash contains exactly the data that was converted.
 Result<void> fill_trash(ProductionHost& host, const node::Config& config, bool is_confirmed) {
   const std::vector<std::string> volumes = features::minio_volumes_of(config);
   PREDA_TRY(const api::Status status, fetch_healthy_status(host, config));
   if (!status.minio_files) return removal_rejected("the node reports no complete conversion");
-  if (status.minio_files->has_losses)
+  const api::MinioFiles& files = *status.minio_files;
+  if (files.has_losses && files.omitted_versions != 0U)
     return removal_rejected(
-        "MinIO's files are the only copy of what the conversion omitted. Save what you need, and "
-        "delete the files yourself");
-  warn_of_lower_parity(volumes.size());
-  if (!is_confirmed)
-    return removal_rejected(fmt::format(
-        "MinIO's files in {} take {}. They include its server settings and incomplete uploads, "
-        "which were not converted, and you need them to return to MinIO. To remove them, pass "
-        "--yes",
-        fmt::join(volumes, ", "), size_text(status.minio_files->bytes)));
+        "MinIO's files are the only copy of what the conversion omitted; see `predastore status`");
   PREDA_TRY(const auto plan,
-            importer::plan_directories(volumes, {.space = {config.rs}, .reads_data = false},
-                                       host.random));
-  if (plan.fingerprint != status.minio_files->fingerprint) return minio_data_changed();
+            importer::plan_directories(volumes, {.checks_shards = false}, host.random));
+  if (plan.fingerprint != files.fingerprint) return minio_data_changed();
+  if (!files.omitted_versions) warn_of_lower_parity(config.rs, plan.scheme);
+  if (plan.has_plain_files)
+    fmt::print(stderr,
+               "warning: the objects in {} are plain files, which other programs may use. After "
+               "their removal, they are available only through S3\n",
+               volumes.front());
+  if (!is_confirmed) return removal_unconfirmed(volumes, files);
   PREDA_CHECK(move_to_trash(config, plan.buckets));
   PREDA_TRY(const std::string moved, importer::fingerprint_directories(find_trashes(volumes)));
   if (moved != plan.fingerprint) return minio_data_changed();
@@ -156,8 +176,7 @@ Result<void> mark_as_verified(const fs::path& trash) {
 
 Result<void> empty_trash(const fs::path& trash) {
   const fs::path system = trash / features::kMinioSystemDirectory;
-  const auto format = load_text(system / "format.json");
-  const bool has_plain_files = format && format->find("\"fs\"") != std::string::npos;
+  const bool has_plain_files = features::has_plain_files(trash);
   std::error_code error;
   for (fs::directory_iterator entry{trash, error}, end; !error && entry != end;
        entry.increment(error)) {

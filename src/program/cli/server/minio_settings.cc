@@ -97,9 +97,14 @@ Result<void> load_minio_settings(const ServerFlags& flags, Variables& variables,
   node::MinioStartup& minio = settings.startup.minio;
   minio.has_image_defaults = has_minio_defaults(flags, variables);
   PREDA_TRY(const NamedValue losses, variables.load({"PREDASTORE_MINIO_ACCEPT_LOSSES"}));
-  if (!losses.text.empty() && losses.text != "on" && losses.text != "off")
-    return losses.invalid("must be on or off");
-  minio.accepts_losses = losses.text == "on";
+  if (!losses.text.empty() && losses.text != "on" && losses.text != "off" &&
+      !losses.text.starts_with(node::kLossConsentPrefix))
+    return losses.invalid("must be on or off, or the value that the list of losses names");
+  minio.accepted_losses = losses.text;
+  PREDA_TRY(const NamedValue move, variables.load({"PREDASTORE_MINIO_MOVE"}));
+  if (!move.text.empty() && move.text != "on" && move.text != "off")
+    return move.invalid("must be on or off");
+  minio.moves_data = move.text == "on";
   minio.ignored_writes = variables.get("PREDASTORE_MINIO_IGNORE_WRITES");
   if (minio.has_image_defaults && !settings.startup.root_key) {
     PREDA_CHECK(check_no_key_was_intended(variables));

@@ -21,6 +21,7 @@
 #include "drives/saved_files.h"
 #include "env/config_files.h"
 #include "features/import/minio_volumes.h"
+#include "importer/directory/directory_plan.h"
 #include "model/rs_scheme.h"
 #include "procedures/keys/derived_identity.h"
 #include "procedures/start/first_node.h"
@@ -221,6 +222,7 @@ Result<node::Config> create_node(const ServerSettings& settings, procedures::Dri
   wanted.pools.of_others = pools.at(wanted.directory);
   for (auto path = directories.begin() + 1; path != directories.end(); ++path)
     wanted.pools.drives.push_back({.directory = *path, .place = *path, .pool = pools.at(*path)});
+  if (const auto& plan = settings.startup.minio.conversion_plan) wanted.source_rs = plan->scheme;
   wanted.address = first_address(settings);
   wanted.generates_key = !settings.startup.root_key;
   if (!settings.peers.empty()) {

@@ -29,6 +29,8 @@ void attach_import(Registry& registry, const Host& host, Shared& shared) {
                                          host.peers, host.meta};
   auto& job = registry.create<importer::ImportJob>(context.settings_target(), workers);
 
+  context.orders = &job.orders();
+  context.directories = &directories;
   shared.imports = &context;
   registry.task(worker);
   registry.job(JobKind::bucket_import, std::bind_front(&importer::ImportJob::run, &job));

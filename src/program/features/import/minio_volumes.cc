@@ -17,6 +17,14 @@ namespace {
 constexpr cluster::Advice kMinioFilesAdvice{
     "minio_files", "Remove the files when you no longer need to return to MinIO.",
     "import rm-minio-files"};
+constexpr cluster::Advice kMovedFilesAdvice{
+    "minio_files", "Remove the files that the move has left.", "import rm-minio-files"};
+constexpr cluster::Advice kOmittedAdvice{
+    "minio_omitted",
+    "Keep MinIO's files, which are the only copy. `predastore import differences BUCKET` and the "
+    "log of the conversion name what it omitted."};
+constexpr cluster::Advice kLaterFilesAdvice{
+    "minio_omitted", "Upload the changed files through S3, and keep them until then."};
 constexpr cluster::Advice kDataLocationAdvice{"data_location",
                                               "Do not remove the container. Stop it, and copy the "
                                               "data to a persistent volume with `docker cp`."};
@@ -41,11 +49,23 @@ Task<Result<FeatureHealth>> check_minio_files(const Host* host, Instant deadline
   };
   const bool remains = co_await run_blocking(host->env.blocking, has_files);
   if (!remains) co_return health;
-  health.findings.push_back(
-      {{.node = config.node_name, .advice = &kMinioFilesAdvice},
-       fmt::format("MinIO's files still take {}", size_text(record.file_bytes))});
+  const cluster::Advice* advice = record.is_move ? &kMovedFilesAdvice : &kMinioFilesAdvice;
+  std::string text = fmt::format("MinIO's files still take {}", size_text(record.file_bytes));
+  if (record.has_later_files) {
+    advice = &kLaterFilesAdvice;
+    text += ", and have later changes that S3 does not serve";
+  }
+  if (record.has_losses && record.omitted_versions != 0U) {
+    advice = &kOmittedAdvice;
+    text += record.omitted_versions
+                ? fmt::format("; object versions that the conversion omitted: {}",
+                              *record.omitted_versions)
+                : "; the conversion omitted objects or settings";
+  }
+  health.findings.push_back({{.node = config.node_name, .advice = advice}, std::move(text)});
   health.describe = [record](api::Status& status) {
-    status.minio_files = api::MinioFiles{record.file_bytes, record.fingerprint, record.has_losses};
+    status.minio_files = api::MinioFiles{record.file_bytes, record.fingerprint, record.has_losses,
+                                         record.omitted_versions};
   };
   co_return health;
 }
@@ -103,12 +123,16 @@ std::vector<std::string> load_minio_stamps(const std::vector<std::string>& volum
   return stamps;
 }
 
-std::uint64_t measure_minio_files(const std::vector<std::string>& volumes,
-                                  std::vector<std::string> buckets) {
-  buckets.emplace_back(kMinioSystemDirectory);
+bool has_plain_files(const std::string& volume) {
+  const auto format = load_text(fmt::format("{}/{}/format.json", volume, kMinioSystemDirectory));
+  return format && format->find("\"fs\"") != std::string::npos;
+}
+
+std::uint64_t measure_directories(const std::vector<std::string>& volumes,
+                                  const std::vector<std::string>& names) {
   std::uint64_t bytes = 0;
   for (const std::filesystem::path volume : volumes) {
-    for (const std::string& name : buckets) {
+    for (const std::string& name : names) {
       std::error_code error;
       for (std::filesystem::recursive_directory_iterator entry{volume / name, error}, end;
            !error && entry != end; entry.increment(error)) {

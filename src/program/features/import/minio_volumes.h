@@ -21,9 +21,16 @@ struct ConversionRecord {
   bool has_losses = false;
   std::uint64_t file_bytes = 0;
   std::vector<std::string> stamps{};
+  bool is_move = false;
+  bool is_copied = false;                           // only the opening of the buckets remains
+  std::optional<std::uint64_t> omitted_versions{};  // at least; older releases did not count them
+  std::vector<std::string> accepted{};              // digests of lists of losses
+  std::string shown{};                              // the list that `on` accepts next
+  bool has_later_files = false;                     // plain files differed at the last start
 };
 BOOST_DESCRIBE_STRUCT(ConversionRecord, (),
-                      (fingerprint, is_complete, has_losses, file_bytes, stamps))
+                      (fingerprint, is_complete, has_losses, file_bytes, stamps, is_move, is_copied,
+                       omitted_versions, accepted, shown, has_later_files))
 
 // The fingerprint is empty if no conversion has started.
 Task<Result<ConversionRecord>> fetch_conversion(meta::SettingsService* meta, Instant deadline);
@@ -35,8 +42,11 @@ std::vector<std::string> minio_volumes_of(const node::Config& config);
 // and costs only a few system calls. Blocks.
 std::vector<std::string> load_minio_stamps(const std::vector<std::string>& volumes);
 
-// The space that MinIO's own files and these buckets take. Blocks.
-std::uint64_t measure_minio_files(const std::vector<std::string>& volumes,
-                                  std::vector<std::string> buckets);
+// Whether the volume has MinIO's format `fs`, in which each object is a plain file. Blocks.
+bool has_plain_files(const std::string& volume);
+
+// The space that these directories of each volume take. Blocks.
+std::uint64_t measure_directories(const std::vector<std::string>& volumes,
+                                  const std::vector<std::string>& names);
 
 }  // namespace predastore::features

@@ -7,23 +7,23 @@
 #include <atomic>
 
 #include "admin/access/apply.h"
+#include "base/reason.h"
 #include "base/size_text.h"
 #include "features/features.h"
 #include "features/import/minio_volumes.h"
-#include "importer/control/import_control.h"
-#include "importer/control/import_start.h"
-#include "importer/iam/iam_import.h"
+#include "importer/directory/volume_conversion.h"
 #include "meta/settings.h"
 #include "model/rs_scheme.h"
 #include "node/node.h"
+#include "node/startup/conversion_space.h"
+#include "node/startup/minio_setup.h"
 #include "telemetry/log.h"
 
 namespace predastore::node {
 namespace {
 
 constexpr Duration kConversionLogInterval = 5s;
-constexpr const char* kAcceptLossesAdvice =
-    "To convert without these, set PREDASTORE_MINIO_ACCEPT_LOSSES=on";
+constexpr Duration kParityStallTimeout = 5min;
 
 // Written by the thread that plans.
 struct PlanProgress {
@@ -40,33 +40,104 @@ Task<void> log_plan_progress(StopSignal* done, const PlanProgress* progress) {
   }
 }
 
-Result<void> check_obstacles(const importer::DirectoryPlan& plan, bool accepts_losses) {
-  for (const std::string& note : plan.notes)
-    telemetry::log_info("checked MinIO's volumes", {{"note", note}});
-  std::string list;
-  for (const importer::Obstacle& each : plan.obstacles) {
-    list += fmt::format("  {}: {}\n", each.subject, each.detail);
-    if (accepts_losses)
-      telemetry::log_warn("accepted a loss", {{"subject", each.subject}, {"detail", each.detail}});
+Task<Result<void>> load_conversion_plan(Environment env, std::vector<std::string> volumes,
+                                        const StartupOptions* startup, bool is_moving,
+                                        importer::DirectoryPlan* plan) {
+  if (!is_moving && std::ranges::any_of(volumes, importer::is_minio_locked_out))
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("MinIO's objects were moved into {}, whose metadata is missing. Restore that "
+                    "directory on each volume: it has the only copy",
+                    features::kConvertedDirectory));
+  importer::DirectoryPlanOptions options;
+  options.static_key = startup->minio.static_key;
+  options.checks_shards = !is_moving;
+  if (startup->root_key) options.root_user = startup->root_key->access_key_id;
+  if (const auto& declared = startup->minio.webhooks; declared && declared->targets) {
+    for (const auto& target : *declared->targets) options.targets.insert(target.first);
   }
-  if (plan.obstacle_count == 0 || accepts_losses) return {};
-  return make_error(
-      ErrorCode::Conflict,
-      fmt::format("cannot convert MinIO's data without losses ({} in total):\n{}MinIO's files are "
-                  "unchanged. Correct these with MinIO's image, or copy from a running MinIO with "
-                  "`predastore import`. {}",
-                  plan.obstacle_count, list, kAcceptLossesAdvice));
+  PlanProgress progress;
+  options.on_progress = [&progress](const importer::DirectoryPlan& so_far) {
+    progress.versions = so_far.versions;
+    progress.bytes = so_far.bytes;
+  };
+  StopSignal done{env.clock};
+  TaskGroup logging{env.executor, env.clock};
+  logging.spawn(log_plan_progress(&done, &progress));
+  const auto walk = [&] { return importer::plan_directories(volumes, options, env.random); };
+  Result<importer::DirectoryPlan> planned = co_await run_blocking(env.blocking, walk);
+  done.stop();
+  (void)co_await logging.join();
+  if (!planned)
+    co_return make_error(
+        ErrorCode::Conflict,
+        fmt::format("cannot convert MinIO's data: {}. {}", planned.error().detail,
+                    is_moving ? "The next start resumes the move" : "MinIO's files are unchanged"));
+  *plan = *std::move(planned);
+  if (volumes.size() > 1 && std::size_t{2} * plan->scheme.parity_shards >= volumes.size())
+    plan->notes.emplace_back(
+        "if half of the drives fail, no data is lost, but the server can need `predastore "
+        "recover`");
+  for (const std::string& note : plan->notes)
+    telemetry::log_info("checked MinIO's volumes", {{"note", note}});
+  telemetry::log_info(
+      "planned the conversion",
+      {{"versions", plan->versions},
+       {"size", size_text(plan->bytes)},
+       {"scheme", to_text(plan->scheme)},
+       {"downtime", describe_downtime(*plan, is_moving || startup->minio.moves_data)}});
+  co_return Result<void>{};
 }
 
-void log_accepted_differences(const importer::BucketImport& import) {
-  if (import.progress.difference_count == 0) return;
-  telemetry::log_warn("converted a bucket with losses; see `predastore import differences`",
-                      {{"bucket", import.bucket}, {"losses", import.progress.difference_count}});
+// A list of losses that the operator accepts as a whole.
+struct LossList {
+  const importer::Losses& omitted;
+  const importer::Losses& others;
+
+  bool is_empty() const { return omitted.count() + others.count() == 0; }
+  std::string consent() const {
+    return fmt::format("{}{:016x}", kLossConsentPrefix, omitted.digest() + others.digest());
+  }
+
+  Error rejection(std::string_view advice) const {
+    std::string text = "cannot convert MinIO's data without losses.\n";
+    if (others.count() > 0)
+      text += fmt::format("Not converted ({}):\n  {}\n", others.count(),
+                          fmt::join(others.lines(), "\n  "));
+    if (omitted.count() > 0)
+      text += fmt::format("OMITTED OBJECT VERSIONS ({}):\n  {}\n", omitted.count(),
+                          fmt::join(omitted.lines(), "\n  "));
+    return make_error(
+        ErrorCode::Conflict,
+        fmt::format("{}{}. To accept these losses, set PREDASTORE_MINIO_ACCEPT_LOSSES={}", text,
+                    advice, consent()));
+  }
+
+  void log_acceptance() const {
+    for (const importer::Losses* losses : {&others, &omitted}) {
+      if (losses->count() == 0) continue;
+      telemetry::log_warn(losses == &omitted ? "accepted omitted versions" : "accepted a loss",
+                          {{"count", losses->count()},
+                           {"detail", fmt::format("{}", fmt::join(losses->lines(), "\n"))}});
+    }
+  }
+};
+
+Result<void> check_conversion_method(const std::vector<std::string>& volumes,
+                                     const importer::DirectoryPlan& plan, bool is_move) {
+  if (const Result<void> movable = check_movable(volumes, plan); is_move && !movable)
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("cannot convert MinIO's data: {}. Nothing was changed. Unset "
+                                  "PREDASTORE_MINIO_MOVE",
+                                  movable.error().detail));
+  return check_conversion_space(volumes, plan, is_move);
 }
 
-// Order of writes: the record with the fingerprint, the identities, the buckets, and the complete
-// record. Each step can be repeated, and no client is served before the last one.
-class MinioConversion {
+// Order of writes: the record with the fingerprint; the identities and the closed buckets; for a
+// move, the record with that decision and then the lock-out of MinIO; the versions; the record with
+// `is_copied`; the opening of the buckets; the complete record. Each step can be repeated, and no
+// client is served before the last one.
+class MinioConversion final : private importer::MoveTarget {
  public:
   MinioConversion(Environment env, Node& node)
       : env_(env),
@@ -80,8 +151,7 @@ class MinioConversion {
 
   Task<Result<void>> run() {
     PREDA_CO_TRY(record_, co_await features::fetch_conversion(&node_.meta(), context_.deadline()));
-    const auto load = [this] { return features::load_minio_stamps(source_.paths); };
-    stamps_ = co_await run_blocking(env_.blocking, load);
+    co_await load_stamps();
     if (record_.is_complete) co_return co_await check_later_writes();
     if (record_.fingerprint.empty()) {
       // An operator may have chosen the name .predastore for an ordinary node.
@@ -94,53 +164,61 @@ class MinioConversion {
     if (!can_import)
       co_return make_error(ErrorCode::Unavailable, "the new cluster is raising its feature level");
     PREDA_CO_CHECK(co_await prepare());
-    const Result<void> copied = co_await copy_all();
-    // MinIO takes no lock. Its writes can also fail the copy, and accepting losses would not help.
-    PREDA_CO_TRY(const std::string fingerprint, co_await load_fingerprint());
-    if (fingerprint != record_.fingerprint) co_return source_changed();
-    PREDA_CO_CHECK(copied);
+    importer::VolumeConversion::Options options{source_, node_.config().region};
+    if (record_.is_move || startup_.minio.moves_data) options.move = this;
+    options.on_progress = std::bind_front(&MinioConversion::log_progress, this);
+    importer::VolumeConversion buckets{context_, options};
+    PREDA_CO_CHECK(co_await convert_settings(&buckets));
+    if (!record_.is_copied) {
+      if (options.move != nullptr) {
+        PREDA_CO_CHECK(co_await begin_move());
+      }
+      PREDA_CO_CHECK(co_await convert_versions(&buckets));
+    }
+    PREDA_CO_CHECK(co_await buckets.end_buckets());
     co_return co_await complete();
   }
 
  private:
-  Task<Result<void>> copy_all() {
-    PREDA_CO_CHECK(co_await copy_identities());
-    for (const std::string& bucket : plan_.buckets) {
-      PREDA_CO_CHECK(co_await start_bucket(bucket));
-      if (env_.clock.now() < log_at_) continue;
-      PREDA_CO_TRY(const auto imports, co_await imports_.list(context_.deadline()));
-      log_progress(imports);
-    }
-    co_return co_await wait_for_buckets();
-  }
-
-  void log_progress(const std::vector<importer::BucketImport>& imports) {
-    log_at_ = env_.clock.now() + kConversionLogInterval;
-    copy::Amount copied;
-    for (const importer::BucketImport& import : imports)
-      copied += copy::Amount{import.progress.versions_copied, import.progress.bytes_copied};
-    telemetry::log_info(
-        "made progress converting MinIO's data",
-        {{"versions", fmt::format("{} of {}", copied.versions, plan_.versions)},
-         {"size", fmt::format("{} of {}", size_text(copied.bytes), size_text(plan_.bytes))}});
-  }
-
   bool is_read_only() const { return !node_.config().read_only_reason.empty(); }
 
-  static Error incomplete(const std::string& reason) {
-    return make_error(
-        ErrorCode::Conflict,
-        fmt::format("cannot complete the conversion of MinIO's data: {}. MinIO's files are "
-                    "unchanged, and the next start resumes the conversion",
-                    reason));
+  std::string describe_files() const {
+    if (!record_.is_move)
+      return "MinIO's files are unchanged, and the next start resumes the conversion";
+    return fmt::format(
+        "The next start resumes the move. Keep all files: {} has the only copy of "
+        "the moved objects",
+        features::kConvertedDirectory);
+  }
+
+  Error incomplete(const std::string& reason) const {
+    return make_error(ErrorCode::Conflict,
+                      fmt::format("cannot complete the conversion of MinIO's data: {}. {}", reason,
+                                  describe_files()));
   }
 
   Error source_changed() const {
+    constexpr const char* kProblem =
+        "MinIO's data has changed during its conversion. Stop MinIO, and mount all drives";
+    if (record_.is_move) return incomplete(kProblem);
     return make_error(
         ErrorCode::Conflict,
-        fmt::format("MinIO's data has changed during its conversion. Stop MinIO, and mount all "
-                    "drives. To convert again, move the incomplete copy {} out of {}",
+        fmt::format("{}. To convert again, move the incomplete copy {} out of {}", kProblem,
                     features::kConvertedDirectory, fmt::join(source_.paths, ", ")));
+  }
+
+  void log_progress(copy::Amount converted) {
+    if (env_.clock.now() < log_at_) return;
+    log_at_ = env_.clock.now() + kConversionLogInterval;
+    telemetry::log_info(
+        "made progress converting MinIO's data",
+        {{"versions", fmt::format("{} of {}", converted.versions, plan_.versions)},
+         {"size", fmt::format("{} of {}", size_text(converted.bytes), size_text(plan_.bytes))}});
+  }
+
+  Task<void> load_stamps() {
+    const auto load = [this] { return features::load_minio_stamps(source_.paths); };
+    stamps_ = co_await run_blocking(env_.blocking, load);
   }
 
   Task<Result<void>> save() {
@@ -154,95 +232,163 @@ class MinioConversion {
     co_return co_await run_blocking(env_.blocking, walk);
   }
 
+  // `on` accepts the first plan. It accepts a later list only if it was set after a start had shown
+  // that list, because a container restarts without an operator.
+  Task<Result<void>> require_consent(const LossList* list) {
+    const std::string consent = list->consent();
+    if (std::ranges::count(record_.accepted, consent) > 0) co_return Result<void>{};
+    const std::string& given = startup_.minio.accepted_losses;
+    const bool is_shown = record_.accepted.empty() || record_.shown == consent;
+    if (list->is_empty() || given == consent || (given == "on" && is_shown)) {
+      list->log_acceptance();
+      record_.has_losses = record_.has_losses || !list->is_empty();
+      record_.accepted.push_back(consent);
+      co_return co_await save();
+    }
+    if (given != "on") record_.shown = consent;
+    PREDA_CO_CHECK(co_await save());
+    co_return list->rejection(describe_files());
+  }
+
   Task<Result<void>> prepare() {
     if (plan_.fingerprint.empty()) {
-      PREDA_CO_CHECK(co_await plan_conversion(env_, source_.paths, &startup_, &plan_));
-    }
-    record_.has_losses = record_.has_losses || plan_.obstacle_count > 0;
-    if (record_.fingerprint == plan_.fingerprint) co_return Result<void>{};
-    if (!record_.fingerprint.empty()) co_return source_changed();
-    record_.fingerprint = plan_.fingerprint;
-    co_return co_await save();
-  }
-
-  // The plan has reported all other losses.
-  Task<Result<void>> copy_identities() {
-    if (!plan_.has_identities) co_return Result<void>{};
-    importer::IamImportOptions options;
-    if (plan_.has_root_keys && startup_.root_key)
-      options.root_user = startup_.root_key->access_key_id;
-    PREDA_CO_TRY(const auto report,
-                 co_await importer::import_iam(context_, &node_.access(), source_, options));
-    for (const importer::IamItem& item : report.items) {
-      if (item.outcome != importer::IamOutcome::conflict) continue;
-      record_.has_losses = true;
-      telemetry::log_warn("failed to convert an identity",
-                          {{"name", item.name}, {"detail", item.reason}});
-      if (!startup_.minio.accepts_losses)
-        co_return incomplete(fmt::format("identities conflict. {}", kAcceptLossesAdvice));
-    }
-    co_return Result<void>{};
-  }
-
-  Task<Result<void>> start_bucket(std::string bucket) {
-    PREDA_CO_TRY(const auto stored, co_await imports_.find(bucket, context_.deadline()));
-    if (stored && stored->progress.phase == importer::Phase::finished) co_return Result<void>{};
-    const importer::ImportSpec spec{.source = {.directories = source_}, .source_bucket = bucket};
-    if (!stored) {  // otherwise the job has resumed it, and may finish it at any time
       PREDA_CO_CHECK(
-          co_await importer::start_import(context_, bucket, spec, node_.config().region));
+          co_await load_conversion_plan(env_, source_.paths, &startup_, record_.is_move, &plan_));
     }
-    PREDA_CO_CHECK(co_await importer::run_import_job(context_));
-    // The copy verifies the data, and the fingerprint covers later changes of the metadata.
-    const importer::FinishRequest request{.accepts_differences = startup_.minio.accepts_losses,
-                                          .checks_versions = false};
-    PREDA_CO_CHECK(co_await importer::request_finish(context_, bucket, request));
+    if (record_.is_copied && record_.is_move) co_return Result<void>{};
+    if (record_.fingerprint != plan_.fingerprint) {
+      // A move cannot start again, so it adds what has changed.
+      if (!record_.fingerprint.empty() && !record_.is_move) co_return source_changed();
+      record_.fingerprint = plan_.fingerprint;
+    }
+    const LossList planned{plan_.omitted, plan_.losses};
+    co_return co_await require_consent(&planned);
+  }
+
+  Task<Result<void>> convert_settings(importer::VolumeConversion* buckets) {
+    importer::Losses unplanned;
+    const auto report = [&](const std::string& subject, const std::string& detail) {
+      if (!plan_.losses.has_subject(subject)) unplanned.add(subject, detail);
+    };
+    if (plan_.has_identities) {
+      PREDA_CO_TRY(
+          const auto identities,
+          co_await importer::import_iam(context_, &node_.access(), source_, plan_.iam_options));
+      for (const importer::IamItem& item : identities.items) {
+        if (item.outcome == importer::IamOutcome::conflict)
+          report(fmt::format("{} {:?}", item.kind, item.name), item.reason);
+      }
+    }
+    if (plan_.cors_origins) {
+      PREDA_CO_CHECK(co_await keep_cors_origins(&node_, *plan_.cors_origins, context_.deadline()));
+    }
+    for (const std::string& bucket : plan_.buckets) {
+      log_progress({});
+      PREDA_CO_TRY(const auto notes, co_await buckets->begin_bucket(bucket));
+      for (const copy::SettingNote& note : notes)
+        report(fmt::format("{} of bucket {}", note.setting, bucket), note.detail);
+    }
+    const importer::Losses none;
+    const LossList list{none, unplanned};
+    co_return co_await require_consent(&list);
+  }
+
+  // A resumed move tolerates a drive that has failed since.
+  Task<Result<void>> begin_move() {
+    if (!record_.is_move) {
+      // An older release would take the moved versions for lost, and may have chosen less parity.
+      PREDA_CO_TRY(const bool is_known,
+                   co_await node_.meta().has_reached(feature::kMinioMove, context_.deadline()));
+      if (!is_known || node_.rs().parity_shards < plan_.scheme.parity_shards)
+        co_return incomplete(fmt::format(
+            "an older release started it as a copy. Unset PREDASTORE_MINIO_MOVE, or move the "
+            "incomplete copy {} out of each volume",
+            features::kConvertedDirectory));
+      if (!startup_.minio.conversion_plan) {
+        const auto check = [this] { return check_conversion_method(source_.paths, plan_, true); };
+        PREDA_CO_CHECK(co_await run_blocking(env_.blocking, check));
+      }
+      record_.is_move = true;
+      PREDA_CO_CHECK(co_await save());
+    }
+    for (const std::string& volume : source_.paths) {
+      const auto lock_out = [&volume] { return importer::lock_out_minio(volume); };
+      const Result<void> locked = co_await run_blocking(env_.blocking, lock_out);
+      if (!locked && !has_failed_drive(volume)) co_return incomplete(locked.error().detail);
+    }
+    co_await load_stamps();
+    telemetry::log_info("started to move MinIO's data; MinIO can no longer use the volumes");
     co_return Result<void>{};
   }
 
-  Task<Result<void>> wait_for_buckets() {
-    for (;;) {
-      PREDA_CO_TRY(const auto overview, co_await importer::fetch_overview(context_));
-      if (overview.state == importer::ImportJobState::stopped)
-        co_return incomplete("the import job has stopped");
-      for (const importer::BucketImport& import : overview.imports) {
-        if (import.progress.phase == importer::Phase::finished) {
-          record_.has_losses = record_.has_losses || import.progress.difference_count > 0;
-        } else if (importer::pending_finish_id(import) == 0) {
-          co_return co_await explain_failure(&import);
-        }
-      }
-      if (overview.state == importer::ImportJobState::idle) {
-        std::ranges::for_each(overview.imports, log_accepted_differences);
-        co_return Result<void>{};
-      }
-      if (env_.clock.now() >= log_at_) log_progress(overview.imports);
-      co_await sleep_for(env_.clock, 50ms + 1ms * std::ssize(overview.imports));
-    }
+  bool has_failed_drive(const std::string& volume) const {
+    return std::ranges::any_of(node_.drives().drives(), [&volume](const shard::DriveInfo& drive) {
+      return drive.state == shard::DriveState::failed && drive.directory.starts_with(volume + "/");
+    });
   }
 
-  Task<Result<void>> explain_failure(const importer::BucketImport* import) {
-    const importer::ImportProgress& progress = import->progress;
-    if (!progress.finish_error.empty() || progress.difference_pages == 0)
-      co_return incomplete(fmt::format(
-          "bucket {}: {}", import->bucket,
-          progress.finish_error.empty() ? "its import was not finished" : progress.finish_error));
-    PREDA_CO_TRY(const auto page,
-                 co_await imports_.differences(import->bucket, 0, context_.deadline()));
-    for (const copy::Difference& each : page.differences)
-      telemetry::log_error(
-          "failed to convert a version or setting",
-          {{"bucket", import->bucket}, {"key", each.key}, {"detail", each.detail}});
-    co_return incomplete(fmt::format("bucket {} has {} differences; see the log. {}",
-                                     import->bucket, progress.difference_count,
-                                     kAcceptLossesAdvice));
+  Task<std::uint64_t> measure_window() override {
+    for (std::size_t i = 0; i < node_.drives().drives().size(); ++i) {
+      if (node_.drives().drives()[i].state == shard::DriveState::failed) continue;
+      if (shard::ShardStore* store = node_.drives().store(i)) co_await store->refresh_space();
+    }
+    const auto measure = [this] { return measure_move_window(source_.paths, plan_); };
+    co_return co_await run_blocking(env_.blocking, measure);
+  }
+
+  // A write is acknowledged without the shards of slow drives. A failed drive has also lost
+  // MinIO's.
+  Task<Result<void>> wait_for_parity() override {
+    std::uint64_t pending = UINT64_MAX;
+    for (Instant until = kNever; env_.clock.now() < until;) {
+      PREDA_CO_TRY(const auto cluster, co_await node_.meta().cluster_state(context_.deadline()));
+      if (cluster.repair_pending == 0 || node_.rs().parity_shards == 0 || has_failed_drive({}))
+        co_return Result<void>{};
+      if (cluster.repair_pending < pending) until = env_.clock.now() + kParityStallTimeout;
+      pending = std::min(pending, cluster.repair_pending);
+      co_await sleep_for(env_.clock, 100ms);
+    }
+    co_return make_error(ErrorCode::TimedOut,
+                         "copies lack shards. Check the drives and their space");
+  }
+
+  // A move waits for space, because only a running node reclaims the shards that a crash orphaned.
+  Task<Result<void>> convert_versions(importer::VolumeConversion* buckets) {
+    const Result<void> copied = co_await buckets->convert_versions();
+    if (record_.is_move && reason_of(copied) == Reason::import_cluster_full) {
+      co_await sleep_for(env_.clock, kConversionLogInterval);
+      co_return make_error(
+          ErrorCode::Unavailable,
+          "the move waits for free space. Enlarge the volumes, or delete snapshots "
+          "and unrelated files. Keep the files of MinIO and of Predastore");
+    }
+    if (reason_of(copied) == Reason::import_fenced) co_return copied;
+    // MinIO takes no lock. Its writes can also fail the copy, and accepting losses would not help.
+    PREDA_CO_TRY(const std::string fingerprint, co_await load_fingerprint());
+    if (fingerprint != record_.fingerprint) co_return source_changed();
+    if (!copied && copied.error().code == ErrorCode::TimedOut) co_return copied;
+    if (!copied) co_return incomplete(copied.error().detail);
+    if (buckets->omitted().digest() != plan_.omitted.digest()) {
+      const importer::Losses none;
+      const LossList list{buckets->omitted(), none};
+      PREDA_CO_CHECK(co_await require_consent(&list));
+    }
+    // This includes the buckets that an older release has finished.
+    importer::ImportStore store{context_.meta};
+    PREDA_CO_TRY(const auto imports, co_await store.list(context_.deadline()));
+    std::uint64_t omitted = plan_.versions_elsewhere;
+    for (const importer::BucketImport& each : imports) omitted += each.progress.difference_count;
+    record_.omitted_versions = omitted;
+    record_.has_losses = record_.has_losses || omitted > 0;
+    record_.is_copied = true;
+    co_return co_await save();
   }
 
   // The stamps are older than the last comparison of the fingerprint, so they hide no write.
   Task<Result<void>> complete() {
-    const auto measure = [this] {
-      return features::measure_minio_files(source_.paths, plan_.buckets);
-    };
+    std::vector<std::string> names = plan_.buckets;
+    names.emplace_back(features::kMinioSystemDirectory);
+    const auto measure = [&] { return features::measure_directories(source_.paths, names); };
     record_.file_bytes = co_await run_blocking(env_.blocking, measure);
     record_.stamps = stamps_;
     record_.is_complete = true;
@@ -250,13 +396,28 @@ class MinioConversion {
     telemetry::log_info("converted MinIO's data",
                         {{"buckets", plan_.buckets.size()},
                          {"versions", plan_.versions},
+                         {"omitted", record_.omitted_versions.value_or(0)},
                          {"losses", record_.has_losses ? "accepted" : "none"}});
+    co_return Result<void>{};
+  }
+
+  // Other programs change plain files without a trace in the stamps.
+  Task<Result<void>> check_plain_files() {
+    if (std::ranges::none_of(source_.paths, features::has_plain_files)) co_return Result<void>{};
+    const Result<std::string> found = co_await load_fingerprint();
+    const bool has_changed = !found || *found != record_.fingerprint;
+    if (has_changed)
+      telemetry::log_warn(
+          "found files that have changed since the conversion; S3 does not serve them",
+          {{"volume", source_.paths.front()}});
+    if (std::exchange(record_.has_later_files, has_changed) != has_changed && !is_read_only())
+      (void)co_await save();
     co_return Result<void>{};
   }
 
   // A missing drive has no stamp, and so does not count as a change.
   Task<Result<void>> check_later_writes() {
-    if (std::ranges::includes(record_.stamps, stamps_)) co_return Result<void>{};
+    if (std::ranges::includes(record_.stamps, stamps_)) co_return co_await check_plain_files();
     // The value changes with MinIO's next start, so a forgotten variable hides nothing.
     const std::string consent = "until-" + stamps_.back();
     if (startup_.minio.ignored_writes != consent) {
@@ -266,8 +427,8 @@ class MinioConversion {
             ErrorCode::Conflict,
             fmt::format(
                 "MinIO has used {} since the conversion: {}. To serve Predastore's data without "
-                "MinIO's changes, set PREDASTORE_MINIO_IGNORE_WRITES={}. To convert again, "
-                "without Predastore's changes, move {} out of each volume",
+                "MinIO's changes, set PREDASTORE_MINIO_IGNORE_WRITES={}. Keep {}: "
+                "it may have the only copy of your objects",
                 fmt::join(source_.paths, ", "),
                 found ? "its data has changed" : found.error().detail, consent,
                 features::kConvertedDirectory));
@@ -282,7 +443,6 @@ class MinioConversion {
   const StartupOptions& startup_;
   copy::ControlContext context_;
   copy::DirectorySpec source_;
-  importer::ImportStore imports_{context_.meta};
   importer::DirectoryPlan plan_;
   features::ConversionRecord record_;
   std::vector<std::string> stamps_;
@@ -301,33 +461,19 @@ bool has_minio_volumes(const Config& config) {
 
 Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> volumes,
                                    const StartupOptions* startup, importer::DirectoryPlan* plan) {
-  const RsConfig scheme = automatic_rs(volumes.size());
-  importer::DirectoryPlanOptions options{
-      {scheme, kInlineDefaultBytes, copies_for(scheme, volumes.size())}};
-  options.reads_data = false;  // the copy verifies it, and a second read would double the time
-  if (startup->root_key) options.root_user = startup->root_key->access_key_id;
-  if (const auto& declared = startup->minio.webhooks; declared && declared->targets) {
-    for (const auto& target : *declared->targets) options.targets.insert(target.first);
-  }
-  PlanProgress progress;
-  options.on_progress = [&progress](const importer::DirectoryPlan& so_far) {
-    progress.versions = so_far.versions;
-    progress.bytes = so_far.bytes;
-    return true;
+  PREDA_CO_CHECK(co_await load_conversion_plan(env, volumes, startup, false, plan));
+  const auto check = [&] {
+    return check_conversion_method(volumes, *plan, startup->minio.moves_data);
   };
-  StopSignal done{env.clock};
-  TaskGroup logging{env.executor, env.clock};
-  logging.spawn(log_plan_progress(&done, &progress));
-  const auto walk = [&] { return importer::plan_directories(volumes, options, env.random); };
-  Result<importer::DirectoryPlan> planned = co_await run_blocking(env.blocking, walk);
-  done.stop();
-  (void)co_await logging.join();
-  if (!planned)
-    co_return make_error(ErrorCode::Conflict,
-                         fmt::format("cannot convert MinIO's data: {}. MinIO's files are unchanged",
-                                     planned.error().detail));
-  *plan = *std::move(planned);
-  co_return check_obstacles(*plan, startup->minio.accepts_losses);
+  const Result<void> fits = co_await run_blocking(env.blocking, check);
+  const LossList list{plan->omitted, plan->losses};
+  const std::string& given = startup->minio.accepted_losses;
+  if (list.is_empty() || given == "on" || given == list.consent()) co_return fits;
+  Error error = list.rejection(
+      "MinIO's files are unchanged. Correct these with MinIO's image, or copy from a running MinIO "
+      "with `predastore import`");
+  if (!fits) error.detail += "\n" + fits.error().detail;
+  co_return error;
 }
 
 Task<Result<void>> convert_minio_volumes(Environment env, Node* node) {
@@ -337,7 +483,7 @@ Task<Result<void>> convert_minio_volumes(Environment env, Node* node) {
     if (converted) co_return converted;
     const ErrorCode code = converted.error().code;
     if (code != ErrorCode::Unavailable && code != ErrorCode::TimedOut &&
-        code != ErrorCode::NotLeader)
+        code != ErrorCode::NotLeader && reason_of(converted) != Reason::import_fenced)
       co_return converted;
     telemetry::log_warn("failed to check or convert MinIO's volumes; retrying",
                         {{"error", converted.error().to_string()}});

@@ -4,7 +4,7 @@
 #include "env/environment.h"
 #include "importer/directory/directory_plan.h"
 
-// Converts MinIO's volumes before the S3 service opens. It never writes to MinIO's files.
+// Converts MinIO's volumes before the S3 service opens. Only a move writes to MinIO's files.
 namespace predastore::node {
 
 class Node;
@@ -12,8 +12,8 @@ class Node;
 // Whether the start must call convert_minio_volumes(). Blocks.
 bool has_minio_volumes(const Config& config);
 
-// Needs no node, writes nothing, and logs its progress. Fails if the conversion would lose
-// something that the operator has not accepted. The pointers outlive the task.
+// Needs no node, writes nothing, and logs its progress. Fails if the conversion would not fit,
+// or lose something that the operator has not accepted. The pointers outlive the task.
 Task<Result<void>> plan_conversion(Environment env, std::vector<std::string> volumes,
                                    const StartupOptions* startup, importer::DirectoryPlan* plan);
 

@@ -103,6 +103,15 @@ Result<void> make_first_node(ConfigFiles& disk, const FirstNode& wanted) {
   files.drives = wanted.pools.sections(wanted.data_dir);
   files.node.drives = count_drives_for_buckets(files.drives);
   files.rs = wanted.rs.value_or(automatic_rs(files.node.drives));
+  if (wanted.source_rs && *wanted.source_rs != files.rs) {
+    if (wanted.source_rs->width() > files.node.drives)
+      return make_error(ErrorCode::InvalidArgument,
+                        fmt::format("MinIO's scheme {} needs {} drives in one pool. Convert the "
+                                    "volumes without pools",
+                                    to_text(*wanted.source_rs), wanted.source_rs->width()));
+    files.rs = *wanted.source_rs;
+    files.is_rs_automatic = false;
+  }
   files.metadata_copies = node::copies_for(files.rs, files.node.drives);
   files.region = wanted.region;
   files.initial_bulk_transport = wanted.bulk_transport.value_or("");

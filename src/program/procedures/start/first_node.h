@@ -27,6 +27,7 @@ struct FirstNode {
   std::optional<NodeId> id;
   std::vector<std::string> expected_entries;  // names that `directory` may already contain
   std::optional<std::string> bulk_transport{};
+  std::optional<RsConfig> source_rs{};  // of the data that the node converts
 };
 
 // Creates the certificates, keys and configuration of the first node, including the CA key and an

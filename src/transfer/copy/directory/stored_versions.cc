@@ -18,7 +18,8 @@ constexpr std::int64_t kNanosecondsPerMs = 1'000'000;
 constexpr std::size_t kLongHistoryVersions = 8;
 constexpr std::size_t kHistoriesMax = 8;
 
-Result<VersionDetails> examine_stored(const SourceBucket& bucket, const volume::Version& stored, bool checks_shards) {
+Result<VersionDetails> examine_stored(const SourceBucket& bucket, const volume::Version& stored,
+                                      bool checks_shards) {
   PREDA_TRY(VersionDetails details, stored_details(bucket, stored));
   if (!bucket.was_versioned && stored.id != kNullVersionId)
     return make_error(

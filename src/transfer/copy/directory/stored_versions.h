@@ -11,7 +11,7 @@ namespace predastore::copy {
 
 // With its obstacle and its losses. Blocks, because it checks that the shards exist.
 SourceVersion listed_version(const SourceBucket& bucket, const std::string& key,
- const volume::Version& stored, bool checks_shards = true);
+                             const volume::Version& stored, bool checks_shards = true);
 // Unsupported if it cannot be imported.
 Result<VersionDetails> stored_details(const SourceBucket& bucket, const volume::Version& stored);
 

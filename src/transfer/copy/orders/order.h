@@ -18,7 +18,7 @@ enum class Action : std::uint8_t {
   mark,     // only requests that confirmation; from feature::kImportMarks on
   check,    // compares, and updates tags and lock
   sync,     // standby: gives a version the state that the source has now
-  verify,   // standby: compares, and changes nothing
+  verify,   // standby: compares, and changes nothing; conversion: reads the copy back
   send,     // replication
   recheck,  // replication: after a request may have arrived late
   forward,  // Source::forward(), from feature::kResumedCopies on

@@ -31,6 +31,11 @@ Error cannot_store(std::string reason) {
   return make_error(ErrorCode::Unsupported, std::move(reason));
 }
 
+void note_harmless(VersionDetails& details, const std::string& change) {
+  details.losses.push_back(change);
+  details.harmless.push_back(change);
+}
+
 std::string latin1_to_utf8(std::string_view bytes) {
   std::string text;
   for (const char c : bytes) append_utf8(text, static_cast<unsigned char>(c));
@@ -38,7 +43,7 @@ std::string latin1_to_utf8(std::string_view bytes) {
 }
 
 // Converts or omits the fields that a PUT would reject.
-http::Headers storable_fields(const http::Headers& response, std::vector<std::string>& losses) {
+http::Headers storable_fields(const http::Headers& response, VersionDetails& details) {
   http::Headers storable;
   for (const http::Header& field : response.entries()) {
     const auto checked = s3::object_headers({field}, kImportedHeaderLimits);
@@ -48,9 +53,10 @@ http::Headers storable_fields(const http::Headers& response, std::vector<std::st
     } else if (http::Header converted{field.name, latin1_to_utf8(field.value)};
                s3::object_headers({converted}, kImportedHeaderLimits)) {
       storable.add(field.name, std::move(converted.value));
-      losses.push_back(fmt::format("{} is not UTF-8, and was converted from ISO-8859-1", name));
+      note_harmless(details,
+                    fmt::format("{} is not UTF-8, and was converted from ISO-8859-1", name));
     } else {
-      losses.push_back(fmt::format("{} has an invalid value, and was omitted", name));
+      details.losses.push_back(fmt::format("{} has an invalid value, and was omitted", name));
     }
   }
   return storable;
@@ -59,7 +65,7 @@ http::Headers storable_fields(const http::Headers& response, std::vector<std::st
 Result<void> take_content_headers(const http::Headers& response, VersionDetails& details) {
   auto parsed = s3::object_headers(response, kImportedHeaderLimits);
   if (!parsed)
-    parsed = s3::object_headers(storable_fields(response, details.losses), kImportedHeaderLimits);
+    parsed = s3::object_headers(storable_fields(response, details), kImportedHeaderLimits);
   if (!parsed) {
     return cannot_store(fmt::format("the metadata exceeds {} KiB. Reduce it at the source",
                                     kImportedHeadersMaxBytes / 1024));
@@ -71,9 +77,8 @@ Result<void> take_content_headers(const http::Headers& response, VersionDetails&
   if (response.get("content-type") == "binary/octet-stream") details.headers.erase("content-type");
   const auto storage_class = details.headers.find(kStorageClassHeader);
   if (storage_class != details.headers.end() && !is_storage_class(storage_class->second)) {
-    details.losses.push_back(
-        fmt::format("storage class {} does not exist here, and became STANDARD",
-                    printable(storage_class->second)));
+    note_harmless(details, fmt::format("storage class {} does not exist here, and became STANDARD",
+                                       printable(storage_class->second)));
     details.headers.erase(storage_class);
   }
   if (const std::string* count = response.find("x-amz-missing-meta")) {
@@ -143,7 +148,7 @@ void take_checksum(const SourceVersion& version, const http::Headers& response,
   if (!has_checksum_field(response)) return;
   const auto claimed = s3::claimed_checksum(response);
   if (!claimed || claimed->algorithm == ChecksumAlgorithm::none) {
-    details.losses.emplace_back("the checksum is invalid or not supported, and was omitted");
+    note_harmless(details, "the checksum is invalid or not supported, and was omitted");
     return;
   }
   const std::uint32_t part_count = part_count_of(version.etag);
@@ -151,7 +156,7 @@ void take_checksum(const SourceVersion& version, const http::Headers& response,
   const bool matches_parts =
       part_count > 0 && (claimed->part_count == 0 || claimed->part_count == part_count);
   if (type == ChecksumType::composite && !matches_parts) {
-    details.losses.emplace_back("the composite checksum does not match the parts, and was omitted");
+    note_harmless(details, "the composite checksum does not match the parts, and was omitted");
     return;
   }
   details.checksum = ObjectChecksum{claimed->algorithm, type, claimed->value};

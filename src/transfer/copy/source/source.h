@@ -65,6 +65,7 @@ struct VersionDetails {
   std::string kms_key_id{};  // for s3::master_key_name
   // What will differ after the import, such as a storage class that does not exist here.
   std::vector<std::string> losses{};
+  std::vector<std::string> harmless{};  // of those, the ones that lose no information of a client
   friend bool operator==(const VersionDetails&, const VersionDetails&) = default;
 };
 

@@ -6,46 +6,55 @@
 #include <string>
 #include <vector>
 
+#include "copy/source/source.h"
 #include "env/random.h"
-#include "importer/control/space.h"
+#include "importer/directory/losses.h"
+#include "importer/iam/iam_import.h"
+#include "volume/volume.h"
 
 // Examines MinIO's drives before a node exists. The functions block, and write nothing.
 namespace predastore::importer {
 
-// Something that an import would lose.
-struct Obstacle {
-  std::string subject{};  // printable: a version, a bucket's setting or an identity
-  std::string detail{};   // the cause and the alternative
-};
-
 struct DirectoryPlan {
   std::vector<std::string> buckets{};  // those whose import can start
   bool has_identities = false;         // import_iam() can read them
-  bool has_root_keys = false;          // pass the root user to import_iam()
-  std::uint64_t versions = 0;          // including delete markers
+  IamImportOptions iam_options{};
+  std::optional<std::vector<std::string>> cors_origins{};
+  bool has_plain_files = false;
+  RsConfig scheme{};           // with the parity of the source
+  std::uint64_t versions = 0;  // including delete markers
   std::uint64_t bytes = 0;
   std::uint64_t stored_bytes = 0;  // on all drives of the destination
-  std::uint64_t obstacle_count = 0;
-  std::vector<Obstacle> obstacles{};  // the first 100
-  std::vector<std::string> notes{};   // what loses nothing, such as a missing drive
-  std::string fingerprint{};          // as of fingerprint_directories()
+  std::uint64_t move_bytes = 0;    // the most that a move, version by version, adds to the drives
+  Losses omitted{};                // versions of `buckets`
+  Losses losses{};                 // all others
+  std::uint64_t versions_elsewhere = 0;  // at least; of buckets in `losses`
+  std::vector<std::string> notes{};      // what loses nothing, such as a missing drive
+  std::string fingerprint{};             // as of fingerprint_directories()
+
+  std::uint64_t omitted_versions() const { return omitted.count() + versions_elsewhere; }
 };
 
 struct DirectoryPlanOptions {
-  SpaceModel space{};
   std::string root_user{};          // MinIO's
   std::set<std::string> targets{};  // the notification targets that the node will have
-  bool has_master_key = true;       // the node will have one
-  bool reads_data = true;           // false: checks the sizes of the shards, but not their hashes
-  // Called for each key and each MiB. False ends the plan with Cancelled.
-  std::function<bool(const DirectoryPlan& so_far)> on_progress{};
+  crypto::Secret static_key{};
+  bool checks_shards = true;  // their sizes; false after a move has deleted some
+  std::function<void(const DirectoryPlan& so_far)> on_progress{};  // for each key
 };
+
+// The scheme for `drive_count` drives that replaces this one of MinIO. Without one, its default.
+RsConfig scheme_after_minio(std::optional<RsConfig> source, std::size_t drive_count);
+
+// Each version that a conversion omits has an obstacle.
+std::vector<copy::SourceVersion> convertible_versions(const copy::SourceBucket& bucket,
+                                                      const volume::Key& key, bool checks_shards);
 
 // Whether MinIO has formatted this directory, in any format.
 bool is_minio_drive(const std::string& path);
 
 // Assumes a new cluster with the MinIO profile. Fails if nothing can be imported: an unknown
-// format, too few drives, or drives of several deployments.
+// format, a wrong key, too few drives, or drives of several deployments.
 Result<DirectoryPlan> plan_directories(const std::vector<std::string>& paths,
                                        const DirectoryPlanOptions& options, Random& random);
 

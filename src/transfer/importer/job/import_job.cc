@@ -81,6 +81,7 @@ Task<Result<void>> ImportJob::supervise(jobs::JobControl* control, TaskGroup* tu
 void ImportJob::follow_specs(const std::vector<BucketImport>& imports) {
   std::set<std::string_view> active;
   for (const auto& [bucket, spec, progress] : imports) {
+    if (spec->is_conversion) continue;
     active.insert(bucket);
     Slot& slot = slots_[bucket];
     slot.is_finishing = spec->finish.id > progress.finish_id;

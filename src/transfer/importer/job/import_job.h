@@ -22,6 +22,7 @@ class ImportJob {
   // `control` outlives the call.
   Task<Result<void>> run(jobs::JobControl* control);
   copy::Relay* relay() { return pool_.relay(); }  // for directories, also on a follower
+  copy::OrderSender& orders() { return pool_; }
 
  private:
   struct Slot {

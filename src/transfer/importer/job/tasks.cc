@@ -88,6 +88,42 @@ Task<Result<copy::TaskResult>> check_version(copy::OrderScope& scope,
                              fmt::format("{}", fmt::join(remote.details.losses, "; "))};
 }
 
+class DiscardingSink final : public object::BodySink {
+ public:
+  Task<Result<void>> write(Buffer /*bytes*/) override { co_return Result<void>{}; }
+};
+
+// Lets the next run copy the version again, provided that all of the source is readable.
+Task<Result<void>> discard_bad_copy(copy::OrderScope& scope, const copy::SourceVersion& version) {
+  PREDA_CO_TRY(const copy::OpenedVersion opened,
+               co_await scope.source().open(scope.context().source_bucket, version));
+  for (;;) {
+    PREDA_CO_TRY(const Buffer piece, co_await scope.read(*opened.body, SIZE_MAX));
+    if (piece.empty()) co_return co_await delete_local_version(scope, version);
+  }
+}
+
+// Is done only if every byte of the copy is readable, and equal to what remains of the source.
+Task<Result<copy::TaskResult>> read_back(copy::OrderScope& scope, const copy::VersionTask& task) {
+  const copy::SourceVersion& version = task.version;
+  const object::ObjectName name{scope.context().bucket, version.key, version.version_id};
+  PREDA_CO_TRY(const SemaphoreHold slot, co_await scope.admit(version.size_bytes));
+  if (version.size_bytes == 0) co_return copy::TaskResult{copy::Outcome::done};
+  PREDA_CO_TRY(const copy::OpenedVersion opened, copy::from_source(co_await scope.source().open(
+                                                     scope.context().source_bucket, version)));
+  const auto difference = co_await copy::compare_bytes(scope, name, *opened.body);
+  if (difference && !*difference) co_return copy::TaskResult{copy::Outcome::done};
+  if (!difference && difference.error().code != ErrorCode::Corruption) co_return difference.error();
+  if (!difference && copy::as_source_error(difference.error())) {
+    // An interrupted move has deleted some of the files. The copy's checksums cover the rest.
+    DiscardingSink sink;
+    PREDA_CO_CHECK(co_await copy::read_local_data(scope, name, sink));
+    co_return copy::TaskResult{copy::Outcome::done};
+  }
+  (void)co_await discard_bad_copy(scope, version);
+  co_return copy::TaskResult{copy::Outcome::content, "its copy was damaged. Check the drives"};
+}
+
 }  // namespace
 
 copy::TaskFunction select_task(const copy::VersionTask& task) {
@@ -99,6 +135,7 @@ copy::TaskFunction select_task(const copy::VersionTask& task) {
     case copy::Action::mark:
     case copy::Action::remove: return mark_or_remove;
     case copy::Action::check: return check_version;
+    case copy::Action::verify: return read_back;
     default: return nullptr;
   }
 }

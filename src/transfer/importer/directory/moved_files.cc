@@ -1,0 +1,81 @@
+#include "importer/directory/moved_files.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/parse.h"
+#include "env/config_files.h"
+#include "env/open_path.h"
+#include "volume/volume.h"
+
+namespace predastore::importer {
+namespace {
+
+// MinIO would replace a missing format, but it rejects a drive with an unknown one.
+constexpr std::string_view kLockOutFormat =
+    R"({"version":"moved-to-predastore","format":"moved-to-predastore"})";
+
+std::vector<std::string> list_part_files(const ReadOnlyTree& drive, const std::string& directory) {
+  std::vector<std::string> names;
+  (void)drive.list(directory, [&names](std::string_view name, EntryKind kind) {
+    if (kind == EntryKind::file && name.starts_with("part.") && is_digits(name.substr(5)))
+      names.emplace_back(name);
+    return true;
+  });
+  return names;
+}
+
+}  // namespace
+
+// Order of writes: the copy of the format, which the conversion reads from then on, and the format.
+Result<void> lock_out_minio(const std::string& drive) {
+  ConfigFiles& files = host_files();
+  const std::string system = drive + "/" + volume::kSystemBucket;
+  const std::string path = system + "/format.json";
+  if (!files.exists(path)) return {};
+  PREDA_TRY(const std::string format, files.load(path));
+  if (format == kLockOutFormat) return files.sync_directory(system);
+  PREDA_CHECK(files.replace(drive + "/" + volume::kMovedFormatFile, format, kPublicFile));
+  return files.replace(path, kLockOutFormat, kPublicFile);
+}
+
+bool is_minio_locked_out(const std::string& drive) {
+  return host_files().exists(drive + "/" + volume::kMovedFormatFile);
+}
+
+PartFiles::PartFiles(const std::vector<std::string>& drives) {
+  for (const std::string& drive : drives) {
+    if (auto tree = ReadOnlyTree::open(drive, {})) drives_.push_back(*std::move(tree));
+  }
+}
+
+std::string PartFiles::directory_of(const std::string& bucket, const std::string& key,
+                                    const std::string& data_directory) {
+  const std::string name = key.ends_with('/') ? key.substr(0, key.size() - 1) + "__XLDIR__" : key;
+  return fmt::format("{}/{}/{}", bucket, name, data_directory);
+}
+
+bool PartFiles::exist_in(const std::string& directory) const {
+  return std::ranges::any_of(drives_, [&directory](const ReadOnlyTree& drive) {
+    return !list_part_files(drive, directory).empty();
+  });
+}
+
+Result<void> PartFiles::remove_from(const std::string& directory) const {
+  Result<void> removed;
+  for (const ReadOnlyTree& drive : drives_) {
+    const auto opened = drive.open_directory(directory);
+    if (!opened) continue;
+    for (const std::string& name : list_part_files(drive, directory)) {
+      if (::unlinkat(opened->descriptor->get(), name.c_str(), 0) == 0) continue;
+      const int number = errno;
+      removed = error_of(number, fmt::format("{}/{}/{}", drive.root(), directory, name));
+    }
+  }
+  return removed;
+}
+
+}  // namespace predastore::importer

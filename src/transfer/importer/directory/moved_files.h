@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "env/read_only_tree.h"
+
+// The only writes of a move to MinIO's drives. All calls block.
+namespace predastore::importer {
+
+// Keeps MinIO from using the drive, where it would serve and heal half of its data. It can be
+// repeated, and does nothing to a drive without a format.
+Result<void> lock_out_minio(const std::string& drive);
+bool is_minio_locked_out(const std::string& drive);
+
+// The files `part.N` of all drives. No symbolic link is followed. Any thread.
+class PartFiles {
+ public:
+  explicit PartFiles(const std::vector<std::string>& drives);
+
+  static std::string directory_of(const std::string& bucket, const std::string& key,
+                                  const std::string& data_directory);
+  bool exist_in(const std::string& directory) const;
+  // Continues after a failure. Not durable: a move removes the files that return.
+  Result<void> remove_from(const std::string& directory) const;
+
+ private:
+  std::vector<ReadOnlyTree> drives_;
+};
+
+}  // namespace predastore::importer
