@@ -104,7 +104,7 @@ predastore_folder(audit WARM USES admin s3 outbound s3wire telemetry env base)
 
 predastore_group(program)
 predastore_folder(config COLD USES audit cluster kms access shard outbound ring model crypto env base LINKS library::tomlplusplus)
-predastore_folder(drives COLD USES config admin cluster repair shard meta raft rpc kv ring model crypto telemetry env digest base)
+predastore_folder(drives COLD USES config admin cluster kms repair shard meta raft rpc kv ring model crypto telemetry env digest base)
 predastore_folder(features COLD USES drives config minio_admin iam admin standby replication importer copy events journal backup cluster kms access
                   object jobs meta rpc kv crypto telemetry env base)
 predastore_folder(node WARM USES features drives config audit console minio_admin admin iam s3 standby journal cluster activity kms

@@ -25,6 +25,16 @@ constexpr std::size_t kBundleIdDigits = 32;
 constexpr const char* kHandoverName = "predastore-bundle";
 constexpr std::chrono::seconds kShareReadTimeout{20};  // a disk may have to spin up
 
+struct SuppliedSecrets {
+  std::mutex mutex;
+  std::vector<RecoveryKey> keys;
+};
+
+SuppliedSecrets& supplied_secrets() {
+  static auto* const secrets = new SuppliedSecrets;  // see process_bundle_keys()
+  return *secrets;
+}
+
 void load_from_server(const std::string& path) {
   // The process id may have been reused.
   std::error_code error;
@@ -61,7 +71,11 @@ void search_adjacent_volumes(const std::string& id, const std::filesystem::path&
 void search_bundle_key(const std::string& id, const std::string& directory) {
   const auto is_found = [&id] { return process_bundle_keys().find(id).has_value(); };
   if (is_found()) return;
-  const KeyBundle bundle = load_bundle(directory);
+  KeyBundle bundle = load_bundle(directory);
+  if (const DriveKeyFile file = load_drive_key(directory); !file.key_id.empty()) {
+    bundle.server_path = file.server_path;
+    bundle.directories.push_back(file.home);
+  }
   if (!is_found()) load_from_server(bundle.server_path);
   if (is_found() || bundle.directories.empty()) return;
   // Each drive has a thread, because it may hang.
@@ -91,8 +105,9 @@ Result<Secret> require_bundle_key(const std::string& id) {
   if (auto key = process_bundle_keys().find(id)) return *std::move(key);
   return make_error(
       ErrorCode::Unauthorized,
-      "the file is encrypted. Mount a second drive of the node, or with a peer list, "
-      "set PREDASTORE_CLUSTER_SECRET. A copy is readable only in the node's directory");
+      "the file is encrypted. Set PREDASTORE_RECOVERY_SECRET, or with a peer list, set "
+      "PREDASTORE_CLUSTER_SECRET. If the cluster has neither, mount a second drive of the node. A "
+      "copy is readable only in the node's directory");
 }
 
 }  // namespace
@@ -100,6 +115,42 @@ Result<Secret> require_bundle_key(const std::string& id) {
 BundleKeys& process_bundle_keys() {
   static auto* const keys = new BundleKeys;  // the thread of a hung drive may outlive main()
   return *keys;
+}
+
+void add_recovery_key(const RecoveryKey& key) {
+  SuppliedSecrets& secrets = supplied_secrets();
+  const std::lock_guard lock(secrets.mutex);
+  if (std::ranges::count(secrets.keys, key.public_key(), &RecoveryKey::public_key) == 0)
+    secrets.keys.push_back(key);
+}
+
+std::vector<RecoveryKey> process_recovery_keys() {
+  const std::lock_guard lock(supplied_secrets().mutex);
+  return supplied_secrets().keys;
+}
+
+DriveKeyFile load_drive_key(const std::string& directory) {
+  const auto text = load_text(directory + "/" + kDriveKeyFile);
+  DriveKeyFile file = decode_drive_key(text ? *text : "");
+  for (const Secret& key : open_drive_key(file, process_recovery_keys()))
+    process_bundle_keys().add(key);
+  return file;
+}
+
+bool needs_recovery_secret(const std::string& directory) {
+  const std::string id = load_drive_key(directory).key_id;
+  return !id.empty() && !process_bundle_keys().find(id);
+}
+
+std::string drive_key_for_home(const std::string& saved_directory) {
+  DriveKeyFile file = load_drive_key(saved_directory);
+  if (!process_bundle_keys().find(file.key_id)) return {};
+  std::string keys;
+  for (const std::string& id : file.all_ids) {
+    if (const auto key = process_bundle_keys().find(id)) keys += key->reveal();
+  }
+  file.plain = to_base64(as_bytes(Secret{std::move(keys)}.reveal()));
+  return encode_drive_key(file);
 }
 
 Result<std::string> load_key_file(const std::string& path) {
@@ -117,6 +168,7 @@ Result<std::string> load_key_file(const std::string& path) {
 }
 
 KeyBundle load_bundle(const std::string& directory) {
+  load_drive_key(directory);
   // An operator who has lost the cluster secret supplies the shares of another peer.
   add_peer_shares(directory + "/peer.shares");
   KeyBundle bundle = read_bundle_file(directory + "/" + kBundleFile);

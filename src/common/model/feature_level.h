@@ -115,6 +115,7 @@ inline constexpr FeatureLevel kPools = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kAdministration = FeatureLevel::twenty_second;
 inline constexpr FeatureLevel kStrictSenders = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStateComparison = FeatureLevel::twenty_third;
+inline constexpr FeatureLevel kRecoverySecret = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kStrictZones = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kVersionGuards = FeatureLevel::twenty_third;
 inline constexpr FeatureLevel kExactMarks = FeatureLevel::twenty_third;

@@ -6,6 +6,7 @@
 
 #include "backup/backup_target.h"
 #include "base/json/codec.h"
+#include "kms/recovery/kit.h"
 #include "meta/settings.h"
 #include "telemetry/log.h"
 
@@ -16,6 +17,7 @@ BOOST_DESCRIBE_STRUCT(BackupResult, (),
 
 namespace {
 
+constexpr meta::Setting<kms::RecoveryRecord> kSecretSetting{meta::settings::kRecoveryRecordName};
 // Read as text, so that parse_schedule() can report why a stored schedule is invalid.
 constexpr meta::Setting<std::string> kScheduleSetting{meta::settings::kBackupScheduleName};
 constexpr meta::Setting<BackupResult> kResultSetting{meta::settings::kBackupResultName};
@@ -159,7 +161,12 @@ Task<Result<void>> ScheduledBackups::look() {
   PREDA_CO_TRY(const meta::Topology topology, co_await parts_.meta.topology(deadline));
   const BackupResult last =
       BackupResult::decode(change.expected.value_or("")).value_or(BackupResult{});
-  if (!is_due(schedule, last, topology.last_epoch(), now_ms())) co_return Result<void>{};
+  // A new recovery secret does not open the last backup.
+  PREDA_CO_TRY(const auto secret, co_await kSecretSetting.get(parts_.meta, deadline));
+  const bool has_new_secret = secret && std::cmp_less(last.tried_ms, secret->generation) &&
+                              std::cmp_less_equal(secret->generation, now_ms());
+  if (!has_new_secret && !is_due(schedule, last, topology.last_epoch(), now_ms()))
+    co_return Result<void>{};
   BackupResult result = last;
   result.tried_ms = now_ms();
   const auto stored = co_await store(std::move(schedule), &result);

@@ -41,6 +41,10 @@ inline constexpr Setting<std::string> kMinioConversion{"import/minio_conversion"
 inline constexpr Setting<std::uint64_t> kJobRate{"jobs.bytes_per_second"};
 inline constexpr Setting<std::int64_t> kKeyUsedMs{"key_used/"};  // by access key id
 inline constexpr Setting<std::int64_t> kKeyringExportedMs{"kms/exported"};
+// Set in a cluster that was created with feature::kRecoverySecret.
+inline constexpr Setting<int> kHasNoShares{"kms/no_shares"};
+// By node: the public key of the recovery secret that its drives use.
+inline constexpr Setting<std::string> kRecoveryNode{"kms/recovery_node/"};
 // Set in a cluster that was created with feature::kEncryption. It needs no `kms init`.
 inline constexpr Setting<int> kCreatesFirstKey{"kms/creates_first_key"};
 inline constexpr Setting<std::string> kSealingProblem{"kms/sealing_problem/"};  // by node
@@ -78,6 +82,8 @@ inline constexpr std::string_view kJobStartersName = "jobs.started_by";
 inline constexpr std::string_view kJournalCutoffName = "journal/cutoff";
 inline constexpr std::string_view kBucketKeyName = "kms/bucket_key/";  // by slot
 inline constexpr std::string_view kMasterKeyName = "kms/master_key/";  // by name
+inline constexpr std::string_view kRecoveryRecordName = "kms/recovery";
+inline constexpr std::string_view kRecoveryItemName = "kms/recovery_key/";  // by PUBLIC_KEY/ID
 inline constexpr std::string_view kSealingRecordName = "kms/sealing";
 inline constexpr std::string_view kComparisonName = "meta/comparison";
 inline constexpr std::string_view kOutagesName = "repair/outages";

@@ -22,7 +22,7 @@ constexpr std::array kHelpSections = {
     std::pair{"Access commands", "key user group role policy account apply sso"},
     std::pair{"Data commands",
               "bucket class lifecycle target watch kms import replication standby"},
-    std::pair{"Cluster commands", "cluster cert node ring meta drive pool"},
+    std::pair{"Cluster commands", "cluster secret cert node ring meta drive pool"},
     std::pair{"Maintenance commands", "job rs heal scrub recover fsck inspect"}};
 
 void group_by_task(const Command& root) {

@@ -23,6 +23,8 @@
 #include "drives/mount_points.h"
 #include "drives/new_drive.h"
 #include "env/config_files.h"
+#include "env/text_file.h"
+#include "kms/recovery/kit.h"
 #include "procedures/keys/ca_files.h"
 #include "procedures/start/first_node.h"
 #include "procedures/start/start_checks.h"
@@ -45,8 +47,32 @@ node::Config with_saved_keys(node::Config config, const procedures::StartPlan& p
   return config;
 }
 
-// Commands find the shares through the home directory, even before the server gives it a share.
-Result<void> restore_home(const procedures::StartPlan& plan) {
+Result<void> check_saved_keys_open(const procedures::StartPlan& plan) {
+  const std::string saved = plan.saved_on + drives::kSavedDirectory;
+  if (plan.saved_on.empty() || !crypto::needs_recovery_secret(saved)) return {};
+  const auto text = load_text(saved + "/" + kms::kKitFile);
+  const auto kit = kms::decode_kit(text ? *text : "");
+  const auto supplied = crypto::process_recovery_keys();
+  if (kit && !supplied.empty()) {
+    PREDA_CHECK(kms::check_secret(*kit, supplied.front()));
+  }
+  return make_error(
+      ErrorCode::Unauthorized,
+      fmt::format("cannot start: {} has no configuration, and the keys on the other drives are "
+                  "encrypted. Mount its disk, or set {}_FILE to the path of the recovery secret",
+                  plan.files.home, crypto::kRecoverySecretVariable));
+}
+
+// Order of writes: drive.key, then the files that it opens. Commands find the shares through the
+// home directory, even before the server gives it a share.
+Result<void> restore_home(const ServerSettings& settings, const procedures::StartPlan& plan) {
+  crypto::DriveKeyFile key =
+      crypto::decode_drive_key(crypto::drive_key_for_home(plan.saved_on + drives::kSavedDirectory));
+  if (!settings.startup.bundle_key_id.empty()) key.plain.clear();
+  if (!key.key_id.empty() && crypto::load_drive_key(plan.files.home).key_id.empty()) {
+    PREDA_CHECK(host_files().create_directories(plan.files.home));
+    PREDA_CHECK(drives::store_drive_key(key, plan.files.home));
+  }
   // See BundleKeeper: the keys next to root_key.toml stay readable.
   const drives::StartupFiles files = drives::decrypted(plan.files);
   const bool is_plain = files.contents.contains("root_key.toml") &&
@@ -67,6 +93,7 @@ Result<node::Config> apply_plan(const ServerSettings& settings, procedures::Driv
   const auto ca = plan.files.contents.find("ca.pem");
   PREDA_CHECK(
       check_cluster_secret(settings, planned, ca == plan.files.contents.end() ? "" : ca->second));
+  PREDA_CHECK(check_saved_keys_open(plan));
   PREDA_TRY(text, with_settings(text, planned, settings));
   PREDA_TRY(node::Config config, procedures::parse_startup_files(plan.files));
   if (!plan.home_problem.empty()) return with_saved_keys(std::move(config), plan);
@@ -83,7 +110,7 @@ Result<node::Config> apply_plan(const ServerSettings& settings, procedures::Driv
     PREDA_CHECK(drives::prepare_drive(config, directory));
   }
   if (!plan.saved_on.empty()) {
-    const Result<void> restored = restore_home(plan);
+    const Result<void> restored = restore_home(settings, plan);
     if (!restored) {
       if (!plan.new_drives.empty()) return restored.error();
       plan.home_problem = restored.error().detail;

@@ -181,7 +181,8 @@ struct StartupOptions {
   std::function<void()> on_serving{};
   std::string
       bundle_key_id{};  // of the key that the cluster secret yields; empty without other peers
-  std::uint8_t share_index = 0;  // of this peer
+  std::string recovery_public_key{};  // of the cluster secret
+  std::uint8_t share_index = 0;       // of this peer
 };
 
 inline constexpr std::uint32_t kLoopsMax = 64;

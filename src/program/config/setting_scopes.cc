@@ -92,7 +92,7 @@ constexpr auto kSettingScopes = std::to_array<SettingScope>({
      "cluster.id cluster.ca cluster.certificate cluster.key node.id node.name nodes.id nodes.name "
      "nodes.cluster nodes.s3 nodes.admin",
      "PREDASTORE_PEERS PREDASTORE_CLUSTER_SECRET PREDASTORE_CLUSTER_SECRET_NEXT "
-     "PREDASTORE_CLUSTER_SECRET_PREVIOUS"},
+     "PREDASTORE_CLUSTER_SECRET_PREVIOUS PREDASTORE_RECOVERY_SECRET"},
     // Addresses and labels.
     {Scope::local,
      "listen.s3 listen.cluster listen.admin listen.console s3.url console.url console.oidc_name",

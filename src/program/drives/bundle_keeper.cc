@@ -1,5 +1,6 @@
 #include "drives/bundle_keeper.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include "env/disk_identity.h"
 #include "env/no_atime.h"
 #include "env/text_file.h"
+#include "kms/keyring_file.h"
 #include "telemetry/log.h"
 
 namespace predastore::drives {
@@ -21,17 +23,21 @@ constexpr std::size_t kSharingDevicesMin = 3;  // any two suffice, and one may f
 
 struct StoredShares {
   std::uint64_t device = 0;
+  std::uint64_t file_system = 0;
   crypto::KeyBundle bundle;
+  crypto::DriveKeyFile drive_key;
 };
 
 Result<StoredShares> load_shares(const DriveId& id, const std::string& root) {
   PREDA_CHECK(check_still_at(id, root));
   const bool is_home = id == DriveId{};
-  const std::uint64_t disk = identify_disk(root).disk;
-  if (disk == 0 || ::access(root.c_str(), W_OK) != 0 ||
+  struct stat status{};
+  if (::stat(root.c_str(), &status) != 0 || ::access(root.c_str(), W_OK) != 0 ||
       (is_home && ::access((root + "/" + kHomeConfigFile).c_str(), F_OK) != 0))
     return make_error(ErrorCode::Io, "cannot write to " + root);
-  return StoredShares{disk, crypto::load_bundle(is_home ? root : root + kSavedDirectory)};
+  const std::string directory = is_home ? root : root + kSavedDirectory;
+  return StoredShares{identify_disk(root).disk, status.st_dev, crypto::load_bundle(directory),
+                      crypto::load_drive_key(directory)};
 }
 
 std::vector<std::string> list_key_files(const std::string& directory) {
@@ -53,7 +59,10 @@ Result<void> check_encrypted(const std::string& directory, std::vector<std::stri
     if (::access(path.c_str(), F_OK) != 0) continue;
     const std::uint64_t disk = identify_disk(path).disk;
     if (disk != 0 && std::ranges::count(devices, disk) == 0) continue;
-    if (const auto stored = load_text(path); !stored || crypto::key_id_of_file(*stored).empty())
+    const auto stored = load_text(path);
+    const auto keyring = kms::decode_keyring(stored ? *stored : "");
+    if (keyring && keyring->entries.empty()) continue;
+    if (!stored || crypto::key_id_of_file(*stored).empty())
       return make_error(ErrorCode::Conflict, path + " is not encrypted");
   }
   return {};
@@ -88,37 +97,122 @@ BundleKeeper::BundleKeeper(Blocking& threads, const node::Config& config)
   resolved_home_ = resolved_path(home_);
   key_id_ = crypto::process_bundle_keys().active_id();
   encrypts_home_ = is_home_on_data_disk(config);
+  const std::string id = crypto::load_drive_key(home_).key_id;
+  has_drive_key_ = crypto::process_bundle_keys().find(id).has_value();
+  if (has_drive_key_) key_id_ = id;
+}
+
+// Only a peer has a key that is not stored in its home directory.
+bool BundleKeeper::encrypts_home() const {
+  return has_drive_key_ ? !config_.startup.bundle_key_id.empty() : encrypts_home_;
+}
+
+bool BundleKeeper::withholds_keys() const {
+  return key_id_.empty() &&
+         (uses_secret() || (has_seen_drive_key_ && policy == BundlePolicy::unknown));
+}
+
+bool BundleKeeper::is_protected_by(const std::string& public_key) const {
+  return std::ranges::count(protecting_keys_, public_key) > 0;
 }
 
 std::string BundleKeeper::key_id_for(const std::string& path) const {
   const std::string directory = std::filesystem::path{path}.parent_path();
   const bool is_home = directory == home_ || directory == resolved_home_;
-  return directory.ends_with(kSavedDirectory) || (is_home && encrypts_home_) ? key_id_ : "";
+  return directory.ends_with(kSavedDirectory) || (is_home && encrypts_home()) ? key_id_ : "";
 }
 
 Task<void> BundleKeeper::update(std::vector<SaveTarget> working, std::size_t drive_count) {
+  const bool had_secret = uses_secret();  // a change during the update causes another one
   Layout layout = co_await load_layout(std::move(working), drive_count);
-  Result<void> done = co_await store_shares(&layout);
+  if (had_secret != uses_secret()) co_return;
+  if (!had_secret) {
+    co_await update_shares(&layout);
+    co_return;
+  }
+  const Result<void> done = co_await update_drive_key(&layout);
+  exposure_ = done ? std::string{} : done.error().detail;
+}
+
+// Order of writes: drive.key in each directory, the key files, and the removal of the shares.
+Task<Result<void>> BundleKeeper::update_drive_key(const Layout* layout) {
+  const DriveKeyGoal goal{public_keys, config_.startup.bundle_key_id, layout->is_complete};
+  PREDA_CO_TRY(const auto files,
+               plan_drive_key(layout->drive_keys, goal, crypto::process_bundle_keys()));
+  if (files.empty()) co_return Result<void>{};
+  const crypto::DriveKeyFile& file = files.front();
+  // Otherwise the next start would need the secret.
+  if (file.key_id != key_id_ && !layout->home_device && !is_saved_config(config_.path))
+    co_return make_error(ErrorCode::Io, "to encrypt them, the server must be able to write in " +
+                                            home_ + ", and have predastore.toml there");
+  Result<void> stored = co_await store_drive_keys(layout, files);
+  has_run_ = stored.has_value();
+  if (!stored) co_return stored;
+  key_id_ = file.key_id;
+  has_drive_key_ = true;
+  has_plain_keyrings_ = false;
+  for (const std::string& id : file.all_ids) hand_over(id);
+  PREDA_CO_CHECK(co_await convert_files(layout));
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    auto erase = [directory = layout->holders[i].directory] { return erase_shares(directory); };
+    PREDA_CO_CHECK(co_await run_blocking(threads_of(layout->targets[i]), std::move(erase)));
+  }
+  protecting_keys_ = file.public_keys;
+  if (file.awaits_drives)
+    co_return make_error(ErrorCode::Io,
+                         "a drive has been absent since the recovery secret was confirmed");
+  co_return co_await check_configured_files(layout);
+}
+
+// The home directory is the last holder, and is written first.
+Task<Result<void>> BundleKeeper::store_drive_keys(const Layout* layout,
+                                                  std::vector<crypto::DriveKeyFile> files) {
+  if (!handover_) handover_.emplace();
+  Result<void> all;
+  for (std::size_t i = files.size(); i-- > 0;) {
+    crypto::DriveKeyFile& file = files[i];
+    file.home = home_;
+    file.server_path = handover_->path();
+    const std::string& directory = layout->holders[i].directory;
+    const DriveKeyHolder& old = layout->drive_keys[i];
+    if (file == old.file && synced_directories_.contains(directory)) continue;
+    synced_directories_.erase(directory);
+    const SaveTarget& target = layout->targets[i];
+    auto store = [id = target.id, root = target.directory, directory, file]() -> Result<void> {
+      PREDA_CHECK(check_still_at(id, root));
+      return store_drive_key(file, directory);
+    };
+    Result<void> stored = co_await run_blocking(threads_of(target), std::move(store));
+    if (stored) {
+      synced_directories_.insert(directory);
+      continue;
+    }
+    all = std::move(stored);
+    if (old.is_home && file.key_id != key_id_) break;
+  }
+  co_return all;
+}
+
+void BundleKeeper::hand_over(const std::string& id) {
+  const auto key = crypto::process_bundle_keys().find(id);
+  if (key && handover_ && handed_over_ids_.insert(id).second) handover_->add(*key);
+}
+
+Task<void> BundleKeeper::update_shares(Layout* layout) {
+  Result<void> done = co_await store_shares(layout);
   // Needs no metadata, which may have been on the failed drive.
-  const bool lacks_spare_share = config_.startup.bundle_key_id.empty() && !layout.is_complete &&
-                                 layout.device_count < kSharingDevicesMin;
-  has_plain_keyrings_ =
-      !key_id_.empty() && (lacks_spare_share || policy == BundlePolicy::plain_keyrings);
+  has_plain_keyrings_ = !key_id_.empty() && config_.startup.bundle_key_id.empty() &&
+                        !layout->is_complete && layout->device_count < kSharingDevicesMin;
   if (done && key_id_.empty() && policy == BundlePolicy::unknown) co_return;
   if (done) {
     has_run_ = true;
-    done = co_await convert_files(&layout);
+    done = co_await convert_files(layout);
+    if (done) done = co_await check_configured_files(layout);
   } else {
     telemetry::log_warn("failed to store the key shares", {{"error", done.error().detail}});
   }
-  exposure_ = done ? layout_problem(layout) : done.error().detail;
-  if (!has_plain_keyrings_) co_return;
-  if (lacks_spare_share)
-    exposure_ = "the keyrings must survive another drive failure";
-  else if (config_.startup.bundle_key_id.empty())
-    exposure_ = "the node's only drive in a pool must restore the keyrings without the other pools";
-  else
-    exposure_ = "writes during an outage must be recoverable from one volume";
+  exposure_ = done ? layout_problem(*layout) : done.error().detail;
+  if (has_plain_keyrings_) exposure_ = "the keyrings must survive another drive failure";
 }
 
 Task<BundleKeeper::Layout> BundleKeeper::load_layout(std::vector<SaveTarget> working,
@@ -130,33 +224,35 @@ Task<BundleKeeper::Layout> BundleKeeper::load_layout(std::vector<SaveTarget> wor
   if (!owns_home) encrypts_home_ = false;
   Layout layout;
   std::set<std::uint64_t> devices;
-  bool has_home = false;
+  std::vector<std::uint64_t> drives;  // their file systems
   for (const SaveTarget& target : working) {
     auto load = [id = target.id, root = target.directory] { return load_shares(id, root); };
     auto stored = co_await run_blocking(threads_of(target), std::move(load));
     if (!stored) continue;
-    std::vector<std::uint64_t>& drives = layout.drive_devices;
     ShareHolder holder{target.directory, drives.size(), std::move(stored->bundle)};
     if (target.id == DriveId{}) {
-      has_home = true;
+      layout.home_device = stored->device;
       holder.slot =
-          static_cast<std::size_t>(std::ranges::find(drives, stored->device) - drives.begin());
+          static_cast<std::size_t>(std::ranges::find(drives, stored->file_system) - drives.begin());
       const bool is_on_drive = holder.slot < drives.size();
       // It may be on the absent drive, which must not get a second share.
-      if (!is_on_drive && drives.size() < drive_count) continue;
+      if (!is_on_drive && drives.size() < drive_count && !uses_secret()) continue;
       encrypts_home_ = is_on_drive && is_home_on_data_disk(config_);
     } else {
       holder.directory += kSavedDirectory;
-      drives.push_back(stored->device);
+      drives.push_back(stored->file_system);
+      layout.drive_devices.push_back(stored->device);
     }
-    devices.insert(stored->device);
+    devices.insert(stored->file_system);
+    has_seen_drive_key_ |= !stored->drive_key.key_id.empty();
+    layout.drive_keys.push_back({stored->drive_key, holder.bundle, target.id == DriveId{}});
     layout.holders.push_back(std::move(holder));
     layout.targets.push_back(target);
   }
   layout.device_count = devices.size();
   // The loss of the system disk is no reason to decrypt the files on two drives.
-  const bool misses_home =
-      !has_home && !key_id_.empty() && drive_count > 1 && devices.size() < kSharingDevicesMin;
+  const bool misses_home = !uses_secret() && !layout.home_device && !key_id_.empty() &&
+                           drive_count > 1 && devices.size() < kSharingDevicesMin;
   layout.is_complete = layout.drive_devices.size() == drive_count && !misses_home;
   co_return layout;
 }
@@ -166,19 +262,14 @@ Result<ShareGoal> BundleKeeper::choose_goal(const Layout& layout) {
     PREDA_TRY(fresh_key_, crypto::random_key());
   }
   if (policy == BundlePolicy::unknown && key_id_.empty()) return ShareGoal{};
-  if (policy == BundlePolicy::may_downgrade || policy == BundlePolicy::one_drive_suffices)
+  if (policy != BundlePolicy::unknown && policy != BundlePolicy::encrypt)
     return ShareGoal{crypto::Sharing::none, fresh_key_};
   const node::StartupOptions& startup = config_.startup;
   if (const auto derived = crypto::process_bundle_keys().find(startup.bundle_key_id))
     return ShareGoal{crypto::Sharing::peers, *derived, startup.share_index};
   if (!layout.is_complete) return ShareGoal{};
-  // Existing shares stay on drives that prove to share disks: `status` then reports the exposure,
-  // and promises no disk failure.
-  const auto active = active_share(layout.holders, crypto::process_bundle_keys());
-  const bool keeps_shares = active && active->sharing == crypto::Sharing::drives &&
-                            layout.drive_devices.size() >= kSharingDevicesMin;
-  const bool can_share = (keeps_shares || layout.device_count >= kSharingDevicesMin) &&
-                         layout.holders.size() <= crypto::kShareIndexMax;
+  const bool can_share =
+      layout.device_count >= kSharingDevicesMin && layout.holders.size() <= crypto::kShareIndexMax;
   return ShareGoal{can_share ? crypto::Sharing::drives : crypto::Sharing::none, fresh_key_};
 }
 
@@ -217,8 +308,7 @@ Task<Result<void>> BundleKeeper::store_shares(Layout* layout) {
   }
   const auto active = active_share(layout->holders, keys);
   key_id_ = active && active->sharing != crypto::Sharing::none ? active->key_id : "";
-  const auto key = keys.find(key_id_);
-  if (key && handover_ && std::exchange(handed_over_id_, key_id_) != key_id_) handover_->add(*key);
+  hand_over(key_id_);
   co_return Result<void>{};
 }
 
@@ -232,14 +322,20 @@ Task<Result<void>> BundleKeeper::convert_files(const Layout* layout) {
     auto converted = co_await run_blocking(threads_of(layout->targets[i]), std::move(convert));
     if (!converted) all = std::move(converted);
   }
-  if (!all || key_id_.empty() || !layout->is_complete) co_return all;
+  co_return all;
+}
+
+Task<Result<void>> BundleKeeper::check_configured_files(const Layout* layout) {
+  if (key_id_.empty() || !layout->is_complete) co_return Result<void>{};
+  std::vector<std::uint64_t> devices = layout->drive_devices;
+  if (has_drive_key_ && !encrypts_home()) std::erase(devices, layout->home_device.value_or(0));
   const std::vector<std::string> configured{config_.key_file,
                                             config_.root_key_file,
                                             config_.s3_tls_key_file,
                                             node::keyring_path_of(config_),
                                             node::vault_options_of(config_).token_file,
                                             config_.data_dir + "/" + node::kSealingFile};
-  auto check = [home = home_, configured, devices = layout->drive_devices] {
+  auto check = [home = home_, configured, devices] {
     return check_encrypted(home, configured, devices);
   };
   co_return co_await run_blocking(threads_, std::move(check));
@@ -252,12 +348,12 @@ std::string BundleKeeper::layout_problem(const Layout& layout) const {
     const bool is_safe = has_secret || devices.size() == layout.drive_devices.size();
     return is_safe ? "" : "one disk has the key shares of two drives";
   }
-  if (policy == BundlePolicy::unknown) return {};
+  if (policy == BundlePolicy::unknown || policy == BundlePolicy::awaits_secret) return {};
   if (policy == BundlePolicy::may_downgrade) return "the upgrade is not final yet";
   if (policy == BundlePolicy::one_drive_suffices)
     return "a scheme with one data shard, which writes during an outage can also use, must be "
            "recoverable from one drive";
-  return layout.is_complete ? "key shares need three disks or a peer list"
+  return layout.is_complete ? "key shares need three file systems or a peer list"
                             : "key shares are created only while all drives work";
 }
 

@@ -3,22 +3,24 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "config/config.h"
 #include "crypto/key_files.h"
+#include "drives/drive_key_plan.h"
 #include "drives/share_plan.h"
 #include "env/drive_access.h"
 
 namespace predastore::drives {
 
-// Whether the state of the cluster allows encrypted key files.
+// Whether a cluster without a recovery secret uses key shares. Only older clusters do.
 enum class BundlePolicy : std::uint8_t {
   unknown,
+  awaits_secret,
   may_downgrade,
   one_drive_suffices,
-  plain_keyrings,  // one drive of the node must yield the keyrings, but must not reveal the CA key
   encrypt,
 };
 
@@ -28,7 +30,7 @@ struct SaveTarget {
   std::shared_ptr<DriveAccess> access;
 };
 
-// Maintains the shares of the bundle key, and encrypts or decrypts the key files of one node.
+// Maintains the drive key or the shares, and encrypts or decrypts the key files of one node.
 // Keyrings are converted by their owners, which use key_id_for(). Used on one loop.
 class BundleKeeper {
  public:
@@ -43,21 +45,37 @@ class BundleKeeper {
   std::string key_id_for(const std::string& path) const;
   // Whether one drive must yield the master keys and access keys, even if key_id() is set.
   bool has_plain_keyrings() const { return has_plain_keyrings_; }
+  // Whether the key files may be converted to key_id().
   bool has_run() const { return has_run_; }
+  bool has_drive_key() const { return has_drive_key_; }
+  // The drives must get no plaintext, but the node cannot encrypt yet.
+  bool withholds_keys() const;
+  bool is_protected_by(const std::string& public_key) const;
   // Why one drive reveals keys. Empty if none does, or if that is not known yet.
   const std::string& exposure() const { return exposure_; }
 
   BundlePolicy policy = BundlePolicy::unknown;
+  std::vector<std::string> public_keys;  // of the recovery secrets; they override the policy
 
  private:
   struct Layout {
-    std::vector<ShareHolder> holders;  // the drives, then the home directory
-    std::vector<SaveTarget> targets;   // of each holder
-    std::vector<std::uint64_t> drive_devices;
-    std::size_t device_count = 0;
+    std::vector<ShareHolder> holders;          // the drives, then the home directory
+    std::vector<SaveTarget> targets;           // of each holder
+    std::vector<DriveKeyHolder> drive_keys;    // likewise
+    std::vector<std::uint64_t> drive_devices;  // disks
+    std::optional<std::uint64_t> home_device;
+    std::size_t device_count = 0;  // of file systems
     bool is_complete = false;
   };
   Task<Layout> load_layout(std::vector<SaveTarget> working, std::size_t drive_count);
+  Task<Result<void>> update_drive_key(const Layout* layout);
+  Task<Result<void>> store_drive_keys(const Layout* layout,
+                                      std::vector<crypto::DriveKeyFile> files);
+  Task<void> update_shares(Layout* layout);
+  Task<Result<void>> check_configured_files(const Layout* layout);
+  void hand_over(const std::string& id);
+  bool uses_secret() const { return has_drive_key_ || !public_keys.empty(); }
+  bool encrypts_home() const;
   Result<ShareGoal> choose_goal(const Layout& layout);
   Task<Result<void>> store_shares(Layout* layout);
   Task<Result<void>> convert_files(const Layout* layout);
@@ -70,12 +88,16 @@ class BundleKeeper {
   std::string resolved_home_;
   std::string key_id_;
   std::string exposure_;
-  std::string handed_over_id_;
+  std::set<std::string> handed_over_ids_;
+  std::set<std::string> synced_directories_;  // whose drive.key this process has stored
+  std::vector<std::string> protecting_keys_;
   crypto::Secret fresh_key_;  // reused after a failure, so that shares do not accumulate
   std::optional<crypto::KeyHandover> handover_;
   bool encrypts_home_ = false;
   bool has_plain_keyrings_ = false;
   bool has_run_ = false;
+  bool has_drive_key_ = false;
+  bool has_seen_drive_key_ = false;
 };
 
 }  // namespace predastore::drives

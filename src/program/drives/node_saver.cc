@@ -84,18 +84,29 @@ Instant NodeSaver::next_run(Instant now) {
 void NodeSaver::set_policy(BundlePolicy policy) {
   if (std::exchange(bundle_.policy, policy) == policy) return;
   wake();
-  if (bundle_.key_id().empty()) return;
+  if (bundle_.key_id().empty() && policy != BundlePolicy::awaits_secret) return;
   converting_until_ = env_.clock.now() + 15s;
   if (on_drive_change) on_drive_change();
 }
 
+void NodeSaver::set_public_keys(std::vector<std::string> public_keys) {
+  if (bundle_.public_keys == public_keys) return;
+  bundle_.public_keys = std::move(public_keys);
+  converting_until_ = env_.clock.now() + 60s;
+  wake();
+}
+
 Task<void> NodeSaver::update_bundle() {
   const std::string previous = bundle_.has_run() ? bundle_.key_id() : "";
+  const bool had_drive_key = bundle_.has_drive_key();
   const std::size_t drive_count = drives_.drives().size();
   const bool had_plain_keyrings = bundle_.has_plain_keyrings();
   co_await bundle_.update(targets(), drive_count);
-  if (bundle_.key_id() == previous && bundle_.has_plain_keyrings() == had_plain_keyrings) co_return;
-  if (!bundle_.key_id().empty()) converting_until_ = env_.clock.now() + 15s;
+  if (bundle_.key_id() == previous && bundle_.has_plain_keyrings() == had_plain_keyrings &&
+      bundle_.has_drive_key() == had_drive_key)
+    co_return;
+  if (!bundle_.key_id().empty() && bundle_.has_run())
+    converting_until_ = std::max<Instant>(converting_until_, env_.clock.now() + 15s);
   if (on_drive_change) on_drive_change();
 }
 
@@ -177,6 +188,7 @@ Task<void> NodeSaver::save() {
   const shard::DriveMap map = next_drive_map(config_, drives, locations, files);
   SavedKeys keys = files ? keys_to_save(config_, *files, drives.size()) : SavedKeys{};
   keys.bundle_key_id = bundle_.key_id();
+  if (bundle_.withholds_keys()) keys.has_any = false;
   for (const Target& target : all) {
     const bool gets_files =
         files && target.id != DriveId{} && !is_beneath(target.directory, files->home);

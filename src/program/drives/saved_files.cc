@@ -244,6 +244,41 @@ Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& di
   return store_private_file(directory, crypto::kBundleFile, crypto::encode_bundle(bundle));
 }
 
+Result<void> store_drive_key(const crypto::DriveKeyFile& file, const std::string& directory) {
+  PREDA_CHECK(
+      host_files().create_directory(std::filesystem::path{directory}.parent_path().string()));
+  PREDA_CHECK(host_files().create_directory(directory));
+  const auto old = read_exactly(directory + "/" + crypto::kDriveKeyFile);
+  if (!old && old.error().code != ErrorCode::NotFound) return old.error();
+  const crypto::DriveKeyFile previous = crypto::decode_drive_key(old ? *old : "");
+  for (const char* const name : {node::kKeyringFile, node::kSealingFile}) {
+    const std::string path = directory + "/" + name;
+    const auto stored = read_exactly(path);
+    const std::string id = crypto::key_id_of_file(stored ? *stored : "");
+    if (std::ranges::count(previous.all_ids, id) == 0 || crypto::process_bundle_keys().find(id))
+      continue;
+    PREDA_CHECK(host_files().move(path, path + ".locked-" + id));
+  }
+  return store_private_file(directory, crypto::kDriveKeyFile, crypto::encode_drive_key(file));
+}
+
+Result<void> erase_shares(const std::string& directory) {
+  const std::string path = directory + "/" + crypto::kBundleFile;
+  const auto stored = read_exactly(path);
+  if (!stored) return {};
+  const crypto::DriveKeyFile file = crypto::load_drive_key(directory);
+  if (const auto bundle = crypto::decode_bundle(*stored)) {
+    for (const crypto::KeyShare& share : bundle->shares) {
+      if (std::ranges::count(file.all_ids, share.key_id) == 0) return {};
+    }
+  }
+  const Descriptor old = open_privately(path, O_WRONLY | O_NOFOLLOW);
+  PREDA_CHECK(host_files().remove(path));
+  struct stat status{};
+  if (::fstat(old.get(), &status) != 0 || status.st_nlink > 0) return {};  // linked by a backup
+  return write_and_sync(old.get(), std::string(stored->size(), '\0'));
+}
+
 Result<void> check_still_at(const DriveId& id, const std::string& directory) {
   if (id == DriveId{}) return {};
   const auto identity = load_drive_identity(directory);

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "config/config.h"
+#include "crypto/drive_key.h"
 #include "crypto/key_bundle.h"
 #include "shard/drives/drive_identity.h"
 
@@ -73,6 +74,10 @@ bool is_key_file(const std::string& name);
 Result<void> convert_key_file(const std::string& path, const std::string& key_id);
 // Durable and read back.
 Result<void> store_bundle(const crypto::KeyBundle& bundle, const std::string& directory);
+// The same. Renames the keyrings that need a key of the previous file which this process lacks.
+Result<void> store_drive_key(const crypto::DriveKeyFile& file, const std::string& directory);
+// Overwrites and deletes the shares, if drive.key in that directory has all their keys.
+Result<void> erase_shares(const std::string& directory);
 
 // Io unless the drive is mounted there. A zero id stands for any directory.
 Result<void> check_still_at(const DriveId& id, const std::string& directory);

@@ -9,6 +9,9 @@
 namespace predastore::drives {
 class NodeSaver;
 }  // namespace predastore::drives
+namespace predastore::kms {
+class KitKeeper;
+}
 namespace predastore::copy {
 struct ControlContext;
 }
@@ -39,6 +42,7 @@ struct Shared {
   backup::ScheduledBackups* backups = nullptr;
   kms::SealingKeys* sealing = nullptr;
   kms::KeyManager* keys = nullptr;
+  kms::KitKeeper* recovery = nullptr;
   kms::KeyService* key_service = nullptr;  // any loop
   journal::Journal* journal = nullptr;
   SettingsSync* settings = nullptr;

@@ -94,7 +94,12 @@ Task<Result<crypto::Secret>> KeyringProvider::find_key(std::string id, Instant d
   if (const KeyringEntry* entry = local_.keys().find(id)) co_return entry->key;
   co_return make_error(ErrorCode::Unavailable,
                        "no reachable node has it in its keyring. Start a node that has it, or "
-                       "restore it with `predastore kms import`");
+                       "restore it with `predastore secret confirm` or `predastore kms import`");
+}
+
+void KeyringProvider::add(const KeyringEntry& entry) {
+  local_.add(entry);
+  wake();
 }
 
 Task<void> KeyringProvider::synchronize(Instant deadline) {
@@ -323,6 +328,7 @@ Task<void> KeyringProvider::store_on(NodeId node, Keyring keys, StoreResults* re
 Task<Result<void>> KeyringProvider::store_here(Keyring keys, Instant deadline) {
   if (keys.entries.empty()) {
     co_await synchronize(deadline);
+    if (before_store) (void)co_await before_store(deadline);
     co_return Result<void>{};
   }
   const auto is_new = [this](const KeyringEntry& entry) {
@@ -334,7 +340,10 @@ Task<Result<void>> KeyringProvider::store_here(Keyring keys, Instant deadline) {
         ErrorCode::NoSpace,
         fmt::format("a keyring holds at most {} keys. Retire old key versions", kKeyringKeysMax));
   for (const KeyringEntry& entry : keys.entries) local_.add(entry);
+  Result<void> prepared;
+  if (before_store) prepared = co_await before_store(deadline);
   PREDA_CO_CHECK(co_await local_.store(deadline));
+  if (!prepared) co_return prepared;
   const auto is_durable = [this](const KeyringEntry& entry) { return local_.is_durable(entry.id); };
   if (std::ranges::all_of(keys.entries, is_durable) && kind_.reads_back) {
     PREDA_CO_CHECK(co_await local_.load(deadline));

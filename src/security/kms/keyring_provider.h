@@ -63,6 +63,11 @@ class KeyringProvider final : public KeyProvider, public PeriodicTask {
   // Asks all nodes that are up to run the task now.
   Task<void> notify_nodes(Instant deadline);
 
+  void add(const KeyringEntry& entry);  // the next run stores it
+
+  // Runs when keys or a notification arrive. A key counts as stored only if this succeeds.
+  std::function<Task<Result<void>>(Instant deadline)> before_store;
+
   const LocalKeyring& local() const { return local_; }
   Task<void> answer(rpc::Call call);  // fetch_keys and store_keys
 

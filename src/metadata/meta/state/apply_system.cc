@@ -102,6 +102,8 @@ Result<void> apply_initialise(Transaction& txn, pb::Initialise& command) {
     view.put(kTopology, keys::setting(settings::kBalancing.name), "1");
   if (txn.has_reached(feature::kStrictSenders))
     view.put(kTopology, keys::setting(settings::kStrictSenders.name), "1");
+  if (txn.has_reached(feature::kRecoverySecret))
+    view.put(kTopology, keys::setting(settings::kHasNoShares.name), "1");
   if (txn.has_reached(feature::kStrictZones))
     view.put(kTopology, keys::setting(settings::kStrictZones.name), "1");
   begin_access_control(txn, command.account_id());

@@ -10,6 +10,7 @@
 #include "cli/cluster/admin_client.h"
 #include "cli/commands.h"
 #include "cli/installed.h"
+#include "cli/kms/secret_commands.h"
 #include "cli/server/server_settings.h"
 #include "cluster/members/members_file.h"
 #include "drives/drive_edit.h"
@@ -128,6 +129,7 @@ Result<void> run_rotation_step(const CaRotationOptions& options) {
         config.ca_file);
   } else if (options.step == "switch") {
     PREDA_CHECK(rotation.switch_keys(options.certificate_file, wall_now_ms()));
+    if (peers.empty()) add_ca_to_recovery_kit(config, options.ca_directory);
     fmt::print(
         "installed a new key and certificate for node {}\nnext, after this step on every node: "
         "`predastore cert rotate finish`\n",

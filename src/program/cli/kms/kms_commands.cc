@@ -10,6 +10,7 @@
 #include "cli/cluster/cluster_command.h"
 #include "cli/cluster/growth_commands.h"
 #include "cli/kms/keyring_commands.h"
+#include "cli/kms/secret_commands.h"
 #include "cli/table.h"
 #include "kms/key_service.h"
 
@@ -69,7 +70,9 @@ void remind_of_export(const std::vector<api::MasterKey>& keys, const std::string
   if (key == keys.end() || key->versions.empty()) return;
   const api::MasterKeyVersion& current = key->versions.back();
   if (current.exported == false)
-    fmt::print(stderr, "note: the keyring has a new key. Run `predastore kms export FILE`\n");
+    fmt::print(stderr,
+               "note: the keyring has a new key. Run `predastore secret create` once, or "
+               "`predastore kms export FILE`\n");
   if (current.provider == "vault")
     fmt::print(stderr,
                "note: back up Vault now. Its earlier snapshots may lack {}, and objects cannot be "
@@ -107,7 +110,8 @@ int retire_master_key(const ClusterChoice& cluster, api::RetireMasterKey request
   }
   return fail(kExitUsage,
               fmt::format("no bucket needs master key {}:{}, but metadata backups from before the "
-                          "rotation do. To restore one, you will need an export that contains this "
+                          "rotation do. To restore one, you will need its recovery secret, or an "
+                          "export that contains this "
                           "version, or its transit key in Vault. Repeat the command with --yes",
                           request.name, request.version));
 }
@@ -179,7 +183,9 @@ void print_resealed(const api::ResealedSecrets& result) {
     fmt::print(
         "Run `predastore key rotate ID` for each access key, and set the other credentials "
         "again.\n");
-  fmt::print("The secrets have a new sealing key. Run `predastore kms export FILE`.\n");
+  fmt::print(
+      "The secrets have a new sealing key.\nWithout a recovery secret, run `predastore kms export "
+      "FILE`.\n");
 }
 
 void add_reseal_command(Command& group) {
@@ -200,13 +206,13 @@ void add_kms_commands(Command& root) {
   add_rotation_commands(group);
   add_reseal_command(group);
   ClusterCommand save{group, "export",
-                      "Save the keyring, which is needed to read encrypted objects"};
+                      "Save the keyring in plaintext; a recovery secret makes this unnecessary"};
   save.runs(export_keyring, save.argument("FILE", "File to create; - is standard output"));
   ClusterCommand load{group, "import", "Restore master keys from an exported keyring"};
   load.runs(import_keyring, load.argument("FILE", "Exported keyring; - is standard input"));
   group.footer(
-      "Encrypted objects cannot be read without their master key. Export the keyring after each\n"
-      "new key or rotation, and keep the file away from the nodes.\n\n"
+      "Encrypted objects cannot be read without their master key. The recovery secret restores\n"
+      "all keys that are not in Vault; see `predastore secret`.\n\n"
       "EXAMPLES\n"
       "    predastore kms status\n"
       "    predastore kms init\n"
@@ -220,6 +226,7 @@ void add_kms_commands(Command& root) {
       "    predastore kms import keyring-2026-01-31\n\n"
       "SEE ALSO\n"
       "  predastore cluster set, predastore job, predastore meta backup");
+  add_secret_commands(root);
 }
 
 }  // namespace predastore::cli

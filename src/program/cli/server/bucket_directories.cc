@@ -19,8 +19,8 @@ namespace {
 // A directory with one of these names would keep the node from creating the file.
 constexpr auto kNodeFileNames = std::to_array<std::string_view>(
     {"ca.key", "ca.pem", "drive.id", "drives.map", node::kKeyringFile, "node.key", "node.pem",
-     "operator.key", "operator.pem", "scrub.json", crypto::kBundleFile, node::kSealingFile,
-     drives::kHomeConfigFile});
+     "operator.key", "operator.pem", "scrub.json", "recovery.kit", crypto::kDriveKeyFile,
+     crypto::kBundleFile, node::kSealingFile, drives::kHomeConfigFile});
 
 // The conversion has created such a bucket, and a client may have deleted it since.
 bool is_bucket_of_minio(const std::filesystem::path& volume, const std::string& name) {

@@ -14,4 +14,7 @@ inline constexpr std::array kOtherSecretVariables = {"PREDASTORE_CLUSTER_SECRET_
 std::string add_bundle_key(const crypto::Secret& secret);
 void add_bundle_keys_of_environment();
 
+// "-" is standard input. A terminal is prompted for one line, and does not echo it.
+Result<crypto::Secret> load_secret_text(const std::string& file);
+
 }  // namespace predastore::cli

@@ -19,6 +19,7 @@
 #include "cli/server/encryption_settings.h"
 #include "cli/server/https_settings.h"
 #include "cli/server/minio_settings.h"
+#include "crypto/recovery_secret.h"
 #include "drives/saved_files.h"
 #include "model/bucket_name.h"
 #include "model/bulk_transport.h"
@@ -238,6 +239,15 @@ Result<void> check_secret_format(const NamedValue& secret) {
   return {};
 }
 
+Result<void> load_recovery_variable(Variables& variables) {
+  PREDA_TRY(const NamedValue secret, variables.load({crypto::kRecoverySecretVariable}));
+  if (secret.text.empty()) return {};
+  if (const auto key = crypto::RecoveryKey::parse(secret.text); !key)
+    return secret.invalid(key.error().detail);
+  add_bundle_key(crypto::Secret{secret.text});
+  return {};
+}
+
 Result<void> load_peers(Variables& variables, const std::string& hostname,
                         ServerSettings& settings) {
   PREDA_TRY(const NamedValue list, variables.load({"PREDASTORE_PEERS"}));
@@ -269,7 +279,10 @@ Result<void> load_peers(Variables& variables, const std::string& hostname,
   settings.cluster_secret = crypto::Secret{secret.text};
   settings.startup.peer_hosts = settings.peers;
   const std::string key_id = add_bundle_key(settings.cluster_secret);
-  // Without a second peer's share, the keys would be lost with the secret.
+  const auto recovery = crypto::RecoveryKey::parse(secret.text);
+  if (!recovery) return secret.invalid(recovery.error().detail);
+  settings.startup.recovery_public_key = recovery->public_key();
+  // A single node must also start without its peer list.
   if (settings.peers.size() > 1) settings.startup.bundle_key_id = key_id;
   settings.startup.share_index =
       static_cast<std::uint8_t>(1 + ((own - settings.peers.begin()) % crypto::kShareIndexMax));
@@ -345,6 +358,7 @@ Result<ServerSettings> load_server_settings(const ServerFlags& flags, Variables&
   if (!flags.console.empty()) settings.console = settings.startup.console.address;
   PREDA_CHECK(load_pools(flags, variables, settings));
   PREDA_CHECK(load_keyring_path(flags, variables, settings));
+  PREDA_CHECK(load_recovery_variable(variables));
   PREDA_CHECK(load_peers(variables, hostname, settings));
   PREDA_CHECK(load_minio_settings(flags, variables, settings));
   return settings;

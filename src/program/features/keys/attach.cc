@@ -5,10 +5,11 @@
 #include <filesystem>
 
 #include "drives/mount_points.h"
-#include "drives/saved_files.h"
+#include "drives/node_saver.h"
 #include "features/keys/key_bundles.h"
 #include "features/keys/key_health.h"
 #include "features/keys/key_rotation.h"
+#include "features/keys/recovery_secret.h"
 #include "features/keys/routes.h"
 #include "kms/cached_key_service.h"
 #include "kms/keyring_provider.h"
@@ -18,7 +19,7 @@
 namespace predastore::features {
 namespace {
 
-// A node with several drives starts without any one of them, so each gets a copy of the default
+// A node must survive the loss of any one disk, so each drive gets a copy of the default
 // keyring. A keyring that the operator has placed or maintains is not copied, but earlier files
 // are still read.
 std::vector<kms::KeyringLocation> keyring_locations(const Host& host) {
@@ -39,7 +40,11 @@ std::vector<kms::KeyringLocation> keyring_locations(const Host& host) {
   }
 
   const std::vector<shard::DriveInfo> drives = host.drives.drives();
-  const bool has_copies = is_default && !host.options.is_keyring_read_only && drives.size() > 1;
+  // An upgrade must not put plaintext keys on a single drive that had none.
+  const drives::BundleKeeper& bundle = host.saver.bundle();
+  const bool may_copy = drives.size() > 1 || bundle.has_drive_key() ||
+                        bundle.policy == drives::BundlePolicy::awaits_secret;
+  const bool has_copies = is_default && !host.options.is_keyring_read_only && may_copy;
   // The keyring file itself counts as the copy of this drive. Further drives beneath the home
   // directory may be separate mounts.
   const auto home_drive = std::ranges::find_if(drives, [&home](const shard::DriveInfo& drive) {
@@ -95,16 +100,23 @@ std::vector<std::string> key_file_warnings(const Host& host) {
 }
 
 // A cluster that encrypts nothing does not query its nodes for keys.
-Task<Result<FeatureHealth>> check_keys(kms::KeyManager* manager, Instant deadline) {
+Task<Result<FeatureHealth>> check_keys(const Host* host, const Shared* shared, Instant deadline) {
+  kms::KeyManager* const manager = shared->keys;
   const auto keys = co_await manager->catalog().list_keys(deadline);
   if (!keys) co_return keys.error();
   const auto is_unused = [](const kms::MasterKey& key) {
     return !key.is_used && key.current().provider == kms::kKeyringProvider;
   };
   if (std::ranges::all_of(*keys, is_unused)) co_return feature_health({});
-  const auto report = co_await manager->fetch_report(deadline);
-  if (!report) co_return report.error();
-  co_return feature_health(judge_keys(*report));
+  PREDA_CO_TRY(kms::KeyReport report, co_await manager->fetch_report(deadline));
+  for (kms::MasterKey& key : report.keys) count_kit_as_export(*shared, key);
+  KeyHealth health = judge_keys(report);
+  if (reports_recovery_secret(*host, *shared) && !shared->recovery->kit().exists()) {
+    std::erase_if(health.findings, [](const admin::Finding& finding) {
+      return std::string_view{finding.cause.advice->code} == "keyring_export";
+    });
+  }
+  co_return feature_health(health);
 }
 
 }  // namespace
@@ -115,19 +127,21 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   const kms::KeyringOptions options{config.cluster_id, config.node_id,
                                     [&host] { return keyring_locations(host); }};
   auto& keyring = registry.create<kms::KeyringProvider>(host.env, options, host.meta, host.client);
-  const kms::KeyManager::Parts parts{config.node_id,
-                                     host.meta,
-                                     host.client,
-                                     keyring,
-                                     *shared.sealing,
-                                     host.is_leader,
-                                     [&host] { return key_file_warnings(host); },
-                                     std::bind_front(describe_key_files, std::cref(host))};
+  const kms::KeyManager::Parts parts{
+      config.node_id,
+      host.meta,
+      host.client,
+      keyring,
+      *shared.sealing,
+      host.is_leader,
+      [&host] { return key_file_warnings(host); },
+      std::bind_front(describe_key_files, std::cref(host), std::cref(shared))};
   auto& manager = registry.create<kms::KeyManager>(host.env, parts);
   shared.keys = &manager;
   shared.key_service = &registry.create<kms::CachedKeyService>(host.env, manager);
 
-  attach_key_bundles(registry, host, manager);
+  attach_recovery_secret(registry, host, shared, keyring);
+  attach_key_bundles(registry, host, shared);
   registry.read_task(keyring, has_keyring);
   if (const kms::VaultOptions& vault = vault_options_of(config); !vault.address.empty()) {
     auto provider = std::make_unique<kms::VaultProvider>(host.env, vault);
@@ -141,7 +155,7 @@ void attach_keys(Registry& registry, const Host& host, Shared& shared) {
   registry.messages({rpc::MessageType::keyring_status}, manager);
   registry.routes(kms_routes(), shared);
   registry.health({.subject = "master keys",
-                   .run = std::bind_front(check_keys, &manager),
+                   .run = std::bind_front(check_keys, &host, &shared),
                    .guards_data = true});
   registry.on(Event::drives_changed, [&keyring] { keyring.wake(); });
 }

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "features/keys/key_health.h"
 #include "features/keys/key_rotation.h"
+#include "features/keys/recovery_secret.h"
 #include "kms/key_manager.h"
 #include "kms/keyring_file.h"
 #include "kms/sealing/reseal_pass.h"
@@ -62,7 +63,10 @@ api::KmsNode kms_node_body(const kms::NodeKeys& node) {
 Task<Result<kms::MasterKey>> fetch_master_key(const KeyCall& call, std::string name) {
   PREDA_CO_CHECK(kms::check_key_name(name));
   PREDA_CO_TRY(auto key, co_await call.feature.keys->catalog().find_key(name, call.deadline()));
-  if (key) co_return *std::move(key);
+  if (key) {
+    count_kit_as_export(call.feature, *key);
+    co_return *std::move(key);
+  }
   co_return make_error(ErrorCode::NotFound,
                        fmt::format("master key {} does not exist; {}", name,
                                    name == kms::kDefaultKeyName ? "run `predastore kms init`"
@@ -71,7 +75,8 @@ Task<Result<kms::MasterKey>> fetch_master_key(const KeyCall& call, std::string n
 
 Task<Result<api::MasterKeyList>> list_master_keys(const KeyCall& call) {
   kms::KeyCatalog& catalog = call.feature.keys->catalog();
-  PREDA_CO_TRY(const auto keys, co_await catalog.list_keys(call.deadline()));
+  PREDA_CO_TRY(auto keys, co_await catalog.list_keys(call.deadline()));
+  for (kms::MasterKey& key : keys) count_kit_as_export(call.feature, key);
   PREDA_CO_TRY(const auto counts, co_await catalog.count_bucket_keys(call.deadline()));
   api::MasterKeyList list;
   for (const kms::MasterKey& key : keys) list.keys.push_back(master_key_body(key, counts));
@@ -79,7 +84,8 @@ Task<Result<api::MasterKeyList>> list_master_keys(const KeyCall& call) {
 }
 
 Task<Result<api::KmsStatus>> show_kms_status(const KeyCall& call) {
-  PREDA_CO_TRY(const auto report, co_await call.feature.keys->fetch_report(call.deadline()));
+  PREDA_CO_TRY(auto report, co_await call.feature.keys->fetch_report(call.deadline()));
+  for (kms::MasterKey& key : report.keys) count_kit_as_export(call.feature, key);
   PREDA_CO_TRY(api::MasterKeyList list, co_await list_master_keys(call));
   PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
   PREDA_CO_TRY(const auto is_on,
@@ -141,13 +147,14 @@ Task<Result<kms::NewKeyVersion>> new_key_version(const KeyCall& call, std::strin
 Task<Result<api::MasterKey>> create_master_key(const KeyCall& call, api::CreateMasterKey request) {
   PREDA_CO_TRY(const kms::NewKeyVersion wanted,
                co_await new_key_version(call, request.name, request.provider, request.vault_key));
-  const auto key = co_await call.feature.keys->create_key(wanted, call.deadline(kKmsTimeout));
+  auto key = co_await call.feature.keys->create_key(wanted, call.deadline(kKmsTimeout));
   if (!key && key.error().code == ErrorCode::AlreadyExists)
     co_return make_error(ErrorCode::AlreadyExists,
                          fmt::format("master key {0} already exists. To replace it or change its "
                                      "provider, run `predastore kms rotate {0}`",
                                      request.name));
   if (!key) co_return key.error();
+  count_kit_as_export(call.feature, *key);
   co_return master_key_body(*key, {});
 }
 
@@ -240,10 +247,12 @@ Task<Result<void>> check_backups_survive(const KeyCall& call, kms::MasterKey key
   PREDA_CO_TRY(const auto jobs, co_await call.meta.jobs(call.deadline()));
   if (backups.schedule && backups.last.made_ms != 0 &&
       std::cmp_less(backups.last.made_ms, last_needed_ms(key, version.number, jobs)))
-    co_return kms_conflict(fmt::format(
-        "the last scheduled metadata backup needs master key {}. Wait for the next "
-        "backup, or pass --force if you {}",
-        name, is_in_keyring ? "have the exported keyring" : "keep this version in Vault"));
+    co_return kms_conflict(
+        fmt::format("the last scheduled metadata backup needs master key {}. Wait for the next "
+                    "backup, or pass --force if you {}",
+                    name,
+                    is_in_keyring ? "have an export, or the recovery secret of that backup"
+                                  : "keep this version in Vault"));
   co_return Result<void>{};
 }
 

@@ -18,7 +18,8 @@ namespace {
 
 constexpr cluster::Advice kSealingKeyMissingAdvice{
     "sealing_key_missing",
-    "Start all nodes with their drives, or import an exported keyring. If the key is lost, run "
+    "Start all nodes with their drives, enter the recovery secret in `predastore secret confirm`, "
+    "or import an exported keyring. If the key is lost, run "
     "`predastore kms reseal --discard-lost`, and rotate the access keys.",
     "kms import FILE", true};
 constexpr cluster::Advice kSealingAdvice{

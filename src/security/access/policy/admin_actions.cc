@@ -23,7 +23,7 @@ constexpr auto kAdminActionsOnCluster = std::to_array<std::string_view>({
     "ImportKeyring", "JoinNode", "ListAccounts", "ListBuckets", "ListDrives", "ListGroups",
     "ListImports", "ListJobs", "ListKeys", "ListMasterKeys", "ListMembers", "ListNodes",
     "ListPolicies", "ListReplication", "ListRevokedCertificates", "ListRoles", "ListStorageClasses",
-    "ListPools", "SetPool",
+    "ListPools", "SetPool", "ConfirmSecret", "GetRecoveryKit",
     "ListTargets", "ListUserKeys", "ListUsers", "MuteHealthCheck", "PlanImport", "PlanLifecycle",
     "PromoteStandby", "PutNode", "RemoveAccount", "RemoveGroup", "RemoveKey", "RemovePolicy",
     "RemoveTarget", "RemoveUser", "RemoveUserKey", "ResetStorageClass", "RetireMasterKey",
